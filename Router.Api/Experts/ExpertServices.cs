@@ -1,7 +1,6 @@
 using Mesh.Ensemble.Experts;
 using Mesh.Governance.Http;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Options;
 using Router.Api.Embeddings;
 using Router.Api.Fieldprint;
 
@@ -20,13 +19,8 @@ internal static class ExpertServices
         services.TryAddSingleton<ISpecStore, DaprSpecStore>();
         services.TryAddSingleton<IExpertActors, DaprExpertActors>();
         services.TryAddSingleton<IEmbedder, ActorEmbedder>();
-        services.TryAddSingleton<IExpertTransport>(provider => new GovernedTransport(
-            provider.GetRequiredService<IOptions<RegistryOptions>>().Value.Transport switch
-            {
-                TransportKind.Actor => ActivatorUtilities.CreateInstance<ActorTransport>(provider),
-                _ => ActivatorUtilities.CreateInstance<DirectTransport>(provider),
-            },
-            provider.GetRequiredService<IMeshNode>()));
+        services.AddSingleton<DirectTransport>().AddSingleton<ActorTransport>().AddSingleton<ChosenTransport>();
+        services.TryAddSingleton<IExpertTransport>(provider => new GovernedTransport(provider.GetRequiredService<ChosenTransport>(), provider.GetRequiredService<IMeshNode>()));
         services.AddAudits();
         services.AddSingleton<ExpertRegistry>();
         services.AddSingleton<IExpertDirectory>(provider => provider.GetRequiredService<ExpertRegistry>());

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
+using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
@@ -39,6 +40,15 @@ internal sealed class ActorTransport(IExpertActors actors, ExpertMetrics metrics
 {
     public Task<IExpertConnection> ConnectAsync(ExpertStatus status, CancellationToken cancellationToken) =>
         Task.FromResult<IExpertConnection>(new ActorExpertChannel(status.Id, actors, metrics, logger));
+}
+
+/// <summary>The transport that the settings name. A machine that joined always gets a stream: a gateway hands on nothing else.</summary>
+internal sealed class ChosenTransport(DirectTransport direct, ActorTransport actor, IOptions<RegistryOptions> options) : IExpertTransport
+{
+    public Task<IExpertConnection> ConnectAsync(ExpertStatus status, CancellationToken cancellationToken) =>
+        options.Value.Transport == TransportKind.Actor && MachineModel.MachineOf(status.Model!.ModelPath) is null
+            ? actor.ConnectAsync(status, cancellationToken)
+            : direct.ConnectAsync(status, cancellationToken);
 }
 
 /// <summary>While this node may not speak no connection is opened: workers would refuse it.</summary>

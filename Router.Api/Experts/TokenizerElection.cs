@@ -1,9 +1,11 @@
+using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 
 namespace Router.Api.Experts;
 
 /// <summary>
 /// The one tokenizer of the mesh: a given one, else that of the first expert, in order of registration, that becomes ready. Once set it stays.
+/// A machine that joined never sets it: the router cannot read its files.
 /// </summary>
 internal sealed class TokenizerElection(TimeSpan grace, TimeProvider time)
 {
@@ -37,15 +39,18 @@ internal sealed class TokenizerElection(TimeSpan grace, TimeProvider time)
     /// </summary>
     public async Task<string?> RejectsAsync(ExpertId expert, ModelCard card, Func<IEnumerable<ExpertState>> before, CancellationToken cancellationToken)
     {
+        var isJoined = MachineModel.MachineOf(card.ModelPath) is not null;
         // Its texts are tokenized for it alone, so it neither follows the others nor leads them.
         if (card.EmbeddingsOnly)
-            return null;
+            return isJoined ? "A machine that joins brings models that write; this one only embeds." : null;
         var started = time.GetTimestamp();
         while (Fingerprint is null && before().Any(s => s is not ExpertState.Refused) && time.GetElapsedTime(started) < grace)
             await Task.WhenAny(_elected.Task, Task.Delay(TimeSpan.FromMilliseconds(50), time, cancellationToken));
         cancellationToken.ThrowIfCancellationRequested();
-        Set(card.TokenizerFingerprint, card.OrdinaryTokens, card.ModelPath, $"expert '{expert}'", card.ChatTemplate);
-        var mesh = _tokenizer!;
+        if (!isJoined)
+            Set(card.TokenizerFingerprint, card.OrdinaryTokens, card.ModelPath, $"expert '{expert}'", card.ChatTemplate);
+        if (Volatile.Read(ref _tokenizer) is not { } mesh)
+            return "No model of the mesh's own is ready yet, so it has no tokenizer. It looks again.";
         return card.TokenizerFingerprint == mesh.Fingerprint || card.OrdinaryTokens is { } own && own == mesh.OrdinaryTokens
             ? null
             : $"Its tokenizer ({Short(card.TokenizerFingerprint)}) is not the mesh's ({Short(mesh.Fingerprint)}, of {mesh.Named}).";
