@@ -79,6 +79,16 @@ internal sealed class MeshSettings
             : throw new DistributedApplicationException($"{name} is '{port}'; it must be 1 to 65535.");
     }
 
+    /// <summary>Each worker is a gateway at the next port, also where <c>Mesh__Gateway__Host</c> names the port that machines dial.</summary>
+    /// <param name="index">Of the worker, from 0.</param>
+    public void PassOnGateway(EnvironmentCallbackContext context, int index)
+    {
+        const string Host = "Mesh__Gateway__Host";
+        context.EnvironmentVariables["Mesh__Gateway__Port"] = $"{GatewayPort + index}";
+        if (_values.GetValueOrDefault(Host) is { } host && host.LastIndexOf(':') is > 0 and var colon && ushort.TryParse(host[(colon + 1)..], out var port))
+            context.EnvironmentVariables[Host] = $"{host[..colon]}:{port + index}";
+    }
+
     public void PassOn(EnvironmentCallbackContext context)
     {
         foreach (var (name, value) in _values)

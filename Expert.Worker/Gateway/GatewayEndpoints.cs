@@ -23,17 +23,21 @@ internal static class GatewayEndpoints
 
     public static void MapGateway(this IEndpointRouteBuilder app)
     {
-        var gateway = app.MapGroup("").WithMetadata(new GatewayPortOnly()).AllowAnonymous();   // acts are signed, and a tunnel asks for a certificate
+        var gateway = app.MapGroup("").WithMetadata(new GatewayPortOnly()).AllowAnonymous();   // acts are signed, the rest asks for a certificate
         gateway.MapGet("/mesh", Tell);
         gateway.MapPost("/machines", (HttpContext context, GovernanceCalls governance) => HandOnAsync(context, governance, "machines"));
         gateway.MapPost("/certificates", (HttpContext context, GovernanceCalls governance) => HandOnAsync(context, governance, "certificates"));
+        gateway.MapGet("/genesis", TellGenesisAsync);
         gateway.MapGet("/tunnel", OpenAsync).DisableRequestTimeout();
         app.Map("/machines/{name}/chorus/{path}", GovernAsync).AllowAnonymous();   // on the sidecar's port, beside the node's own /chorus
     }
 
-    private static IResult Tell([FromServices] IMeshNode node, [FromServices] IOptions<GovernanceOptions> options, [FromServices] TimeProvider time) => node.Genesis is { } genesis
-        ? Results.Json(MeshFacts.Of(genesis, time.GetUtcNow(), options.Value), JoiningJson.Default.MeshFacts)
-        : Problem(StatusCodes.Status503ServiceUnavailable, "This mesh has no genesis yet.");
+    private static IResult Tell([FromServices] IOptions<GovernanceOptions> options, [FromServices] TimeProvider time) => Results.Json(
+        new(time.GetUtcNow().ToUnixTimeMilliseconds(), options.Value.LeaseTime.TotalSeconds, options.Value.Skew.TotalSeconds), JoiningJson.Default.MeshFacts);
+
+    /// <summary>It names members and the addresses of nodes.</summary>
+    private static Task<IResult> TellGenesisAsync(HttpContext context, [FromServices] IMeshNode node) =>
+        ForMachineAsync(context, _ => Task.FromResult(Results.Text(node.Genesis!.ToJson(), "application/json")));
 
     /// <summary>The signed act goes to governance, which says what becomes of it.</summary>
     private static async Task<IResult> HandOnAsync(HttpContext context, GovernanceCalls governance, string path)
@@ -53,17 +57,24 @@ internal static class GatewayEndpoints
         }
     }
 
-    private static async Task<IResult> OpenAsync(HttpContext context, [FromServices] MachineTunnels tunnels, [FromServices] NodeCertificate certificates, [FromServices] IMeshNode node, [FromServices] TimeProvider time)
+    private static Task<IResult> OpenAsync(HttpContext context, [FromServices] MachineTunnels tunnels) => ForMachineAsync(context, async machine =>
     {
         if (context.Features.Get<IHttpUpgradeFeature>() is not { IsUpgradableRequest: true } upgrade || context.Request.Headers.Upgrade != Protocol)
             return Problem(StatusCodes.Status426UpgradeRequired, $"A tunnel begins with 'Upgrade: {Protocol}'.");
-        if (certificates.MachineOf(context.Connection.ClientCertificate) is not { } name)
-            return Problem(StatusCodes.Status401Unauthorized, "A tunnel takes a machine's certificate of this mesh that is valid now.");
-        if (await FindAsync(node, name, time, context.RequestAborted) is not { } machine)
-            return Problem(StatusCodes.Status403Forbidden, $"There is no machine '{name.Name}' in this mesh, or it was revoked.");
         await using var stream = await upgrade.UpgradeAsync();
         await tunnels.HoldAsync(machine, stream, context.RequestAborted);
         return Results.Empty;
+    });
+
+    /// <summary>Serves a machine that belongs to the mesh now, and refuses everybody else.</summary>
+    private static async Task<IResult> ForMachineAsync(HttpContext context, Func<Machine, Task<IResult>> serve)
+    {
+        var services = context.RequestServices;
+        if (services.GetRequiredService<NodeCertificate>().MachineOf(context.Connection.ClientCertificate) is not { } name)
+            return Problem(StatusCodes.Status401Unauthorized, "This takes a machine's certificate of this mesh that is valid now.");
+        return await FindAsync(services.GetRequiredService<IMeshNode>(), name, services.GetRequiredService<TimeProvider>(), context.RequestAborted) is { } machine
+            ? await serve(machine)
+            : Problem(StatusCodes.Status403Forbidden, $"There is no machine '{name.Name}' in this mesh, or it was revoked.");
     }
 
     /// <summary>A machine that has just joined may be here before the configuration that names it.</summary>

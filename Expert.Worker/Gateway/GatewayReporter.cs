@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using System.Text.Json;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
@@ -39,13 +40,14 @@ internal sealed partial class GatewayReporter(GatewayListener listener, MachineT
             var (status, body) = await governance.PostAsync("gateways", node.Sign(SignedAct.TextOf(report))!.ToString(), cancellationToken);
             if ((int)status < 300)
             {
+                tunnels.Gateways = JsonSerializer.Deserialize<string[]>(body) ?? [];
                 if (!_isTold)
                     LogReady(listener.Advertised);
                 return _isTold = true;
             }
             LogNotTold($"{(int)status} {body}");
         }
-        catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or TimeoutException or AuthenticationException)
+        catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or TimeoutException or AuthenticationException or JsonException)
         {
             LogNotTold(fault.Message);
         }

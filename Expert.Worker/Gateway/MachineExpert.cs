@@ -1,4 +1,4 @@
-using System.Net;
+using System.Text;
 using Expert.Worker.Experts;
 using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
@@ -9,6 +9,9 @@ namespace Expert.Worker.Gateway;
 /// <summary>An expert whose model runs on a machine that has dialled in. Steps go through as they are, over direct streams alone: the machine signs what it answers.</summary>
 internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel) : IExpertBackend
 {
+    /// <summary>For what the machine has to compute, and for what it only takes note of.</summary>
+    private static readonly TimeSpan Long = TimeSpan.FromMinutes(1), Short = TimeSpan.FromSeconds(2);
+
     private ExpertStatus? Status => tunnel.Experts.FirstOrDefault(e => e.Id == id);
 
     /// <summary>A path on somebody else's machine is nobody's business here.</summary>
@@ -36,35 +39,19 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel) : IExpert
         // The stream that opened it does that.
     }
 
-    public async Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken)
-    {
-        using var request = MachineTunnel.Request(HttpMethod.Post, $"/experts/{id}/embedding");
-        request.Content = new ByteArrayContent(EmbeddingCodec.Write([tokens]));
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, tunnel.Ended);
-        using var response = await tunnel.Client.SendAsync(request, either.Token);
-        if (response.StatusCode != HttpStatusCode.OK)
-            throw new InvalidOperationException($"The machine '{tunnel.Machine.Name}' does not embed: {(int)response.StatusCode}.");
-        return EmbeddingCodec.ReadVectors(await response.Content.ReadAsByteArrayAsync(either.Token), 1)[0];
-    }
+    public async Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) =>
+        EmbeddingCodec.ReadVectors(await tunnel.AskAsync($"/experts/{id}/embedding", EmbeddingCodec.Write([tokens]), Long, cancellationToken), 1)[0];
 
     /// <summary>What it says to compute with; audits show whether it does.</summary>
-    public async Task<string> IdentifyAsync(CancellationToken cancellationToken)
-    {
-        using var request = MachineTunnel.Request(HttpMethod.Get, $"/experts/{id}/identity");
-        using var response = await tunnel.Client.SendAsync(request, cancellationToken);
-        response.EnsureSuccessStatusCode();
-        var told = await response.Content.ReadAsStringAsync(cancellationToken);
-        return told.Length <= 128 ? told : "";
-    }
+    public async Task<string> IdentifyAsync(CancellationToken cancellationToken) =>
+        await tunnel.AskAsync($"/experts/{id}/identity", null, Long, cancellationToken) is { Length: <= 128 } told ? Encoding.UTF8.GetString(told) : "";
 
     /// <summary>Tells its people why the mesh does not take it. A machine that is gone needs no telling.</summary>
     public async Task RejectAsync(string reason)
     {
-        using var request = MachineTunnel.Request(HttpMethod.Post, $"/experts/{id}/rejection");
-        request.Content = new StringContent(reason);
         try
         {
-            using var response = await tunnel.Client.SendAsync(request, tunnel.Ended);
+            await tunnel.AskAsync($"/experts/{id}/rejection", Encoding.UTF8.GetBytes(reason), Short, CancellationToken.None);
         }
         catch (Exception gone) when (gone is HttpRequestException or IOException or OperationCanceledException)
         {
@@ -84,7 +71,7 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel) : IExpert
             var changed = tunnels.Changed;
             if (tunnels.Find(machine) is not { } tunnel)
             {
-                expert.Fetches($"The machine '{machine}' has not dialled in.");
+                expert.Fetches($"The machine '{machine}' has not dialled this gateway.");
                 await changed.WaitAsync(expert.Stopping);
                 continue;
             }

@@ -16,15 +16,17 @@ internal sealed class MachineTunnel : IDisposable
     /// <summary>Longest that a machine may be silent: a cable that was pulled tells nothing.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    private const int MostStatusBytes = 1 << 20;
+    private const int MostAnswerBytes = 1 << 20;
     private readonly CancellationTokenSource _end = new();
     private readonly TimeProvider _time;
+    private readonly Func<IReadOnlyList<string>> _gateways;
     private TaskCompletionSource _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile IReadOnlyList<ExpertStatus> _experts = [];
 
-    public MachineTunnel(Machine machine, Stream stream, TimeProvider time)
+    /// <param name="gateways">What the machine shall dial; it is told with every beat.</param>
+    public MachineTunnel(Machine machine, Stream stream, Func<IReadOnlyList<string>> gateways, TimeProvider time)
     {
-        (Machine, _time, Ended) = (machine, time, _end.Token);
+        (Machine, _gateways, _time, Ended) = (machine, gateways, time, _end.Token);
         Stream? only = stream;
         Client = new(new SocketsHttpHandler
         {
@@ -52,6 +54,23 @@ internal sealed class MachineTunnel : IDisposable
     public static HttpRequestMessage Request(HttpMethod method, string path) =>
         new(method, $"http://machine{path}") { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
 
+    /// <summary>One question and its whole answer. The machine is somebody else's, so both the wait and the size are bounded.</summary>
+    /// <param name="body">Null: it is a GET.</param>
+    /// <exception cref="HttpRequestException">It refuses, or answers more than 1 MiB.</exception>
+    /// <exception cref="OperationCanceledException">It does not answer in time, or the tunnel has ended.</exception>
+    public async Task<byte[]> AskAsync(string path, byte[]? body, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(patience, _time);
+        using var any = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, Ended, cancellationToken);
+        any.Token.ThrowIfCancellationRequested();
+        using var request = Request(body is null ? HttpMethod.Get : HttpMethod.Post, path);
+        request.Content = body is null ? null : new ByteArrayContent(body);
+        using var response = await Client.SendAsync(request, any.Token);
+        response.EnsureSuccessStatusCode();
+        await response.Content.LoadIntoBufferAsync(MostAnswerBytes, any.Token);
+        return await response.Content.ReadAsByteArrayAsync(any.Token);
+    }
+
     /// <summary>Completes when its experts have said something new.</summary>
     public Task WaitForNewsAsync(IReadOnlyList<ExpertStatus> seen, CancellationToken cancellationToken)
     {
@@ -67,9 +86,7 @@ internal sealed class MachineTunnel : IDisposable
         {
             while (true)
             {
-                using var deadline = new CancellationTokenSource(Patience, _time);
-                using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, Ended);
-                _experts = await AskAsync(either.Token);
+                _experts = await AskHowItIsAsync();
                 Interlocked.Exchange(ref _told, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
                 await Task.Delay(_experts.Any(e => e.State == ExpertState.Loading) ? WhileLoading : Beat, _time, Ended);
             }
@@ -93,13 +110,11 @@ internal sealed class MachineTunnel : IDisposable
         Client.Dispose();
     }
 
-    private async Task<IReadOnlyList<ExpertStatus>> AskAsync(CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<ExpertStatus>> AskHowItIsAsync()
     {
-        using var request = Request(HttpMethod.Get, "/experts");
-        using var response = await Client.SendAsync(request, cancellationToken);
-        response.EnsureSuccessStatusCode();
-        await response.Content.LoadIntoBufferAsync(MostStatusBytes, cancellationToken);
-        var told = await response.Content.ReadFromJsonAsync<ExpertStatus[]>(JsonSerializerOptions.Web, cancellationToken) ?? throw new JsonException("It says nothing of its experts.");
+        var gateways = QueryString.Create(_gateways().Select(address => KeyValuePair.Create("gateway", (string?)address)));
+        var answer = await AskAsync($"/experts{gateways}", null, Patience, CancellationToken.None);
+        var told = JsonSerializer.Deserialize<ExpertStatus[]>(answer, JsonSerializerOptions.Web) ?? throw new JsonException("It says nothing of its experts.");
         return [.. told.Where(e => Machine.Experts.Contains(e.Id))];
     }
 }

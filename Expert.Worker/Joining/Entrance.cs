@@ -1,6 +1,7 @@
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Threading.Channels;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Certificates;
@@ -18,6 +19,10 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
     private static readonly TimeSpan Often = TimeSpan.FromHours(1);
     private readonly SemaphoreSlim _certifying = new(1);
     private readonly Dictionary<string, GatewayClient> _gateways = [];
+    private readonly Channel<string[]> _named = Channel.CreateBounded<string[]>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+
+    /// <summary>The gateway that answered last is asked first: one that is silent costs seconds each time.</summary>
+    private volatile string? _answered;
 
     private string Machine => folder.Joined.Machine;
 
@@ -31,7 +36,6 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             try
             {
                 var (gateway, facts) = await AnyAsync(async gateway => (gateway.Address, await gateway.AskAsync(cancellationToken)), cancellationToken);
-                folder.Keep(facts);
                 say($"The mesh '{folder.Joined.Mesh}' is at {gateway}.");
                 if (clock.Ahead.Duration() > Told)
                     say($"This machine's clock is {clock.Ahead.Duration():d\\.hh\\:mm\\:ss} {(clock.Ahead > TimeSpan.Zero ? "behind" : "ahead")}. The mesh's time is used.");
@@ -47,7 +51,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
         }
     }
 
-    /// <summary>The mesh knows this machine and its experts when this returns.</summary>
+    /// <summary>When this returns the mesh knows this machine and its experts, and the machine has a certificate and the genesis.</summary>
     /// <exception cref="JoinRefusedException">It does not want it.</exception>
     public async Task JoinAsync(IReadOnlyList<ExpertId> experts, JoinToken? token, CancellationToken cancellationToken)
     {
@@ -58,26 +62,28 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             using var invitation = token.Key;
             note = note.With(invitation);
         }
-        // Governance may be about to start; the same request again is the same.
+        // The same request again is the same. Governance is waited for: without it there is no lease, and nothing could be answered.
+        var isKnown = token is null;
         for (var pause = Pause; ; pause = Longer(pause))
             try
             {
                 await AnyAsync(gateway => gateway.PostAsync("machines", note.ToString(), cancellationToken), cancellationToken);
+                isKnown = true;
+                await CertifyAsync(cancellationToken);
+                folder.KeepGenesis(await AnyAsync(gateway => gateway.GenesisAsync(cancellationToken), cancellationToken));
                 break;
             }
-            catch (HttpRequestException) when (token is null && identity.Certificate is not null)
-            {
-                return;   // governance is away; the gateways know this machine, and it has a certificate of before
-            }
-            catch (HttpRequestException fault) when (token is null || pause < LongestPause)
+            catch (HttpRequestException fault) when (isKnown || pause < LongestPause)
             {
                 if (pause == Pause)
                     say($"{fault.Message} It is tried on.");
                 await Task.Delay(pause, clock, cancellationToken);
             }
         say($"The mesh knows this machine as '{Machine}'.");
-        await CertifyAsync(cancellationToken);
     }
+
+    /// <summary>A gateway says which others there are. One that was away when this machine joined, or is new, is dialled too.</summary>
+    public void OnGateways(string[] addresses) => _named.Writer.TryWrite(addresses);
 
     /// <summary>Keeps a connection to every gateway.</summary>
     /// <exception cref="JoinRefusedException">The mesh has put this machine out.</exception>
@@ -86,15 +92,22 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var dialling = new Dictionary<string, Task>();
         var renewing = Task.Delay(Often, clock, end.Token);
+        var named = _named.Reader.ReadAsync(end.Token).AsTask();
         try
         {
             while (true)
             {
                 foreach (var address in folder.Joined.Gateways.Where(a => !dialling.ContainsKey(a)))
                     dialling[address] = DialAsync(ClientOf(address), listener, end.Token);
-                var ended = await Task.WhenAny([renewing, .. dialling.Values]);
+                var ended = await Task.WhenAny([renewing, named, .. dialling.Values]);
                 await ended;   // a loop ends by a fault alone
-                renewing = Task.Delay(await RenewAsync(cancellationToken) ? Often : LongestPause, clock, end.Token);
+                if (ended == renewing)
+                {
+                    renewing = Task.Delay(await RenewAsync(cancellationToken) ? Often : LongestPause, clock, end.Token);
+                    continue;
+                }
+                Keep(folder.Joined.Gateways.Union(await named));
+                named = _named.Reader.ReadAsync(end.Token).AsTask();
             }
         }
         finally
@@ -135,7 +148,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or IOException)
             {
                 if (!isDown)
-                    say($"{fault.Message} It is dialled again.");
+                    say($"{fault.Message} It is dialled again: the mesh may ask over any gateway that runs.");
             }
             await Task.Delay(pause, clock, cancellationToken);
             pause = Longer(pause);
@@ -168,7 +181,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             var answer = await AnyAsync(gateway => gateway.PostAsync("certificates", order, cancellationToken), cancellationToken);
             identity.Take(answer.GetProperty("certificate").GetBytesFromBase64());
             if (answer.TryGetProperty("gateways", out var known))
-                folder.Keep([.. known.EnumerateArray().Select(g => g.GetString()!)]);
+                Keep(known.EnumerateArray().Select(g => g.GetString()!));
         }
         finally
         {
@@ -176,15 +189,23 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
         }
     }
 
+    private void Keep(IEnumerable<string> gateways)
+    {
+        lock (_gateways)
+            folder.KeepGateways([.. gateways.TakeLast(JoinToken.MostGateways)]);
+    }
+
     /// <summary>What the first gateway says that answers.</summary>
     /// <exception cref="HttpRequestException">None does; the message has the reason of each.</exception>
     private async Task<T> AnyAsync<T>(Func<GatewayClient, Task<T>> ask, CancellationToken cancellationToken)
     {
         var faults = new List<string>();
-        foreach (var address in folder.Joined.Gateways)
+        foreach (var address in folder.Joined.Gateways.OrderBy(address => address != _answered))
             try
             {
-                return await ask(ClientOf(address));
+                var answer = await ask(ClientOf(address));
+                _answered = address;
+                return answer;
             }
             catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or JsonException or IOException)
             {

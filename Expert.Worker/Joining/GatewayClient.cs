@@ -37,6 +37,7 @@ internal sealed class GatewayClient : IDisposable
             SslOptions = new()
             {
                 EnabledSslProtocols = SslProtocols.Tls13,
+                AllowTlsResume = false,   // a resumed session shows the certificate of before, or none
                 LocalCertificateSelectionCallback = (_, _, _, _, _) => identity.Certificate!,
                 RemoteCertificateValidationCallback = (_, shown, _, _) => IsGateway(trust, shown),
             },
@@ -61,6 +62,19 @@ internal sealed class GatewayClient : IDisposable
             // A clock that was wrong is still so by as long as the answer took, and the first one may take seconds: as long as a lease.
             if (!_clock.Set(DateTimeOffset.FromUnixTimeMilliseconds(told.Time), _clock.GetElapsedTime(started)) || question == MostQuestions)
                 return told;
+        }
+    }
+
+    /// <summary>It is told to a machine with a certificate alone.</summary>
+    public async Task<string> GenesisAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await SendAsync(HttpMethod.Get, "genesis", null, cancellationToken)).GetRawText();
+        }
+        catch (JoinRefusedException refused)
+        {
+            throw new HttpRequestException($"{Address}: {refused.Message}", refused);   // it may be behind: governance says who belongs to the mesh
         }
     }
 

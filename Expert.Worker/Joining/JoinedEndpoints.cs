@@ -12,9 +12,13 @@ internal static class JoinedEndpoints
 {
     private const int MostTextBytes = 4 << 20, MostReasonBytes = 2000;
 
-    public static void MapJoined(this WebApplication app)
+    public static void MapJoined(this WebApplication app, Entrance entrance)
     {
-        app.MapGet("/experts", ([FromServices] JoinedExperts experts) => experts.Describe());
+        app.MapGet("/experts", (HttpRequest request, [FromServices] JoinedExperts experts) =>
+        {
+            entrance.OnGateways([.. request.Query["gateway"].OfType<string>()]);
+            return experts.Describe();
+        });
         app.MapPost("/experts/{name}/embedding", EmbedAsync);
         app.MapGet("/experts/{name}/identity", async (string name, [FromServices] ExpertHost host, [FromServices] ModelIdentities identities) =>
             Find(host, name) is { } expert ? Results.Text(await identities.OfAsync(expert)) : Results.NotFound());

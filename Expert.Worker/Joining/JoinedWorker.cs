@@ -3,6 +3,7 @@ using Expert.Worker.Hosting;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
+using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Http.Joining;
@@ -24,7 +25,7 @@ public static class JoinedWorker
 {
     /// <summary>Until it is cancelled.</summary>
     /// <param name="say">Gets what happens, a line each, for people.</param>
-    /// <exception cref="JoinRefusedException">The mesh does not let it in, or puts it out.</exception>
+    /// <exception cref="JoinRefusedException">The mesh does not let it in or puts it out, or it has no model that runs.</exception>
     /// <exception cref="HttpRequestException">No gateway is reached.</exception>
     /// <exception cref="InvalidDataException">The folder is another mesh's, or damaged.</exception>
     public static async Task RunAsync(JoinOptions options, Action<string> say, CancellationToken cancellationToken)
@@ -39,26 +40,33 @@ public static class JoinedWorker
         var facts = await entrance.ReachAsync(isNew: options.Token is not null, cancellationToken);
         var listener = new DialledListener();
         await using var app = Build(options, joined, specs, facts, clock, listener);
+        app.MapJoined(entrance);
         var experts = app.Services.GetRequiredService<JoinedExperts>();
-        experts.Load();
-        // Models load while the mesh lets the machine in.
-        await app.StartAsync(cancellationToken);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var telling = TellAsync(experts, joined.Mesh, say, clock, end.Token);
+        experts.Load();   // while the mesh lets the machine in
+        // Not the caller's token: the connections have to outlast the steps that still run when it leaves.
+        using var end = new CancellationTokenSource();
+        Task[] running = [TellAsync(experts, app.Services.GetRequiredService<IMeshNode>(), joined.Mesh, say, clock, end.Token), EnterAsync(end.Token)];
         try
         {
-            await entrance.JoinAsync([.. specs.Select(s => s.Id)], options.Token, cancellationToken);
-            await entrance.ServeAsync(listener, end.Token);
+            await await Task.WhenAny(running).WaitAsync(cancellationToken);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            say("Leaving: what is being answered is answered first.");
+            say("Leaving the mesh.");
         }
         finally
         {
+            await app.Services.GetRequiredService<ExpertHost>().DrainAsync();
             await end.CancelAsync();
-            await telling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await app.StopAsync(CancellationToken.None);
+        }
+
+        async Task EnterAsync(CancellationToken ended)
+        {
+            await entrance.JoinAsync([.. specs.Select(s => s.Id)], options.Token, ended);
+            await app.StartAsync(ended);   // only now, with the genesis: it is governed from its first answer on
+            await entrance.ServeAsync(listener, ended);
         }
     }
 
@@ -100,22 +108,25 @@ public static class JoinedWorker
         });
         var app = builder.Build();
         app.UseRouting();
-        app.MapJoined();
         return app;
     }
 
     /// <summary>Says once of each expert what it waits for, and when the mesh asks it.</summary>
-    private static async Task TellAsync(JoinedExperts experts, string mesh, Action<string> say, TimeProvider time, CancellationToken cancellationToken)
+    /// <exception cref="JoinRefusedException">None of them can run here.</exception>
+    private static async Task TellAsync(JoinedExperts experts, IMeshNode node, string mesh, Action<string> say, TimeProvider time, CancellationToken cancellationToken)
     {
         var told = new Dictionary<ExpertId, string>();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100), time);
         while (await timer.WaitForNextTickAsync(cancellationToken))
+        {
+            var isHopeless = experts.All.All(e => e.IsRefused);   // before the reasons are said, so that none is missed
             foreach (var expert in experts.All)
             {
                 var status = expert.Describe("", null);
                 var now = status switch
                 {
                     { State: ExpertState.Refused } => $"{status.Id} cannot run here: {status.Reason}",
+                    { State: ExpertState.Ready } when node.IsHalted => $"People have halted the mesh: {status.Id} answers nobody until they resume it.",
                     { State: ExpertState.Ready } when experts.RejectionOf(expert) is { } reason => $"The mesh does not take {status.Id}: {reason}",
                     { State: ExpertState.Ready } when expert.HasStreams => $"{status.Id} answers in the mesh '{mesh}'. Ctrl+C leaves it.",
                     { State: ExpertState.Ready, Model: { } card } => card.TokensPerSecond > 0 ? $"{status.Id} is loaded: {card.TokensPerSecond:0} tokens/s." : $"{status.Id} is loaded.",
@@ -124,5 +135,8 @@ public static class JoinedWorker
                 if (now is not null && told.GetValueOrDefault(status.Id) != now)
                     say(told[status.Id] = now);
             }
+            if (isHopeless)
+                throw new JoinRefusedException("No model of this machine can run. Type the same command with other --models.");
+        }
     }
 }

@@ -65,7 +65,7 @@ internal static class GovernanceServices
         services.AddSingleton<Trials>().AddSingleton<Probing>().AddSingleton<RoutingEvaluation>().AddSingleton<Revisions>().AddSingleton<ProposalViews>().AddSingleton<Decider>().AddSingleton<ProposalOffice>().AddSingleton<HaltOffice>().AddSingleton<SelfRecorder>().AddSingleton<OverrideOffice>();
         services.AddSingleton<AuditRecorder>().AddSingleton<RulingRecorder>().AddSingleton<Gateways>().AddSingleton<MachineOffice>();
         services.AddHostedService<Beginning>();
-        services.AddSingleton<Cosigning>().AddHostedService(provider => provider.GetRequiredService<Cosigning>());
+        services.AddSingleton<NewsDelivery>().AddSingleton<Cosigning>().AddHostedService(provider => provider.GetRequiredService<Cosigning>());
         services.AddHostedService<HaltCatchUp>().AddSingleton<IRequiredWorkflows, DueWorkflows>();
         services.AddHealthChecks().AddCheck<LedgerHealth>("ledger");
         var store = builder.Configuration[$"{ServiceOptions.Section}:StateStore"] ?? new ServiceOptions().StateStore;

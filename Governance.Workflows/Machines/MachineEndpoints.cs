@@ -39,7 +39,7 @@ internal static class MachineEndpoints
         group.MapPost("machines", JoinAsync).AcceptsNote().WithSummary("A machine joins, or has other experts; signed by it, and the first time with its invitation's key.").Refuses();
         group.MapPost("machines/revocations", RevokeAsync).AcceptsNote().WithSummary("Puts a machine out; signed by a member with admin or oncall.").Refuses();
         group.MapPost("certificates", CertifyAsync).AcceptsNote().WithSummary("A certificate for a day, for a node or a machine that signs the request.").Refuses();
-        group.MapPost("gateways", Report).AcceptsNote().WithSummary("A gateway says where it is and which machines it has.").Refuses();
+        group.MapPost("gateways", Report).AcceptsNote().WithSummary("A gateway says where it is and which machines it has; it is told where all are.").Refuses();
     }
 
     private static async Task<Ok<MachineRecords>> ListAsync(GovernanceLedger ledger, MachineOffice office, Gateways gateways, TimeProvider time, CancellationToken cancellationToken)
@@ -64,11 +64,11 @@ internal static class MachineEndpoints
     private static async Task<Ok<CertificateAnswer>> CertifyAsync(HttpRequest request, MachineOffice office, Gateways gateways, CancellationToken cancellationToken) =>
         TypedResults.Ok(new CertificateAnswer(Convert.ToBase64String(await office.CertifyAsync(await Notes.ReadAsync(request), cancellationToken)), [.. gateways.Known.Select(g => g.Address)]));
 
-    private static async Task<NoContent> Report(HttpRequest request, Gateways gateways, Cosigning cosigning)
+    private static async Task<Ok<string[]>> Report(HttpRequest request, Gateways gateways, NewsDelivery news)
     {
         // A machine may answer from the first head that it has: it need not wait for the next round.
-        cosigning.Greet(gateways.Take(await Notes.ReadAsync(request)));
-        return TypedResults.NoContent();
+        news.Greet(gateways.Take(await Notes.ReadAsync(request)));
+        return TypedResults.Ok(gateways.Known.Select(g => g.Address).ToArray());
     }
 
     private static Ok<MachineAnswer> Answer(string machine, GovernanceLedger ledger) => TypedResults.Ok(new MachineAnswer(machine, ledger.State.Configuration!.Version));

@@ -23,11 +23,20 @@ public sealed class MeshSettingsTests
         Assert.Equal("sk-of-another", MeshSettings.Read(new ConfigurationBuilder().AddInMemoryCollection(given).Build(), Path.GetTempPath()).ApiKeyOfModel);
     }
 
-    private static Dictionary<string, object> Passed(Dictionary<string, string?> given)
+    [Theory, InlineData("home.example:9443", "home.example:9444"), InlineData("home.example", "home.example"), InlineData("[2001:db8::1]", "[2001:db8::1]")]
+    public void The_second_gateway_is_dialled_at_the_next_port(string host, string second)
+    {
+        var passed = Passed(new() { ["Mesh:Gateway:Host"] = host }, worker: 1);
+        Assert.Equal((second, "8444"), (passed["Mesh__Gateway__Host"], passed["Mesh__Gateway__Port"]));
+    }
+
+    private static Dictionary<string, object> Passed(Dictionary<string, string?> given, int worker = 0)
     {
         var settings = MeshSettings.Read(new ConfigurationBuilder().AddInMemoryCollection(given).Build(), Path.GetTempPath());
         var environment = new Dictionary<string, object>();
-        settings.PassOn(new(new DistributedApplicationExecutionContext(DistributedApplicationOperation.Run), new ContainerResource("router"), environment));
+        var context = new EnvironmentCallbackContext(new(DistributedApplicationOperation.Run), new ContainerResource("worker"), environment);
+        settings.PassOn(context);
+        settings.PassOnGateway(context, worker);
         return environment;
     }
 }

@@ -1,4 +1,7 @@
+using System.Net;
 using Mesh.EndToEnd.Tests.Halting;
+using Mesh.Governance.Http.Joining;
+using Mesh.Testing.Hub;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -40,17 +43,42 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         }
     }
 
-    /// <summary>Anybody can see who is in the mesh, and by whose word.</summary>
+    [SkippableFact]
+    public async Task A_machine_whose_model_is_none_says_so_and_comes_back_with_two_others_one_of_them_by_name()
+    {
+        Skip.If(mesh.Missing is not null, mesh.Missing);
+        var (token, broken) = (await mesh.InviteAsync("lee"), Path.Combine(_folder, "page.gguf"));
+        await File.WriteAllTextAsync(broken, "<html>Not found</html>");
+        await using (var first = new JoinedProcess(_folder, token, models: broken))
+        {
+            Assert.Equal(1, await first.ExitAsync(Limit));
+            await first.SaysAsync("lee cannot run here", Limit);
+        }
+        await using var hub = await StandInHub.StartAsync();
+        hub.Add("ada/sums-GGUF", "sums.gguf", await File.ReadAllBytesAsync(JoinedProcess.Model));
+        string[] launcher = ["env", $"HF_HOME={_folder}/hub", $"HF_ENDPOINT={hub.Url}", "HF_TOKEN="];
+        await using var machine = new JoinedProcess(_folder, token, launcher, $"hf:ada/sums-GGUF/sums.gguf;{JoinedProcess.Model}");
+        await mesh.AnswersAsync("lee.sums", machine);
+        await mesh.AnswersAsync("lee.arithmetic", machine);
+    }
+
+    /// <summary>Its users can see who is in the mesh, and by whose word. Who only reaches a gateway cannot.</summary>
     [SkippableFact]
     public async Task Who_is_invited_and_who_joined_is_on_record()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
-        _ = await mesh.InviteAsync("kim");
+        var token = JoinToken.Parse(await mesh.InviteAsync("kim"));
         var records = await mesh.MachinesAsync();
         Assert.Contains(records.GetProperty("invitations").EnumerateArray(), i => i.GetProperty("machine").GetString() == "kim" && i.GetProperty("member").GetString() == "ada");
         Assert.Equal(2, records.GetProperty("gateways").GetArrayLength());
         var (code, said) = await MeshTool.RunAsync(mesh.Data, "invite", "--name", "kim.b", "--url", mesh.Router.BaseAddress!.ToString());
         Assert.True(code != 0 && said.Contains("a machine's name is", StringComparison.Ordinal), said);
+        (code, said) = await MeshTool.RunAsync(mesh.Data, "invite", "--name", "code", "--url", mesh.Router.BaseAddress.ToString());
+        Assert.True(code == 1 && said.Contains("The mesh has an expert 'code'", StringComparison.Ordinal), said);
+
+        using var passerBy = new HttpClient(new SocketsHttpHandler { SslOptions = new() { RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null } });
+        Assert.DoesNotContain("ada", await passerBy.GetStringAsync($"https://{token.Gateways[0]}/mesh"));
+        Assert.Equal(HttpStatusCode.Unauthorized, (await passerBy.GetAsync($"https://{token.Gateways[0]}/genesis")).StatusCode);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

@@ -7,15 +7,15 @@ using Mesh.Testing.Sidecars;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>A mesh whose two workers take in machines that join.</summary>
-public abstract class JoinableMesh(string sidecar, int gateway, string address = "127.0.0.1")
-    : MeshFixture($"--Mesh:Sidecar={sidecar}", $"--Mesh:Gateway:Address={address}", $"--Mesh:Gateway:Port={gateway}")
+public abstract class JoinableMesh(string sidecar, int gateway, string address = "127.0.0.1", string transport = "direct")
+    : MeshFixture($"--Mesh:Sidecar={sidecar}", $"--Mesh:Gateway:Address={address}", $"--Mesh:Gateway:Port={gateway}", $"--Mesh:Transport={transport}")
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     private string Url => Router.BaseAddress!.ToString();
 
     /// <summary>One with a free neighbour, for the second worker.</summary>
-    protected static int TwoPorts() => Enumerable.Range(0, 1000).Select(_ => Ports.Free(1)[0]).First(port => Ports.AreFree(port, port + 1));
+    internal static int TwoPorts() => Enumerable.Range(0, 1000).Select(_ => Ports.Free(1)[0]).First(port => Ports.AreFree(port, port + 1));
 
     /// <returns>The token of a new invitation.</returns>
     internal async Task<string> InviteAsync(string name, params string[] more)
@@ -59,45 +59,10 @@ public abstract class JoinableMesh(string sidecar, int gateway, string address =
     }
 }
 
-public sealed class JoinableOnTheEmbeddedSidecar() : JoinableMesh("embedded", TwoPorts());
+/// <summary>Over actors; the tests between hosts have this sidecar with direct streams.</summary>
+public sealed class JoinableOnTheEmbeddedSidecar() : JoinableMesh("embedded", TwoPorts(), transport: "actor");
 
 public sealed class JoinableOnDaprd() : JoinableMesh("daprd", TwoPorts())
 {
     public override string? Missing => RealDapr.Missing;
-}
-
-/// <summary>`mesh join` in a process of its own, as on another machine.</summary>
-/// <param name="folder">For what the machine keeps.</param>
-/// <param name="token">Null: it has joined before.</param>
-/// <param name="launcher">What starts it, as on another host.</param>
-internal sealed class JoinedProcess(string folder, string? token, params string[] launcher) : IAsyncDisposable
-{
-    private const int CtrlC = 2;
-    public static readonly string Model = Path.Combine(Checkout.Root, "models", "arithmetic.gguf");
-    private readonly ChildProcess _process = Start([.. launcher, "dotnet", MeshTool.Program, "join", "--models", Model, "--data", folder], token, folder);
-
-    public int? ExitCode => _process.ExitCode;
-
-    public string Said => string.Join('\n', _process.Lines);
-
-    public void Kill() => _process.Kill();
-
-    /// <summary>As Ctrl+C does.</summary>
-    public void Interrupt() => Assert.Equal(0, MeshFixture.Kill(_process.Id, CtrlC));
-
-    public ValueTask DisposeAsync() => _process.DisposeAsync();
-
-    /// <returns>Its exit code, once it has one.</returns>
-    public async Task<int> ExitAsync(TimeSpan limit)
-    {
-        await MeshFixture.Eventually(() => Task.FromResult(ExitCode is not null), "the machine has given up", limit);
-        return ExitCode!.Value;
-    }
-
-    /// <summary>Waits for words, which may come on several lines, and after its end.</summary>
-    public Task SaysAsync(string words, TimeSpan limit) =>
-        MeshFixture.Eventually(() => Task.FromResult(Said.ReplaceLineEndings(" ").Contains(words, StringComparison.Ordinal)), $"it says '{words}'", limit);
-
-    private static ChildProcess Start(string[] command, string? token, string folder) =>
-        new(command[0], token is null ? command[1..] : [.. command[1..], token], Directory.CreateDirectory(folder).FullName, [], comesBack: false);
 }

@@ -106,6 +106,13 @@ internal sealed class People(HttpClient router, string data)
                 Assert.Equal((HttpStatusCode.OK, null), await VoteAsync(voter, hash, VoteChoice.Approve));
     }
 
+    public async Task RevokeAsync(string member, string machine)
+    {
+        using var key = Key(member);
+        var revocation = SignedAct.Sign(new MachineRevocation(Mesh, member, machine, "a test", Now, Nonce), key);
+        Assert.Equal((HttpStatusCode.OK, null), await PostAsync("/governance/machines/revocations", revocation.Note));
+    }
+
     /// <returns>The halt's id.</returns>
     public async Task<string> HaltAsync(string requester)
     {

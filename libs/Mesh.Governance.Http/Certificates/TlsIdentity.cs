@@ -52,9 +52,6 @@ public sealed class TlsIdentity : IDisposable
         _certificate = Usable(whole);   // connections that use the old one keep it
     }
 
-    /// <summary>How long until the next one is asked for: half of what is left.</summary>
-    public TimeSpan RenewIn(DateTimeOffset now) => Certificate is { } held && (held.NotAfter.ToUniversalTime() - now.UtcDateTime) / 2 is var half && half > TimeSpan.Zero ? half : TimeSpan.Zero;
-
     public void Dispose()
     {
         _certificate?.Dispose();

@@ -21,7 +21,8 @@ public sealed record GenesisDocument(string Mesh, string Log, MeshConfiguration 
 
     internal bool IsSame(GenesisDocument other) => ToJson() == other.ToJson();
 
-    internal string ToJson() => JsonSerializer.Serialize(this, GenesisJson.Default.GenesisDocument);
+    /// <summary>As <c>genesis.json</c> has it.</summary>
+    public string ToJson() => JsonSerializer.Serialize(this, GenesisJson.Default.GenesisDocument);
 
     /// <exception cref="FormatException">It contradicts itself.</exception>
     internal GenesisDocument Checked()

@@ -17,8 +17,11 @@ public sealed record JoinToken(string Mesh, string Machine, string Authority, st
     /// <summary>It says what it is, so that people and filters of secrets know it.</summary>
     public const string Prefix = "mesh-join-";
 
+    /// <summary>That a token names, and that a machine keeps.</summary>
+    public const int MostGateways = 16;
+
     private const byte Version = 1;
-    private const int MostCharacters = 4096, MostGateways = 16, HashBytes = 32, CheckBytes = 4;
+    private const int MostCharacters = 4096, HashBytes = 32, CheckBytes = 4;
 
     public SigningKey Key => SigningKey.FromSeed(Machine, Seed);
 

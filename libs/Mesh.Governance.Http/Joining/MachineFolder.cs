@@ -38,6 +38,9 @@ public sealed class MachineFolder : IDisposable
     /// <summary>The machine's own.</summary>
     public SigningKey Key { get; }
 
+    /// <summary>Whether the mesh has ever let this machine in: only then is it told the genesis.</summary>
+    public bool WasAdmitted => File.Exists(GenesisPath);
+
     private string GenesisPath => Path.Combine(Folder, "governance", "genesis.json");
 
     /// <summary>The mesh that this folder belongs to; null: none yet.</summary>
@@ -58,17 +61,15 @@ public sealed class MachineFolder : IDisposable
         }
     }
 
-    /// <summary>For a machine that was invited. A folder that has joined the same mesh under this name stays as it is.</summary>
+    /// <summary>For a machine that was invited. It keeps its key where it has joined the same mesh under this name.</summary>
     /// <exception cref="InvalidDataException">The folder belongs to another mesh or machine.</exception>
     public static MachineFolder Make(string folder, JoinToken token)
     {
-        if (Open(folder) is { } there)
-        {
-            if ((there.Joined.Mesh, there.Joined.Machine, there.Joined.Authority) == (token.Mesh, token.Machine, token.Authority))
-                return there;
-            there.Dispose();
-            throw new InvalidDataException($"{folder} belongs to the machine '{there.Joined.Machine}' of the mesh '{there.Joined.Mesh}'. Join with --data and another folder, or remove this one if that is over.");
-        }
+        // A token that was refused binds the folder to nothing.
+        using (var there = Open(folder))
+            if (there is { WasAdmitted: true, Joined: var old } && (old.Mesh, old.Machine, old.Authority) != (token.Mesh, token.Machine, token.Authority))
+                throw new InvalidDataException($"{folder} belongs to the machine '{old.Machine}' of the mesh '{old.Mesh}'. "
+                    + "Join with --data and another folder, or remove this one if that is over.");
         OwnerOnly.MakeFolder(folder);
         var made = new MachineFolder(folder, new(JoinedMesh.Format, token.Mesh, token.Machine, token.Authority, token.Gateways));
         made.Save();
@@ -76,7 +77,7 @@ public sealed class MachineFolder : IDisposable
     }
 
     /// <summary>The gateways of now; without any the known ones stay.</summary>
-    public void Keep(IReadOnlyList<string> gateways)
+    public void KeepGateways(IReadOnlyList<string> gateways)
     {
         if (gateways.Count == 0 || gateways.SequenceEqual(Joined.Gateways))
             return;
@@ -84,12 +85,12 @@ public sealed class MachineFolder : IDisposable
         Save();
     }
 
-    /// <summary>The trust root, from the first gateway that was reached.</summary>
+    /// <summary>The trust root, as <c>genesis.json</c> has it.</summary>
     /// <exception cref="InvalidDataException">It is none, or not the one that is known.</exception>
-    public void Keep(MeshFacts facts)
+    public void KeepGenesis(string genesis)
     {
         var unfinished = GenesisPath + ".told";
-        DurableFile.Write(unfinished, System.Text.Encoding.UTF8.GetBytes(facts.Genesis));
+        DurableFile.Write(unfinished, System.Text.Encoding.UTF8.GetBytes(genesis));
         var told = GenesisFile.Read(unfinished)!;
         File.Delete(unfinished);
         if (told.Mesh != Joined.Mesh || GenesisFile.Read(GenesisPath) is { } known && !known.IsSame(told))

@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Expert.Worker.Joining;
+using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Joining;
 using Mesh.Ledger.Signing;
 using Mesh.Testing;
+using Mesh.Testing.Sidecars;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -27,7 +29,7 @@ public sealed class EntranceTests : IAsyncLifetime
     private readonly SigningKey _node = SigningKey.Create("worker-1");
     private readonly TlsIdentity _gateway, _own;
     private readonly MeshAuthority _authority;
-    private readonly ConcurrentQueue<int> _tunnels = [], _certificates = [];
+    private readonly ConcurrentQueue<int> _tunnels = [], _certificates = [], _joins = [];
     private readonly TaskCompletionSource _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly WebApplication _app;
     private Func<long> _tell = () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
@@ -46,7 +48,8 @@ public sealed class EntranceTests : IAsyncLifetime
             https.AllowAnyClientCertificate();
         })));
         _app = builder.Build();
-        _app.MapGet("/mesh", () => new MeshFacts("", _tell(), 5, 1));
+        _app.MapGet("/mesh", () => new MeshFacts(_tell(), 5, 1));
+        _app.MapPost("/machines", () => Results.Problem("governance says so", statusCode: _joins.TryDequeue(out var status) ? status : 500));
         _app.MapPost("/certificates", CertifyAsync);
         _app.MapGet("/tunnel", (HttpContext context, CancellationToken cancellationToken) => OpenAsync(context, cancellationToken));
     }
@@ -71,6 +74,35 @@ public sealed class EntranceTests : IAsyncLifetime
         _certificates.Enqueue(404);
         var refused = await Assert.ThrowsAsync<JoinRefusedException>(() => ServeAsync(CancellationToken.None).WaitAsync(Limit));
         Assert.Equal("governance says 404", refused.Message);
+    }
+
+    /// <summary>Else the mesh would never hear of the other models that it has come back with.</summary>
+    [Fact]
+    public async Task One_that_comes_back_while_governance_is_away_waits_for_its_word()
+    {
+        _own.Take(Issue(SignedNote.Sign(_own.OrderOf("lab", "sam"), _node).ToString(), _node, isMachine: true));
+        _joins.Enqueue(503);
+        _joins.Enqueue(404);
+        var joining = EnterAsync(Address, entrance => entrance.JoinAsync([ExpertId.Parse("sam.code")], null, CancellationToken.None));
+        Assert.Equal("governance says so", (await Assert.ThrowsAsync<JoinRefusedException>(() => joining.WaitAsync(Limit))).Message);
+    }
+
+    [Fact]
+    public async Task A_gateway_that_it_hears_of_later_is_dialled_and_kept()
+    {
+        using var leave = new CancellationTokenSource();
+        var gone = $"127.0.0.1:{Ports.Free(1)[0]}";
+        var serving = EnterAsync(gone, entrance =>
+        {
+            var dialling = entrance.ServeAsync(new(), leave.Token);
+            entrance.OnGateways([Address]);
+            return dialling;
+        });
+        Assert.Same(_connected.Task, await Task.WhenAny(serving, _connected.Task).WaitAsync(Limit));
+        await leave.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+        using var folder = MachineFolder.Open(Path.Combine(_folder.Path, "sam"))!;
+        Assert.Equal([gone, Address], folder.Joined.Gateways);
     }
 
     /// <summary>It is hours ahead, and the first connection takes as long as half a lease.</summary>
@@ -106,11 +138,13 @@ public sealed class EntranceTests : IAsyncLifetime
 
     private string Address => new Uri(_app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First()).Authority;
 
-    private async Task ServeAsync(CancellationToken cancellationToken)
+    private Task ServeAsync(CancellationToken cancellationToken) => EnterAsync(Address, entrance => entrance.ServeAsync(new(), cancellationToken));
+
+    private async Task EnterAsync(string gateway, Func<Entrance, Task> enter)
     {
-        using var folder = MachineFolder.Make(Path.Combine(_folder.Path, "sam"), new("lab", "sam", _authority.Fingerprint, new('0', 64), new byte[32], [Address]));
+        using var folder = MachineFolder.Make(Path.Combine(_folder.Path, "sam"), new("lab", "sam", _authority.Fingerprint, new('0', 64), new byte[32], [gateway]));
         using var entrance = new Entrance(folder, new("lab", _authority.Fingerprint), _own, new(TimeProvider.System), _ => { });
-        await entrance.ServeAsync(new(), cancellationToken);
+        await enter(entrance);
     }
 
     private async Task<IResult> CertifyAsync(HttpRequest request)

@@ -54,11 +54,11 @@ internal sealed partial class Cable : IDisposable
     {
         var line = Channel.CreateUnbounded<(byte[] Packet, long At)>();
         // Threads of their own: the pool is busy with the mesh.
-        new Thread(() => Read(from, line.Writer)) { IsBackground = true }.Start();
+        new Thread(() => Read(from, to, line.Writer)) { IsBackground = true }.Start();
         new Thread(() => Write(to, line.Reader)) { IsBackground = true }.Start();
     }
 
-    private void Read(Stream from, ChannelWriter<(byte[] Packet, long At)> line)
+    private void Read(Stream from, Stream to, ChannelWriter<(byte[] Packet, long At)> line)
     {
         var buffer = new byte[MostPacketBytes];
         try
@@ -66,7 +66,11 @@ internal sealed partial class Cable : IDisposable
             while (true)
             {
                 var length = from.Read(buffer);
-                if (Random.Shared.NextDouble() >= Loss)
+                if (Random.Shared.NextDouble() < Loss)
+                    continue;
+                if (Delay == TimeSpan.Zero)
+                    Deliver(to, buffer.AsSpan(0, length));   // waking another thread would be a delay
+                else
                     line.TryWrite((buffer[..length], Stopwatch.GetTimestamp()));
             }
         }
@@ -83,15 +87,20 @@ internal sealed partial class Cable : IDisposable
             {
                 if (Delay - Stopwatch.GetElapsedTime(next.At) is var rest && rest > TimeSpan.Zero)
                     Thread.Sleep(rest);
-                try
-                {
-                    to.Write(next.Packet);
-                }
-                catch (Exception gone) when (gone is IOException or ObjectDisposedException)
-                {
-                    // That end is down: what is sent to it is lost.
-                }
+                Deliver(to, next.Packet);
             }
+    }
+
+    private static void Deliver(Stream to, ReadOnlySpan<byte> packet)
+    {
+        try
+        {
+            to.Write(packet);
+        }
+        catch (Exception gone) when (gone is IOException or ObjectDisposedException)
+        {
+            // That end is down: what is sent to it is lost.
+        }
     }
 
     [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Http.Json;
 using Mesh.Governance.Http.Joining;
 using Xunit.Abstractions;
-using Xunit.Sdk;
 
 namespace Mesh.EndToEnd.Tests.Hosts;
 
@@ -121,6 +121,24 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
     }
 
     [SkippableFact]
+    public async Task A_halt_and_its_end_reach_it()
+    {
+        Skip.If(mesh.Missing is not null, mesh.Missing);
+        await using var machine = await JoinAsync("halted");
+        var people = await new People(mesh.Router, mesh.Data).ReadyAsync(Limit);
+        try
+        {
+            await people.HaltAsync("ben");
+            await machine.SaysAsync("People have halted the mesh", Limit);
+        }
+        finally
+        {
+            await people.ResumeAllAsync(Limit);
+        }
+        await mesh.AnswersAsync("halted", machine);
+    }
+
+    [SkippableFact]
     public async Task A_gateway_is_killed_and_it_answers_over_the_other_one()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
@@ -167,7 +185,8 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
         var token = await mesh.InviteAsync("guest");
         await RefusedAsync("cut", token[..^9], 2, "This token is not whole.");
         await RefusedAsync("foreign", (JoinToken.Parse(token) with { Authority = new('0', 64) }).ToString(), 3, "is no gateway of this mesh");
-        await using (var machine = new JoinedProcess(Path.Combine(_folder, "guest"), token, mesh.Home.Launcher))
+        // A folder in which a token was refused takes the next one.
+        await using (var machine = new JoinedProcess(Path.Combine(_folder, "foreign"), token, mesh.Home.Launcher))
             await mesh.AnswersAsync("guest", machine);
         await RefusedAsync("copy", token, 1, "This invitation was used.");
         Assert.Equal(0, (await mesh.RevokeAsync("guest")).Code);
@@ -178,37 +197,60 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
         await RefusedAsync("tardy", token, 1, "This invitation has expired.");
     }
 
-    /// <summary>Machines come and go: one joins by its token, comes back nine times without, and is put out. <c>MESH_TEST_JOINS</c> says how often.</summary>
+    /// <summary>Each is a new machine with a token of its own, and is put out again. <c>MESH_TEST_JOINS</c> says how many.</summary>
     [SkippableFact]
     public async Task Every_join_ends_in_an_answer()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
         var count = int.Parse(Environment.GetEnvironmentVariable("MESH_TEST_JOINS") ?? "3", CultureInfo.InvariantCulture);
-        var (seconds, failed) = (new List<double>(), 0);
-        for (var i = 0; i < count; i++)
+        var (joins, revocations) = (new List<double>(), new List<double>());
+        var people = await new People(mesh.Router, mesh.Data).ReadyAsync(Limit);
+        foreach (var name in Enumerable.Range(1, count).Select(i => $"guest-{i}"))
         {
-            var (name, isNew) = ($"guest-{i / 10}", i % 10 == 0);
-            var token = isNew ? await mesh.InviteAsync(name) : null;
-            var began = Stopwatch.GetTimestamp();
-            await using var machine = new JoinedProcess(Path.Combine(_folder, name), token, mesh.Home.Launcher);
-            try
-            {
-                await mesh.AnswersAsync(name, machine);
-                seconds.Add(Stopwatch.GetElapsedTime(began).TotalSeconds);
-                machine.Interrupt();
-                Assert.Equal(0, await machine.ExitAsync(Limit));
-            }
-            catch (XunitException fault)
-            {
-                failed++;
-                Say($"{i}: {fault.Message}");
-            }
-            if (i % 10 == 9)
-                await mesh.RevokeAsync(name);
+            await using var machine = await JoinAsync(name);
+            joins.Add(machine.Age.TotalSeconds);
+            var (began, gone) = (_clock.Elapsed, GoneAsync(name));
+            await people.RevokeAsync("ada", name);
+            revocations.Add((await gone - began).TotalSeconds);
         }
-        seconds.Sort();
-        Say($"{count - failed} of {count} joins worked. From `mesh join` to an answer: median {seconds[seconds.Count / 2]:0.0} s, worst {seconds[^1]:0.0} s.");
-        Assert.Equal(0, failed);
+        Say($"{count} joins. From `mesh join` to a whole answer: {Spread(joins)} s; {joins.Count(seconds => seconds <= 5)} took at most 5 s.");
+        Say($"From sending the revocation until the router has no such expert: {Spread(revocations)} s.");
+    }
+
+    /// <summary>In turns, so that both meet the same load. <c>MESH_TEST_ROUNDS</c> says how often; the first third only warms up.</summary>
+    [SkippableFact]
+    public async Task It_writes_what_a_worker_with_its_model_writes_and_leaves_on_Ctrl_C()
+    {
+        Skip.If(mesh.Missing is not null, mesh.Missing);
+        var rounds = int.Parse(Environment.GetEnvironmentVariable("MESH_TEST_ROUNDS") ?? "3", CultureInfo.InvariantCulture);
+        await using var machine = await JoinAsync("twin", "--own");
+        var times = new List<(double Worker, double Machine)>();
+        for (var round = 0; round < rounds; round++)
+            times.Add((await TimeOfATokenAsync("arithmetic"), await TimeOfATokenAsync("twin")));
+        times = times[(rounds / 3)..];
+        Say($"A token of the worker: {Spread(times.Select(t => t.Worker))} ms. Of the machine: {Spread(times.Select(t => t.Machine))} ms.");
+        Say($"The machine takes longer by: {Spread(times.Select(t => t.Machine - t.Worker))} ms.");
+        machine.Interrupt();
+        Assert.Equal(0, await machine.ExitAsync(Limit));
+    }
+
+    /// <returns>Milliseconds. Without drafts every token goes there and back.</returns>
+    private async Task<double> TimeOfATokenAsync(string model)
+    {
+        const int Tokens = 128;
+        var messages = new[] { new { role = "user", content = "What is 17 + 25?" } };
+        var request = new { model, messages, temperature = 0, max_tokens = Tokens, ignore_eos = true, mesh = new { speculation = 0 } };
+        var began = _clock.Elapsed;
+        using var response = await mesh.Router.PostAsJsonAsync("/v1/chat/completions", request);
+        var (answer, took) = (await response.Content.ReadAsStringAsync(), _clock.Elapsed - began);
+        Assert.True(answer.Contains("17 + 25 = 42") && answer.Contains($"\"completion_tokens\":{Tokens}"), answer);
+        return took.TotalMilliseconds / Tokens;
+    }
+
+    private static string Spread(IEnumerable<double> values)
+    {
+        var sorted = values.Order().ToArray();
+        return $"least {sorted[0]:0.00}, median {sorted[sorted.Length / 2]:0.00}, most {sorted[^1]:0.00}";
     }
 
     /// <summary>An answer that each expert has a part in, the machine's too.</summary>
@@ -227,12 +269,11 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
     private async Task<JoinedProcess> JoinAsync(string name, string[] invitation, params string[] launcher)
     {
         var token = await mesh.InviteAsync(name, invitation);
-        var began = _clock.Elapsed;
         var machine = new JoinedProcess(Path.Combine(_folder, name), token, [.. mesh.Home.Launcher, .. launcher]);
         try
         {
             await mesh.AnswersAsync(name, machine);
-            Say($"'{name}' answered {(_clock.Elapsed - began).TotalSeconds:0.0} s after `mesh join`.");
+            Say($"'{name}' answered {machine.Age.TotalSeconds:0.0} s after `mesh join`.");
             return machine;
         }
         catch

@@ -46,18 +46,6 @@ public sealed class MeshTrustTests : IDisposable
     }
 
     [Fact]
-    public void The_next_certificate_is_asked_for_at_half_time()
-    {
-        using var identity = new TlsIdentity(Path.Combine(_folder.Path, "tls.pem"));
-        Assert.Equal(TimeSpan.Zero, identity.RenewIn(_clock.GetUtcNow()));
-        using var authority = Open("lab");
-        identity.Take(Issue(authority, identity, isMachine: true));
-        Assert.Equal(MeshAuthority.Validity / 2, identity.RenewIn(_clock.GetUtcNow()));
-        _clock.Advance(MeshAuthority.Validity * 2);
-        Assert.Equal(TimeSpan.Zero, identity.RenewIn(_clock.GetUtcNow()));
-    }
-
-    [Fact]
     public void A_damaged_root_is_named()
     {
         File.WriteAllText(Path.Combine(_folder.Path, "authority.pem"), "nothing");

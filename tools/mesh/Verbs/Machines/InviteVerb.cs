@@ -31,6 +31,10 @@ internal static class InviteVerb
             if (known.Gateways.Count == 0)
                 throw new ToolException(ExitCode.Refused, "No worker of this mesh takes machines in. Start the mesh with Mesh__Gateway__Address=ADDRESS, an address of this machine that the other one reaches.");
             var (machine, seed) = (arguments.GetValue(name)!, RandomNumberGenerator.GetBytes(32));
+            // A machine replaces nobody's expert, so it would join and never be asked.
+            var experts = client.Read(await client.GetAsync("mesh/experts", cancellationToken), AnswerJson.Default.ExpertsAnswer).Experts;
+            if (configuration.FindMachine(machine) is null && experts.Any(e => e.Id == machine))
+                throw new ToolException(ExitCode.Refused, $"The mesh has an expert '{machine}'. Give the machine another name.");
             var until = terminal.Now + (long)(arguments.GetValue(expires) ?? DefaultValidity).TotalSeconds;
             var signed = SignedAct.Sign(new Invitation(configuration.Mesh, key.Name, machine, KeyOf(machine, seed), terminal.Now, until, arguments.GetValue(own)), key);
             try

@@ -2,6 +2,8 @@ using System.CommandLine;
 using Expert.Worker.Joining;
 using Mesh.Contracts.Catalog;
 using Mesh.Governance.Http.Joining;
+using Mesh.Hub;
+using Mesh.Hub.Presets;
 using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Verbs.Machines;
@@ -22,7 +24,8 @@ internal static class JoinVerb
             try
             {
                 var given = arguments.GetValue(token) is { } text ? JoinToken.Parse(text) : null;
-                await JoinedWorker.RunAsync(new(folder, arguments.GetValue(models)!, Environment.CurrentDirectory, given, []), line => terminal.Say($"{line}"), cancellationToken);
+                var all = string.Join(';', arguments.GetValue(models)!.Split(';', StringSplitOptions.TrimEntries).SelectMany(m => Preset.Find(m)?.Models ?? [m]));
+                await JoinedWorker.RunAsync(new(folder, all, Environment.CurrentDirectory, given, []), line => terminal.Say($"{line}"), cancellationToken);
                 return ExitCode.Ok;
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -37,7 +40,7 @@ internal static class JoinVerb
             {
                 throw new ToolException(ExitCode.Unreachable, $"No gateway of the mesh lets this machine in. {fault.Message}");
             }
-            catch (Exception fault) when (fault is FormatException or CatalogException)
+            catch (Exception fault) when (fault is FormatException or CatalogException or HubException)
             {
                 throw ToolException.Usage(fault.Message);
             }
