@@ -3,6 +3,8 @@ param name string
 param location string
 param environmentId string
 param image string
+param identity object
+param registries array
 param daprVersion string
 param env array
 param volumes array
@@ -21,9 +23,12 @@ var none = json('0.25')
 resource app 'Microsoft.App/containerApps@2024-03-01' = {
   name: name
   location: location
+  identity: identity
   properties: {
     environmentId: environmentId
+    workloadProfileName: 'Consumption'
     configuration: {
+      registries: registries
       // Plain HTTP within the environment; the token says who asks.
       ingress: { external: false, targetPort: 8080, transport: 'http', allowInsecure: true }
       secrets: [
@@ -62,7 +67,13 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = {
           image: image
           resources: { cpu: json('0.5'), memory: '1Gi' }
           probes: probes
-          env: concat(env, [{ name: 'Mesh__Instance', value: name }, { name: 'APP_API_TOKEN', secretRef: 'app-token' }])
+          env: concat(env, [
+            { name: 'Mesh__Instance', value: name }
+            { name: 'APP_API_TOKEN', secretRef: 'app-token' }
+            // The platform sets these only beside a sidecar of its own.
+            { name: 'DAPR_HTTP_PORT', value: '3500' }
+            { name: 'DAPR_GRPC_PORT', value: '50001' }
+          ])
           volumeMounts: [{ volumeName: 'data', mountPath: '/data', subPath: name }, { volumeName: 'keys', mountPath: '/keys' }]
         }
         {
@@ -72,6 +83,7 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = {
           command: ['./daprd']
           args: [
             '--app-id', name, '--app-port', '8080', '--max-body-size', '16Mi', '--resources-path', '/components', '--enable-metrics=false'
+            '--dapr-listen-addresses', '127.0.0.1'
             '--placement-host-address', '127.0.0.1:50005', '--scheduler-host-address', '127.0.0.1:50006', '--enable-app-health-check', '--app-health-check-path', '/alive'
           ]
           env: [

@@ -3,10 +3,12 @@ param location string = resourceGroup().location
 
 @description('Where the four images are, such as "example.azurecr.io/".')
 param registry string
+@description('The id of a user-assigned identity with the role AcrPull there. Empty: anybody may pull the images.')
+param pullIdentity string = ''
 param tag string = 'latest'
 param daprVersion string = '1.16.0'
 
-@description('The managed environment. Machines can join from outside only where it has a virtual network.')
+@description('The managed environment, with workload profiles. It has to be in a virtual network: TCP ingress needs that.')
 param environmentName string = 'mesh'
 
 @description('The storage account with the shares "models", GGUF files, and "data", what each process keeps.')
@@ -14,6 +16,9 @@ param storageAccount string
 
 @description('GGUF files, folders or names of models to download.')
 param models string = '/models'
+
+@description('The trained gate, such as "/models/gate.json". Empty: none.')
+param gateFile string = ''
 
 @secure()
 @description('The file of API keys: mesh-router keys add NAME --file FILE.')
@@ -31,8 +36,8 @@ param postgresConnection string
 param serviceBusConnection string
 
 @secure()
-@description('Random: what governance and agent ask of their callers, and their sidecars of them.')
-param appToken string = newGuid()
+@description('What governance and agent ask of their callers. Random, and the same in every deployment: a replica that runs keeps the old one.')
+param appToken string
 
 resource storage 'Microsoft.Storage/storageAccounts@2023-05-01' existing = { name: storageAccount }
 resource environment 'Microsoft.App/managedEnvironments@2024-03-01' existing = { name: environmentName }
@@ -45,7 +50,7 @@ resource shares 'Microsoft.App/managedEnvironments/storages@2024-03-01' = [for s
       accountName: storage.name
       accountKey: storage.listKeys().keys[0].value
       shareName: share
-      accessMode: share == 'models' ? 'ReadOnly' : 'ReadWrite'
+      accessMode: 'ReadWrite'
     }
   }
 }]
@@ -85,7 +90,9 @@ resource pubsub 'Microsoft.App/managedEnvironments/daprComponents@2024-03-01' = 
 var routerUrl = 'https://router.${environment.properties.defaultDomain}'
 var settings = [
   { name: 'Mesh__Models', value: models }
-  { name: 'HF_HOME', value: '/data/hub' }
+  { name: 'Mesh__GateFile', value: gateFile }
+  // The router reads the tokenizer from what the worker has downloaded.
+  { name: 'HF_HOME', value: '/models/hub' }
   { name: 'Mesh__OwnWorkers', value: 'true' }
   { name: 'Mesh__Governance__Enabled', value: 'true' }
   { name: 'Mesh__Governance__LeaseTime', value: '00:00:15' }
@@ -94,11 +101,14 @@ var settings = [
   { name: 'Mesh__SelfPrompt__Enabled', value: 'true' }
 ]
 var one = { minReplicas: 1, maxReplicas: 1 }
-// Private keys are refused that others than their owner may read.
-var data = { name: 'data', storageType: 'AzureFile', storageName: 'data', mountOptions: 'uid=1654,gid=1654,dir_mode=0700,file_mode=0600,nobrl' }
-var modelFiles = { name: 'models', storageType: 'AzureFile', storageName: 'models' }
+// Private keys are refused that others than their owner may read. No "nobrl": a lock has to keep a second replica out of a node's folder.
+var data = { name: 'data', storageType: 'AzureFile', storageName: 'data', mountOptions: 'uid=1654,gid=1654,dir_mode=0700,file_mode=0600' }
+// Downloaded models are links.
+var modelFiles = { name: 'models', storageType: 'AzureFile', storageName: 'models', mountOptions: 'uid=1654,gid=1654,mfsymlinks,nobrl' }
+var identity = empty(pullIdentity) ? { type: 'None' } : { type: 'UserAssigned', userAssignedIdentities: { '${pullIdentity}': {} } }
+var registries = empty(pullIdentity) ? [] : [{ server: split(registry, '/')[0], identity: pullIdentity }]
 var probes = [
-  { type: 'Startup', httpGet: { path: '/alive', port: 8080 }, periodSeconds: 2, failureThreshold: 60 }
+  { type: 'Startup', httpGet: { path: '/alive', port: 8080 }, periodSeconds: 12, failureThreshold: 10 }
   // Not /health: a halt has to come through to a node that is not ready, and there is no other replica.
   { type: 'Readiness', httpGet: { path: '/alive', port: 8080 }, timeoutSeconds: 5 }
   { type: 'Liveness', httpGet: { path: '/alive', port: 8080 }, timeoutSeconds: 5, failureThreshold: 6 }
@@ -107,12 +117,15 @@ var probes = [
 resource router 'Microsoft.App/containerApps@2024-03-01' = {
   name: 'router'
   location: location
+  identity: identity
   dependsOn: [shares, statestore, pubsub]
   properties: {
     environmentId: environment.id
+    workloadProfileName: 'Consumption'
     configuration: {
+      registries: registries
       ingress: { external: true, targetPort: 8080, transport: 'http' }
-      dapr: { enabled: true, appId: 'router', appPort: 8080 }
+      dapr: { enabled: true, appId: 'router', appPort: 8080, httpMaxRequestSize: 16 }
       secrets: [{ name: 'api-keys', value: apiKeys }, { name: 'app-token', value: appToken }]
     }
     template: {
@@ -144,10 +157,13 @@ resource router 'Microsoft.App/containerApps@2024-03-01' = {
 resource worker 'Microsoft.App/containerApps@2024-03-01' = {
   name: 'worker-1'
   location: location
+  identity: identity
   dependsOn: [shares, statestore, pubsub]
   properties: {
     environmentId: environment.id
+    workloadProfileName: 'Consumption'
     configuration: {
+      registries: registries
       ingress: {
         external: true
         transport: 'tcp'
@@ -158,7 +174,7 @@ resource worker 'Microsoft.App/containerApps@2024-03-01' = {
           { external: false, targetPort: 8081, exposedPort: 8081 }
         ]
       }
-      dapr: { enabled: true, appId: 'expert-worker', appPort: 8080 }
+      dapr: { enabled: true, appId: 'expert-worker', appPort: 8080, httpMaxRequestSize: 16 }
       secrets: [{ name: 'app-token', value: appToken }]
     }
     template: {
@@ -172,6 +188,8 @@ resource worker 'Microsoft.App/containerApps@2024-03-01' = {
         env: concat(settings, [
           { name: 'Mesh__Instance', value: 'worker-1' }
           { name: 'Mesh__StreamHost', value: 'worker-1' }
+          // It is used for every token, so not on a share.
+          { name: 'Mesh__Inference__CoresFile', value: '/tmp/cores' }
           { name: 'Mesh__Gateway__Address', value: '0.0.0.0' }
           { name: 'Mesh__Gateway__Host', value: 'worker-1.${environment.properties.defaultDomain}' }
           { name: 'Mesh__Gateway__Port', value: '8443' }
@@ -190,6 +208,8 @@ module governance 'app-with-dapr.bicep' = {
     location: location
     environmentId: environment.id
     image: '${registry}mesh-governance:${tag}'
+    identity: identity
+    registries: registries
     daprVersion: daprVersion
     env: concat(settings, [{ name: 'Mesh__Governance__Service__ApiKeyFile', value: '/keys/own' }])
     volumes: [data]
@@ -208,6 +228,8 @@ module selfprompt 'app-with-dapr.bicep' = {
     location: location
     environmentId: environment.id
     image: '${registry}mesh-selfprompt:${tag}'
+    identity: identity
+    registries: registries
     daprVersion: daprVersion
     env: concat(settings, [{ name: 'Mesh__SelfPrompt__Router', value: routerUrl }, { name: 'Mesh__SelfPrompt__ApiKeyFile', value: '/keys/own' }])
     volumes: [data]

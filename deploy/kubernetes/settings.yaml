@@ -4,7 +4,8 @@ kind: ConfigMap
 metadata: { name: mesh }
 data:
   Mesh__Models: /models
-  HF_HOME: /data/hub
+  # The router reads the tokenizer from what a worker has downloaded.
+  HF_HOME: /models/hub
   Mesh__OwnWorkers: "true"
   Mesh__Governance__Enabled: "true"
   Mesh__Governance__LeaseTime: "00:00:15"

@@ -34,14 +34,14 @@ spec:
       containers:
         - name: worker-1
           image: mesh-worker
-          envFrom: [{ configMapRef: { name: mesh } }]
+          envFrom: [{ configMapRef: { name: mesh } }, { configMapRef: { name: gateway, optional: true } }]
           env:
             - { name: DAPR_API_TOKEN, valueFrom: { secretKeyRef: { name: dapr-api-token, key: token } } }
             - { name: APP_API_TOKEN, valueFrom: { secretKeyRef: { name: app-api-token, key: token } } }
             - { name: Mesh__Instance, value: worker-1 }
             - { name: Mesh__StreamHost, value: worker-1 }
             - { name: Mesh__Apps__governance, value: "http://governance:8080" }
-          ports: [{ name: http, containerPort: 8080 }, { name: stream, containerPort: 8081 }]
+          ports: [{ name: http, containerPort: 8080 }, { name: stream, containerPort: 8081 }, { name: gateway, containerPort: 8443 }]
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
           startupProbe: { httpGet: { path: /alive, port: 8080 }, periodSeconds: 2, failureThreshold: 60 }
           readinessProbe: { httpGet: { path: /health, port: 8080 }, timeoutSeconds: 5 }
@@ -49,11 +49,11 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
-            - { name: models, mountPath: /models, readOnly: true }
+            - { name: models, mountPath: /models }
       volumes:
         - { name: data, persistentVolumeClaim: { claimName: worker-1-data } }
         - { name: tmp, emptyDir: {} }
-        - { name: models, persistentVolumeClaim: { claimName: models, readOnly: true } }
+        - { name: models, persistentVolumeClaim: { claimName: models } }
 ---
 apiVersion: v1
 kind: Service
@@ -105,8 +105,8 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
-            - { name: models, mountPath: /models, readOnly: true }
+            - { name: models, mountPath: /models }
       volumes:
         - { name: data, persistentVolumeClaim: { claimName: worker-2-data } }
         - { name: tmp, emptyDir: {} }
-        - { name: models, persistentVolumeClaim: { claimName: models, readOnly: true } }
+        - { name: models, persistentVolumeClaim: { claimName: models } }

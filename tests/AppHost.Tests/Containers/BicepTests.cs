@@ -1,34 +1,34 @@
+using System.Globalization;
 using Mesh.Testing;
-using Mesh.Testing.Npm;
 
 namespace AppHost.Tests.Containers;
 
-/// <summary>deploy/azure by Azure's own compiler, which knows the types of its resources.</summary>
 [Trait("Category", "Long")]
-public sealed class BicepTests : IDisposable
+public sealed class BicepTests
 {
-    private const string Version = "0.49.2";
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
     [SkippableFact]
     public async Task It_compiles_without_a_warning()
     {
-        Skip.IfNot(OperatingSystem.IsLinux() && System.Runtime.InteropServices.RuntimeInformation.OSArchitecture == System.Runtime.InteropServices.Architecture.X64, "The compiler is fetched for Linux x64.");
-        _folder.Write("Directory.Build.props", "<Project />");
-        _folder.Write("fetch.csproj", $"""
-            <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework><RestorePackagesPath>packages</RestorePackagesPath></PropertyGroup>
-              <ItemGroup><PackageDownload Include="Azure.Bicep.CommandLine.linux-x64" Version="[{Version}]" /></ItemGroup>
-            </Project>
-            """);
-        var (code, output) = await Programs.RunAsync("dotnet", ["restore", "fetch.csproj"], _folder.Path);
-        Skip.If(code != 0, $"The compiler cannot be fetched: {output}");
-        var bicep = Path.Combine(_folder.Path, "packages", "azure.bicep.commandline.linux-x64", Version, "tools", "bicep");
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(bicep, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        (code, output) = await Programs.RunAsync(bicep, ["build", Path.Combine(Checkout.Root, "deploy", "azure", "main.bicep"), "--outfile", Path.Combine(_folder.Path, "main.json")], _folder.Path);
-        Assert.Equal((0, ""), (code, output.Trim()));
+        using var folder = new TemporaryFolder();
+        await Bicep.RunAsync(folder, "build", Bicep.Main, "--outfile", Path.Combine(folder.Path, "main.json"));
+    }
+
+    /// <summary>Rules of Container Apps that the compiler does not know.</summary>
+    [SkippableFact]
+    public async Task Every_app_keeps_to_the_platforms_limits_and_can_pull_its_image()
+    {
+        var apps = (await Bicep.ResourcesAsync(new() { ["registry"] = "images.test/mesh/", ["pullIdentity"] = "puller" }))["containerApps"];
+        Assert.Equal(4, apps.Count());
+        Assert.All(apps, app =>
+        {
+            var containers = app.All("properties.template.containers");
+            Assert.All(containers.SelectMany(c => c.All("probes")), probe => Assert.InRange((int?)probe["failureThreshold"] ?? 3, 1, 10));
+            var cores = containers.Sum(c => (double)c.At("resources.cpu")!);
+            Assert.InRange(cores, 0.25, 4);
+            Assert.Equal(2 * cores, containers.Sum(c => double.Parse(c.Text("resources.memory")[..^"Gi".Length], CultureInfo.InvariantCulture)));
+            Assert.Equal(("1", "1"), (app.Text("properties.template.scale.minReplicas"), app.Text("properties.template.scale.maxReplicas")));
+            Assert.Equal("images.test", Assert.Single(app.All("properties.configuration.registries")).Text("server"));
+            Assert.NotNull(app.At("identity.userAssignedIdentities.puller"));
+        });
     }
 }

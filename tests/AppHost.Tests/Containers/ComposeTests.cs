@@ -19,22 +19,22 @@ public sealed class ComposeTests(Podman podman)
         var settings = Path.Combine(podman.Folder, "env");
         await File.WriteAllLinesAsync(settings, [.. new[] { "DAPR_API_TOKEN", "APP_API_TOKEN", "REDIS_PASSWORD" }.Select(n => $"{n}={RandomNumberGenerator.GetHexString(64)}"), $"MESH_PORT=127.0.0.1:{port}"]);
         await using var service = podman.Serve();
-        while (!File.Exists(Path.Combine(podman.Folder, "podman.sock")))
-            await Task.Delay(100);
+        await Waiting.UntilAsync("podman serves", () => ComposeAsync("ps"));
         try
         {
             var key = (await ComposeAsync("run", "--rm", "router", "keys", "add", "me")).Trim();
+            using var router = Routers.Open($"http://127.0.0.1:{port}", key, "127.0.0.1");
             await ComposeAsync("up", "--detach");
-            await Podman.AssertAnswersAsync(port, key);
+            await Waiting.UntilAsync("it answers", () => router.AssertAddsAsync("mesh"));
             foreach (var process in Deployment.Compose().Select(p => p.Name).Append("redis"))
-                await podman.RunAsync("podman", "healthcheck", "run", $"{Project}-{process}-1");
+                await Waiting.UntilAsync($"{process} is healthy", () => podman.RunAsync("podman", "healthcheck", "run", $"{Project}-{process}-1"));
             // As an upgrade does it.
             await ComposeAsync("up", "--detach", "--force-recreate");
-            await Podman.AssertAnswersAsync(port, key);
+            await Waiting.UntilAsync("it answers", () => router.AssertAddsAsync("mesh"));
         }
         finally
         {
-            await ComposeAsync("down", "--volumes");
+            await ComposeAsync("down", "--volumes", "--timeout=0");
         }
 
         Task<string> ComposeAsync(params string[] arguments) =>

@@ -1,104 +1,112 @@
+using System.Text.Json.Nodes;
 using Mesh.Testing;
-using Mesh.Testing.Sidecars;
-using YamlDotNet.Serialization;
-using Map = System.Collections.Generic.Dictionary<object, object>;
+using Xunit.Abstractions;
 
 namespace AppHost.Tests.Containers;
 
-/// <summary>The pods of deploy/kubernetes, with the sidecar that Dapr's injector would add, without a cluster.</summary>
+/// <summary>
+/// deploy/kubernetes without a cluster: only services have names, network policies are enforced, volumes belong to root and the pod's group, and each pod gets the
+/// sidecar that Dapr's injector would add.
+/// </summary>
 [Collection(nameof(Podman)), Trait("Category", "Packaging")]
-public sealed class KubernetesTests(Podman podman)
+public sealed class KubernetesTests(Podman podman, ITestOutputHelper output) : PlatformContract(podman, output)
 {
-    private const string Network = "mesh-test-pods";
-    private static readonly string[] Apps = ["router", "governance", "selfprompt"];
+    private static readonly string[] Probes = ["startupProbe", "readinessProbe", "livenessProbe"];
 
-    [SkippableFact]
-    public async Task The_pods_answer()
+    /// <summary>What the manual has people make: secrets by name and key, and a config map.</summary>
+    private static readonly Dictionary<string, string> Secrets = new() { ["dapr-api-token:token"] = "one", ["app-api-token:token"] = "two", ["redis:password"] = "three" };
+    private static readonly object Gateway = new { kind = "ConfigMap", metadata = new { name = "gateway" }, data = new { Mesh__Gateway__Address = "0.0.0.0", Mesh__Gateway__Host = "gateway" } };
+
+    private readonly ILookup<string, JsonNode> _manifests = Directory.GetFiles(Path.Combine(Checkout.Root, "deploy", "kubernetes"), "*.yaml")
+        .SelectMany(file => Deployment.Yaml(file, isTyped: true)).Append(Gateway).Select(JsonPaths.Node).ToLookup(manifest => manifest.Text("kind"));
+
+    protected override string Url => "http://mesh";
+
+    protected override IEnumerable<(string, string, int)> Closed => [($"{Outside}-shell", "governance", 8080), ($"{Outside}-shell", "worker-1", 8081), ($"{Outside}-shell", "redis", 6379)];
+
+    protected override async Task StartPlatformAsync()
     {
-        Skip.If(Podman.Missing is not null, Podman.Missing);
-        var port = Ports.Free(1)[0];
-        var keys = Directory.CreateDirectory(Path.Combine(podman.Folder, "keys")).FullName;
-        foreach (var name in Apps)
-            await File.WriteAllTextAsync(Path.Combine(keys, name), await podman.RunAsync("podman", "run", "--rm", "--user=0", $"--volume={keys}:/keys", "mesh-router", "keys", "add", name, "--role", "admin", "--file", "/keys/api-keys"));
-        await podman.RunAsync("chmod", "-R", "a+rX", keys);
-        var file = Path.Combine(podman.Folder, "pods.yaml");
-        var json = new SerializerBuilder().JsonCompatible().Build();
-        await File.WriteAllTextAsync(file, string.Join("---\n", Objects(port, keys).Select(json.Serialize)));
-        await podman.RunAsync("podman", "network", "create", Network);
-        try
+        var forwards = new List<string>();
+        foreach (var service in _manifests["Service"])
         {
-            await podman.RunAsync("podman", "kube", "play", "--network", Network, file);
-            await Podman.AssertAnswersAsync(port, (await File.ReadAllTextAsync(Path.Combine(keys, "router"))).Trim());
+            var (pod, isHeadless) = (Selected(service.At("spec.selector")!).Single(), service.Text("spec.clusterIP") == "None");
+            Network.Names[service.Text("metadata.name")] = isHeadless ? pod : Network.Host;
+            if (!isHeadless)
+                forwards.AddRange(service.All("spec.ports").Select(port => Network.Forward(port.Text("port"), $"{pod}:{port["targetPort"]}")));
         }
-        finally
-        {
-            await podman.RunAsync("podman", "kube", "down", file);
-            await podman.RunAsync("podman", "network", "rm", "--force", Network);
-        }
+        Network.Names["dapr-system"] = Network.AddressOf("dapr-system");
+        var control = PodOf(
+            DaprContainer("placement", "--port=50005", "--healthz-port=8082", "--enable-metrics=false"),
+            DaprContainer("scheduler", "--port=50006", "--override-broadcast-host-port=dapr-system:50006", "--etcd-data-dir=/timers/etcd"));
+        Mount(control, control.All("containers")[1], await Network.NewVolumeAsync([]), "/timers");
+        await Network.StartAsync("dapr-system", control, admits: null);
+        await StartAsync(Named("Deployment", "redis"));
+        Network.Proxy(forwards);
     }
 
-    private static IEnumerable<Map> Objects(int port, string keys)
+    protected override async Task StartAppsAsync()
     {
-        var manifests = Directory.GetFiles(Path.Combine(Checkout.Root, "deploy", "kubernetes"), "*.yaml").SelectMany(file => Deployment.Yaml(file, isTyped: true)).Cast<Map>().ToArray();
-        foreach (var settings in manifests.Where(m => m["kind"] is "ConfigMap"))
-            yield return settings;
-        foreach (var claim in manifests.Where(m => m["kind"] is "PersistentVolumeClaim"))
-        {
-            ((Map)claim["metadata"])["annotations"] = new Map { ["volume.podman.io/uid"] = "1654", ["volume.podman.io/gid"] = "1654" };   // what fsGroup does in a cluster
-            yield return claim;
-        }
-        yield return Pod("placement", Container("placement", "./placement", "--port", "50005"));
-        yield return Pod("scheduler", Container("scheduler", "./scheduler", "--port", "50006", "--override-broadcast-host-port", "scheduler:50006", "--etcd-data-dir", "/tmp/etcd"));
-        foreach (var deployment in manifests.Where(m => m["kind"] is "Deployment"))
-            yield return Pod(deployment, port, keys);
+        foreach (var deployment in _manifests["Deployment"].Where(d => d.Text("metadata.name") != "redis"))
+            await StartAsync(deployment);
     }
 
-    private static Map Pod(Map deployment, int port, string keys)
+    private async Task StartAsync(JsonNode deployment)
     {
-        var name = (string)((Map)deployment["metadata"])["name"];
-        var template = (Map)((Map)deployment["spec"])["template"];
-        var spec = (Map)template["spec"];
-        var containers = (List<object>)spec["containers"];
-        var volumes = (List<object>)spec["volumes"];
-        var app = (Map)containers.Single();
-        // Podman asks no page, and would open every port on this machine.
-        foreach (var part in new[] { "ports", "startupProbe", "readinessProbe", "livenessProbe" })
+        var (name, pod) = (deployment.Text("metadata.name"), deployment.At("spec.template.spec")!.DeepClone());
+        var app = pod.All("containers").Single().AsObject();
+        var common = app.All("envFrom").SelectMany(from => Named("ConfigMap", from.Text("configMapRef.name"))["data"]!.AsObject());
+        var own = app.All("env").Select(variable => new
+        {
+            name = variable.Text("name"),
+            value = variable.At("valueFrom.secretKeyRef") is { } secret ? Secrets[$"{secret["name"]}:{secret["key"]}"] : variable.Text("value"),
+        });
+        app["env"] = JsonPaths.Node(common.Select(setting => new { name = setting.Key, value = $"{setting.Value}" }).Concat(own));
+        foreach (var volume in pod.All("volumes"))
+            volume.ReplaceWith(new { name = volume.Text("name"), hostPath = new { path = await FolderOfAsync(volume, pod.Text("securityContext.fsGroup")) } });
+        if (deployment.At("spec.template.metadata.annotations") is { } annotations)
+        {
+            Apps[name] = ($"{name}-{app["name"]}", [.. Probes.Select(probe => app.Text($"{probe}.httpGet.path"))]);
+            Inject(pod, annotations);
+        }
+        // Podman would ask probes with curl, and open every port on this machine.
+        foreach (var part in Probes.Append("ports").Append("envFrom"))
             app.Remove(part);
-        if (name == "router")
-            app["ports"] = new List<object> { new Map { ["containerPort"] = 8080, ["hostIP"] = "127.0.0.1", ["hostPort"] = port } };
-        foreach (var variable in ((List<object>)app["env"]).Cast<Map>().Where(v => v.Remove("valueFrom")))
-            variable["value"] = "secret";
-        foreach (var volume in volumes.Cast<Map>())
-            if (volume.Remove("secret"))
-                volume["hostPath"] = new Map { ["path"] = keys };
-            else if (volume["name"] is "models" && volume.Remove("persistentVolumeClaim"))
-                volume["hostPath"] = new Map { ["path"] = Path.Combine(Checkout.Root, "models") };
-        if (((Map)template["metadata"]).GetValueOrDefault("annotations") is Map dapr)
-        {
-            containers.Add(Sidecar(dapr));
-            volumes.Add(new Map { ["name"] = "components", ["hostPath"] = new Map { ["path"] = Path.Combine(Checkout.Root, "components", "containers") } });
-        }
-        return Pod(name, spec);
+        var policies = _manifests["NetworkPolicy"].Where(policy => Selected(policy.At("spec.podSelector.matchLabels")!).Contains(Network.AddressOf(name))).ToArray();
+        await Network.StartAsync(name, pod, policies.Length == 0 ? null : policies.SelectMany(policy => policy.All("spec.ingress")).Select(MatchOf));
     }
 
-    private static Map Sidecar(Map dapr)
+    private Task<string> FolderOfAsync(JsonNode volume, string group) => volume.At("persistentVolumeClaim.claimName") is { } claim
+        ? Network.VolumeAsync(Named("PersistentVolumeClaim", $"{claim}").Text("metadata.name"), $"0:{group}", "2775")
+        : Network.NewVolumeAsync(volume.Text("secret.secretName") == "mesh-keys" ? Keys.Select(key => (key.Key, key.Value)) : []);
+
+    private static void Inject(JsonNode pod, JsonNode annotations)
     {
-        var sidecar = Container("daprd", "./daprd", "--app-id", (string)dapr["dapr.io/app-id"], "--app-port", (string)dapr["dapr.io/app-port"], "--max-body-size", (string)dapr["dapr.io/max-body-size"],
-            "--enable-app-health-check", "--app-health-check-path", (string)dapr["dapr.io/app-health-check-path"], "--resources-path", "/components",
-            "--placement-host-address", "placement:50005", "--scheduler-host-address", "scheduler:50006");
-        var secrets = new[] { "DAPR_API_TOKEN", "APP_API_TOKEN", ((string)dapr["dapr.io/env-from-secret"]).Split('=')[0] };
-        sidecar["env"] = secrets.Select(object (s) => new Map { ["name"] = s, ["value"] = "secret" }).ToList();
-        sidecar["volumeMounts"] = new List<object> { new Map { ["name"] = "components", ["mountPath"] = "/components" } };
-        return sidecar;
+        string[] flags = ["app-id", "app-port", "max-body-size", "enable-app-health-check", "app-health-check-path"];
+        var sidecar = DaprContainer("daprd",
+        [
+            .. flags.Select(flag => $"--{flag}={annotations[$"dapr.io/{flag}"]}"), "--resources-path=/components", "--dapr-listen-addresses=127.0.0.1",
+            "--placement-host-address=dapr-system:50005", "--scheduler-host-address=dapr-system:50006",
+        ]);
+        sidecar.Append("env", new { name = "DAPR_API_TOKEN", value = Secrets[$"{annotations["dapr.io/api-token-secret"]}:token"] });
+        sidecar.Append("env", new { name = "APP_API_TOKEN", value = Secrets[$"{annotations["dapr.io/app-token-secret"]}:token"] });
+        var more = $"{annotations["dapr.io/env-from-secret"]}".Split('=');
+        sidecar.Append("env", new { name = more[0], value = Secrets[more[1]] });
+        Mount(pod, sidecar, Path.Combine(Checkout.Root, "components", "containers"), "/components");
+        AddSidecar(pod, sidecar);
     }
 
-    private static Map Container(string name, params string[] command) => new() { ["name"] = name, ["image"] = $"daprio/{name}:1.16.0", ["command"] = command.ToList<object>() };
-
-    private static Map Pod(string name, Map specOrContainer) => new()
+    /// <summary>A rule of a network policy, for nftables.</summary>
+    private string MatchOf(JsonNode rule)
     {
-        ["apiVersion"] = "v1",
-        ["kind"] = "Pod",
-        ["metadata"] = new Map { ["name"] = name },
-        ["spec"] = specOrContainer.ContainsKey("containers") ? specOrContainer : new Map { ["containers"] = new List<object> { specOrContainer } },
-    };
+        var from = string.Join(", ", rule.All("from").SelectMany(peer => Selected(peer.At("podSelector.matchLabels")!)));
+        var ports = string.Join(", ", rule.All("ports").Select(port => port.Text("port")));
+        return (rule["from"] is null ? "" : $"ip saddr {{ {from} }} ") + (rule["ports"] is null ? "" : $"tcp dport {{ {ports} }}");
+    }
+
+    /// <summary>The addresses of the pods that have these labels.</summary>
+    private IEnumerable<string> Selected(JsonNode labels) => _manifests["Deployment"]
+        .Where(deployment => labels.AsObject().All(label => JsonNode.DeepEquals(deployment.At("spec.template.metadata.labels")![label.Key], label.Value)))
+        .Select(deployment => Network.AddressOf(deployment.Text("metadata.name")));
+
+    private JsonNode Named(string kind, string name) => _manifests[kind].Single(manifest => manifest.Text("metadata.name") == name);
 }

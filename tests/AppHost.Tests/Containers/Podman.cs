@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net.Http.Headers;
-using System.Net.Http.Json;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 
@@ -85,28 +83,6 @@ public sealed class Podman : IAsyncLifetime
     {
         _environment["DOCKER_HOST"] = $"unix://{Folder}/podman.sock";
         return new("podman", ["system", "service", "--time=0", _environment["DOCKER_HOST"]], Folder, _environment, comesBack: false);
-    }
-
-    /// <summary>Asks the mesh until all of it is up: then it adds.</summary>
-    public static async Task AssertAnswersAsync(int port, string key)
-    {
-        using var client = new HttpClient { BaseAddress = new($"http://127.0.0.1:{port}"), DefaultRequestHeaders = { Authorization = new AuthenticationHeaderValue("Bearer", key) } };
-        using var limit = new CancellationTokenSource(Limit);
-        var question = new { model = "mesh", temperature = 0, messages = new[] { new { role = "user", content = "What is 17 + 25?" } } };
-        while (true)
-        {
-            try
-            {
-                using var answer = await client.PostAsJsonAsync("/v1/chat/completions", question, limit.Token);
-                if ((await answer.Content.ReadAsStringAsync(limit.Token)).Contains("17 + 25 = 42"))
-                    return;
-            }
-            catch (HttpRequestException)
-            {
-                // It is not up yet.
-            }
-            await Task.Delay(500, limit.Token);
-        }
     }
 }
 

@@ -15,6 +15,9 @@ public sealed class StoreServer : IAsyncDisposable
 
     private StoreServer(string set) => _set = set;
 
+    /// <summary>On loopback.</summary>
+    public int Port => _port;
+
     /// <summary>A folder of component files that name this server.</summary>
     public string Components => Path.Combine(_folder, "components");
 
