@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Governance.Http.Joining;
 using Mesh.Testing.Hub;
@@ -19,6 +20,12 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         {
             await mesh.AnswersAsync("sam", machine);
             Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?"));
+            await MeshFixture.Eventually(async () =>
+            {
+                await mesh.TryAskAsync("sam");
+                var experts = JsonNode.Parse(await mesh.Router.GetStringAsync("/mesh/experts"))!["experts"]!.AsArray();
+                return (int?)experts.Single(e => (string?)e!["id"] == "sam")!["audits"]?["passed"] > 0;
+            }, "it has passed an audit", Limit);
 
             // The token worked once; what it is about is said where it is refused.
             var (code, said) = await MeshTool.RunAsync(mesh.Data, "join", token, "--models", JoinedProcess.Model, "--data", Path.Combine(_folder, "other"));

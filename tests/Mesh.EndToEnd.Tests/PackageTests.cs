@@ -9,7 +9,7 @@ public sealed class PackageTests : IDisposable
     private const string First = "1.0.0", Newer = "1.0.1";
     private static readonly TimeSpan PackLimit = TimeSpan.FromMinutes(30), Limit = TimeSpan.FromMinutes(6);
     private readonly string _folder = Directory.CreateTempSubdirectory("mesh-package-").FullName;
-    private readonly int _port = MeshFixture.FreePort();
+    private readonly int _port = MeshFixture.FreePort(), _gateway = JoinableMesh.TwoPorts();
 
     private string Home => Directory.CreateDirectory(Path.Combine(_folder, "home")).FullName;
 
@@ -22,7 +22,7 @@ public sealed class PackageTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [SkippableFact]
-    public async Task Installed_it_answers_and_stops_and_a_newer_package_keeps_keys_and_ledger()
+    public async Task It_answers_and_joins_installed_or_by_dnx_and_a_newer_package_keeps_data_and_settings()
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "The package is for Linux.");
         // What is packed may remember where it was built: that place is gone when it is used.
@@ -35,25 +35,31 @@ public sealed class PackageTests : IDisposable
 
         await RunAsync(Limit, "dotnet", "tool", "install", "Mesh.Tool", "--tool-path", Tools, "--source", Feed(First));
         Assert.Contains("mesh up [settings]", await MeshAsync("up", "--help"));
-        var (keys, ledger) = await UseAsync();
+        string[] installed = [Path.Combine(Tools, "mesh")];
+        var (keys, ledger) = await UseAsync(installed, isFirst: true);
 
         await RunAsync(Limit, "dotnet", "tool", "update", "Mesh.Tool", "--tool-path", Tools, "--source", Feed(Newer));
         Assert.Contains(Newer, await RunAsync(Limit, "dotnet", "tool", "list", "--tool-path", Tools));
-        var (keysAfter, ledgerAfter) = await UseAsync();
+        var (keysAfter, ledgerAfter) = await UseAsync(installed);
         Assert.NotEmpty(keys);
         Assert.Equal(keys, keysAfter);
         Assert.NotEmpty(ledger);
         Assert.Equal(ledger, ledgerAfter[..ledger.Length]);
+
+        Assert.Equal(keys, (await UseAsync(["env", $"NUGET_PACKAGES={Tools}/dnx", "dotnet", "dnx", "Mesh.Tool", "--yes", "--source", Feed(Newer)])).Keys);
     }
 
     private Task<string> PackAsync(string version, params string[] more) =>
         RunAsync(PackLimit, "dotnet", ["pack", Path.Combine(Source, "tools", "mesh"), "-o", Feed(version), $"-p:Version={version}", "-nodeReuse:false", .. more]);
 
     /// <summary>One life of the mesh.</summary>
+    /// <param name="mesh">The command.</param>
+    /// <param name="isFirst">People change a setting and invite a machine; later lives still have both.</param>
     /// <returns>The members' keys and the ledger's entries.</returns>
-    private async Task<(string[] Keys, string[] Ledger)> UseAsync()
+    private async Task<(string[] Keys, string[] Ledger)> UseAsync(string[] mesh, bool isFirst = false)
     {
-        using var up = AppHostProcess.Start(Here([.. AppHostProcess.Terminal, Path.Combine(Tools, "mesh"), "up", "--Mesh:Sidecar=embedded", $"--Mesh:Port={_port}"]));
+        string[] settings = ["--Mesh:Sidecar=embedded", $"--Mesh:Port={_port}", "--Mesh:Gateway:Address=127.0.0.1", $"--Mesh:Gateway:Port={_gateway}"];
+        using var up = AppHostProcess.Start(Here([.. AppHostProcess.Terminal, .. mesh, "up", .. settings]));
         await MeshFixture.Eventually(() => Task.FromResult(up.Lines.Contains("Press Ctrl+C to shut down.") || up.Process.HasExited), "the mesh is up", Limit);
         Assert.False(up.Process.HasExited, string.Join('\n', up.Lines));
         Assert.Contains($"Everything is kept in {Path.Combine(Home, ".mesh")}.", up.Lines);
@@ -61,14 +67,33 @@ public sealed class PackageTests : IDisposable
         await MeshFixture.Eventually(async () => (await router.ExpertsAsync()).Count(e => e.State == "ready") == 6, "six experts are ready", Limit);
         Assert.Contains("42", await router.AskAsync("What is 17 + 25?"));
         Assert.Contains("worker-2", await MeshAsync("status"));
-        var ledger = (await MeshAsync("ledger", "tail", "--json")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var people = await new People(router, Path.Combine(Home, ".mesh")).ReadyAsync(Limit);
+        string[] token = isFirst ? [await VoteAndInviteAsync(people, router)] : [];
+        Assert.Equal(6000, (await people.ConfigurationAsync()).Security?.RateLimit);
+        using var machine = AppHostProcess.Start(Here([.. AppHostProcess.Terminal, .. mesh, "join", .. token, "--models", JoinedProcess.Model]));
+        await MeshFixture.Eventually(async () => (await router.ExpertsAsync()).Any(e => e is { Id: "sam", State: "ready" }), "the machine has joined", Limit);
+        Assert.Contains("42", await router.AskAsync("What is 17 + 25?", "sam"));
+        var ledger = (await MeshAsync("ledger", "tail", "--lines", "100", "--json")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-        // As a terminal does: everybody in the group gets it.
-        await RunAsync(Limit, "kill", "-INT", "--", $"-{up.Process.Id}");
-        await up.ExitAsync();
-        Assert.Equal(0, up.Process.ExitCode);
+        foreach (var program in new[] { machine, up })
+        {
+            // As a terminal does: everybody in the group gets it.
+            await RunAsync(Limit, "kill", "-INT", "--", $"-{program.Process.Id}");
+            await program.ExitAsync();
+            Assert.Equal(0, program.Process.ExitCode);
+        }
         await MeshFixture.Eventually(async () => !(await RunAsync(Limit, "ps", "-A", "-ww", "-o", "args=")).Contains(Tools), "no process is left", Limit);
         return ([.. Directory.GetFiles(Path.Combine(Home, ".mesh", "governance", "members")).Order().Select(File.ReadAllText)], ledger);
+    }
+
+    /// <returns>The token.</returns>
+    private async Task<string> VoteAndInviteAsync(People people, HttpClient router)
+    {
+        var proposal = (await MeshAsync("propose", "rate-limit", "6000", "--reason", "a test", "--as", "ada")).Trim().Split('\n')[^1];
+        await people.ApproveAsync(proposal, "ben", "cleo");
+        Assert.Equal("promoted", await people.OverAsync(proposal));
+        await MeshFixture.Eventually(async () => (await router.GetStringAsync("/governance/machines")).Contains("worker-1"), "there is a gateway", Limit);
+        return (await MeshAsync("invite", "--name", "sam")).Trim();
     }
 
     /// <summary>A verb without options: it finds the mesh by itself.</summary>
