@@ -53,7 +53,7 @@ public abstract partial class PlatformContract(Podman podman, ITestOutputHelper 
             await JoinAsync(router);
             await VoteAsync(router);
 
-            await podman.RunAsync("podman", ["pod", "rm", "--force", "--time=0", .. Apps.Keys]);
+            await network.KillAsync(Apps.Keys);
             await StartAppsAsync();
             await UntilAsync("the machine answers through new replicas", () => router.AssertAddsAsync("sam"));
             await UntilAsync("the ledger is whole", () => MeshAsync("ledger", "verify", "--genesis", $"{Home}/genesis/genesis.json"));

@@ -77,6 +77,13 @@ public sealed class PodNetwork(Podman podman) : IAsyncDisposable
         await podman.RunAsync("podman", "pod", "start", pod);
     }
 
+    /// <summary>As a power cut does. Their volumes stay.</summary>
+    public async Task KillAsync(IEnumerable<string> pods)
+    {
+        await podman.RunAsync("podman", ["pod", "stop", "--ignore", "--time=0", .. pods]);
+        await podman.RunAsync("podman", ["pod", "rm", "--force", "--ignore", .. pods]);
+    }
+
     /// <summary>Starts the ingress. A pod has to run: only then has this host its address.</summary>
     /// <param name="sections">Of HAProxy's configuration.</param>
     public void Proxy(IEnumerable<string> sections)
@@ -98,7 +105,7 @@ public sealed class PodNetwork(Podman podman) : IAsyncDisposable
     {
         if (_proxy is not null)
             await _proxy.DisposeAsync();
-        await podman.RunAsync("podman", ["pod", "rm", "--force", "--ignore", "--time=0", .. _pods]);
+        await KillAsync(_pods);
         await podman.RunAsync("podman", "network", "rm", "--force", Name);
         Files.Dispose();
     }

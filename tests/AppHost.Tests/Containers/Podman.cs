@@ -52,9 +52,9 @@ public sealed class Podman : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        // Podman mounts its store on itself, and leaves it so.
+        // Podman mounts its store on itself, and may leave it so.
         if (Missing is null)
-            await RunAsync("umount", Path.Combine(Folder, "images", "overlay"));
+            await RunAsync("sh", "-c", "! mountpoint -q $0 || umount $0", Path.Combine(Folder, "images", "overlay"));
         _folder.Dispose();
     }
 
