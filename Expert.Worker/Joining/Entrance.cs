@@ -44,7 +44,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             catch (HttpRequestException fault) when (!isNew)
             {
                 if (!isSaid)
-                    say($"{fault.Message} It is tried on.");
+                    say($"{fault.Message} Trying again.");
                 isSaid = true;
             }
             await Task.Delay(pause, clock, cancellationToken);
@@ -76,7 +76,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             catch (HttpRequestException fault) when (isKnown || pause < LongestPause)
             {
                 if (pause == Pause)
-                    say($"{fault.Message} It is tried on.");
+                    say($"{fault.Message} Trying again.");
                 await Task.Delay(pause, clock, cancellationToken);
             }
         say($"The mesh knows this machine as '{Machine}'.");
@@ -148,7 +148,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or IOException)
             {
                 if (!isDown)
-                    say($"{fault.Message} It is dialled again: the mesh may ask over any gateway that runs.");
+                    say($"{fault.Message} Trying again: this machine has to reach every gateway that runs.");
             }
             await Task.Delay(pause, clock, cancellationToken);
             pause = Longer(pause);

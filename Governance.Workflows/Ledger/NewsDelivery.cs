@@ -43,7 +43,8 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
     private IEnumerable<MeshNode> Machines()
     {
         var connected = gateways.Known.SelectMany(g => g.Machines).ToHashSet();
-        return (ledger.State.Configuration!.Machines ?? []).Where(m => connected.Contains(m.Name)).Select(m => new MeshNode(m.Name, m.Verifier.As(KeyKind.Cosignature).Text, NodeKind.Worker));
+        return (ledger.State.Configuration!.Machines ?? []).Where(m => connected.Contains(m.Name))
+            .Select(m => new MeshNode(m.Name, m.Verifier.As(KeyKind.Cosignature).Text, NodeKind.Worker));
     }
 
     private async Task HandOutAsync(MeshNode to, CancellationToken cancellationToken)
@@ -88,7 +89,8 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
 
     /// <summary>The head that the witnesses of the version before cosigned: the newest one, or the one that committed the change of witnesses which came next.</summary>
     private async Task<SignedCheckpoint> HeadForAsync(long index, SignedCheckpoint newest, CancellationToken cancellationToken) =>
-        ledger.View.ChangesFrom(index).FirstOrDefault() is { } change && await new CommittedHead(store, VerifierKey.Parse(ledger.State.Log)).ReadChangeAsync(change.Index, cancellationToken) is { } kept
+        ledger.View.ChangesFrom(index).FirstOrDefault() is { } change
+        && await new CommittedHead(store, VerifierKey.Parse(ledger.State.Log)).ReadChangeAsync(change.Index, cancellationToken) is { } kept
             ? kept : newest;
 
     /// <summary>

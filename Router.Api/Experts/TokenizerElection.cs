@@ -50,7 +50,7 @@ internal sealed class TokenizerElection(TimeSpan grace, TimeProvider time)
         if (!isJoined)
             Set(card.TokenizerFingerprint, card.OrdinaryTokens, card.ModelPath, $"expert '{expert}'", card.ChatTemplate);
         if (Volatile.Read(ref _tokenizer) is not { } mesh)
-            return "No model of the mesh's own is ready yet, so it has no tokenizer. It looks again.";
+            return "The mesh has no tokenizer until one of its own models is ready. It will try again.";
         return card.TokenizerFingerprint == mesh.Fingerprint || card.OrdinaryTokens is { } own && own == mesh.OrdinaryTokens
             ? null
             : $"Its tokenizer ({Short(card.TokenizerFingerprint)}) is not the mesh's ({Short(mesh.Fingerprint)}, of {mesh.Named}).";

@@ -15,14 +15,16 @@ public sealed class KubernetesTests(Podman podman, ITestOutputHelper output) : P
 
     /// <summary>What the manual has people make: secrets by name and key, and a config map.</summary>
     private static readonly Dictionary<string, string> Secrets = new() { ["dapr-api-token:token"] = "one", ["app-api-token:token"] = "two", ["redis:password"] = "three" };
-    private static readonly object Gateway = new { kind = "ConfigMap", metadata = new { name = "gateway" }, data = new { Mesh__Gateway__Address = "0.0.0.0", Mesh__Gateway__Host = "gateway" } };
+    private static readonly object Gateway =
+        new { kind = "ConfigMap", metadata = new { name = "gateway" }, data = new { Mesh__Gateway__Address = "0.0.0.0", Mesh__Gateway__Host = "gateway" } };
 
     private readonly ILookup<string, JsonNode> _manifests = Directory.GetFiles(Path.Combine(Checkout.Root, "deploy", "kubernetes"), "*.yaml")
         .SelectMany(file => Deployment.Yaml(file, isTyped: true)).Append(Gateway).Select(JsonPaths.Node).ToLookup(manifest => manifest.Text("kind"));
 
     protected override string Url => "http://mesh";
 
-    protected override IEnumerable<(string, string, int)> Closed => [($"{Outside}-shell", "governance", 8080), ($"{Outside}-shell", "worker-1", 8081), ($"{Outside}-shell", "redis", 6379)];
+    protected override IEnumerable<(string, string, int)> Closed =>
+        [($"{Outside}-shell", "governance", 8080), ($"{Outside}-shell", "worker-1", 8081), ($"{Outside}-shell", "redis", 6379)];
 
     protected override async Task StartPlatformAsync()
     {

@@ -38,7 +38,8 @@ public sealed class ManifestTests
 
         async Task<string> KubectlAsync(params string[] words)
         {
-            string[] access = ["--kubeconfig=kubeconfig", "--cache-dir=cache", $"--server=https://127.0.0.1:{ports[2]}", "--certificate-authority=apiserver.crt", $"--token={token}"];
+            string[] access =
+                ["--kubeconfig=kubeconfig", "--cache-dir=cache", $"--server=https://127.0.0.1:{ports[2]}", "--certificate-authority=apiserver.crt", $"--token={token}"];
             var (code, said) = await Programs.RunAsync("kubectl", [.. access, .. words], folder.Path);
             Assert.True(code == 0, $"{said}{server.Lines.LastOrDefault()}");
             return said;

@@ -48,7 +48,8 @@ public sealed class SameProcessesTests : IAsyncLifetime
 
     /// <summary>As Kubernetes, and one worker: there an app id belongs to one app.</summary>
     [Fact]
-    public void Azure_does() => Check(Deployment.Azure(), ["Governance__Development"], ["Governance__Service__ApiKeyFile", "SelfPrompt__ApiKeyFile", "Gateway__Address", "Gateway__Host", "AppsToken"], "worker-2");
+    public void Azure_does() => Check(Deployment.Azure(), ["Governance__Development"],
+        ["Governance__Service__ApiKeyFile", "SelfPrompt__ApiKeyFile", "Gateway__Address", "Gateway__Host", "AppsToken"], "worker-2");
 
     private void Check(IReadOnlyList<Deployed> deployed, string[] lacks, string[] has, string? without = null)
     {
