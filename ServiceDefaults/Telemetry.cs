@@ -28,7 +28,8 @@ internal static class Telemetry
         ["Logging:LogLevel:Microsoft.AspNetCore.Server.Kestrel"] = "Error",
         ["Logging:LogLevel:System.Net.Http.HttpClient"] = "Warning",
         ["Logging:LogLevel:Polly"] = "Warning",
-        ["Logging:LogLevel:Yarp"] = "Warning",
+        // It warns with a stack trace of every request for an app that is still starting. The router logs an outage once.
+        ["Logging:LogLevel:Yarp"] = "Error",
         // Who asks for the health gets the answer; at a start nobody is ready.
         ["Logging:LogLevel:Microsoft.Extensions.Diagnostics.HealthChecks"] = "Critical",
     };

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http.Features;
 using Router.Api.Errors;
 using Yarp.ReverseProxy.Forwarder;
@@ -5,7 +6,7 @@ using Yarp.ReverseProxy.Forwarder;
 namespace Router.Api.Governance.Forwarding;
 
 /// <summary>Hands a request on to another app of the mesh, and its answer back as it comes.</summary>
-internal sealed class AppForwarder(IHttpForwarder forwarder, MeshApps apps)
+internal sealed partial class AppForwarder(IHttpForwarder forwarder, MeshApps apps, ILogger<AppForwarder> log)
 {
     private const int MostBytes = (1 << 20) + (64 << 10);   // an artifact and some room
 
@@ -15,22 +16,38 @@ internal sealed class AppForwarder(IHttpForwarder forwarder, MeshApps apps)
     /// <summary>For whoever halts: governance waits no longer for nodes, store and quorum. Where its sidecar hangs the router answers, and governance has it from its node.</summary>
     private static readonly ForwarderRequestConfig HaltConfig = new() { ActivityTimeout = TimeSpan.FromSeconds(15) };
 
+    /// <summary>The apps whose outage is in the log already.</summary>
+    private readonly ConcurrentDictionary<MeshApp, bool> _away = [];
+
     /// <param name="isHalt">An answer that comes late or says that governance failed is as good as none.</param>
     /// <exception cref="ApiException">503: the app is away.</exception>
     public async Task SendAsync(HttpContext context, MeshApp app, bool isHalt = false)
     {
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = MostBytes;
-        var error = await forwarder.SendAsync(context, app.Address, apps.Client, isHalt ? HaltConfig : Config, new Transform(app, isHalt));
-        if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested)
+        var error = await forwarder.SendAsync(context, app.Address, apps.Client, isHalt ? HaltConfig : Config, new Transform(isHalt));
+        if (error == ForwarderError.None)
+        {
+            _away.TryRemove(app, out _);
             return;
-        throw error is ForwarderError.RequestBodyClient
-            ? new ApiException(StatusCodes.Status413PayloadTooLarge, $"The request body is too large: at most {MostBytes} bytes are handed on.", ApiErrors.InvalidRequest, code: "body_too_large")
-            : app.Away();
+        }
+        if (context.Response.HasStarted || context.RequestAborted.IsCancellationRequested)
+            return;
+        if (error is ForwarderError.RequestBodyClient)
+            throw new ApiException(
+                StatusCodes.Status413PayloadTooLarge, $"The request body is too large: at most {MostBytes} bytes are handed on.", ApiErrors.InvalidRequest, code: "body_too_large");
+        var cause = context.GetForwarderErrorFeature()?.Exception?.GetBaseException();
+        if (_away.TryAdd(app, true))
+            LogAway(app.Id, cause?.Message);
+        throw app.Away();
     }
 
+    // No warning: the apps start in any order, and the agent asks for governance as soon as it runs.
+    [LoggerMessage(LogLevel.Information, "Requests for {App} get 503 until it answers: {Reason}")]
+    private partial void LogAway(string app, string? reason);
+
     /// <param name="isWorking">Whoever asks wants an app that works: its own failure is as good as no answer.</param>
-    private sealed class Transform(MeshApp app, bool isWorking) : HttpTransformer
+    private sealed class Transform(bool isWorking) : HttpTransformer
     {
         public override async ValueTask TransformRequestAsync(HttpContext context, HttpRequestMessage request, string prefix, CancellationToken cancellationToken)
         {
@@ -45,7 +62,7 @@ internal sealed class AppForwarder(IHttpForwarder forwarder, MeshApps apps)
         public override async ValueTask<bool> TransformResponseAsync(HttpContext context, HttpResponseMessage? response, CancellationToken cancellationToken)
         {
             if (response is not null && ((isWorking && (int)response.StatusCode >= 500) || await SidecarError.IsAsync(response, cancellationToken)))
-                throw app.Away();
+                throw new HttpRequestException($"The call ended with status {(int)response.StatusCode}.");
             return await base.TransformResponseAsync(context, response, cancellationToken);
         }
     }

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Router.Api.Governance.Forwarding;
 using Router.Api.Governance.Routing;
 
@@ -84,7 +85,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public async Task Without_governance_the_caller_is_told_so(bool sidecar)
+    public async Task Without_governance_the_caller_is_told_so_and_the_log_has_one_line_and_no_warning(bool sidecar)
     {
         _answer = context =>
         {
@@ -94,8 +95,24 @@ public sealed class ForwardingTests : IAsyncLifetime
         if (!sidecar)
             await _governance.StopAsync();
         await using var router = await StartAsync();
+        var log = LogOf(router);
         foreach (var path in new[] { "/governance/status", "/ledger/checkpoint" })
             Assert.Equal("governance_unavailable", (await RouterHost.ErrorAsync(await router.Client.GetAsync(path), 503)).GetProperty("code").GetString());
+        Assert.Empty(log.GetSnapshot().Where(entry => entry.Level >= LogLevel.Warning).Select(entry => entry.Message));
+        Assert.Single(log.GetSnapshot(), IsOutage);
+    }
+
+    [Fact]
+    public async Task Each_outage_is_logged()
+    {
+        await using var router = await StartAsync();
+        var log = LogOf(router);
+        foreach (var status in new[] { 500, 500, 200, 500 })
+        {
+            _answer = Results.Json(new { errorCode = "ERR_DIRECT_INVOKE" }, statusCode: status).ExecuteAsync;
+            using var answer = await router.Client.GetAsync("/governance/status");
+        }
+        Assert.Equal(2, log.GetSnapshot().Count(IsOutage));
     }
 
     [Fact]
@@ -238,6 +255,15 @@ public sealed class ForwardingTests : IAsyncLifetime
     {
         var fault = await Assert.ThrowsAsync<SettingException>(() => RouterHost.StartToysAsync(null, $"--Mesh:Apps:governance={address}"));
         Assert.StartsWith($"Mesh__Apps__governance is '{address}'", fault.Message);
+    }
+
+    private static bool IsOutage(FakeLogRecord entry) => entry.Message.StartsWith("Requests for governance get 503", StringComparison.Ordinal);
+
+    private static FakeLogCollector LogOf(RouterHost router)
+    {
+        var log = new FakeLogCollector();
+        router.Services.GetRequiredService<ILoggerFactory>().AddProvider(new FakeLoggerProvider(log));
+        return log;
     }
 
     private Task<RouterHost> StartAsync(params string[] settings)
