@@ -74,6 +74,20 @@ public sealed class MachinePageTests : GovernanceTest
     }
 
     [SkippableFact]
+    public async Task A_machine_cannot_take_the_name_of_an_expert()
+    {
+        Router.Experts.Put("poet", ExpertState.Ready);
+        Router.Experts.Put("sam", ExpertState.Ready);
+        _machines.Joined = [new("sam", false, ["sam"], "worker-1")];
+        var page = await ShowAsync(await VisitAsync("ada", Role.Admin));
+        await Expect(page.Locator("#joined .hosts")).ToHaveTextAsync("sam ready");   // the page knows the experts now
+        await page.GetByLabel("Its name").FillAsync("poet");
+        await Button(page, "Invite").ClickAsync();
+        await Expect(page.Locator("#invite-failure")).ToHaveTextAsync("The mesh has an expert 'poet'. Give the machine another name.");
+        Assert.Empty(_machines.Invitations);
+    }
+
+    [SkippableFact]
     public async Task A_machine_is_revoked_after_a_question_and_with_a_reason()
     {
         _machines.Joined = [new("sam", false, ["sam"], "worker-1")];
