@@ -1,6 +1,4 @@
-using System.Text;
 using Expert.Worker.Hosting;
-using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
@@ -25,8 +23,9 @@ internal static class GatewayEndpoints
     {
         var gateway = app.MapGroup("").WithMetadata(new GatewayPortOnly()).AllowAnonymous();   // acts are signed, the rest asks for a certificate
         gateway.MapGet("/mesh", Tell);
-        gateway.MapPost("/machines", (HttpContext context, GovernanceCalls governance) => HandOnAsync(context, governance, "machines"));
-        gateway.MapPost("/certificates", (HttpContext context, GovernanceCalls governance) => HandOnAsync(context, governance, "certificates"));
+        foreach (var path in (string[])["machines", "certificates"])
+            gateway.MapPost($"/{path}", (HttpContext context, [FromServices] ActForwarder acts) =>
+                acts.SendAsync(CallerOf(context)?.Name, path, context.Request.Body, context.RequestAborted));
         gateway.MapGet("/genesis", TellGenesisAsync);
         gateway.MapGet("/tunnel", OpenAsync).DisableRequestTimeout();
         app.Map("/machines/{name}/chorus/{path}", GovernAsync).AllowAnonymous();   // on the sidecar's port, beside the node's own /chorus
@@ -37,27 +36,10 @@ internal static class GatewayEndpoints
 
     /// <summary>It names members and the addresses of nodes.</summary>
     private static Task<IResult> TellGenesisAsync(HttpContext context, [FromServices] IMeshNode node) =>
-        ForMachineAsync(context, _ => Task.FromResult(Results.Text(node.Genesis!.ToJson(), "application/json")));
+        ForMachineAsync(context, Patience, _ => Task.FromResult(Results.Text(node.Genesis!.ToJson(), "application/json")));
 
-    /// <summary>The signed act goes to governance, which says what becomes of it.</summary>
-    private static async Task<IResult> HandOnAsync(HttpContext context, GovernanceCalls governance, string path)
-    {
-        var note = new byte[SignedAct.MostBytes + 1];
-        var length = await context.Request.Body.ReadAtLeastAsync(note, note.Length, throwOnEndOfStream: false, context.RequestAborted);
-        if (length > SignedAct.MostBytes)
-            return Problem(StatusCodes.Status413PayloadTooLarge, $"A signed act has at most {SignedAct.MostBytes} bytes.");
-        try
-        {
-            var (status, body) = await governance.PostAsync(path, Encoding.UTF8.GetString(note, 0, length), context.RequestAborted);
-            return Results.Text(body, "application/json", statusCode: (int)status);
-        }
-        catch (Exception fault) when (fault is HttpRequestException or TimeoutException)
-        {
-            return Problem(StatusCodes.Status503ServiceUnavailable, $"Governance does not answer this gateway. {fault.Message}");
-        }
-    }
-
-    private static Task<IResult> OpenAsync(HttpContext context, [FromServices] MachineTunnels tunnels) => ForMachineAsync(context, async machine =>
+    /// <summary>An unknown machine is refused at once. It then asks governance, and either hears that it was revoked or dials again.</summary>
+    private static Task<IResult> OpenAsync(HttpContext context, [FromServices] MachineTunnels tunnels) => ForMachineAsync(context, TimeSpan.Zero, async machine =>
     {
         if (context.Features.Get<IHttpUpgradeFeature>() is not { IsUpgradableRequest: true } upgrade || context.Request.Headers.Upgrade != Protocol)
             return Problem(StatusCodes.Status426UpgradeRequired, $"A tunnel begins with 'Upgrade: {Protocol}'.");
@@ -67,20 +49,22 @@ internal static class GatewayEndpoints
     });
 
     /// <summary>Serves a machine that belongs to the mesh now, and refuses everybody else.</summary>
-    private static async Task<IResult> ForMachineAsync(HttpContext context, Func<Machine, Task<IResult>> serve)
+    private static async Task<IResult> ForMachineAsync(HttpContext context, TimeSpan patience, Func<Machine, Task<IResult>> serve)
     {
         var services = context.RequestServices;
-        if (services.GetRequiredService<NodeCertificate>().MachineOf(context.Connection.ClientCertificate) is not { } name)
+        if (CallerOf(context) is not { } name)
             return Problem(StatusCodes.Status401Unauthorized, "This takes a machine's certificate of this mesh that is valid now.");
-        return await FindAsync(services.GetRequiredService<IMeshNode>(), name, services.GetRequiredService<TimeProvider>(), context.RequestAborted) is { } machine
+        return await FindAsync(services.GetRequiredService<IMeshNode>(), name, patience, services.GetRequiredService<TimeProvider>(), context.RequestAborted) is { } machine
             ? await serve(machine)
             : Problem(StatusCodes.Status403Forbidden, $"There is no machine '{name.Name}' in this mesh, or it was revoked.");
     }
 
+    private static CertifiedName? CallerOf(HttpContext context) => context.RequestServices.GetRequiredService<NodeCertificate>().MachineOf(context.Connection.ClientCertificate);
+
     /// <summary>A machine that has just joined may be here before the configuration that names it.</summary>
-    private static async Task<Machine?> FindAsync(IMeshNode node, CertifiedName name, TimeProvider time, CancellationToken cancellationToken)
+    private static async Task<Machine?> FindAsync(IMeshNode node, CertifiedName name, TimeSpan patience, TimeProvider time, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(Patience, time);
+        using var deadline = new CancellationTokenSource(patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         for (var revision = node.Revision; ;)
         {

@@ -1,0 +1,44 @@
+using System.Text;
+using System.Threading.RateLimiting;
+using Mesh.Governance.Acts;
+
+namespace Expert.Worker.Gateway;
+
+/// <summary>
+/// Hands signed acts on to governance, a few at a time: anybody can reach a gateway's port, and governance has to stay free for votes and halts.
+/// Callers without a certificate share one queue. Each machine has its own, so a crowd cannot keep it from renewing its certificate.
+/// </summary>
+internal sealed class ActForwarder(GovernanceCalls governance) : IDisposable
+{
+    public const int MostAtOnce = 4, MostWaiting = 32;
+
+    private readonly PartitionedRateLimiter<string> _places = PartitionedRateLimiter.Create<string, string>(
+        caller => RateLimitPartition.GetConcurrencyLimiter(caller, _ => new() { PermitLimit = MostAtOnce, QueueLimit = MostWaiting }));
+
+    /// <param name="machine">The name in the caller's certificate; null if it has none.</param>
+    /// <param name="path">Below <c>/governance</c>.</param>
+    /// <returns>Governance's answer; or 413 for too long an act, 429 for a full queue, 503 if governance is away.</returns>
+    public async Task<IResult> SendAsync(string? machine, string path, Stream act, CancellationToken cancellationToken)
+    {
+        // It is read first, so that a slow sender holds no place.
+        var note = new byte[SignedAct.MostBytes + 1];
+        var length = await act.ReadAtLeastAsync(note, note.Length, throwOnEndOfStream: false, cancellationToken);
+        if (length > SignedAct.MostBytes)
+            return Results.Problem($"A signed act has at most {SignedAct.MostBytes} bytes.", statusCode: StatusCodes.Status413PayloadTooLarge);
+        // The wait is bounded: each call ahead in the queue has a deadline.
+        using var place = await _places.AcquireAsync(machine ?? "", cancellationToken: cancellationToken);
+        if (!place.IsAcquired)
+            return Results.Problem("Too many requests wait at this gateway.", statusCode: StatusCodes.Status429TooManyRequests);
+        try
+        {
+            var (status, body) = await governance.PostAsync(path, Encoding.UTF8.GetString(note, 0, length), cancellationToken);
+            return Results.Text(body, "application/json", statusCode: (int)status);
+        }
+        catch (Exception fault) when (fault is HttpRequestException or TimeoutException)
+        {
+            return Results.Problem($"Governance does not answer this gateway. {fault.Message}", statusCode: StatusCodes.Status503ServiceUnavailable);
+        }
+    }
+
+    public void Dispose() => _places.Dispose();
+}
