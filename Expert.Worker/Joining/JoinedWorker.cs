@@ -1,6 +1,7 @@
 using Expert.Worker.Experts;
 using Expert.Worker.Hosting;
 using Expert.Worker.Streams;
+using Mesh.Chorus.Leases;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
 using Mesh.Governance.Http;
@@ -116,19 +117,28 @@ public static class JoinedWorker
     private static async Task TellAsync(JoinedExperts experts, IMeshNode node, string mesh, Action<string> say, TimeProvider time, CancellationToken cancellationToken)
     {
         var told = new Dictionary<ExpertId, string>();
+        var asked = new HashSet<ExpertId>();
+        var hadLease = false;   // every machine starts without one, which is no news
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100), time);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
+            var lease = node.Lease;
+            hadLease |= lease == LeaseState.Held;
             var isHopeless = experts.All.All(e => e.IsRefused);   // before the reasons are said, so that none is missed
             foreach (var expert in experts.All)
             {
                 var status = expert.Describe("", null);
+                if (expert.HasStreams)
+                    asked.Add(status.Id);
                 var now = status switch
                 {
                     { State: ExpertState.Refused } => $"{status.Id} cannot run here: {status.Reason}",
                     { State: ExpertState.Ready } when node.IsHalted => $"People have halted the mesh: {status.Id} answers nobody until they resume it.",
+                    { State: ExpertState.Ready } when hadLease && lease == LeaseState.Lost =>
+                        $"This machine has lost contact with governance: {status.Id} answers nobody until it is back.",
                     { State: ExpertState.Ready } when experts.RejectionOf(expert) is { } reason => $"The mesh does not take {status.Id}: {reason}",
                     { State: ExpertState.Ready } when expert.HasStreams => $"{status.Id} answers in the mesh '{mesh}'. Ctrl+C leaves it.",
+                    { State: ExpertState.Ready } when asked.Contains(status.Id) => $"{status.Id} waits for the mesh.",
                     { State: ExpertState.Ready, Model: { } card } => card.TokensPerSecond > 0 ? $"{status.Id} is loaded: {card.TokensPerSecond:0} tokens/s." : $"{status.Id} is loaded.",
                     _ => null,
                 };

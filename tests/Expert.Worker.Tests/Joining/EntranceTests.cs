@@ -105,6 +105,23 @@ public sealed class EntranceTests : IAsyncLifetime
         Assert.Equal([gone, Address], folder.Joined.Gateways);
     }
 
+    [Fact]
+    public async Task After_an_hour_it_takes_a_new_certificate()
+    {
+        _own.Take(Issue(SignedNote.Sign(_own.OrderOf("lab", "sam"), _node).ToString(), _node, isMachine: true));
+        var (first, time) = (_own.Certificate, new FakeTimeProvider(DateTimeOffset.UtcNow));
+        using var leave = new CancellationTokenSource(Limit);
+        var serving = EnterAsync(Address, entrance => entrance.ServeAsync(new(), leave.Token), time);
+        await _connected.Task.WaitAsync(Limit);
+        Assert.Same(first, _own.Certificate);
+        time.Advance(TimeSpan.FromHours(1));
+        while (ReferenceEquals(first, _own.Certificate) && !serving.IsCompleted)
+            await Task.Delay(10);
+        Assert.NotSame(first, _own.Certificate);
+        await leave.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+    }
+
     /// <summary>It is hours ahead, and the first connection takes as long as half a lease.</summary>
     [Fact]
     public async Task A_wrong_clock_is_set_to_what_a_quick_answer_says()
@@ -140,10 +157,10 @@ public sealed class EntranceTests : IAsyncLifetime
 
     private Task ServeAsync(CancellationToken cancellationToken) => EnterAsync(Address, entrance => entrance.ServeAsync(new(), cancellationToken));
 
-    private async Task EnterAsync(string gateway, Func<Entrance, Task> enter)
+    private async Task EnterAsync(string gateway, Func<Entrance, Task> enter, TimeProvider? time = null)
     {
         using var folder = MachineFolder.Make(Path.Combine(_folder.Path, "sam"), new("lab", "sam", _authority.Fingerprint, new('0', 64), new byte[32], [gateway]));
-        using var entrance = new Entrance(folder, new("lab", _authority.Fingerprint), _own, new(TimeProvider.System), _ => { });
+        using var entrance = new Entrance(folder, new("lab", _authority.Fingerprint), _own, new(time ?? TimeProvider.System), _ => { });
         await enter(entrance);
     }
 

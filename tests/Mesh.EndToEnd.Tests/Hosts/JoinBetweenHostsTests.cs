@@ -109,7 +109,7 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
         try
         {
             await MeshFixture.Eventually(async () => await mesh.TryAskAsync("leased") is null, "it refuses to answer", Limit);
-            Say("It answers nobody.");
+            await machine.SaysAsync("has lost contact with governance", Limit);
             Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?"));
         }
         finally
