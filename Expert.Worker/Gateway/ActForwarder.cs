@@ -17,7 +17,7 @@ internal sealed class ActForwarder(GovernanceCalls governance) : IDisposable
 
     /// <param name="machine">The name in the caller's certificate; null if it has none.</param>
     /// <param name="path">Below <c>/governance</c>.</param>
-    /// <returns>Governance's answer; or 413 for too long an act, 429 for a full queue, 503 if governance is away.</returns>
+    /// <returns>Governance's answer; or 413 for an act that is too long, 429 for a full queue, 503 if governance is away.</returns>
     public async Task<IResult> SendAsync(string? machine, string path, Stream act, CancellationToken cancellationToken)
     {
         // It is read first, so that a slow sender holds no place.
@@ -28,7 +28,7 @@ internal sealed class ActForwarder(GovernanceCalls governance) : IDisposable
         // The wait is bounded: each call ahead in the queue has a deadline.
         using var place = await _places.AcquireAsync(machine ?? "", cancellationToken: cancellationToken);
         if (!place.IsAcquired)
-            return Results.Problem("Too many requests wait at this gateway.", statusCode: StatusCodes.Status429TooManyRequests);
+            return Results.Problem("This gateway has too many requests.", statusCode: StatusCodes.Status429TooManyRequests);
         try
         {
             var (status, body) = await governance.PostAsync(path, Encoding.UTF8.GetString(note, 0, length), cancellationToken);

@@ -135,10 +135,10 @@ public static class JoinedWorker
                     { State: ExpertState.Refused } => $"{status.Id} cannot run here: {status.Reason}",
                     { State: ExpertState.Ready } when node.IsHalted => $"People have halted the mesh: {status.Id} answers nobody until they resume it.",
                     { State: ExpertState.Ready } when hadLease && lease == LeaseState.Lost =>
-                        $"This machine has lost contact with governance: {status.Id} answers nobody until it is back.",
+                        $"This machine has lost contact with governance. {status.Id} will answer again when contact is back.",
                     { State: ExpertState.Ready } when experts.RejectionOf(expert) is { } reason => $"The mesh does not take {status.Id}: {reason}",
                     { State: ExpertState.Ready } when expert.HasStreams => $"{status.Id} answers in the mesh '{mesh}'. Ctrl+C leaves it.",
-                    { State: ExpertState.Ready } when asked.Contains(status.Id) => $"{status.Id} waits for the mesh.",
+                    { State: ExpertState.Ready } when asked.Contains(status.Id) => $"{status.Id} is waiting for the mesh.",
                     { State: ExpertState.Ready, Model: { } card } => card.TokensPerSecond > 0 ? $"{status.Id} is loaded: {card.TokensPerSecond:0} tokens/s." : $"{status.Id} is loaded.",
                     _ => null,
                 };

@@ -42,7 +42,7 @@ internal sealed partial class AppForwarder(IHttpForwarder forwarder, MeshApps ap
         throw app.Away();
     }
 
-    // No warning: the apps start in any order, and the agent asks for governance as soon as it runs.
+    // No warning: the apps start in any order, so a request may come before its app is up.
     [LoggerMessage(LogLevel.Information, "Requests for {App} get 503 until it answers: {Reason}")]
     private partial void LogAway(string app, string? reason);
 
