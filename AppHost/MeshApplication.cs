@@ -26,6 +26,9 @@ internal static class MeshApplication
     private static readonly string[] Installed = Installation.Folder is not { } folder ? []
         : [$"--DcpPublisher:CliPath={Path.Combine(folder, "dcp", "dcp")}", $"--DcpPublisher:DashboardPath={Path.Combine(folder, "dashboard", "Aspire.Dashboard")}"];
 
+    // How long a failed start waits for a signal that would explain it.
+    private static readonly TimeSpan SignalGrace = TimeSpan.FromSeconds(2);
+
     public static IDistributedApplicationBuilder CreateBuilder(string[] args)
     {
         OrphanGuard.Start();
@@ -110,7 +113,7 @@ internal static class MeshApplication
         var isUp = false;
         try
         {
-            await app.StartAsync();
+            await StartOrCancelAsync(app, stopping);
             isUp = true;
             await Task.Delay(Timeout.Infinite, stopping);
         }
@@ -128,5 +131,19 @@ internal static class MeshApplication
         await app.DisposeAsync();
         screen.OnStopped();
         wrong.Throw();
+    }
+
+    /// <summary>Ctrl-C also ends the programs that Aspire runs at its start. They can fail before the signal is handled here.</summary>
+    private static async Task StartOrCancelAsync(DistributedApplication app, CancellationToken stopping)
+    {
+        try
+        {
+            await app.StartAsync(CancellationToken.None);
+        }
+        catch (DistributedApplicationException)
+        {
+            await Task.Delay(SignalGrace, app.Services.GetRequiredService<TimeProvider>(), stopping);
+            throw;
+        }
     }
 }
