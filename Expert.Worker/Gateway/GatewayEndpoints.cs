@@ -43,6 +43,7 @@ internal static class GatewayEndpoints
     {
         if (context.Features.Get<IHttpUpgradeFeature>() is not { IsUpgradableRequest: true } upgrade || context.Request.Headers.Upgrade != Protocol)
             return Problem(StatusCodes.Status426UpgradeRequired, $"A tunnel begins with 'Upgrade: {Protocol}'.");
+        context.RequestServices.GetRequiredService<GatewayListener>().Connections.Release(context.Connection.Id);
         await using var stream = await upgrade.UpgradeAsync();
         await tunnels.HoldAsync(machine, stream, context.RequestAborted);
         return Results.Empty;

@@ -15,6 +15,8 @@ internal sealed class GatewayListener
     /// <summary>What machines are told to dial, <c>host:port</c>.</summary>
     public string Advertised { get; private set; } = "";
 
+    public GatewayConnections Connections { get; } = new();
+
     /// <exception cref="SettingException">The address is none.</exception>
     public void Configure(WebApplicationBuilder builder)
     {
@@ -32,6 +34,7 @@ internal sealed class GatewayListener
         {
             // A tunnel begins as an upgrade, which HTTP/2 does not have; inside it is HTTP/2.
             listen.Protocols = HttpProtocols.Http1;
+            listen.Use(next => connection => Connections.ServeAsync(connection, next));   // before TLS, so that a connection counts while it is silent too
             // A certificate is asked for and not needed: who has none yet may ask to join.
             listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = connection => kestrel.ApplicationServices.GetRequiredService<NodeCertificate>().ServeAsync(admits: null, connection.CancellationToken) });
         }));

@@ -1,0 +1,42 @@
+using Microsoft.AspNetCore.Connections;
+
+namespace Expert.Worker.Gateway;
+
+/// <summary>
+/// Bounds the connections at the gateway's port. Anybody can open them, and the worker needs its memory and file handles for token streams.
+/// Over the limit the oldest one is closed: if the newest were refused, idle connections could keep every machine out.
+/// </summary>
+internal sealed class GatewayConnections
+{
+    /// <summary>Without tunnels. A machine needs two at most until it has its tunnel, and a mesh has at most 128 machines.</summary>
+    public const int Most = 256;
+
+    private readonly OrderedDictionary<string, ConnectionContext> _open = [];
+
+    public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        ConnectionContext? oldest = null;
+        lock (_open)
+        {
+            if (_open.Count == Most)
+                _open.Remove(_open.GetAt(0).Key, out oldest);
+            _open.Add(connection.ConnectionId, connection);
+        }
+        oldest?.Abort(new("This gateway has too many connections."));
+        try
+        {
+            await next(connection);
+        }
+        finally
+        {
+            Release(connection.ConnectionId);
+        }
+    }
+
+    /// <summary>Stops counting a connection that has ended or has become a tunnel. Tunnels have their own bound: one for each machine.</summary>
+    public void Release(string connectionId)
+    {
+        lock (_open)
+            _open.Remove(connectionId);
+    }
+}
