@@ -46,6 +46,16 @@ public sealed class MachinePageTests : GovernanceTest
     }
 
     [SkippableFact]
+    public async Task The_list_is_not_called_empty_before_governance_has_answered()
+    {
+        var page = await OpenAsync();
+        await page.RouteAsync("**/governance/machines", _ => { });   // never answered
+        await page.GetByRole(AriaRole.Link, new() { Name = "Machines", Exact = true }).ClickAsync();
+        await Expect(page.Locator("#machines-title")).ToBeVisibleAsync();
+        Assert.False(await page.Locator("#no-machines").IsVisibleAsync());
+    }
+
+    [SkippableFact]
     public async Task A_machine_is_invited_by_a_token_that_joins()
     {
         var page = await ShowAsync(await VisitAsync("ada", Role.Admin));
