@@ -9,8 +9,8 @@ namespace Governance.Workflows.Deployment;
 /// <summary>Requests of governance's own while a change is tried, through a router as a user's would go: a mesh that nobody asks could judge no canary.</summary>
 internal sealed partial class Probing(MeshNodes nodes, GovernanceLedger ledger, IHttpClientFactory clients, IOptions<ServiceOptions> options, IHostApplicationLifetime life, ILogger<Probing> log)
 {
-    private static readonly string[] Prompts = ["What is 17 + 25?", "Define river.", "Continue: In the beginning", "What is 30 - 4?", "How do I list files?", "Tell me of the sea."];
     private string? _probed;
+    private long _sent;
 
     /// <summary>
     /// In the background; the canary's report says what came of it. Nothing where they are under way already. Begun at every look at the canary: those of a process that
@@ -26,12 +26,14 @@ internal sealed partial class Probing(MeshNodes nodes, GovernanceLedger ledger, 
     {
         try
         {
-            for (var i = 0; i < options.Value.Probes && ledger.State.Configuration?.Canary?.Proposal == proposal; i++)
+            for (var i = 0; i < options.Value.Probes && ledger.State.Configuration?.Canary is { } canary && canary.Proposal == proposal; i++)
             {
+                var probe = Probe.After(_sent++, canary);
                 using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
                 deadline.CancelAfter(TimeSpan.FromSeconds(30));
-                using var answer = await clients.CreateClient(MeshNodes.Routers).PostAsJsonAsync(
-                    new Uri(router, "v1/chat/completions"), new { model = "mesh", max_tokens = 24, messages = new[] { new { role = "user", content = Prompts[i % Prompts.Length] } } }, deadline.Token);
+                // At temperature 0, two answers to one question differ by the change alone.
+                var request = new { model = "mesh", user = probe.Session, temperature = 0, max_tokens = 24, messages = new[] { new { role = "user", content = probe.Prompt } } };
+                using var answer = await clients.CreateClient(MeshNodes.Routers).PostAsJsonAsync(new Uri(router, "v1/chat/completions"), request, deadline.Token);
                 // What fails is measured by the router; what it does not take, it takes no more often.
                 if ((int)answer.StatusCode is >= 400 and < 500)
                 {

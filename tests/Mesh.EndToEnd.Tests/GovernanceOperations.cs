@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
@@ -19,13 +20,13 @@ public sealed class GovernanceOperations(EmbeddedMesh mesh) : IAsyncLifetime
     private static readonly ExpertId Lexicon = ExpertId.Parse("lexicon"), Scribe = ExpertId.Parse("scribe");
     private People _people = null!;
 
-    /// <summary>The rules themselves first: nothing is reviewed for longer than it is voted on, and a canary takes few sessions.</summary>
+    /// <summary>The rules themselves first: nothing is reviewed for longer than it is voted on.</summary>
     public async Task InitializeAsync()
     {
         _people = await new People(mesh.Router, mesh.Data).ReadyAsync(Limit);
         if ((await _people.ConfigurationAsync()).Policy is { MajorReviewSeconds: > 0 } policy)
-            await ChangeAsync(new SetPolicy(policy with { MajorReviewSeconds = 0, CanarySessions = 2 }));
-        Assert.Equal((0, 2), (await _people.ConfigurationAsync()).Policy is var now ? (now.MajorReviewSeconds, now.CanarySessions) : default);
+            await ChangeAsync(new SetPolicy(policy with { MajorReviewSeconds = 0 }));
+        Assert.Equal(0, (await _people.ConfigurationAsync()).Policy.MajorReviewSeconds);
     }
 
     public Task DisposeAsync() => _people.VerifyLedgerAsync();
@@ -80,7 +81,9 @@ public sealed class GovernanceOperations(EmbeddedMesh mesh) : IAsyncLifetime
         var bytes = await File.ReadAllBytesAsync(Path.Combine(Checkout.Root, "models", "gate.json"));
         using var stored = await mesh.Router.PutAsync("/governance/artifacts", new ByteArrayContent([.. bytes, (byte)'\n']) { Headers = { ContentType = new("application/octet-stream") } });
         var hash = (await stored.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("hash").GetString()!;
-        await ChangeAsync(new SetGate(hash));
+        // Nobody asks, so the canary sees governance's probes alone, and they come in pairs.
+        var sides = (await ChangeAsync(new SetGate(hash))).Split(' ', ':');   // "9 sessions against 10: ..."
+        Assert.InRange(int.Parse(sides[0], CultureInfo.InvariantCulture) - int.Parse(sides[3], CultureInfo.InvariantCulture), -1, 1);
         Assert.Equal(hash, (await _people.ConfigurationAsync()).Routing.Gate);
         Assert.True(File.Exists(Path.Combine(mesh.Data, "gates", hash + ".json")));
         Assert.Equal("learned", (await StatusAsync()).GetProperty("ensemble").GetProperty("gate").GetString());
@@ -132,21 +135,15 @@ public sealed class GovernanceOperations(EmbeddedMesh mesh) : IAsyncLifetime
     }
 
     /// <summary>Proposed by ada, approved by every other approver, and in force at the router.</summary>
-    private async Task ChangeAsync(Operation operation)
+    /// <returns>Why it was promoted.</returns>
+    private async Task<string> ChangeAsync(Operation operation)
     {
         var hash = await _people.ProposeAsync("ada", operation);
         await _people.ApproveOpenAsync(hash, "ben", "cleo");
-        JsonElement shown = default;
-        await MeshFixture.Eventually(async () =>
-        {
-            shown = await _people.ShowAsync(hash);
-            if (shown.GetProperty("status").GetString() == "deploying")
-                await Task.WhenAll(Enumerable.Range(11, 4).Select(n => mesh.Router.AskAsync($"What is {n} + 25?")));
-            return shown.GetProperty("status").GetString() is not ("open" or "approved" or "deploying");
-        }, $"{operation} is over", Limit);
-        Assert.True(shown.GetProperty("status").GetString() == "promoted", $"{operation}: {shown}");
+        var reason = await _people.PromotedAsync(hash, Limit);
         var version = (await _people.ConfigurationAsync()).Version;
         await MeshFixture.Eventually(async () => await _people.RunningAsync() >= version, "the router runs the new version", Limit);
+        return reason;
     }
 
     private async Task<JsonElement> StatusAsync() => JsonElement.Parse(await mesh.Router.GetStringAsync("/mesh/status"));

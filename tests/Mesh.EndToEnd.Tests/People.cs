@@ -7,6 +7,7 @@ using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Operations;
+using Mesh.Governance.State;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Proofs;
@@ -72,16 +73,15 @@ internal sealed class People(HttpClient router, string data)
         return await PostAsync($"/governance/proposals/{hash}/votes", vote.Note);
     }
 
-    /// <summary>Waits for the end of a canary, which is judged by sessions, so that it is given some.</summary>
-    public async Task PromotedAsync(string hash, TimeSpan limit)
+    /// <summary>Asks nothing meanwhile: a canary undoes some harmless changes by chance if questions fall on its sides by chance. Governance's probes do not.</summary>
+    /// <returns>Why it was promoted.</returns>
+    public async Task<string> PromotedAsync(string hash, TimeSpan limit)
     {
-        var status = "open";
-        await MeshFixture.Eventually(async () =>
-        {
-            await Task.WhenAll(Enumerable.Range(11, 4).Select(n => router.AskAsync($"What is {n} + 25?")));
-            return (status = await StatusAsync(hash)) is not ("open" or "approved" or "deploying");
-        }, "the canary is over", limit);
-        Assert.True(status == "promoted", (await ShowAsync(hash)).ToString());
+        await MeshFixture.Eventually(() => IsCommittedAsync(EntryIds.Report(hash, "end")), $"the end of {hash} is reported", limit);
+        var shown = await ShowAsync(hash);
+        var (status, reason) = (shown.GetProperty("status").GetString(), shown.GetProperty("outcome").GetString()!);
+        Assert.True(status == "promoted", $"{status}: {reason} {shown.GetProperty("operation")}");
+        return reason;
     }
 
     /// <returns>How it ended.</returns>
