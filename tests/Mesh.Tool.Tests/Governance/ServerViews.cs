@@ -34,6 +34,7 @@ internal static class ServerViews
         ["created"] = p.Act.Created,
         ["deadline"] = p.Act.Deadline,
         ["effective"] = p.ReviewEnds / 1000,
+        ["outcome"] = p.Reason,
         ["needed"] = state.Tally(p).Needed,
         ["voters"] = new JsonArray([.. Voters(state, p).Select(v => JsonValue.Create(v))]),
         ["votes"] = new JsonArray([.. p.Votes.Select(v => new JsonObject { ["voter"] = v.Key, ["choice"] = Snake(v.Value.Choice), ["reason"] = v.Value.Reason })]),

@@ -70,9 +70,22 @@ internal sealed class ProposalWatch(Terminal terminal, GovernanceClient client, 
                 changed(proposal);
             else
                 await Task.Delay(Pause / 4, terminal.Clock, cancellationToken);   // also where a long poll is answered at once
-            revision = seen;
             if (proposal.IsOver)
-                return answer;
+                return revision is not null && proposal is { Status: "promoted" or "undone", Effect: null } ? await NextAsync(hash, seen, cancellationToken) ?? answer : answer;
+            revision = seen;
+        }
+    }
+
+    /// <summary>Governance says why it promoted or undid a change a moment after it did so. Null if it does not answer: the end is known all the same.</summary>
+    private async Task<JsonElement?> NextAsync(string hash, string revision, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.GetAsync($"governance/proposals/{hash}?wait={Pause.TotalSeconds:0}&after={Uri.EscapeDataString(revision)}", cancellationToken, Pause);
+        }
+        catch (Exception fault) when (fault is ToolException or OperationCanceledException)
+        {
+            return null;
         }
     }
 }

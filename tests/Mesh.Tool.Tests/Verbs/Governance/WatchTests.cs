@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Governance;
 using Mesh.Governance.State;
 using Mesh.Tool.Tests.Governance;
 using Microsoft.AspNetCore.Http;
@@ -42,6 +43,26 @@ public sealed class WatchTests : ServedTests
         var ran = await Cli.RunAsync("show", hash, "--wait", "--json");
         Assert.Equal(ExitCode.Refused, ran.Code);
         Assert.Equal("undone", JsonElement.Parse(ran.Output).GetProperty("status").GetString());
+    }
+
+    [Theory]
+    [InlineData(false, "undone: feedback is worse")]
+    [InlineData(true, "undone")]
+    public async Task The_reason_that_follows_the_end_is_waited_for_while_governance_answers(bool isAway, string expected)
+    {
+        var hash = await ProposeAsync();
+        foreach (var member in new[] { "ada", "bob" })
+            await Cli.RunAsync("approve", hash, "--as", member);
+        Server.Instead = _ => isAway && Mesh.State.Find(hash).Status == ProposalStatus.Undone ? Results.StatusCode(503) : null;
+        Server.Meanwhile = h => Mesh.State.Find(h).Status switch
+        {
+            ProposalStatus.Deploying => Mesh.ConfigureAsync(h, Stage.Undone),
+            ProposalStatus.Undone => Mesh.AppendAsync(EntryTypes.Report, EntryIds.Report(h, "end"), new("feedback is worse", Proposal: h), GovernanceJson.Default.ReportBody),
+            _ => Mesh.CarryOnAsync(h),
+        };
+        var ran = await Cli.RunAsync("show", hash, "--wait");
+        Assert.Equal(ExitCode.Refused, ran.Code);
+        Assert.Contains(expected, ran.Output);
     }
 
     [Fact]
