@@ -39,11 +39,12 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         if (_open is { } open && open.Audited == audited && !open.Model.Connection.Closed.IsCompleted)
             return open.Model;
         await CloseAsync(cancellationToken);
-        var (spec, host) = (directory.SpecOf(audited), directory.List().FirstOrDefault(e => e.Id == audited)?.Worker);
-        if (spec is null)
-            throw new NoEqualModelException("gone", $"There is no expert '{audited}' any more.");
-        var identity = await IdentityOfAsync(audited, cancellationToken);
-        if (MachineModel.MachineOf(spec.ModelPath) is not null)
+        var spec = directory.SpecOf(audited) ?? throw new NoEqualModelException("gone", $"There is no expert '{audited}' any more.");
+        var isJoined = MachineModel.MachineOf(spec.ModelPath) is not null;
+        // A gateway only passes a machine's answers on, so it may audit them.
+        var host = isJoined ? null : directory.List().FirstOrDefault(e => e.Id == audited)?.Worker;
+        var identity = await (isJoined ? IdentityOfJoinedAsync(audited, cancellationToken) : IdentityOfAsync(audited, cancellationToken));
+        if (isJoined)
             spec = await OwnFilesAsync(audited, identity, cancellationToken);
         var status = await LoadAsync(spec with { Id = audited }, host, cancellationToken);
         try
@@ -122,6 +123,12 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
                 return identity;
         throw new NoEqualModelException("no-identity", $"What '{expert}' computes with was not found out within {Patience.TotalSeconds} s.");
     }
+
+    /// <summary>A machine is asked once. It may be gone for good or keep silent, and all other audits wait behind this one.</summary>
+    private async Task<string> IdentityOfJoinedAsync(ExpertId expert, CancellationToken cancellationToken) =>
+        await actors.IdentifyAsync(expert, cancellationToken) is { Length: > 0 } identity
+            ? identity
+            : throw new NoEqualModelException("no-identity", $"The machine of '{expert}' has not said what it computes with. It is away, or still reads its files.");
 
     private static ExpertId NameOf(ExpertId audited, int number)
     {

@@ -78,7 +78,10 @@ internal sealed class MovingActors : IExpertActors
 {
     public required WorkerHost Worker { get; set; }
 
-    public Task<ExpertStatus> ConfigureAsync(ExpertSpec spec, CancellationToken cancellationToken) => Worker.ConfigureAsync(spec, cancellationToken);
+    /// <summary>What the worker loads for a specification.</summary>
+    public Func<ExpertSpec, ExpertSpec> Loads { get; set; } = spec => spec;
+
+    public Task<ExpertStatus> ConfigureAsync(ExpertSpec spec, CancellationToken cancellationToken) => Worker.ConfigureAsync(Loads(spec), cancellationToken);
 
     public Task<ExpertStatus> DescribeAsync(ExpertId expert, CancellationToken cancellationToken) => Worker.DescribeAsync(expert, cancellationToken);
 
