@@ -5,6 +5,8 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using Mesh.Chorus.Leases;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Ensemble.TokenLoop;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Generation;
@@ -63,10 +65,13 @@ public sealed class HaltTests
         await EventuallyAsync(() => queue is { Running: 0, Waiting: 0 } && loop.Running == 0);
     }
 
-    [Fact, Trait("Category", "Long")]
+    [Fact]
     public async Task The_experts_are_free_when_streams_were_halted()
     {
-        await using var router = await RouterHost.StartToysAsync(settings: Settings);
+        var experts = new FakeExperts();
+        foreach (var (index, name) in new[] { "alpha", "beta" }.Index())
+            experts.PutToy(name, index + 1, around: toy => new AnswersLater(toy));
+        await using var router = await RouterHost.StartToysAsync(experts, settings: Settings);
         var body = new
         {
             model = "mesh", stream = true, max_tokens = 100_000, mesh = new { slide_anchor = 4 }, messages = new[] { new { role = "user", content = "Hi" } },
@@ -269,6 +274,23 @@ public sealed class HaltTests
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         while (!holds())
             await Task.Delay(5, limit.Token);
+    }
+
+    /// <summary>
+    /// Makes the token loop wait, as a real expert does. A bare toy answers on the caller's thread, so an endless stream never gives that thread back, and
+    /// later streams wait for the thread pool to grow.
+    /// </summary>
+    private sealed class AnswersLater(IExpertChannel toy) : IExpertChannel
+    {
+        public ExpertId Expert => toy.Expert;
+
+        public async ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
+        {
+            await toy.StepAsync(request, reply, cancellationToken);
+            await Task.Delay(50, cancellationToken);
+        }
+
+        public void Release(SessionId session) => toy.Release(session);
     }
 
     /// <summary>A token loop that goes on for ever whatever it is told; after the halt it says another word.</summary>
