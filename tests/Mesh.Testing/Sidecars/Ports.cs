@@ -6,7 +6,10 @@ namespace Mesh.Testing.Sidecars;
 /// <summary>Ports below those that systems give to outgoing connections: one of these could take the port of a process that was killed before it is started again.</summary>
 public static class Ports
 {
-    private const int First = 10_240, Last = 32_000;
+    private const int First = 10_240, Last = 32_000, BlockSize = 64, MostBlocks = 64;
+    private static readonly Lock Gate = new();
+    private static readonly Queue<TcpListener> Blocks = [];
+    private static int _next, _end;
 
     /// <summary>Whether nobody listens on any of them.</summary>
     public static bool AreFree(params int[] ports)
@@ -26,26 +29,45 @@ public static class Ports
         }
     }
 
-    /// <summary>All held at once, so that no two are the same.</summary>
+    /// <summary>
+    /// A port is bound long after it is given, so nobody else may get it meanwhile: a test process gives from blocks of its own, and claims each by listening on its
+    /// first port. The port above each one is left out too, for the second gateway of a mesh.
+    /// </summary>
     public static int[] Free(int count)
     {
-        var listeners = new List<TcpListener>();
-        while (listeners.Count < count)
+        lock (Gate)
+            return [.. Enumerable.Range(0, count).Select(_ => Next())];
+    }
+
+    private static int Next()
+    {
+        while (true)
         {
-            var listener = new TcpListener(IPAddress.Loopback, Random.Shared.Next(First, Last));
-            try
-            {
-                listener.Start();
-                listeners.Add(listener);
-            }
-            catch (SocketException)
-            {
-                listener.Dispose();   // taken
-            }
+            while (_next + 1 >= _end)
+                TakeBlock();
+            var port = _next;
+            _next += 2;
+            if (AreFree(port))
+                return port;
         }
-        var ports = listeners.Select(l => ((IPEndPoint)l.LocalEndpoint).Port).ToArray();
-        foreach (var listener in listeners)
-            listener.Dispose();
-        return ports;
+    }
+
+    private static void TakeBlock()
+    {
+        var first = First + Random.Shared.Next((Last - First) / BlockSize) * BlockSize;
+        var guard = new TcpListener(IPAddress.Loopback, first);
+        try
+        {
+            guard.Start();
+        }
+        catch (SocketException)
+        {
+            guard.Dispose();   // taken
+            return;
+        }
+        Blocks.Enqueue(guard);
+        if (Blocks.Count > MostBlocks)
+            Blocks.Dequeue().Dispose();   // else a long run would use up all blocks
+        (_next, _end) = (first + 1, first + BlockSize);
     }
 }
