@@ -69,7 +69,7 @@ internal sealed class FakeSidecar : IAsyncDisposable
 
     internal sealed class Service : TaskHubSidecarService.TaskHubSidecarServiceBase
     {
-        private int _streams, _hellos, _questions, _shutdowns;
+        private int _streams, _open, _hellos, _questions;
 
         public int Streams => Volatile.Read(ref _streams);
         public int Hellos => Volatile.Read(ref _hellos);
@@ -83,12 +83,13 @@ internal sealed class FakeSidecar : IAsyncDisposable
         public ConcurrentQueue<string> Orders { get; } = new();
         public bool Exists { get; set; } = true;
 
-        public int Shutdowns => Volatile.Read(ref _shutdowns);
+        /// <summary>For each order to end, how many streams there had been.</summary>
+        public ConcurrentQueue<int> Shutdowns { get; } = new();
 
         /// <summary>Of another service of daprd: an empty gRPC answer.</summary>
         public async Task ShutdownAsync(HttpContext context)
         {
-            Interlocked.Increment(ref _shutdowns);
+            Shutdowns.Enqueue(Streams);
             context.Response.ContentType = "application/grpc";
             await context.Response.Body.WriteAsync(new byte[5]);
             context.Response.AppendTrailer("grpc-status", "0");
@@ -103,7 +104,9 @@ internal sealed class FakeSidecar : IAsyncDisposable
         public override async Task GetWorkItems(GetWorkItemsRequest request, IServerStreamWriter<WorkItem> responseStream, ServerCallContext context)
         {
             Interlocked.Increment(ref _streams);
+            Interlocked.Increment(ref _open);
             await Task.Delay(Timeout.Infinite, context.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Interlocked.Decrement(ref _open);
         }
 
         public override Task<GetInstanceResponse> GetInstance(GetInstanceRequest request, ServerCallContext context)
@@ -136,12 +139,15 @@ internal sealed class FakeSidecar : IAsyncDisposable
             return new();
         }
 
-        public override Task<RaiseEventResponse> RaiseEvent(RaiseEventRequest request, ServerCallContext context)
+        public override async Task<RaiseEventResponse> RaiseEvent(RaiseEventRequest request, ServerCallContext context)
         {
+            // A question may overtake the stream. Refused now, the watchdog would end a stream that was never counted here.
+            while (!IsHosted() && Volatile.Read(ref _open) == 0)
+                await Task.Delay(5, context.CancellationToken);
             if (!IsHosted())
                 throw new RpcException(new(StatusCode.Internal, "did not find address for actor dapr.internal.default.app.workflow"));
             Raised.Enqueue((request.InstanceId, request.Name));
-            return Task.FromResult(new RaiseEventResponse());
+            return new();
         }
     }
 }

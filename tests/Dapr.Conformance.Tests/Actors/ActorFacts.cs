@@ -64,9 +64,8 @@ public abstract class ActorFacts(Site site) : SidecarTest(site)
     public async Task Different_actors_run_side_by_side()
     {
         var ids = Enumerable.Range(0, 8).Select(_ => NewId()).ToArray();
-        await Task.WhenAll(ids.Select(id => Proxy("Probe", id).InvokeMethodAsync<int, string>("Slow", 300)));
-        var all = Site.Alpha.Journal.Of("Probe/").Where(l => ids.Any(l.StartsWith)).Where(l => l.Contains("slow")).Select(l => l.Split(' ')[2]).ToArray();
-        Assert.Contains("begins", all.Skip(1).TakeWhile(w => w == "begins"));
+        await Task.WhenAll(ids.Select(id => Proxy("Probe", id).InvokeMethodAsync("Meet", ids)));
+        Assert.All(ids, id => Assert.Single(Site.Alpha.Journal.Of($"Probe/{id} met")));
     }
 
     [SkippableFact]

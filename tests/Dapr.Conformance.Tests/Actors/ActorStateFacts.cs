@@ -50,8 +50,12 @@ public abstract class ActorStateFacts(Site site) : SidecarTest(site)
     public async Task State_expires()
     {
         var path = await ActiveAsync();
-        Assert.Equal(204, (await Http.PutAsync($"{path}/state", """[{"operation":"upsert","request":{"key":"t","value":1,"metadata":{"ttlInSeconds":"2"}}}]""")).Status); // daprd counts whole seconds: one may be over at once
-        Assert.True(IsRedis || (await Http.GetAsync($"{path}/state/t")).Headers.ContainsKey("metadata.ttlExpireTime"));
+        // The short life may be over before a busy machine reads, so the end is read from a long one.
+        Assert.Equal(204, (await Http.PutAsync($"{path}/state", """
+            [{"operation":"upsert","request":{"key":"t","value":1,"metadata":{"ttlInSeconds":"2"}}},
+             {"operation":"upsert","request":{"key":"lasting","value":1,"metadata":{"ttlInSeconds":"3600"}}}]
+            """)).Status);
+        Assert.True(IsRedis || (await Http.GetAsync($"{path}/state/lasting")).Headers.ContainsKey("metadata.ttlExpireTime"));
         await Eventually.HoldsAsync(async () => (await Http.GetAsync($"{path}/state/t")).Status == 204, "it has expired");
     }
 

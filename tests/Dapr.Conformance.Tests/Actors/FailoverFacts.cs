@@ -35,6 +35,7 @@ public abstract class FailoverFacts(Kind kind) : IAsyncLifetime
 
         var calls = CallAsync(ids[0]);
         await _journal.WaitAsync($"Probe/{ids[0]} slow ends", 2);
+        await _workers[0]!.StopAsync(); // a turn that is cut off would go on in this process, beside the next one
         await _workers[0]!.DisposeAsync();
         await _sidecars!.KillOneAsync(0);
         await Eventually.HoldsAsync(async () => await HostAsync(ids[0]) == "1", "the actor lives with the other host");

@@ -8,7 +8,7 @@ public abstract class TimerFacts(Site site) : SidecarTest(site)
     private readonly string _id = NewId();
 
     private string Path => $"/v1.0/actors/Probe/{_id}/timers";
-    private IProbe Actor(string type = "Probe") => Site.Actors.CreateActorProxy<IProbe>(new(_id), type);
+    private IProbe Actor() => Site.Actors.CreateActorProxy<IProbe>(new(_id), "Probe");
     private static string Body(string times, string note) =>
         $$"""{{{times}},"callback":"OnTimer","data":"{{Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(note))}}"}""";
     private Task<IReadOnlyList<string>> TicksAsync(string note, int count) => Site.Alpha.Journal.WaitAsync($"Probe/{_id} timer {note}", count);
@@ -38,7 +38,10 @@ public abstract class TimerFacts(Site site) : SidecarTest(site)
     {
         Assert.Equal(204, (await Http.PutAsync($"{Path}/thrice", Body("\"dueTime\":\"0h0m0s10ms\",\"period\":\"R3/PT1S\"", "thrice"))).Status);
         Assert.Equal(204, (await Http.PutAsync($"{Path}/ttl", Body("\"dueTime\":\"0h0m0s10ms\",\"period\":\"0h0m0s200ms\",\"ttl\":\"500ms\"", "ttl"))).Status);
-        Assert.Equal(204, (await Http.PutAsync($"{Path}/last", Body("\"dueTime\":\"0h0m3s0ms\"", "last"))).Status);
+        await TicksAsync("thrice", 3);
+        await TicksAsync("ttl", 1); // the first tick comes however late it is
+        // Longer than either period, so that a tick too many would show.
+        Assert.Equal(204, (await Http.PutAsync($"{Path}/last", Body("\"dueTime\":\"0h0m1s200ms\"", "last"))).Status);
         await TicksAsync("last", 1);
         Assert.Equal(3, Site.Alpha.Journal.Of($"Probe/{_id} timer thrice").Count);
         Assert.InRange(Site.Alpha.Journal.Of($"Probe/{_id} timer ttl").Count, 1, 4);
@@ -47,7 +50,7 @@ public abstract class TimerFacts(Site site) : SidecarTest(site)
     [SkippableFact]
     public async Task A_newer_timer_replaces_the_older()
     {
-        Assert.Equal(204, (await Http.PutAsync($"{Path}/same", Body("\"dueTime\":\"0h0m5s0ms\"", "old"))).Status);
+        Assert.Equal(204, (await Http.PutAsync($"{Path}/same", Body("\"dueTime\":\"1h0m0s0ms\"", "old"))).Status);
         Assert.Equal(204, (await Http.PutAsync($"{Path}/same", Body("\"dueTime\":\"0h0m0s200ms\"", "new"))).Status);
         await TicksAsync("new", 1);
         Assert.Empty(Site.Alpha.Journal.Of($"Probe/{_id} timer old"));
@@ -56,10 +59,13 @@ public abstract class TimerFacts(Site site) : SidecarTest(site)
     [SkippableFact]
     public async Task A_timer_outlives_the_rest_of_its_actor()
     {
-        await Actor("Nap").Time(new("late", 2500, -1));
+        // It repeats: on a busy machine the actor may still be awake at any one tick.
+        var timer = $"/v1.0/actors/Nap/{_id}/timers/late";
+        Assert.Equal(204, (await Http.PutAsync(timer, Body("\"dueTime\":\"0h0m0s10ms\",\"period\":\"0h0m2s500ms\"", "late"))).Status);
         await Site.Alpha.Journal.WaitAsync($"Nap/{_id} off");
         // The SDK forgets the callbacks of a resting actor; the tick wakes it all the same.
         await Site.Alpha.Journal.WaitAsync($"Nap/{_id} on", 2);
+        Assert.Equal(204, (await Http.DeleteAsync(timer)).Status);
     }
 
     [SkippableTheory]

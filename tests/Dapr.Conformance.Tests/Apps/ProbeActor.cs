@@ -16,6 +16,7 @@ public interface IProbe : IActor
     Task<int> Get();
     Task Fail(string why);
     Task<string> Slow(int milliseconds);
+    Task Meet(string[] ids);
     Task SetAndFail(int n);
     Task SetWithTtl(int n);
     Task<string> Remind(Span span);
@@ -50,6 +51,15 @@ public class ProbeActor(ActorHost host, Journal journal, TestAppName app) : Acto
         await Task.Delay(milliseconds);
         Note("slow ends");
         return Id.GetId();
+    }
+
+    /// <summary>Holds its turn until each of these actors has begun such a turn too.</summary>
+    public async Task Meet(string[] ids)
+    {
+        Note("waits");
+        foreach (var id in ids)
+            await journal.WaitAsync($"{Host.ActorTypeInfo.ActorTypeName}/{id} waits");
+        Note("met");
     }
 
     public async Task SetAndFail(int n)

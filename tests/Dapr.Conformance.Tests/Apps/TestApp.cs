@@ -52,6 +52,9 @@ public sealed class TestApp : IAsyncDisposable
         return new(app, spec);
     }
 
+    /// <summary>Lets the calls that run come to their end.</summary>
+    public Task StopAsync() => _app.StopAsync(Workflows.Hosting.Deadline.Soon);
+
     /// <summary>Its port is closed when this returns.</summary>
     public async ValueTask DisposeAsync()
     {

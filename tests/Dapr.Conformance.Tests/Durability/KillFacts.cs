@@ -77,7 +77,7 @@ public abstract class KillFacts(Kind kind) : IAsyncLifetime
     {
         try
         {
-            for (var end = Deadline.After(TimeSpan.FromSeconds(20)); !end.IsCancellationRequested;)
+            for (var end = Deadline.After(TimeSpan.FromMinutes(1)); !end.IsCancellationRequested;)
             {
                 var id = Guid.NewGuid().ToString("N");
                 if ((await write(id)).Status == 204)

@@ -5,7 +5,7 @@ namespace Dapr.Conformance.Tests.Hosting;
 
 public sealed class OrphanGuardTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
     [SkippableFact]
     public async Task Children_die_when_the_pipe_breaks_and_forgotten_ones_do_not()

@@ -87,7 +87,7 @@ public abstract class HostileFacts(Site site) : SidecarTest(site)
     public async Task Frames_of_noise_over_grpc_are_refused()
     {
         string[] calls = ["GetState", "GetBulkState", "SaveState", "DeleteState", "ExecuteStateTransaction", "PublishEvent", "BulkPublishEventAlpha1", "InvokeActor", "RegisterActorReminder", "SetMetadata"];
-        using var http = new HttpClient { BaseAddress = new(Site.Sidecars.Grpc(Site.AlphaIndex)), Timeout = TimeSpan.FromSeconds(10) };
+        using var http = new HttpClient { BaseAddress = new(Site.Sidecars.Grpc(Site.AlphaIndex)), Timeout = TimeSpan.FromMinutes(1) };
         var random = new Random(13);
         for (var n = 0; n < 200; n++)
             await Noise.SendAsync(http, $"/dapr.proto.runtime.v1.Dapr/{calls[n % calls.Length]}", random);

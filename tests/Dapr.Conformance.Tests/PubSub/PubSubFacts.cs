@@ -99,7 +99,7 @@ public abstract class PubSubFacts(Site site) : SidecarTest(site)
         await PublishAsync(topic, $"\"{_id}\"");
         await GotAsync(topic);
         await PublishAsync("plain", $"\"{_id} after\"");
-        await GotAsync("plain");
+        await GotAsync("plain", topic == "plain" ? 2 : 1);
         await Task.Delay(250);
         Assert.Equal(topic == "plain" ? 2 : 1, Mine(topic).Length);
     }

@@ -69,11 +69,12 @@ public abstract class StateClientFacts(Site site) : SidecarTest(site)
     [SkippableFact]
     public async Task Values_expire()
     {
-        var key = NewId();
-        // Long enough that a slow machine still reads it; daprd counts whole seconds.
-        await Client.SaveStateAsync("statestore", key, 1, metadata: new Dictionary<string, string> { ["ttlInSeconds"] = "3" });
-        Assert.Equal(1, await Client.GetStateAsync<int>("statestore", key));
+        // The short life may be over before a busy machine reads, so a long one shows that a value is kept until its end.
+        var (key, lasting) = (NewId(), NewId());
+        await Client.SaveStateAsync("statestore", lasting, 1, metadata: new Dictionary<string, string> { ["ttlInSeconds"] = "3600" });
+        await Client.SaveStateAsync("statestore", key, 1, metadata: new Dictionary<string, string> { ["ttlInSeconds"] = "2" });
         await Eventually.HoldsAsync(async () => await Client.GetStateAsync<int?>("statestore", key) is null, "it has expired");
+        Assert.Equal(1, await Client.GetStateAsync<int>("statestore", lasting));
     }
 
     [SkippableTheory, InlineData("nobody", "k", StatusCode.InvalidArgument), InlineData("statestore", "a||b", StatusCode.InvalidArgument)]

@@ -137,12 +137,14 @@ public abstract class StateFacts(Site site) : SidecarTest(site)
     [SkippableFact]
     public async Task A_value_with_a_time_to_live_says_when_it_ends_and_ends()
     {
-        var key = NewId();
-        Assert.Equal(204, (await Http.PostAsync(Store, $$$"""[{"key":"{{{key}}}","value":1,"metadata":{"ttlInSeconds":"2"}}]""")).Status);
+        // The short life may be over before a busy machine reads, so the end is read from a long one.
+        var (key, lasting, before) = (NewId(), NewId(), DateTimeOffset.UtcNow);
+        Assert.Equal(204, (await Http.PostAsync(Store,
+            $$$"""[{"key":"{{{key}}}","value":1,"metadata":{"ttlInSeconds":"2"}},{"key":"{{{lasting}}}","value":1,"metadata":{"ttlInSeconds":"3600"}}]""")).Status);
         Skip.If(IsRedis, NoEndShown);
-        var reply = await Http.GetAsync($"{Store}/{key}");
+        var reply = await Http.GetAsync($"{Store}/{lasting}");
         var end = DateTimeOffset.Parse(reply.Headers["metadata.ttlExpireTime"], System.Globalization.CultureInfo.InvariantCulture);
-        Assert.InRange(end, DateTimeOffset.UtcNow.AddSeconds(-2), DateTimeOffset.UtcNow.AddSeconds(3));
+        Assert.InRange(end.AddHours(-1), before.AddSeconds(-2), DateTimeOffset.UtcNow.AddSeconds(1));
         await Eventually.HoldsAsync(async () => (await Http.GetAsync($"{Store}/{key}")).Status == 204, "it has expired");
     }
 

@@ -60,9 +60,11 @@ public abstract class LifeFacts(WorkflowSite site) : WorkflowTest(site)
     [SkippableFact]
     public async Task A_workflow_can_start_later()
     {
+        // The near start may be past before a busy machine looks, so a far one shows the waiting.
+        var far = await Client.ScheduleNewWorkflowAsync("Chain", NewId(), 1, DateTimeOffset.UtcNow.AddHours(1));
         var id = await Client.ScheduleNewWorkflowAsync("Chain", NewId(), 1, DateTimeOffset.UtcNow.AddSeconds(3));
-        Assert.Equal(WorkflowRuntimeStatus.Pending, (await Client.GetWorkflowStateAsync(id)).RuntimeStatus);
         Assert.Equal(8, Completed<int>(await EndAsync(id)));
+        Assert.Equal(WorkflowRuntimeStatus.Pending, (await Client.GetWorkflowStateAsync(far)).RuntimeStatus);
     }
 
     [SkippableFact]

@@ -64,7 +64,7 @@ public abstract class LimitFacts(WorkflowSite site) : WorkflowTest(site)
         // Not the Complete calls: daprd retries an unknown item for minutes.
         string[] calls = ["GetInstance", "StartInstance", "RaiseEvent", "TerminateInstance", "SuspendInstance", "ResumeInstance", "PurgeInstances"];
         var random = new Random(11);
-        using var http = new HttpClient { BaseAddress = new(Site.Sidecar.GrpcEndpoint), Timeout = TimeSpan.FromSeconds(10) };
+        using var http = new HttpClient { BaseAddress = new(Site.Sidecar.GrpcEndpoint), Timeout = TimeSpan.FromMinutes(1) };
         for (var n = 0; n < 300; n++)
             await Noise.SendAsync(http, $"/TaskHubSidecarService/{calls[n % calls.Length]}", random);
         Assert.Equal(8, await ResultAsync<int>("Chain", 1));

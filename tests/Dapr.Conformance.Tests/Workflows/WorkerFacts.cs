@@ -160,11 +160,17 @@ public abstract class WorkerFacts
         var (a, b) = (new ConcurrentBag<int>(), new ConcurrentBag<int>());
         await using var first = await WorkflowApp.StartAsync(Sidecar, options => Register(options, a));
         await using var second = await WorkflowApp.StartAsync(Sidecar, options => Register(options, b));
-        var ids = await Task.WhenAll(Enumerable.Range(0, 10).Select(n => first.Client.ScheduleNewWorkflowAsync("Spread", NewId(), 20)));
-        foreach (var id in ids)
-            Assert.Equal(20, (await EndAsync(first, id)).ReadOutputAs<int>());
-        Assert.True(a.Count > 0 && b.Count > 0, $"one worker ran {a.Count}, the other {b.Count}");
-        Assert.Equal(200, a.Count + b.Count);
+        // One worker may do a whole batch before the other has opened its stream.
+        var steps = 0;
+        await Eventually.HoldsAsync(async () =>
+        {
+            var ids = await Task.WhenAll(Enumerable.Range(0, 10).Select(n => first.Client.ScheduleNewWorkflowAsync("Spread", NewId(), 20)));
+            foreach (var id in ids)
+                Assert.Equal(20, (await EndAsync(first, id)).ReadOutputAs<int>());
+            steps += 200;
+            return !a.IsEmpty && !b.IsEmpty;
+        }, "both workers have run steps");
+        Assert.Equal(steps, a.Count + b.Count);
 
         static void Register(WorkflowRuntimeOptions options, ConcurrentBag<int> runs)
         {

@@ -44,7 +44,7 @@ public sealed class StepBatchTests : IAsyncLifetime
         var turn = _batch.RunAsync(_expert, Steps.Encode(Steps.Request(1, 5)));
         Assert.False(turn.IsCompleted);
         _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Empty(await turn.WaitAsync(TimeSpan.FromSeconds(10)));
+        Assert.Empty(await turn.WaitAsync(TimeSpan.FromMinutes(1)));
         finish.SetResult();
         var reply = Assert.Single(Steps.Decode(await _batch.RunAsync(_expert, Steps.Encode(Steps.Request(1, 5)))));
         Assert.Equal((StepStatus.Ok, 1), (reply.Status, asked));

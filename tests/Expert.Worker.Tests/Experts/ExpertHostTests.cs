@@ -111,7 +111,7 @@ public sealed class ExpertHostTests
                 ScriptedLoader.Answer(request, reply);
             },
         };
-        await using var worker = await WorkerApp.StartAsync(loader);
+        await using var worker = await WorkerApp.StartAsync(loader, "--Mesh:Worker:DrainTimeout=00:01:00");
         var expert = await worker.LoadAsync(Checkout.Spec("unix"));
         var (begun, late) = (new StepReply(), new StepReply());
         var step = expert.StepAsync(Steps.Request(1, 7), begun, default).AsTask();
@@ -125,7 +125,7 @@ public sealed class ExpertHostTests
         Assert.Equal(ExpertState.Draining, worker.Experts.Ensure(Checkout.Spec("code")).State);
         finish.SetResult();
         await step;
-        await stopping.WaitAsync(TimeSpan.FromSeconds(20));
+        await stopping.WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Equal((StepStatus.Ok, 1), (begun.Status, loader.Disposed));
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Testing;
@@ -61,7 +62,8 @@ public sealed class HubModelsTests : IAsyncLifetime
         await using (var worker = await StartAsync())
         {
             var expert = worker.Experts.Ensure(Unix);
-            await UntilAsync(() => expert.Describe("w", null).Progress > 0.49f);
+            // Every byte that was sent: the next worker must ask for exactly the rest.
+            await UntilAsync(() => expert.Describe("w", null).Progress >= (float)half / _model.Length);
             await worker.StopAsync().WaitAsync(TimeSpan.FromSeconds(30));
         }
         await using var next = await StartAsync();
@@ -102,7 +104,7 @@ public sealed class HubModelsTests : IAsyncLifetime
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(Variables()).Build();
         configuration["HF_HUB_OFFLINE"] = "1";
-        var (time, people) = (new FakeTimeProvider(), new StringWriter());
+        var (time, people) = (new AwaitedTime(), new StringWriter());
         var hub = new HubModels(configuration, people, time, NullLogger<HubModels>.Instance);
         var expert = new HostedExpert(Unix, time);
         var fetching = hub.FetchAsync(expert);
@@ -110,11 +112,10 @@ public sealed class HubModelsTests : IAsyncLifetime
         Assert.Null(hub.Find(Unix));
         Assert.Empty(_hub.Requests);
         configuration["HF_HUB_OFFLINE"] = "";
-        await UntilAsync(() =>
-        {
-            time.Advance(TimeSpan.FromSeconds(5));
-            return fetching.IsCompleted;
-        });
+        // Once only: a clock that runs on during the download would end its patience with the network.
+        await UntilAsync(() => time.Timers.Contains(TimeSpan.FromSeconds(5)));
+        time.Advance(TimeSpan.FromSeconds(5));
+        await UntilAsync(() => fetching.IsCompleted);
         Assert.Equal(await fetching, hub.Find(Unix));
         Assert.Contains("unix.gguf 100 % of", people.ToString());
     }
@@ -129,5 +130,18 @@ public sealed class HubModelsTests : IAsyncLifetime
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (!holds())
             await Task.Delay(5, limit.Token);
+    }
+
+    private sealed class AwaitedTime : FakeTimeProvider
+    {
+        /// <summary>The due times of those that have been set.</summary>
+        public ConcurrentQueue<TimeSpan> Timers { get; } = new();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var timer = base.CreateTimer(callback, state, dueTime, period);
+            Timers.Enqueue(dueTime);
+            return timer;
+        }
     }
 }

@@ -57,6 +57,11 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
     public async Task Over_the_limit_the_oldest_connection_is_closed_and_a_tunnel_stays()
     {
         Assert.StartsWith("HTTP/1.1 101", await SendAsync(await ConnectAsync(_sam.Certificate), Dial));
+        // The gateway answers first and holds the tunnel then.
+        var tunnels = _app.Services.GetRequiredService<MachineTunnels>();
+        using var limit = new CancellationTokenSource(Limit);
+        while (tunnels.Find("sam") is null)
+            await Task.Delay(5, limit.Token);
         var idle = new List<SslStream>();
         while (idle.Count < GatewayConnections.Most)
             idle.Add(await ConnectAsync(null));
@@ -65,7 +70,7 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
 
         Assert.Equal("", await ReadAsync(idle[0]));
         Assert.StartsWith("HTTP/1.1 200", await SendAsync(idle[1], Ask));
-        Assert.NotNull(_app.Services.GetRequiredService<MachineTunnels>().Find("sam"));
+        Assert.NotNull(tunnels.Find("sam"));
     }
 
     [Fact]

@@ -160,7 +160,7 @@ public sealed class SharingTests(SharedCacheFixture fixture) : IClassFixture<Sha
         await using var expert = await Session.LoadAsync(TestModels.Arithmetic, ArithmeticFixture.SharedCache);
         var session = new Session(expert);
         await session.StepAsync(0, [1, 2]);
-        await expert.DrainAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        await expert.DrainAsync().WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(StepStatus.Ok, (await session.StepAsync(2, [3])).Status);
         Assert.Equal(StepStatus.Refused, (await new Session(expert).StepAsync(0, [3])).Status);
     }

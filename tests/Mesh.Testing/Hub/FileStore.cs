@@ -76,11 +76,11 @@ public sealed class FileStore : IAsyncDisposable
             await response.Body.WriteAsync(content.AsMemory(from + trouble.BytesSent.Value));
             return;
         }
-        if (trouble.IsSilent)
-        {
-            Silent.Release();
-            await Task.Delay(Timeout.Infinite, context.RequestAborted).ContinueWith(_ => { }, TaskScheduler.Default);
-        }
+        // The server closes a connection whose answer is too short. A reset would lose the bytes that a slow reader has not taken yet.
+        if (!trouble.IsSilent)
+            return;
+        Silent.Release();
+        await Task.Delay(Timeout.Infinite, context.RequestAborted).ContinueWith(_ => { }, TaskScheduler.Default);
         context.Abort();
     }
 }

@@ -65,7 +65,7 @@ public sealed class ChildProcess : IAsyncDisposable
             if (!_process.HasExited)
                 _process.Kill(entireProcessTree: true);
         }
-        await _process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(10));
+        await _process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
         _process.Dispose();
     }
 

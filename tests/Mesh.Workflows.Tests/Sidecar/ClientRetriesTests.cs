@@ -79,13 +79,14 @@ public sealed class ClientRetriesTests
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
-            Interlocked.Increment(ref _pauses);
-            return base.CreateTimer(
+            var timer = base.CreateTimer(
                 passed =>
                 {
                     Interlocked.Decrement(ref _pauses);
                     callback(passed);
                 }, state, dueTime, period);
+            Interlocked.Increment(ref _pauses);   // only now: until the timer is set, nothing would stop the clock
+            return timer;
         }
     }
 }

@@ -45,7 +45,7 @@ internal sealed class Child : IAsyncDisposable
             return;
         if (!_process.HasExited)
             _process.Kill(entireProcessTree: true);
-        await _process.WaitForExitAsync(Deadline.After(TimeSpan.FromSeconds(10)));
+        await _process.WaitForExitAsync(Deadline.Soon);
         _guard.Forget(_process.Id); // at once: the system gives the id of an ended process to another
     }
 
