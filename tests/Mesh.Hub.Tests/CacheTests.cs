@@ -60,6 +60,19 @@ public sealed class CacheTests : HubTest
         Assert.False(Directory.Exists(folder.Folder));
     }
 
+    [Fact]
+    public async Task Downloads_that_end_together_all_name_the_main_branch()
+    {
+        var folder = new RepositoryFolder(Cache, Repository);
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Factory.StartNew(() =>
+        {
+            for (var i = 0; i < 100; i++)
+                folder.SetMain(Hub.Main);
+        }, TaskCreationOptions.LongRunning)));
+        var main = Assert.Single(Directory.GetFiles(Path.Combine(folder.Folder, "refs")));
+        Assert.Equal(("main", Hub.Main), (Path.GetFileName(main), await File.ReadAllTextAsync(main)));
+    }
+
     private async Task PullAgainAsync(string commit, string name, int bytes)
     {
         Hub.Main = commit;

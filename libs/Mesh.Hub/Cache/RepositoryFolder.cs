@@ -61,8 +61,10 @@ internal sealed class RepositoryFolder(string cache, string repository)
     public void SetMain(string commit)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Main)!);
-        File.WriteAllText(Main + Unfinished, commit);
-        File.Move(Main + Unfinished, Main, overwrite: true);
+        // A name of its own: workers that waited for one download all get here at once.
+        var unfinished = $"{Main}.{Guid.NewGuid():N}{Unfinished}";
+        File.WriteAllText(unfinished, commit);
+        File.Move(unfinished, Main, overwrite: true);
     }
 
     /// <summary>Deletes the files, the blobs that no other file needs, and what is empty then.</summary>
