@@ -14,9 +14,10 @@ namespace Router.Api.Tests;
 /// <summary>A directory and pool of experts that were never loaded, with the tokenizer of the embedded models.</summary>
 internal sealed class FakeExperts : IExpertDirectory, IExpertPool, IEmbedder
 {
-    private readonly Dictionary<ExpertId, ExpertStatus> _known = [];
-    private readonly HashSet<ExpertId> _offline = [];
     private readonly Dictionary<ExpertId, ExpertPeer> _real = [];
+    // Replaced, never changed: a page's requests read them while a test puts experts.
+    private Dictionary<ExpertId, ExpertStatus> _known = [];
+    private ImmutableHashSet<ExpertId> _offline = [];
     private ImmutableArray<ExpertPeer> _peers = [];
 
     public FakeExperts(params string[] ready)
@@ -126,7 +127,8 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertPool, IEmbedder
 
     public Task<bool> RemoveAsync(ExpertId id, CancellationToken cancellationToken)
     {
-        var known = _known.Remove(id);
+        var known = _known.ContainsKey(id);
+        _known = _known.Where(e => e.Key != id).ToDictionary();
         Rebuild();
         return Task.FromResult(known);
     }
@@ -135,7 +137,7 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertPool, IEmbedder
     {
         if (!_known.ContainsKey(id))
             return Task.FromResult(false);
-        _ = offline ? _offline.Add(id) : _offline.Remove(id);
+        _offline = offline ? _offline.Add(id) : _offline.Remove(id);
         Rebuild();
         return Task.FromResult(true);
     }
@@ -165,7 +167,7 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertPool, IEmbedder
 
     private void Set(ExpertStatus status)
     {
-        _known[status.Id] = status;
+        _known = new(_known) { [status.Id] = status };
         Rebuild();
     }
 

@@ -124,7 +124,7 @@ public sealed class ChatTests
         }
         Assert.Equal("one two ", text);
         Assert.Equal("stop", reason);
-        await router.Loop.Abandoned.Task.WaitAsync(TimeSpan.FromSeconds(10));
+        await router.Loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     [Theory]

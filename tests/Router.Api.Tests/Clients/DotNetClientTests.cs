@@ -2,6 +2,7 @@ using System.ClientModel;
 using System.Text;
 using Microsoft.SemanticKernel;
 using Microsoft.SemanticKernel.ChatCompletion;
+using Microsoft.SemanticKernel.Connectors.OpenAI;
 using OpenAI;
 using OpenAI.Chat;
 using OpenAI.Responses;
@@ -52,10 +53,11 @@ public sealed class DotNetClientTests
         await using var router = await RouterHost.StartRealAsync(["arithmetic"]);
         var kernel = Kernel.CreateBuilder().AddOpenAIChatCompletion("mesh", new Uri(router.Address, "v1"), "none").Build();
         var chat = kernel.GetRequiredService<IChatCompletionService>();
-        var answer = await chat.GetChatMessageContentAsync(Question);
+        var greedy = new OpenAIPromptExecutionSettings { Temperature = 0 };   // a sampled answer need not have the sign
+        var answer = await chat.GetChatMessageContentAsync(Question, greedy);
         Assert.Contains("=", answer.Content);
         var text = new StringBuilder();
-        await foreach (var part in chat.GetStreamingChatMessageContentsAsync(Question))
+        await foreach (var part in chat.GetStreamingChatMessageContentsAsync(Question, greedy))
             text.Append(part.Content);
         Assert.Contains("=", text.ToString());
     }

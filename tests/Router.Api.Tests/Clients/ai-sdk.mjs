@@ -75,7 +75,7 @@ const checksOf = (name, model) => ({
   },
   async [`${name} abort`]() {
     const stop = new AbortController();
-    const result = streamText({ model, ...question, prompt: "Tell a story.", temperature: 1, maxOutputTokens: 400, abortSignal: stop.signal, onError() {} });
+    const result = streamText({ model, ...question, prompt: "Tell a story.", temperature: 0, maxOutputTokens: 400, abortSignal: stop.signal, onError() {} });
     let parts = 0, aborted = false;
     for await (const part of result.fullStream) {
       if (part.type === "text-delta" && ++parts === 5) stop.abort();

@@ -47,7 +47,7 @@ const checks = {
     assert.equal(message.content[0].text, whole.content[0].text);
   },
   async abort() {
-    const stream = await client.messages.create(ask("Tell a story.", { temperature: 1, max_tokens: 400, stream: true }));
+    const stream = await client.messages.create(ask("Tell a story.", { temperature: 0, max_tokens: 400, stream: true }));
     let events = 0;
     for await (const _ of stream) if (++events === 5) stream.controller.abort();
     assert.ok(events >= 5 && events < 300);

@@ -66,7 +66,7 @@ await run({
     const stop = new AbortController();
     let chunks = 0;
     const error = await failure((async () => {
-      for await (const _ of await new ChatOpenAI({ ...server, temperature: 1, maxTokens: 400 }).stream("Tell a story.", { signal: stop.signal })) if (++chunks === 5) stop.abort();
+      for await (const _ of await new ChatOpenAI({ ...server, temperature: 0, maxTokens: 400 }).stream("Tell a story.", { signal: stop.signal })) if (++chunks === 5) stop.abort();
     })());
     assert.ok(chunks >= 5 && chunks < 300, `${chunks}`);
     assert.match(String(error), /abort/i);

@@ -35,7 +35,7 @@ const checks = {
     assert.match(await runner.finalContent(), /42/);
   },
   async abort() {
-    const stream = await client.chat.completions.create(ask("Tell a story.", { temperature: 1, max_tokens: 400, stream: true, logit_bias: {} }));
+    const stream = await client.chat.completions.create(ask("Tell a story.", { temperature: 0, max_tokens: 400, stream: true, logit_bias: {} }));
     let chunks = 0;
     for await (const _ of stream) if (++chunks === 5) stream.controller.abort();
     assert.ok(chunks >= 5 && chunks < 300);

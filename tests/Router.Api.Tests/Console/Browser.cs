@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Playwright;
 
 namespace Router.Api.Tests.Console;
@@ -26,7 +27,7 @@ public sealed class Browser : IAsyncLifetime
     }
 
     /// <summary>A fresh page whose errors fail the test that reads <paramref name="errors"/>.</summary>
-    public async Task<IPage> OpenAsync(Uri address, List<string> errors, ColorScheme scheme = ColorScheme.Light, int width = 1366, int height = 657)
+    public async Task<IPage> OpenAsync(Uri address, ConcurrentQueue<string> errors, ColorScheme scheme = ColorScheme.Light, int width = 1366, int height = 657)
     {
         Skip.If(_browser is null, "No Chromium here: install the package chromium, or set CHROMIUM to one.");
         var context = await _browser.NewContextAsync(new()
@@ -36,21 +37,21 @@ public sealed class Browser : IAsyncLifetime
         context.SetDefaultTimeout(Patience);
         Assertions.SetDefaultExpectTimeout(Patience);
         var page = await context.NewPageAsync();
-        page.PageError += (_, error) => errors.Add(error);
+        page.PageError += (_, error) => errors.Enqueue(error);
         page.Console += (_, message) =>
         {
             if (message.Type == "error")
-                errors.Add(message.Text);
+                errors.Enqueue(message.Text);
         };
         context.Page += (_, other) =>
         {
             if (other != page)
-                errors.Add("Another page: " + other.Url);
+                errors.Enqueue("Another page: " + other.Url);
         };
         page.Request += (_, request) =>
         {
             if (!request.Url.StartsWith("data:", StringComparison.Ordinal) && new Uri(request.Url).Authority != address.Authority)
-                errors.Add("Outside asset: " + request.Url);
+                errors.Enqueue("Outside asset: " + request.Url);
         };
         await page.GotoAsync(address.ToString());
         return page;

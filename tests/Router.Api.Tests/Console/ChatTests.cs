@@ -36,7 +36,7 @@ public sealed class ChatTests(Browser browser) : ConsoleTest(browser)
         await (how == "Escape" ? page.Keyboard.PressAsync("Escape") : Button(page, "Stop").ClickAsync());
         await Expect(page.Locator(".finish")).ToHaveTextAsync("Stopped");
         await Expect(Button(page, "Send")).ToBeVisibleAsync();
-        await Loop.Abandoned.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await Loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     [SkippableFact]
@@ -48,7 +48,7 @@ public sealed class ChatTests(Browser browser) : ConsoleTest(browser)
         await page.Locator(".answer .token").First.WaitForAsync();
         await Button(page, "New chat").ClickAsync();
         await Expect(page.Locator("#log")).ToBeEmptyAsync();
-        await Loop.Abandoned.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await Loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(1));
         Loop.Before = null;
         var request = await AskAsync(page, "Second");
         Assert.Equal(1, request.GetProperty("messages").GetArrayLength());

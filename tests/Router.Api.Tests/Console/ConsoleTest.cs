@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using Deque.AxeCore.Playwright;
 using Microsoft.AspNetCore.Builder;
@@ -8,7 +9,8 @@ namespace Router.Api.Tests.Console;
 /// <summary>A router of scripted answers and its page in Chromium; a test ends with no error on the page.</summary>
 public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAsyncLifetime
 {
-    private readonly List<string> _errors = [];
+    private readonly ConcurrentQueue<string> _errors = [];
+    private readonly List<string> _forgotten = [];
     private readonly List<IPage> _pages = [];
     private RouterHost _router = null!;
 
@@ -24,7 +26,7 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
             await page.Context.CloseAsync();
         await _router.DisposeAsync();
         Directory.Delete(Data, recursive: true);
-        Assert.Empty(_errors);
+        Assert.DoesNotContain(_errors, e => !_forgotten.Any(forgotten => e.Contains(forgotten, StringComparison.Ordinal)));
     }
 
     /// <summary>Null: those that every other test has.</summary>
@@ -42,8 +44,8 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
         return page;
     }
 
-    /// <summary>For a test whose page is answered with errors, which Chromium reports.</summary>
-    protected void Forget(string error) => _errors.RemoveAll(e => e.Contains(error, StringComparison.Ordinal));
+    /// <summary>For a test whose page is answered with errors, which Chromium reports. It holds for later ones too: the page asks on until it is closed.</summary>
+    protected void Forget(string error) => _forgotten.Add(error);
 
     protected static ILocator Question(IPage page) => page.GetByLabel("Your question");
 

@@ -61,7 +61,7 @@ public sealed class ConversationTests(Browser browser) : ConsoleTest(browser)
         NeverEnd();
         var page = await OpenAsync();
         await SendAsync(page, "Hi");
-        await page.Locator(".answer .token").First.WaitForAsync();
+        await Expect(page.Locator(".answer .text")).ToContainTextAsync("Hello");   // more than one token
         await page.ReloadAsync();
         await Expect(page.Locator(".answer .text")).ToContainTextAsync("Hello");
         await Expect(page.Locator(".finish")).ToHaveTextAsync("Stopped");

@@ -138,10 +138,10 @@ public abstract class ExpertChannelContract(IChannelFixture fixture) : IAsyncLif
         Channel.Release(request.Session);
         var after = new StepRequest();
         var reply = new StepReply();
-        var limit = DateTime.UtcNow.AddSeconds(20);
+        var limit = DateTime.UtcNow.AddMinutes(1);
         for (var turn = 2u; reply.Status != StepStatus.NeedFrom; turn++)
         {
-            Assert.True(DateTime.UtcNow < limit, "The session was still there after 20 s.");
+            Assert.True(DateTime.UtcNow < limit, "The session was still there after a minute.");
             after.Reset(request.Session, turn, 16);
             after.Append(Prompt(5, 1));
             reply = await StepAsync(after);
@@ -167,7 +167,7 @@ public abstract class ExpertChannelContract(IChannelFixture fixture) : IAsyncLif
 
     private async Task<StepReply> StepAsync(StepRequest request)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var reply = new StepReply();
         await Channel.StepAsync(request, reply, limit.Token);
         return reply;

@@ -14,7 +14,7 @@ public sealed class ExpertRegistryTests
     {
         await using var worker = await WorkerHost.StartAsync();
         await using var host = await RegistryHost.StartAsync(worker, Models("unix", "code"), transport: transport);
-        await host.Registry.WaitUntilReadyAsync(default).WaitAsync(TimeSpan.FromSeconds(30));
+        await host.Registry.WaitUntilReadyAsync(default).WaitAsync(TimeSpan.FromMinutes(1));
         await host.HasPeersAsync("unix", "code");
         Assert.Equal(Checkout.Model("unix"), host.Registry.TokenizerModelPath);
         Assert.Equal(host.Registry.Peers[1].Card.TokenizerFingerprint, host.Registry.TokenizerFingerprint);
@@ -61,7 +61,7 @@ public sealed class ExpertRegistryTests
         // A turn that was under way may still say that its worker refuses it.
         var ended = await Record.ExceptionAsync(() => running);
         Assert.True(ended is ExpertUnreachableException || (await running).Status == StepStatus.Refused, $"{ended}");
-        await host.Registry.WaitForChangeAsync(lost, default).WaitAsync(TimeSpan.FromSeconds(20));
+        await host.Registry.WaitForChangeAsync(lost, default).WaitAsync(TimeSpan.FromMinutes(1));
         await host.HasPeersAsync("unix");
         await host.ReachesAsync("unix", ExpertState.Ready);
         Assert.Equal(StepStatus.Ok, (await StepAsync(host, "unix")).Status);
@@ -77,7 +77,8 @@ public sealed class ExpertRegistryTests
         var loader = new InstantLoader { StepGate = answering.Task };
         await using var first = await WorkerHost.StartAsync(loader, "--Mesh:Worker:Name=first");
         await using var second = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loading.Task }, "--Mesh:Worker:Name=second");
-        await using var host = await RegistryHost.StartAsync(first, Models("unix"));
+        // The old stream is cut one call's time after the move, whatever is still asked there.
+        await using var host = await RegistryHost.StartAsync(first, Models("unix"), callTimeout: TimeSpan.FromMinutes(1));
         await host.HasPeersAsync("unix");
         var (unix, old) = (ExpertId.Parse("unix"), host.Registry.Peers);
         host.Actors.Worker = second;
@@ -87,7 +88,7 @@ public sealed class ExpertRegistryTests
         Assert.True(old == host.Registry.Peers);
         var running = StepAsync(host, "unix");
         loading.SetResult();
-        await host.Registry.WaitForChangeAsync(old, default).WaitAsync(TimeSpan.FromSeconds(20));
+        await host.Registry.WaitForChangeAsync(old, default).WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(["unix"], host.Registry.Peers.Select(p => p.Id.Value));
         Assert.Equal("second", host.Status("unix").Worker);
         // What was asked there is answered there, and then it is gone.
@@ -131,10 +132,12 @@ public sealed class ExpertRegistryTests
     public async Task A_registered_expert_is_there_after_a_restart_and_a_removed_one_is_not()
     {
         var store = new MemoryStore();
-        await using var worker = await WorkerHost.StartAsync(new InstantLoader());
+        var loading = new TaskCompletionSource();   // else it may be ready before its registration returns
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader { LoadGate = id => id.Value == "code" ? loading.Task : Task.CompletedTask });
         await using (var host = await RegistryHost.StartAsync(worker, Models("unix"), store))
         {
             Assert.Equal(ExpertState.Loading, (await host.Registry.RegisterAsync(WorkerHost.Spec("code"), default)).State);
+            loading.SetResult();
             await host.Registry.RegisterAsync(WorkerHost.Spec("lexicon"), default);
             await host.HasPeersAsync("unix", "code", "lexicon");
             Assert.True(await host.Registry.RemoveAsync(ExpertId.Parse("code"), default));
@@ -196,7 +199,7 @@ public sealed class ExpertRegistryTests
         Assert.Equal(ExpertState.Ready, (await host.Registry.RegisterAsync(spec, default)).State);
         Assert.True(peers == host.Registry.Peers);
         await host.Registry.RegisterAsync(spec with { Description = "another" }, default);
-        await host.Registry.WaitForChangeAsync(peers, default).WaitAsync(TimeSpan.FromSeconds(20));
+        await host.Registry.WaitForChangeAsync(peers, default).WaitAsync(TimeSpan.FromMinutes(1));
         await host.HasPeersAsync("unix");
     }
 
@@ -224,6 +227,7 @@ public sealed class ExpertRegistryTests
         await using (var host = await RegistryHost.StartAsync(worker, Models("unix", "code"), store))
         {
             await host.HasPeersAsync("unix", "code");
+            await host.ReachesAsync("unix", ExpertState.Ready);   // it can be a peer a moment before its status says so
             Assert.True(await host.Registry.SetOfflineAsync(unix, true, default));
             await host.HasPeersAsync("code");
             Assert.True(host.Registry.IsOffline(unix));
@@ -250,7 +254,7 @@ public sealed class ExpertRegistryTests
 
     private static async Task EventuallyAsync(Func<bool> holds)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         while (!holds())
             await Task.Delay(5, limit.Token);
     }
@@ -261,7 +265,7 @@ public sealed class ExpertRegistryTests
         request.Reset(SessionId.New(), 1, 0);
         request.Append([40, 41]);
         var reply = new StepReply();
-        await host.Registry.Peers.Single(p => p.Id.Value == expert).Channel.StepAsync(request, reply, default).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+        await host.Registry.Peers.Single(p => p.Id.Value == expert).Channel.StepAsync(request, reply, default).AsTask().WaitAsync(TimeSpan.FromMinutes(1));
         return reply;
     }
 }

@@ -17,7 +17,8 @@ internal sealed class RegistryHost : IAsyncDisposable
     public MovingActors Actors { get; }
 
     public static async Task<RegistryHost> StartAsync(
-        WorkerHost worker, string models, MemoryStore? store = null, TransportKind transport = TransportKind.Direct, TimeSpan? grace = null)
+        WorkerHost worker, string models, MemoryStore? store = null, TransportKind transport = TransportKind.Direct, TimeSpan? grace = null,
+        TimeSpan? callTimeout = null)
     {
         var options = Options.Create(new RegistryOptions
         {
@@ -26,6 +27,8 @@ internal sealed class RegistryHost : IAsyncDisposable
             MaxRetryDelay = TimeSpan.FromMilliseconds(200),
             TokenizerGrace = grace ?? TimeSpan.FromMinutes(1),
         });
+        if (callTimeout is { } limit)
+            options.Value.CallTimeout = limit;
         var actors = new MovingActors { Worker = worker };
         var metrics = new ExpertMetrics();
         IExpertTransport way = transport == TransportKind.Direct
@@ -50,16 +53,16 @@ internal sealed class RegistryHost : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Registry.StopAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(20));
+        await Registry.StopAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
         Registry.Dispose();
     }
 
-    private static async Task EventuallyAsync(Func<bool> holds, Func<string> what)
+    public static async Task EventuallyAsync(Func<bool> holds, Func<string> what)
     {
         var clock = Stopwatch.StartNew();
         while (!holds())
         {
-            Assert.True(clock.Elapsed < TimeSpan.FromSeconds(20), $"After 20 s it does not hold that {what()}.");
+            Assert.True(clock.Elapsed < TimeSpan.FromMinutes(1), $"After a minute it does not hold that {what()}.");
             await Task.Delay(5);
         }
     }

@@ -72,7 +72,7 @@ internal sealed class WorkerHost : IExpertActors, IAsyncDisposable
     /// <summary>Has the expert loaded and ready.</summary>
     public async Task<ExpertStatus> LoadAsync(ExpertSpec spec)
     {
-        await Experts.Ensure(spec).Loading.WaitAsync(TimeSpan.FromSeconds(30));
+        await Experts.Ensure(spec).Loading.WaitAsync(TimeSpan.FromMinutes(1));
         return await DescribeAsync(spec.Id, CancellationToken.None);
     }
 

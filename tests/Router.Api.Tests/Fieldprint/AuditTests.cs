@@ -121,6 +121,7 @@ public sealed class AuditTests
         await using var mesh = await AuditedMesh.StartAsync(new FalseLoader(Checkout.Model("generalist")));
         await mesh.AskAsync(1);
         await mesh.ReachesAsync("offline");
+        await mesh.EvidenceAsync();   // kept last: until then the breach can still bar the expert from a new session
         using (var back = await mesh.PostAsync("/mesh/experts/code/online"))
             Assert.True(back.IsSuccessStatusCode);
         await mesh.ReachesAsync("ready");

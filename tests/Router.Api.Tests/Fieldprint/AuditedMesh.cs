@@ -46,7 +46,11 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
         mesh._router.MapRouterApi();
         await mesh._router.StartAsync();
         mesh._client = new() { BaseAddress = new(mesh._router.Urls.First()), Timeout = TimeSpan.FromMinutes(2) };
-        await mesh._router.Services.GetRequiredService<IExpertDirectory>().WaitUntilReadyAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
+        // For all of them: one that is not there yet has no part in the first session, and so no audit.
+        var experts = mesh._router.Services.GetRequiredService<ExpertRegistry>();
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (experts.Peers is var peers && peers.Length < experts.List().Count)
+            await experts.WaitForChangeAsync(peers, patience.Token);
         return mesh;
     }
 

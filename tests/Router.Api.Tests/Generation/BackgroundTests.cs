@@ -93,6 +93,15 @@ public sealed class BackgroundTests
         const int UsersTokens = 300;
         var order = new OrderLoop();
         await using var router = await RouterHost.StartRealAsync(["arithmetic", "generalist", "lexicon"], new InferenceOptions(), new EnsembleOptions { K = 3 }, order.Around);
+        var (queue, pace) = (router.Services.GetRequiredService<GenerationQueue>(), router.Services.GetRequiredService<BackgroundPace>());
+        // Either stream takes less than a second, so each waits for the other: else one may be over before the other moves.
+        order.After = (isUsers, tokens) => (isUsers, tokens) switch
+        {
+            (false, 3) => Eventually(() => queue.Running == 1),
+            (true, 1) => Eventually(() => pace.Waiting == 1),
+            (true, UsersTokens / 2) => Eventually(() => order.Own > 3),
+            _ => Task.CompletedTask,
+        };
         using var leave = new CancellationTokenSource();
         var background = router.Client.PostAsJsonAsync("/v1/completions", Endless(400, Background), leave.Token);
         await Eventually(() => order.Own >= 3);
@@ -102,7 +111,7 @@ public sealed class BackgroundTests
         var tokens = order.Tokens;
         var (begin, end) = (Array.IndexOf(tokens, true), Array.LastIndexOf(tokens, true));
         Assert.Equal(UsersTokens, tokens.Count(t => t));
-        // The one under way when the user came, and what was paid for.
+        // What was paid for, and at most one that was under way.
         Assert.InRange(tokens[begin..end].Count(t => !t), 1, 1 + UsersTokens / 9);
         Assert.InRange(tokens[end..].Count(t => !t), 1, int.MaxValue);
         await leave.CancelAsync();
@@ -135,6 +144,9 @@ public sealed class BackgroundTests
 
         public int Own => Tokens.Count(t => !t);
 
+        /// <summary>Awaited after every token, with whose it was and how many that stream has had.</summary>
+        public Func<bool, int, Task> After { get; set; } = (_, _) => Task.CompletedTask;
+
         public ITokenLoop Around(ITokenLoop loop)
         {
             _loop = loop;
@@ -143,10 +155,12 @@ public sealed class BackgroundTests
 
         public async IAsyncEnumerable<TokenEvent> RunAsync(GenerationRequest request, [EnumeratorCancellation] CancellationToken cancellationToken = default)
         {
+            var count = 0;
             await foreach (var token in _loop.RunAsync(request, cancellationToken))
             {
                 lock (_gate)
                     _tokens.Add(request.Pace is null);
+                await After(request.Pace is null, ++count);
                 yield return token;
             }
         }

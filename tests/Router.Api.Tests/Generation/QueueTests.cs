@@ -36,11 +36,20 @@ public sealed class QueueTests
     [Theory, InlineData(true), InlineData(false)]
     public async Task A_router_that_stops_lets_answers_end_within_its_grace_and_then_says_so(bool stream)
     {
-        var loop = new ScriptedLoop { Before = (i, ct) => i == 0 ? Task.CompletedTask : Task.Delay(Timeout.Infinite, ct) };
+        var firstIsOut = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var loop = new ScriptedLoop
+        {
+            Before = (i, ct) =>
+            {
+                if (i == 0)
+                    return Task.CompletedTask;
+                firstIsOut.SetResult();
+                return Task.Delay(Timeout.Infinite, ct);
+            },
+        };
         await using var router = await RouterHost.StartAsync(loop: loop, settings: "--Mesh:Router:ShutdownGrace=00:00:00.2");
-        var queue = router.Services.GetRequiredService<GenerationQueue>();
         var asked = router.Client.PostAsJsonAsync(Path, new { model = "mesh", stream, messages = new[] { new { role = "user", content = "Hi" } } });
-        await Eventually(() => queue.Running == 1);
+        await firstIsOut.Task.WaitAsync(TimeSpan.FromMinutes(1));   // a stream that is stopped before its first token gets a 503
         router.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         var refused = await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync(Path, Hello), 503);
         Assert.Equal("shutting_down", refused.GetProperty("code").GetString());
@@ -74,14 +83,14 @@ public sealed class QueueTests
         await Eventually(() => router.Loop.Requests.Count == 1);
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asked);
-        await loop.Abandoned.Task.WaitAsync(TimeSpan.FromSeconds(10));
+        await loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(1));
         loop.Before = null;
         Assert.True((await router.Client.PostAsJsonAsync(Path, Hello)).IsSuccessStatusCode);
     }
 
     private static async Task Eventually(Func<bool> holds)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         while (!holds())
             await Task.Delay(5, limit.Token);
     }

@@ -45,8 +45,10 @@ public sealed class RealModelTests
     [Fact]
     public async Task A_changed_history_is_noticed_and_decoded_from_where_it_changed()
     {
-        await using var router = await RouterHost.StartRealAsync(Models, new InferenceOptions(), new EnsembleOptions { K = 3 });
-        await using var fresh = await RouterHost.StartRealAsync(Models, new InferenceOptions(), new EnsembleOptions { K = 3 });
+        // Two answers are compared, so no expert may be left out for being late.
+        var ensemble = new EnsembleOptions { K = 3, NegligibleWeight = 0 };
+        await using var router = await RouterHost.StartRealAsync(Models, new InferenceOptions(), ensemble);
+        await using var fresh = await RouterHost.StartRealAsync(Models, new InferenceOptions(), ensemble);
         var answer = await AskAsync(router, User(Question));
         (string, string)[] changed = [User(Question.Replace("river", "queen")), ("assistant", answer), User("And what is a lake?")];
         var before = Decoded(router);

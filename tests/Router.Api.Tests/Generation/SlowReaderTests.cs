@@ -82,7 +82,7 @@ public sealed class SlowReaderTests
         await Eventually(() => Interlocked.Read(ref given) == 1);
         if (stream)
             await router.Loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(2));
-        Assert.Equal(8, router.Loop.Requests.Count);
+        await Eventually(() => router.Loop.Requests.Count == 8);   // they begin one after the other, and the first alone can stall the reader
         await Assert.ThrowsAsync<IOException>(() => ReadAsync(reader));
     }
 

@@ -7,6 +7,7 @@ using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Governance.Canary;
+using Router.Api.Tests.Experts;
 
 namespace Router.Api.Tests.Governance;
 
@@ -89,7 +90,8 @@ public sealed class CanaryTests
         ExpertSpec delta = new() { Id = ExpertId.Parse("delta"), ModelPath = "delta.gguf" }, absent = new() { Id = ExpertId.Parse("absent"), ModelPath = "absent.gguf" };
         await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new() { Experts = new() { Admitted = [delta], Removed = [ExpertId.Parse("alpha")] } })));
         Assert.Equal(["beta", "delta", "gamma"], Names(await AskAsync(router, null, null)));
-        Assert.Equal([delta], router.Experts.Governed!.Value.Admitted);
+        // The directory is told after the version is in force.
+        await RegistryHost.EventuallyAsync(() => router.Experts.Governed is ([{ } only], _) && only == delta, () => "delta alone is admitted");
         await router.GovernAsync(Configurations.Of(2, null, new(1e-9, Configurations.Proposal, new() { Experts = new() { Admitted = [delta] } })));
         Assert.Equal(["alpha", "beta", "gamma"], Names(await AskAsync(router, null, null)));
         // Nobody is a candidate before the expert is there.

@@ -69,7 +69,7 @@ public sealed class ConfigurationTests
         await router.GovernAsync(Configurations.Of(3, new() { Ensemble = new() { ["k"] = 1 } }));
         Assert.Equal(JsonValueKind.Null, (await router.StatusAsync()).GetProperty("governance").GetProperty("fault").ValueKind);
         Assert.Single(Names(await AskAsync(router, new { trace = true })));
-        Assert.Equal(3, applied.Applied);
+        await EventuallyAsync(() => applied.Applied == 3);   // set after the status shows it
         await router.GovernAsync(Configurations.Of(4, new() { Gate = new('a', 64) }));   // a gate file that nobody has
         Assert.Equal(3, applied.Applied);
     }

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
 using Router.Api.Governance.Forwarding;
 using Router.Api.Governance.Routing;
 
@@ -221,9 +222,15 @@ public sealed class ForwardingTests : IAsyncLifetime
         router.Node.ShowsActs = true;
         await router.Node.HaltAsync("one", default);
         await router.Node.HaltAsync("two", default);
-        for (var n = 0; n < 600 && _acts.Count < 2; n++)
+        for (var n = 0; n < 600 && Acts().Length < 2; n++)
             await Task.Delay(100);
-        Assert.Equal(["/chorus/halt one", "/chorus/halt two"], _acts);
+        Assert.Equal(["/chorus/halt one", "/chorus/halt two"], Acts());
+
+        string[] Acts()
+        {
+            lock (_acts)
+                return [.. _acts];
+        }
     }
 
     [Fact]
@@ -269,6 +276,8 @@ public sealed class ForwardingTests : IAsyncLifetime
     private Task<RouterHost> StartAsync(params string[] settings)
     {
         var address = new Uri(_governance.Urls.FirstOrDefault() ?? "http://127.0.0.1:1");
-        return RouterHost.StartToysAsync(builder => builder.Services.AddSingleton(new MeshApps(new HttpMessageInvoker(new ToAddress("governance", address)))), settings);
+        // The router's clock stands still: it gives those it tells of a halt two seconds, which a busy machine can miss.
+        return RouterHost.StartToysAsync(
+            builder => builder.Services.AddSingleton(new MeshApps(new HttpMessageInvoker(new ToAddress("governance", address)))).AddSingleton<TimeProvider>(new FakeTimeProvider()), settings);
     }
 }

@@ -5,6 +5,8 @@ using System.Net;
 using System.Net.Http.Json;
 using Mesh.Ensemble;
 using Mesh.Inference;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Router.Api.Experts;
 using Router.Api.Security;
 
@@ -20,7 +22,11 @@ public sealed class TelemetryTests
         var text = await router.Client.GetStringAsync("/metrics");
         Assert.Contains("# HELP mesh_router_completion_tokens_total Tokens of answers.", text);
         Assert.Matches(@"mesh_router_completion_tokens_total\S* [1-9]", text);
-        Assert.Matches(@"mesh_router_running\S* 0", text);
+        // The exporter reads the gauges of every router in this process, so the value may be another test's.
+        Assert.Matches(@"mesh_router_running\S* \d", text);
+        using var running = new MetricCollector<int>(router.Services.GetRequiredService<IMeterFactory>(), "Mesh.Router", "mesh.router.running");
+        running.RecordObservableInstruments();
+        Assert.Equal(0, running.LastMeasurement?.Value);
         Assert.Contains("mesh_step_duration_milliseconds_bucket", text);
         Assert.Contains("mesh_decode_duration_milliseconds_bucket", text);
     }

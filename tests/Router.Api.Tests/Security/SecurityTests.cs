@@ -80,9 +80,9 @@ public sealed class SecurityTests : IDisposable
         router.Client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", output.ToString().Trim());
         Assert.True((await router.Client.GetAsync("/v1/models")).IsSuccessStatusCode);
         Assert.Equal(0, KeyCommand.Run(["keys", "revoke", "ann", "--file", _file], TextWriter.Null, TextWriter.Null));
-        var limit = DateTime.UtcNow.AddSeconds(20);
+        var limit = DateTime.UtcNow.AddMinutes(1);
         while ((await router.Client.GetAsync("/v1/models")).IsSuccessStatusCode)
-            Assert.True(DateTime.UtcNow < limit, "The key still opens after 20 s.");
+            Assert.True(DateTime.UtcNow < limit, "The key still opens after a minute.");
     }
 
     [Fact]

@@ -37,7 +37,7 @@ internal sealed class FakeGovernance
     public MeshConfiguration Configuration { get; set; }
     public string LogKey { get; set; } = "";
     public List<JsonObject> Proposals { get; } = [];
-    public List<JsonObject> Halts { get; } = [];
+    public ConcurrentQueue<JsonObject> Halts { get; } = [];
 
     /// <summary>Gets the note of a halt.</summary>
     public Func<string, Task>? Halted { get; set; }
@@ -94,7 +94,7 @@ internal sealed class FakeGovernance
     }
 
     public void Halt(string requester, string reason) =>
-        Halts.Add(Object(new { id = Hash(requester + reason), requester, reason, time = DateTimeOffset.UtcNow.ToUnixTimeSeconds() }));
+        Halts.Enqueue(Object(new { id = Hash(requester + reason), requester, reason, time = DateTimeOffset.UtcNow.ToUnixTimeSeconds() }));
 
     /// <summary>An applied change, in the ledger and in the history.</summary>
     public JsonObject Apply(MeshConfiguration after, string proposer)
@@ -121,7 +121,7 @@ internal sealed class FakeGovernance
     {
         var all = app.MapGroup("").AddEndpointFilter(async (context, next) =>
             Problem is var (status, code, detail) ? Refuse(status, code, detail) : await next(context)).ExcludeFromDescription();
-        all.MapGet("/governance/status", Status);
+        all.MapGet("/governance/status", () => Status([.. Halts]));
         all.MapGet("/governance/configuration", () => Json(Document(Configuration)));
         all.MapGet("/governance/labels", () => Json(Labels.DeepClone().AsObject()));
         all.MapGet("/governance/audits", () => Json(Audits.DeepClone().AsObject()));
@@ -136,13 +136,14 @@ internal sealed class FakeGovernance
         all.MapGet("/ledger/proof/{**id}", (string id) => Results.Text(Ledger.Proof(Ledger.Entries.FindIndex(e => JsonDocument.Parse(e).RootElement.GetProperty("id").GetString() == id))));
     }
 
-    private IResult Status() => Json(Object(new
+    /// <param name="halts">Read before the version, so that a page that sees a halt also learns who was enrolled before it.</param>
+    private IResult Status(JsonObject[] halts) => Json(Object(new
     {
         mesh = Mesh, log = LogKey is "" ? _log.Verifier.Text : LogKey, version = Configuration.Version, lease = "held", lease_remaining_ms = 4000,
         quorum = new { needed = 2, size = 12, committed = 12, witnesses = _nodes.Select(n => new { name = n.Name, kind = n.Name, cosigned = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 2000 }) },
         phase = new { current = 2, effective = 1, experts = 3, threshold = 4, degraded = "Phase 2 needs 4 experts; 3 are online." },
-        nodes = _nodes.Select(n => new { name = n.Name, kind = n.Name, reachable = true, configuration = Configuration.Version, halted = Halts.Count > 0, lease = "held" }),
-        halts = Halts,
+        nodes = _nodes.Select(n => new { name = n.Name, kind = n.Name, reachable = true, configuration = Configuration.Version, halted = halts.Length > 0, lease = "held" }),
+        halts,
     }));
 
     private async Task<IResult> Follow(string hash, long? after, double? wait, CancellationToken ct)
@@ -185,17 +186,19 @@ internal sealed class FakeGovernance
             case "mesh-vote/v1":
                 var proposal = Find(act.GetProperty("proposal").GetString()!);
                 Assert.Equal(proposal["deadline"]!.GetValue<long>(), act.GetProperty("deadline").GetInt64());
-                proposal["votes"]!.AsArray().Add(Object(new { voter = signers[0], choice = act.GetProperty("choice").GetString() }));
+                lock (Proposals)
+                    proposal["votes"]!.AsArray().Add(Object(new { voter = signers[0], choice = act.GetProperty("choice").GetString() }));
                 return Json(new JsonObject());
             case "mesh-withdraw/v1":
-                Find(act.GetProperty("proposal").GetString()!)["status"] = "withdrawn";
+                lock (Proposals)
+                    Find(act.GetProperty("proposal").GetString()!)["status"] = "withdrawn";
                 return Json(new JsonObject());
             case "mesh-proposal/v1":
                 Propose(signers[0], JsonSerializer.Deserialize<JsonElement>(act.GetProperty("operation").GetRawText()), act.GetProperty("reason").GetString()!);
                 return Json(Object(new { hash = Hash(note.Text) }), 202);
             case "mesh-halt/v1":
                 Halted?.Invoke(note.ToString()).Wait();
-                Halts.Add(Object(new { id = Hash(note.Text), requester = signers[0], reason = act.GetProperty("reason").GetString(), time = act.GetProperty("time").GetInt64() }));
+                Halts.Enqueue(Object(new { id = Hash(note.Text), requester = signers[0], reason = act.GetProperty("reason").GetString(), time = act.GetProperty("time").GetInt64() }));
                 return Json(Object(new { halt = Hash(note.Text), reached = new[] { "router", "worker" }, unreached = new[] { "governance" } }));
             case "mesh-resume/v1" when signers.Length >= 2:
                 Assert.Equal(Halts.Select(h => h["id"]!.GetValue<string>()), act.GetProperty("halts").EnumerateArray().Select(h => h.GetString()));

@@ -75,7 +75,9 @@ public sealed class MachinePageTests : GovernanceTest
         var act = invitation.Act;
         Assert.Equal((key.Verifier.Text, "ada", true, 7 * 86_400), (act.Key, act.Member, act.Own, act.Expires - act.Created));
 
+        await page.Locator("#announce").EvaluateAsync("told => told.textContent = ''");   // so that the second copy can be waited for
         await Button(page, "Copy the command with the token").ClickAsync();
+        await Expect(page.Locator("#announce")).ToHaveTextAsync("Copied.");
         await Expect(page.Locator("#invitations li")).ToContainTextAsync("sam by ada, own · ");
         Assert.Equal($"mesh join {text} --models model.gguf", await page.EvaluateAsync<string>("navigator.clipboard.readText()"));
         await Button(page, "Hide the token").ClickAsync();

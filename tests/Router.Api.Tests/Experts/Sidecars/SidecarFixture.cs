@@ -33,6 +33,7 @@ public abstract class SidecarFixture : IChannelFixture, IAsyncLifetime
         var settings = new ConfigurationBuilder().AddInMemoryCollection([new("DAPR_HTTP_PORT", $"{_sidecar.HttpPort}")]).Build();
         _actors = new DaprExpertActors(options, TimeProvider.System, settings);
         var status = await ReadyAsync(_actors, WorkerHost.Spec("lexicon"));
+        options.Value.CallTimeout = TimeSpan.FromMinutes(1);   // from here on a call that takes too long is not tried again
         IExpertTransport transport = _kind == TransportKind.Actor
             ? new ActorTransport(_actors, new(), NullLogger<ActorExpertChannel>.Instance)
             : new DirectTransport(_actors, new(), options, TimeProvider.System, NullLogger<DirectExpertChannel>.Instance);
