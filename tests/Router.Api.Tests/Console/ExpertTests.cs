@@ -1,4 +1,6 @@
+using System.Threading.Channels;
 using Mesh.Contracts.Experts;
+using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
@@ -15,6 +17,25 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.Locator("#status")).ToContainTextAsync("2 of 3 experts");
         await page.GetByLabel("Put back beta").ClickAsync();
         await page.GetByLabel("Take out beta").WaitForAsync();
+    }
+
+    [SkippableFact]
+    public async Task A_look_that_was_overtaken_by_a_click_does_not_undo_it()
+    {
+        var page = await OpenAsync();
+        await page.GetByLabel("Take out beta").WaitForAsync();
+        var looks = Channel.CreateUnbounded<IRoute>();
+        await page.RouteAsync("**/mesh/experts", route => looks.Writer.TryWrite(route));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        var slow = await looks.Reader.ReadAsync(limit.Token);
+        var before = await slow.FetchAsync();
+        await page.GetByLabel("Take out beta").ClickAsync();
+        await (await looks.Reader.ReadAsync(limit.Token)).ContinueAsync();
+        await page.GetByLabel("Put back beta").WaitForAsync();
+
+        await slow.FulfillAsync(new() { Response = before });
+        await looks.Reader.ReadAsync(limit.Token);   // the page looks again only when it has dealt with that answer
+        Assert.True(await page.GetByLabel("Put back beta").IsVisibleAsync());
     }
 
     [SkippableFact]

@@ -12,6 +12,7 @@ import { template } from "./template.js";
 const every = 2000;   // ms between two looks
 const lines = new Map();
 let experts = [];
+let begun = 0, shown = 0;   // numbers of looks
 
 /** The tokens that a conversation may have: the smallest context of those who would answer; undefined while nobody would. */
 export function contextLength(model) {
@@ -33,8 +34,11 @@ export async function startExperts() {
 }
 
 export async function refresh() {
+  const look = ++begun;
   try {
     const [status, answer] = await Promise.all([get("/mesh/status"), get("/mesh/experts")]);
+    if (look < shown) return;   // it would undo what a click has changed since
+    shown = look;
     experts = answer.experts;
     document.dispatchEvent(new CustomEvent("status", { detail: status }));
     showGoverned(status.governance);
