@@ -7,6 +7,9 @@ namespace Mesh.Inference.Tests.Decoding;
 /// <summary>One session at an expert, as a token loop would drive it.</summary>
 internal sealed class Session(LlamaExpert expert)
 {
+    /// <summary>A long prompt takes a real model more than a minute on a busy machine.</summary>
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
+
     private readonly StepRequest _request = new();
     private uint _turn;
 
@@ -16,7 +19,7 @@ internal sealed class Session(LlamaExpert expert)
     public static Task<LlamaExpert> LoadAsync(string model, InferenceOptions? options = null, Func<ExpertSpec, ExpertSpec>? with = null)
     {
         var spec = new ExpertSpec { Id = ExpertId.Parse("test"), ModelPath = model };
-        return LlamaExpert.LoadAsync(with?.Invoke(spec) ?? spec, options ?? new(), NullLogger.Instance).WaitAsync(TimeSpan.FromMinutes(1));
+        return LlamaExpert.LoadAsync(with?.Invoke(spec) ?? spec, options ?? new(), NullLogger.Instance).WaitAsync(Limit);
     }
 
     public async Task<StepReply> StepAsync(
@@ -26,7 +29,7 @@ internal sealed class Session(LlamaExpert expert)
         _request.Append(tokens);
         (_request.Drafts, _request.Scores, _request.Continuation) = (drafts, scores, continuation);
         (_request.DraftTemperature, _request.DraftKey) = draws;
-        await expert.StepAsync(_request, Reply, cancellationToken).AsTask().WaitAsync(TimeSpan.FromMinutes(1), CancellationToken.None);
+        await expert.StepAsync(_request, Reply, cancellationToken).AsTask().WaitAsync(Limit, CancellationToken.None);
         Assert.Equal((Id, _turn), (Reply.Session, Reply.Turn));
         return Reply;
     }
