@@ -56,8 +56,7 @@ public abstract partial class SelfPromptContract<TMesh>(TMesh mesh, ITestOutputH
         await People.ApproveAsync(hash, "ben", "cleo");
         await MeshFixture.Eventually(async () =>
         {
-            var answer = await Users.AskAsync("What is 17 + 25?");
-            if (answer.Arm is "control" or "candidate")
+            foreach (var answer in await Users.AskCanaryAsync(await People.ConfigurationAsync()))
                 await Users.VoteAsync(answer, isGood: answer.Arm == "control");
             return await People.StatusAsync(hash) is not ("open" or "approved" or "deploying");
         }, "the canary is over", Limit);

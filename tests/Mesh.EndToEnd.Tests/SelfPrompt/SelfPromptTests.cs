@@ -28,7 +28,7 @@ public abstract class SelfPromptTests<TMesh>(TMesh mesh, ITestOutputHelper outpu
         await People.ApproveOpenAsync(hash, "ben", "cleo");
         await MeshFixture.Eventually(async () =>
         {
-            await Users.AskAsync(4);
+            await Users.AskCanaryAsync(await People.ConfigurationAsync());
             return await People.StatusAsync(hash) is not ("open" or "approved" or "deploying");
         }, "the canary is over", Limit);
         Say($"{Text(await People.ShowAsync(hash), "outcome")}");
