@@ -192,8 +192,15 @@ public sealed partial class RestartsTests : IDisposable
 
     private static async Task GoneAsync(int pid, CancellationToken cancellationToken)
     {
-        while (Directory.Exists($"/proc/{pid}") && !(await File.ReadAllTextAsync($"/proc/{pid}/stat", cancellationToken)).Contains(" Z "))
-            await Task.Delay(50, cancellationToken);
+        try
+        {
+            while (Directory.Exists($"/proc/{pid}") && !(await File.ReadAllTextAsync($"/proc/{pid}/stat", cancellationToken)).Contains(" Z "))
+                await Task.Delay(50, cancellationToken);
+        }
+        catch (IOException) when (!Directory.Exists($"/proc/{pid}"))
+        {
+            // It went between the look and the read.
+        }
     }
 
     [LibraryImport("libc", EntryPoint = "kill")]

@@ -86,6 +86,8 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
             using var answer = await mesh.Router.PostAsJsonAsync("/v1/chat/completions", RouterClient.Chat("What is 17 + 25?", "arithmetic"));
             return answer.IsSuccessStatusCode;
         }, "the mesh answers again", Limit);
+        // Experts come back one by one, and the next test on this mesh needs all of them.
+        await MeshFixture.Eventually(async () => (await mesh.Router.ExpertsAsync()).All(e => e.State == "ready"), "all experts are ready", Limit);
         await people.VerifyLedgerAsync($"halt/{halt}");
     }
 

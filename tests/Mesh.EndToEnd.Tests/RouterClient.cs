@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Net;
 using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -35,6 +37,21 @@ internal static class RouterClient
         Assert.True(response.IsSuccessStatusCode, body);
         using var document = JsonDocument.Parse(body);
         return document.RootElement.GetProperty("choices")[0].GetProperty("message").GetProperty("content").GetString()!;
+    }
+
+    /// <summary>A change that needs the router's lease, which a stall of two seconds ends for a moment.</summary>
+    public static Task<HttpResponseMessage> WithLeaseAsync(Func<Task<HttpResponseMessage>> ask) => AgainWhileAsync("no_lease", ask);
+
+    /// <summary>Asks again while it is refused with this code; every other answer is the caller's to judge.</summary>
+    public static async Task<HttpResponseMessage> AgainWhileAsync(string code, Func<Task<HttpResponseMessage>> ask)
+    {
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(100))
+        {
+            var answer = await ask();
+            if (answer.StatusCode != HttpStatusCode.ServiceUnavailable || await People.CodeAsync(answer) != code || clock.Elapsed > TimeSpan.FromMinutes(2))
+                return answer;
+            answer.Dispose();
+        }
     }
 
     /// <summary>The data lines of a stream, "[DONE]" included.</summary>

@@ -7,6 +7,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
+using Mesh.Governance.State;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -41,7 +42,7 @@ public sealed class SwitchTests : IDisposable
 
     private async Task BeginAsync(HttpClient router, People people)
     {
-        using var offline = await router.PostAsync("/mesh/experts/unix/offline", null);
+        using var offline = await RouterClient.WithLeaseAsync(() => router.PostAsync("/mesh/experts/unix/offline", null));
         Assert.True(offline.IsSuccessStatusCode);
         await MeshFixture.Eventually(async () => (await router.ExpertsAsync()).Single(e => e.Id == "arithmetic").State == "ready", "arithmetic answers", MeshRun.Limit);
         using var kept = await router.PostAsJsonAsync("/v1/responses", new { model = "arithmetic", input = "What is 17 + 25?", temperature = 0, store = true });
@@ -51,7 +52,8 @@ public sealed class SwitchTests : IDisposable
         Assert.Equal("promoted", await people.OverAsync(change));
         _tried = await people.ProposeAsync("ada", new SetEnsemble(new() { ["k"] = 3 }));
         await people.ApproveAsync(_tried, "ben", "cleo");
-        await MeshFixture.Eventually(async () => await people.StatusAsync(_tried) == "deploying", "a change is tried", MeshRun.Limit);
+        // By its entry, which stays: it is "deploying" for two seconds only.
+        await MeshFixture.Eventually(() => people.IsCommittedAsync(EntryIds.Configuration(Stage.Canary, _tried)), "a change is tried", MeshRun.Limit);
         _waiting = await LeaveOneWaitingAsync(people, 1000);
     }
 

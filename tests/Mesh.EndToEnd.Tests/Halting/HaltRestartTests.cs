@@ -74,6 +74,12 @@ public sealed partial class HaltRestartTests(ITestOutputHelper output) : IDispos
         {
             Assert.All(await Task.WhenAll(streams.Select(s => s.Ended)), code => Assert.Equal("mesh_halted", code));
             Say("the streams have ended");
+            // A stall may have ended them earlier, and the lease have come back since.
+            await MeshFixture.Eventually(async () =>
+            {
+                using var answer = await router.GetAsync("/mesh/status");
+                return answer.Headers.GetValues("x-mesh-lease").Single() == "lost";
+            }, "the router has lost its lease", Limit);
             Assert.Equal((HttpStatusCode.ServiceUnavailable, "mesh_halted"), await AskAsync(router));
             var status = JsonElement.Parse(await router.GetStringAsync("/mesh/status")).GetProperty("governance");
             Assert.Equal(("lost", false), (status.GetProperty("lease").GetString(), status.GetProperty("halted").GetBoolean()));
