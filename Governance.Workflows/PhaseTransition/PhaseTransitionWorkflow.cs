@@ -27,14 +27,25 @@ internal sealed class PhaseTransitionWorkflow : Workflow<DeploymentInput, string
 }
 
 /// <summary>Null, or what a phase lacks.</summary>
-internal sealed class PreconditionActivity(GovernanceLedger ledger, MeshNodes nodes) : WorkflowActivity<string, string?>
+internal sealed class PreconditionActivity(GovernanceLedger ledger, MeshNodes nodes, TimeProvider time) : WorkflowActivity<string, string?>
 {
+    /// <summary>A refusal costs people a new proposal with all its votes. With more tries the step would count as stuck.</summary>
+    private const int MostTries = 5;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
     public override async Task<string?> RunAsync(WorkflowActivityContext context, string hash)
     {
         var state = ledger.State;
         if (state.Find(hash).Act.Operation is not SetPhase change)
             return "It is no change of phase.";
-        var online = await nodes.ExpertsOnlineAsync(CancellationToken.None);
-        return online is null ? "No router said how many experts are online." : PhaseTable.Of(change.Phase, state.Configuration!.Policy.PhaseThresholds, online.Value).Reason;
+        for (var tries = 1; ; tries++)
+        {
+            if (await nodes.ExpertsOnlineAsync(CancellationToken.None) is { } online)
+                return PhaseTable.Of(change.Phase, state.Configuration!.Policy.PhaseThresholds, online).Reason;
+            if (tries == MostTries)
+                return "No router said how many experts are online.";
+            await Task.Delay(Pause, time, CancellationToken.None);
+        }
     }
 }

@@ -92,6 +92,14 @@ public abstract class FaultFacts<TFixture>(TFixture fixture, ITestOutputHelper o
         }
     }
 
+    [SkippableFact]
+    public async Task A_change_of_phase_outlasts_a_question_that_the_router_misses()
+    {
+        Skip.If(fixture.Missing is not null, fixture.Missing);
+        fixture.Mesh.Routers[0].MissStatus();
+        await TellAsync(fixture.Mesh, Stories.All["phase"]);
+    }
+
     /// <summary>What it had counted is gone, and the change may be why it went down; governance was killed meanwhile, and still knows.</summary>
     [SkippableFact]
     public async Task A_router_that_began_again_during_its_canary_undoes_the_change()

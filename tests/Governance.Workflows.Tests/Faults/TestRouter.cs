@@ -30,6 +30,7 @@ internal sealed class TestRouter : ICanaryReport, IAsyncDisposable
     private readonly WebApplication _app;
     private CanaryReport? _canary;
     private string _run = "first";
+    private bool _missesStatus;
 
     private TestRouter(string data, string name, NodeKind kind, int port)
     {
@@ -43,7 +44,7 @@ internal sealed class TestRouter : ICanaryReport, IAsyncDisposable
         _app.Use(ListenAsync);
         _app.Use(AuthenticateAsync);
         _app.MapMeshNode();
-        _app.MapGet("/mesh/status", () => TypedResults.Json(new { experts_ready = 6 }));
+        _app.MapGet("/mesh/status", () => Interlocked.Exchange(ref _missesStatus, false) ? Results.StatusCode(503) : Results.Json(new { experts_ready = 6 }));
         _app.MapPost("/v1/chat/completions", () => Answer());
         _app.MapPost("/v1/completions", () => TypedResults.Json(new { choices = new[] { new { logprobs = new { token_logprobs = new double?[] { null, -1.5, -0.25 } } } } }));
     }
@@ -67,6 +68,9 @@ internal sealed class TestRouter : ICanaryReport, IAsyncDisposable
         await router._app.StartAsync();
         return router;
     }
+
+    /// <summary>The next question for its status fails.</summary>
+    public void MissStatus() => Volatile.Write(ref _missesStatus, true);
 
     /// <summary>As a process that was started anew: what was counted is forgotten.</summary>
     public void Begin(string run)
