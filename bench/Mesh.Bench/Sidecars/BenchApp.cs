@@ -47,7 +47,7 @@ internal sealed class BenchApp : IAsyncDisposable
 
     public static async Task<BenchApp> StartAsync(Func<int, ISidecar> create)
     {
-        var port = Ports.Take(1)[0];
+        var port = Ports.Free(1)[0];
         var sidecar = create(port);
         var handled = new ConcurrentDictionary<int, TaskCompletionSource<long>>();
         var builder = WebApplication.CreateSlimBuilder();

@@ -28,7 +28,7 @@ internal sealed class ActorMesh : IAsyncDisposable
 
     public static async Task<ActorMesh> StartAsync(Func<int, ISidecar> create, ExpertSpec[] experts, EnsembleOptions options)
     {
-        var port = Ports.Take(1)[0];
+        var port = Ports.Free(1)[0];
         var sidecar = create(port);
         var http = new Uri(sidecar.HttpEndpoint).Port;
         var worker = await WorkerHost.StartAsync(new InstantLoader(), $"--urls=http://127.0.0.1:{port}", $"--DAPR_HTTP_PORT={http}");

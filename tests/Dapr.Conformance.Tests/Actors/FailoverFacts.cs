@@ -17,7 +17,7 @@ public abstract class FailoverFacts(Kind kind) : IAsyncLifetime
     {
         if (kind.Missing is not null)
             return;
-        var ports = Ports.Take(2);
+        var ports = Ports.Free(2);
         _sidecars = kind.Create(new(new("worker", ports[0]), new("worker", ports[1]), new("caller", null)));
         for (var i = 0; i < 2; i++)
             await StartAsync(i);

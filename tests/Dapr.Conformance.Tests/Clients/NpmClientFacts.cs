@@ -37,7 +37,7 @@ public abstract class NpmClientFacts(NpmClientFacts.Run run)
             // A name of its own: the other kind may run at the same time.
             var script = Path.Combine(packages.Folder, $"dapr-{Guid.NewGuid():n}.mjs");
             File.Copy(Path.Combine(AppContext.BaseDirectory, "Clients", "dapr.mjs"), script);
-            var app = new AppSpec("node", Ports.Take(1)[0]);
+            var app = new AppSpec("node", Ports.Free(1)[0]);
             await using var sidecars = kind.Create(new(app));
             // The app waits for its sidecar, and the sidecar for its app.
             var node = Programs.RunAsync(packages.Node, [script], packages.Folder,

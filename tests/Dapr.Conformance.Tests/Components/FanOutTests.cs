@@ -17,14 +17,14 @@ public sealed class FanOutTests
         Skip.If(Kind.Daprd.Missing is not null, Kind.Daprd.Missing);
         Skip.IfNot(Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator).Any(f => File.Exists(Path.Combine(f, "redis-server"))), "Debian's package redis-server is absent.");
         using var folder = new TempFolder();
-        var redis = Ports.Take(1)[0];
+        var redis = Ports.Free(1)[0];
         await using var server = new Child("redis-server", ["--port", $"{redis}", "--bind", "127.0.0.1", "--save", "", "--dir", folder.Path], folder["redis.log"]);
         await Eventually.HoldsAsync(() => Servers.IsOpenAsync(redis), "redis-server listens");
         Directory.CreateDirectory(folder["components"]);
         foreach (var file in new[] { "pubsub.yaml", "secrets.yaml" })
             File.WriteAllText(Path.Combine(folder["components"], file), File.ReadAllText(Path.Combine(Checkout.Root, "components", set, file)).Replace("127.0.0.1:6379", $"127.0.0.1:{redis}"));
 
-        var ports = Ports.Take(2);
+        var ports = Ports.Free(2);
         await using var one = await ReplicaAsync(new("expert-worker", ports[0]), folder);
         await using var other = await ReplicaAsync(new("expert-worker", ports[1]), folder);
         using var http = new HttpClient();

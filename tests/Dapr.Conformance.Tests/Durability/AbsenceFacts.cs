@@ -17,7 +17,7 @@ public abstract class AbsenceFacts(Kind kind) : IAsyncLifetime
     {
         if (kind.Missing is not null)
             return;
-        _sidecars = kind.Create(new(new AppSpec("away", Ports.Take(1)[0])) { Environment = [("DAPR_API_TOKEN", ApiToken), ("APP_API_TOKEN", AppToken)] });
+        _sidecars = kind.Create(new(new AppSpec("away", Ports.Free(1)[0])) { Environment = [("DAPR_API_TOKEN", ApiToken), ("APP_API_TOKEN", AppToken)] });
         _app = await TestApp.StartAsync(_sidecars.Spec.Apps[0], withTopics: true);
         await _sidecars.StartAsync();
         _http = new(_sidecars.Http(0));

@@ -16,7 +16,7 @@ public abstract class KillFacts(Kind kind) : IAsyncLifetime
     {
         if (kind.Missing is not null)
             return;
-        _sidecars = kind.Create(new(new AppSpec("keeper", Ports.Take(1)[0])));
+        _sidecars = kind.Create(new(new AppSpec("keeper", Ports.Free(1)[0])));
         _app = await TestApp.StartAsync(_sidecars.Spec.Apps[0], withActors: true, withTopics: true);
         await _sidecars.StartAsync();
     }

@@ -16,7 +16,7 @@ public abstract class StallFacts(Kind kind) : IAsyncLifetime
     {
         if (kind.Missing is not null)
             return;
-        var port = Ports.Take(1)[0];
+        var port = Ports.Free(1)[0];
         _wire = new(() => port);
         var spec = new AppSpec("stalled", _wire.Port);
         _sidecars = kind.Create(new(spec));

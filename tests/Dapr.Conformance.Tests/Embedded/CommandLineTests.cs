@@ -80,7 +80,7 @@ public sealed class CommandLineTests
         taken.Start();
         using var folder = new TempFolder();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
-        Assert.Equal((1, true), await RunAsync($"{port}", "--app-id", "a", "--state-dir", folder["s"], "--dapr-http-port", $"{port}", "--dapr-grpc-port", $"{Ports.Take(1)[0]}"));
+        Assert.Equal((1, true), await RunAsync($"{port}", "--app-id", "a", "--state-dir", folder["s"], "--dapr-http-port", $"{port}", "--dapr-grpc-port", $"{Ports.Free(1)[0]}"));
         Assert.Equal((1, true), await RunAsync("unknown", "--app-id", "a", "--frob"));
     }
 
@@ -88,7 +88,7 @@ public sealed class CommandLineTests
     public async Task A_second_sidecar_on_the_same_state_folder_is_refused()
     {
         using var folder = new TempFolder();
-        var ports = Ports.Take(4);
+        var ports = Ports.Free(4);
         string[] Arguments(int at) => ["--app-id", "a", "--state-dir", folder["s"], "--dapr-http-port", $"{ports[at]}", "--dapr-grpc-port", $"{ports[at + 1]}"];
         await using (var first = new Child("dotnet", [Path.Combine(AppContext.BaseDirectory, "Dapr.Sidecar.dll"), .. Arguments(0)], folder["log"]))
         {

@@ -8,7 +8,7 @@ internal sealed class DaprdSet(SidecarSpec spec) : SidecarSet(spec)
     private static readonly (string, string) Host = ("DAPR_HOST_IP", "127.0.0.1");
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
     private readonly TempFolder _folder = new();
-    private readonly int[] _ports = Ports.Take(7);
+    private readonly int[] _ports = Ports.Free(7);
     private readonly List<Child> _control = [];
     private readonly List<Child> _sidecars = [];
     private Servers? _servers;

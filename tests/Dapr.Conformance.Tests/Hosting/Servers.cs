@@ -9,7 +9,7 @@ internal sealed class Servers : IAsyncDisposable
 {
     private readonly List<Child> _children = [];
     private readonly (string Secret, string Value)[] _secrets;
-    private readonly int _redis = Ports.Take(1)[0];
+    private readonly int _redis = Ports.Free(1)[0];
 
     private Servers((string, string)[] secrets) => _secrets = secrets;
 
@@ -90,7 +90,7 @@ internal static class Postgres
         if (user.Length > 0)
             await RunAsync("chown", "postgres", folder);
         await RunAsync([.. user, bin + "initdb", "-D", folder + "/data", "-A", "trust", "-U", "postgres", "--no-sync"]);
-        var port = Ports.Take(1)[0];
+        var port = Ports.Free(1)[0];
         string[] all = [.. user, bin + "postgres", "-D", folder + "/data", "-p", $"{port}", "-c", "listen_addresses=127.0.0.1", "-c", $"unix_socket_directories={folder}", "-c", "fsync=off", "-c", "max_connections=500"];
         _ = new Child(all[0], all[1..], Path.Combine(Path.GetTempPath(), $"mesh-postgres-{port}.log")); // ends with this process
         await Eventually.HoldsAsync(() => Servers.IsOpenAsync(port), "postgres listens");

@@ -5,7 +5,7 @@ namespace Dapr.Conformance.Tests.Hosting;
 /// <param name="Port">Where the app listens; null is no app.</param>
 public sealed record AppSpec(string Id, int? Port)
 {
-    private readonly int[] _ports = Ports.Take(3);
+    private readonly int[] _ports = Ports.Free(3);
 
     public int HttpPort => _ports[0];
     public int GrpcPort => _ports[1];

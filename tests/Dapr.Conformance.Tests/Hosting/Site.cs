@@ -33,7 +33,7 @@ public abstract class Site(Kind kind) : IAsyncLifetime
     {
         if (Missing is not null)
             return;
-        var ports = Ports.Take(3);
+        var ports = Ports.Free(3);
         var spec = new SidecarSpec(new("alpha", ports[0]), new("beta", ports[1]), new("beta", ports[2]), new("lonely", null));
         _sidecars = Kind.Create(spec);
         _alpha = await TestApp.StartAsync(spec.Apps[AlphaIndex], withActors: true, withTopics: true);

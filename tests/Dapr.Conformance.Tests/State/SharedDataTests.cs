@@ -19,7 +19,7 @@ public sealed class SharedDataTests
     {
         Skip.If(Kind.Daprd.Missing is not null, Kind.Daprd.Missing);
         using var folder = new TempFolder();
-        var spec = new SidecarSpec(new AppSpec("keeper", Ports.Take(1)[0])) { Database = folder["state.db"] };
+        var spec = new SidecarSpec(new AppSpec("keeper", Ports.Free(1)[0])) { Database = folder["state.db"] };
         await using var app = await TestApp.StartAsync(spec.Apps[0], withActors: true);
         await using var embedded = Kind.Embedded.Create(spec);
         await using var daprd = Kind.Daprd.Create(spec);

@@ -1,13 +1,11 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using Mesh.Chorus.Leases;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Ensemble.TokenLoop;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Generation;
 
@@ -291,46 +289,5 @@ public sealed class HaltTests
         }
 
         public void Release(SessionId session) => toy.Release(session);
-    }
-
-    /// <summary>A token loop that goes on for ever whatever it is told; after the halt it says another word.</summary>
-    private sealed class DeafLoop : ITokenLoop
-    {
-        public const string After = "WORD AFTER THE HALT";
-        private static readonly int[] Before = FakeExperts.Tokenizer.Encode("before "), Later = FakeExperts.Tokenizer.Encode(After + " ");
-        private int _running;
-        private long _given;
-
-        public bool IsHalted { get; set; }
-
-        /// <summary>Between words: as many streams as these leave the processor to those who read them.</summary>
-        public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(50);
-
-        public int Running => Volatile.Read(ref _running);
-        public long Given => Interlocked.Read(ref _given);
-
-        public async IAsyncEnumerable<TokenEvent> RunAsync(GenerationRequest request, [EnumeratorCancellation] CancellationToken cancellationToken = default)
-        {
-            Interlocked.Increment(ref _running);
-            try
-            {
-                while (true)
-                {
-                    foreach (var token in IsHalted ? Later : Before)
-                    {
-                        Interlocked.Increment(ref _given);
-                        yield return new(token, -1, FinishReason.None, request.TopLogProbabilities > 0 ? [new(token, -1)] : null);
-                    }
-                    if (Pause == TimeSpan.Zero)
-                        await Task.Yield();
-                    else
-                        await Task.Delay(Pause, CancellationToken.None);
-                }
-            }
-            finally
-            {
-                Interlocked.Decrement(ref _running);
-            }
-        }
     }
 }

@@ -5,7 +5,7 @@ namespace Dapr.Conformance.Tests.Workflows.Hosting;
 internal sealed class Daprd(string appId, string maxBodySize = "4Mi", int? appPort = null, Func<TempFolder, Task<(IAsyncDisposable, (string, string)[])?>>? servers = null) : ISidecar
 {
     private readonly TempFolder _folder = new();
-    private readonly int[] _ports = Ports.Take(14);
+    private readonly int[] _ports = Ports.Free(14);
     private Child? _placement, _scheduler, _daprd;
     private (IAsyncDisposable Servers, (string, string)[] Environment)? _backend;
 

@@ -4,7 +4,7 @@ namespace Dapr.Conformance.Tests.Workflows.Hosting;
 internal sealed class EmbeddedSidecar(string appId, string maxBodySize = "4Mi", int? appPort = null) : ISidecar
 {
     private readonly TempFolder _folder = new();
-    private readonly int[] _ports = Ports.Take(2);
+    private readonly int[] _ports = Ports.Free(2);
     private Child? _process;
 
     public string GrpcEndpoint => $"http://127.0.0.1:{_ports[0]}";
