@@ -77,6 +77,9 @@ public sealed record RoutingSettings
 
     /// <summary>0 one expert alone, 1 uniform weights, 2 the learned gate, 3 the learned gate that goes on learning; null: the phases are not in use, the router's own settings hold.</summary>
     public int? Phase { get; init; }
+
+    /// <summary>Null: as the routers have it, as in versions from before the mesh learned from feedback.</summary>
+    public LearningSettings? Learning { get; init; }
 }
 
 /// <summary>Which experts answer, beside those of the routers' catalogue.</summary>

@@ -1,0 +1,51 @@
+using System.Collections.Immutable;
+using Mesh.Learning.Lessons;
+using Mesh.Learning.Questions;
+
+namespace Mesh.Learning.Regression;
+
+/// <summary>The sums of all experts, by their names. It does not change. An expert whose sums are all 0 is not in it.</summary>
+public sealed class Sums(IEnumerable<KeyValuePair<string, ExpertSums>> experts) : IEquatable<Sums>
+{
+    /// <summary>An expert with a smaller share of an answer learns nothing from it.</summary>
+    private const float LeastShare = 0.02f;
+
+    private static readonly ExpertSums Zero = new();
+
+    public static Sums Empty { get; } = new([]);
+
+    public ImmutableSortedDictionary<string, ExpertSums> Experts { get; } = experts.Where(e => !e.Value.Equals(Zero)).ToImmutableSortedDictionary(StringComparer.Ordinal);
+
+    /// <summary>Each lesson counts as <see cref="LessonWeights"/> says.</summary>
+    public static Sums Of(IReadOnlyList<Lesson> lessons) => Of(lessons, LessonWeights.Of(lessons));
+
+    /// <summary>An expert has the part of a lesson that it had of the answer.</summary>
+    /// <param name="weights">One for each lesson, 0 to 1.</param>
+    public static Sums Of(IReadOnlyList<Lesson> lessons, IReadOnlyList<double> weights)
+    {
+        var experts = new Dictionary<string, ExpertSums>();
+        Span<float> features = stackalloc float[Features.Count];
+        for (var i = 0; i < lessons.Count; i++)
+            foreach (var part in lessons[i].Decision.Parts.Where(p => p.Share >= LeastShare))
+            {
+                Features.Write(lessons[i].Decision.Question, part.Prior, features);
+                if (!experts.TryGetValue(part.Expert, out var sums))
+                    experts[part.Expert] = sums = new();
+                sums.Add(features, lessons[i].Reward, weights[i] * part.Share);
+            }
+        return new(experts);
+    }
+
+    public Sums Plus(Sums other) => With(other, (a, b) => a.Plus(b));
+
+    public Sums Minus(Sums other) => With(other, (a, b) => a.Minus(b));
+
+    public bool Equals(Sums? other) => other is not null && Experts.Keys.SequenceEqual(other.Experts.Keys) && Experts.Values.SequenceEqual(other.Experts.Values);
+
+    public override bool Equals(object? obj) => Equals(obj as Sums);
+
+    public override int GetHashCode() => Experts.Count;
+
+    private Sums With(Sums other, Func<ExpertSums, ExpertSums, ExpertSums> join) => new(
+        Experts.Keys.Union(other.Experts.Keys).Select(name => KeyValuePair.Create(name, join(Experts.GetValueOrDefault(name, Zero), other.Experts.GetValueOrDefault(name, Zero)))));
+}
