@@ -7,6 +7,7 @@ using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Governance.Tiers;
+using Mesh.Learning;
 
 namespace Mesh.Governance;
 
@@ -17,7 +18,7 @@ namespace Mesh.Governance;
     RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true,
     Converters = [typeof(SnakeCaseEnum<Role>), typeof(SnakeCaseEnum<NodeKind>), typeof(SnakeCaseEnum<Tier>), typeof(SnakeCaseEnum<Domain>),
         typeof(SnakeCaseEnum<VoteChoice>), typeof(SnakeCaseEnum<Outcome>), typeof(SnakeCaseEnum<Stage>), typeof(SnakeCaseEnum<ProposalStatus>), typeof(SnakeCaseEnum<Label>),
-        typeof(SnakeCaseEnum<RulingVerdict>)])]
+        typeof(SnakeCaseEnum<RulingVerdict>), typeof(SnakeCaseEnum<LearningMethod>)])]
 [JsonSerializable(typeof(MeshConfiguration))]
 [JsonSerializable(typeof(Operation))]
 [JsonSerializable(typeof(Member))]

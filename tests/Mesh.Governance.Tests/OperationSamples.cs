@@ -4,6 +4,7 @@ using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Tiers;
+using Mesh.Learning;
 using Mesh.Ledger.Signing;
 
 namespace Mesh.Governance.Tests;
@@ -24,6 +25,9 @@ public static class OperationSamples
         ["admit_expert"] = new AdmitExpert(new ExpertSpec { Id = Unix, ModelPath = "/models/unix.gguf", Adapters = [new("/models/lora.gguf", 0.3f)] }),
         ["remove_expert"] = new RemoveExpert(Unix),
         ["set_phase"] = new SetPhase(2),
+        ["set_learning"] = new SetLearning(LearningMethod.SwarmMemories),
+        ["ignore_feedback"] = new IgnoreFeedback(100, 200),
+        ["count_feedback"] = new CountFeedback(100, 200),
         ["add_member"] = new AddMember(People.Of(People.Key("hal"), Role.Approver)),
         ["revoke_member"] = new RevokeMember("gil"),
         ["set_roles"] = new SetRoles("gil", [Role.Deployer]),

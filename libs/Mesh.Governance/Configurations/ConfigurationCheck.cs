@@ -143,6 +143,7 @@ public static class ConfigurationCheck
         faults.AddRange(Faults(routing.Ensemble));
         faults.Unless(routing.Gate is null || SignedAct.IsHash(routing.Gate), "The gate is named by its SHA-256, 64 lower hex digits.");
         faults.Unless(routing.Phase is null or (>= 0 and <= PhaseTable.Last), $"phase is {routing.Phase}; it must be 0 to {PhaseTable.Last}.");
+        routing.Learning?.Check(faults);
         foreach (var spec in routing.Experts.Admitted)
             CheckExpert(faults, spec);
     }

@@ -1,3 +1,4 @@
+using Mesh.Governance.Acts;
 using Mesh.Learning;
 
 namespace Mesh.Governance.Configurations;
@@ -5,6 +6,8 @@ namespace Mesh.Governance.Configurations;
 /// <summary>What people decided about learning from feedback.</summary>
 public sealed record LearningSettings
 {
+    public const int MostPeriods = 64;
+
     /// <summary>Null: as the routers have it.</summary>
     public LearningMethod? Method { get; init; }
 
@@ -14,15 +17,31 @@ public sealed record LearningSettings
     /// <summary>SHA-256 of the members' pooled sums, an artifact, in hex; they count in phase 3. Null: there are none.</summary>
     public string? Pool { get; init; }
 
+    internal bool IsEmpty => Equals(new());
+
     public bool Ignores(DateTimeOffset at) => Ignored?.Any(period => period.Holds(at)) ?? false;
 
     public bool Equals(LearningSettings? other) => other is not null && (Method, Pool) == (other.Method, other.Pool) && (Ignored ?? []).SequenceEqual(other.Ignored ?? []);
 
     public override int GetHashCode() => HashCode.Combine(Method, Pool);
+
+    internal void Check(Faults faults)
+    {
+        faults.Unless(Method is null || Enum.IsDefined(Method.Value), "There is no such method of learning.");
+        faults.Unless(Pool is null || SignedAct.IsHash(Pool), "The pool is named by its SHA-256, 64 lower hex digits.");
+        if (Ignored is null)
+            return;
+        faults.Unless(Ignored.Count is > 0 and <= MostPeriods, $"A list of ignored feedback has 1 to {MostPeriods} periods. Join some, or count one again.");
+        faults.Unless(Ignored.All(period => period is { IsValid: true }), Period.Rule);
+    }
 }
 
 /// <summary>Unix times in seconds; both ends are part of it.</summary>
 public sealed record Period(long From, long Until)
 {
+    internal const string Rule = "A period lies between 1970 and 9999, and does not end before it begins.";
+
+    internal bool IsValid => From >= 0 && From <= Until && Until <= DateTimeOffset.MaxValue.ToUnixTimeSeconds();
+
     public bool Holds(DateTimeOffset at) => at.ToUnixTimeSeconds() is var second && second >= From && second <= Until;
 }

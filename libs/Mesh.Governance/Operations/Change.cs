@@ -48,6 +48,8 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
                 return RoutingChanges.Apply(operation, before);
             case SetEnsemble or SetGate or QuarantineExpert or ReleaseExpert or AdmitExpert or RemoveExpert or SetPhase:
                 return RoutingChanges.Apply(operation, before);
+            case SetLearning or IgnoreFeedback or CountFeedback:
+                return LearningChanges.Apply(operation, before);
             case AddMember or RevokeMember or SetRoles or RotateKey or AdmitNode or RemoveNode:
                 return MemberChanges.Apply(operation, before);
             case RevokeApiKey or RestoreApiKey or SetRateLimit:

@@ -4,6 +4,7 @@ using Mesh.Ensemble;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.Tiers;
+using Mesh.Learning;
 
 namespace Mesh.Governance.Operations;
 
@@ -30,6 +31,9 @@ public enum Domain
 [JsonDerivedType(typeof(AdmitExpert), "admit_expert")]
 [JsonDerivedType(typeof(RemoveExpert), "remove_expert")]
 [JsonDerivedType(typeof(SetPhase), "set_phase")]
+[JsonDerivedType(typeof(SetLearning), "set_learning")]
+[JsonDerivedType(typeof(IgnoreFeedback), "ignore_feedback")]
+[JsonDerivedType(typeof(CountFeedback), "count_feedback")]
 [JsonDerivedType(typeof(AddMember), "add_member")]
 [JsonDerivedType(typeof(RevokeMember), "revoke_member")]
 [JsonDerivedType(typeof(SetRoles), "set_roles")]
@@ -71,6 +75,16 @@ public sealed record AdmitExpert(ExpertSpec Spec) : Operation;
 public sealed record RemoveExpert(ExpertId Expert) : Operation;
 
 public sealed record SetPhase(int Phase) : Operation;
+
+/// <summary>Chooses what turns feedback into a preference for experts.</summary>
+/// <param name="Method">Null goes back to the routers' own.</param>
+public sealed record SetLearning(LearningMethod? Method = null) : Operation;
+
+/// <summary>Undoes what the feedback of a <see cref="Period"/> taught. The feedback is kept.</summary>
+public sealed record IgnoreFeedback(long From, long Until) : Operation;
+
+/// <summary>Lets ignored feedback of a <see cref="Period"/> count again.</summary>
+public sealed record CountFeedback(long From, long Until) : Operation;
 
 public sealed record AddMember(Member Member) : Operation;
 

@@ -2,6 +2,7 @@ using Mesh.Contracts.Labels;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
+using Mesh.Learning;
 
 namespace Mesh.Governance.Tiers;
 
@@ -51,14 +52,17 @@ public static class TierTable
         _ => Tier.DeployMajor,
     };
 
-    /// <summary>Whether it is promoted from its canary alone. Phase 0 is not: one expert answers alone on purpose, and gates that compare answers would refuse what people ask for to be safe.</summary>
-    public static bool NeedsCanary(Operation operation) => Of(operation).HasCanary && operation is not SetPhase(0);
+    /// <summary>
+    /// Whether it is promoted from its canary alone. Phase 0 is not: one expert answers alone on purpose, and gates that compare answers would refuse what people ask for to be safe.
+    /// The same holds for learning less.
+    /// </summary>
+    public static bool NeedsCanary(Operation operation) => Of(operation).HasCanary && operation is not (SetPhase(0) or SetLearning(LearningMethod.Off) or IgnoreFeedback);
 
     internal static TierRow? Find(Operation operation) => operation switch
     {
         SuggestText => Suggestion,
         EvaluateRouting => Sandbox,
-        SetEnsemble or SetGate => Routing,
+        SetEnsemble or SetGate or SetLearning or IgnoreFeedback or CountFeedback => Routing,
         QuarantineExpert => Quarantine,
         ReleaseExpert or AdmitExpert or RemoveExpert => Experts,
         SetPhase => Phase,

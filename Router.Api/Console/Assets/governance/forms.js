@@ -4,6 +4,8 @@ import { settings } from "./settings.js";
 
 const apiKey = { id: "key", label: "API key's name", maxLength: 64 };
 const name = { label: "Expert", list: "known-experts", required: true, maxLength: 64 };
+const period = [{ id: "from", label: "From", type: "datetime-local", required: true }, { id: "until", label: "Until", type: "datetime-local", required: true }];
+const seconds = ({ from, until }) => ({ from: Date.parse(from) / 1000, until: Date.parse(until) / 1000 });
 
 /** What the form offers: fields, and the operation that their values make. */
 export const forms = {
@@ -24,6 +26,13 @@ export const forms = {
     fields: [{ id: "phase", label: "Phase (0 to 3)", number: { min: 0, max: 3, step: 1 }, required: true }],
     make: values => ({ kind: "set_phase", ...values }),
   },
+  set_learning: {
+    label: "Choose how feedback is learned from",
+    fields: [{ id: "method", label: "Method", options: ["off", "regression", "memories", "swarm", "swarm_memories", "own"], required: true }],
+    make: ({ method }) => ({ kind: "set_learning", ...(method === "own" ? {} : { method }) }),
+  },
+  ignore_feedback: { label: "Ignore the feedback of a period", fields: period, make: values => ({ kind: "ignore_feedback", ...seconds(values) }) },
+  count_feedback: { label: "Count ignored feedback again", fields: period, make: values => ({ kind: "count_feedback", ...seconds(values) }) },
   add_member: {
     label: "Add a member",
     fields: [{ id: "key", label: "Verifier key", required: true, maxLength: 300 }, { id: "roles", label: "Roles, with commas", maxLength: 100, placeholder: "approver, oncall" }],

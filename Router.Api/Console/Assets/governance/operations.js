@@ -3,6 +3,8 @@
 import { settings } from "./settings.js";
 
 const labels = new Map(settings.map(({ id, label }) => [id, label]));
+const utc = seconds => new Date(seconds * 1000).toJSON()?.replace(".000", "") ?? String(seconds);
+const during = ({ from, until }) => `from ${utc(from)} to ${utc(until)}`;
 
 const sayings = {
   suggest_text: () => "Suggest a text",
@@ -14,6 +16,9 @@ const sayings = {
   admit_expert: ({ spec }) => `Admit ${spec?.id ?? spec?.name}`,
   remove_expert: ({ expert }) => `Remove ${expert}`,
   set_phase: ({ phase }) => `Go to phase ${phase}`,
+  set_learning: ({ method }) => method === "off" ? "Stop learning from feedback" : `Learn from feedback by ${method ? `the method ${method}` : "the routers' own method"}`,
+  ignore_feedback: period => `Ignore the feedback ${during(period)}`,
+  count_feedback: period => `Count the feedback ${during(period)} again`,
   add_member: ({ member }) => `Add the member ${member?.name} as ${member?.roles?.join(", ") || "one without roles"}`,
   revoke_member: ({ name }) => `Revoke the member ${name}`,
   set_roles: ({ name, roles }) => `Give ${name} the roles ${roles?.join(", ") || "none"}`,

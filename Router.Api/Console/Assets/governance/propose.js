@@ -34,10 +34,10 @@ function showFields() {
   $("fields").replaceChildren(...forms[$("kind").value].fields.map(field => element("label", { title: field.help ?? "" }, field.label, input(field))));
 }
 
-function input({ id, options, number, list, required = false, maxLength, placeholder = "" }) {
+function input({ id, options, number, list, type = "text", required = false, maxLength, placeholder = "" }) {
   if (options) return element("select", { name: id, required }, ...[...(required ? [] : [new Option("as it is", "")]), ...options.map(option => new Option(option))]);
   if (number) return element("input", { name: id, type: "number", required, placeholder: required ? "" : "as it is", ...Object.fromEntries(Object.entries(number).map(([key, value]) => [key, String(value)])) });
-  const text = element("input", { name: id, required, maxLength, placeholder });
+  const text = element("input", { name: id, type, required, ...(maxLength && { maxLength }), placeholder });
   if (list) text.setAttribute("list", list);
   return text;
 }

@@ -140,6 +140,21 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
     }
 
     [SkippableFact]
+    public async Task Feedback_of_a_period_is_ignored_here()
+    {
+        var page = await VisitAsync("alice", Role.Deployer);
+        await page.Locator("#kind").SelectOptionAsync("ignore_feedback");
+        await page.Locator("#fields").GetByLabel("From").FillAsync("2030-01-15T10:00");
+        await page.Locator("#fields").GetByLabel("Until").FillAsync("2030-01-15T11:00");
+        await page.Locator("#propose-reason").FillAsync("A script gave thumbs.");
+        await Button(page, "Dry run").ClickAsync();
+        await Button(page, "Sign and propose").ClickAsync();
+        await Expect(page.Locator("#open .card h4")).ToContainTextAsync("Ignore the feedback from 2030-01-1");
+        var operation = Taken("/proposals").Act.GetProperty("operation");
+        Assert.Equal(3600, operation.GetProperty("until").GetInt64() - operation.GetProperty("from").GetInt64());
+    }
+
+    [SkippableFact]
     public async Task A_refused_dry_run_is_not_signed_and_a_problem_is_told_in_words()
     {
         var page = await VisitAsync("alice", Role.Deployer);

@@ -9,7 +9,7 @@ internal static class ProposeVerb
 {
     public static Command Create(Terminal terminal) => new Verb("propose", "Proposes a change of the mesh; others vote on it.", "mesh propose ensemble --k 3 --reason 'three experts are enough'")
     {
-        ProposeRouting.Ensemble(terminal), ProposeRouting.Gate(terminal), ProposeRouting.Evaluate(terminal), PhaseVerb.Propose(terminal),
+        ProposeRouting.Ensemble(terminal), ProposeRouting.Gate(terminal), ProposeRouting.Evaluate(terminal), PhaseVerb.Propose(terminal), ProposeLearning.Learning(terminal),
         ProposeExperts.Quarantine(terminal), ProposeExperts.Release(terminal), ProposeExperts.Admit(terminal), ProposeExperts.Remove(terminal),
         ProposeSecurity.Revoke(terminal), ProposeSecurity.Restore(terminal), ProposeSecurity.RateLimit(terminal), PromoteValueVerb.Create(terminal), ProposePolicy.Policy(terminal), ProposeNodes.Create(terminal), Lift(terminal), Suggest(terminal),
     };
