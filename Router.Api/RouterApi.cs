@@ -12,6 +12,8 @@ using Router.Api.Governance;
 using Router.Api.Grpc;
 using Router.Api.Hosting;
 using Router.Api.Labels;
+using Router.Api.Learning;
+using Router.Api.Learning.Reports;
 using Router.Api.LlamaServer;
 using Router.Api.MeshApi;
 using Router.Api.Messages;
@@ -47,6 +49,7 @@ public static class RouterApi
         services.AddSingleton<BackgroundPace>();
         services.AddSingleton<GenerationQueue>();
         services.AddSingleton<FeedbackStore>();
+        services.AddLearning();
         services.AddFieldprint();
         services.AddSingleton<ObservationWindow>();
         services.AddSingleton<RouterMeter>();
@@ -97,6 +100,7 @@ public static class RouterApi
         app.MapSelect();
         app.MapAggregate();
         app.MapFeedback();
+        app.MapLearning();
         app.MapObservations();
         app.MapLabels();
         app.MapGovernance();

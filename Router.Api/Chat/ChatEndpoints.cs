@@ -46,7 +46,7 @@ internal static class ChatEndpoints
         var tokenizer = tokenizers.For(settings.Only);
         var prompt = Write(tokenizer);
         var answered = ChatPrompt.ReadThoughts(settings, tokenizer, prompt, end);
-        await runner.RunAsync(context, await factory.CreateAsync(context, "chatcmpl-", answered, tokenizer, [prompt], "messages", int.MaxValue, Write), parts, Format);
+        await runner.RunAsync(context, await factory.CreateAsync(context, "chatcmpl-", answered, tokenizer, [prompt], "messages", int.MaxValue, Write, turns), parts, Format);
 
         int[] Write(ModelTokenizer own) => ChatPrompt.Encode(own, turns, settings, end);
     }

@@ -6,20 +6,25 @@ using Microsoft.Extensions.Options;
 using Router.Api.Errors;
 using Router.Api.Governance.Routing;
 using Router.Api.Hosting;
+using Router.Api.Learning.Answers;
 using Router.Api.Text;
 
 namespace Router.Api.Generation;
 
 /// <summary>Makes a <see cref="Completion"/> of checked settings and prompts.</summary>
-internal sealed class CompletionFactory(MeshSessions sessions, RequestedGates gates, TokenizerSource tokenizers, IOptions<RouterOptions> limits, TimeProvider time)
+internal sealed class CompletionFactory(MeshSessions sessions, RequestedGates gates, Guide guide, TokenizerSource tokenizers, IOptions<RouterOptions> limits, TimeProvider time)
 {
     private const int IdLength = 29;
 
+    /// <summary>Whether a text has the form of a completion's id.</summary>
+    public static bool IsId(string text) => text.Length > IdLength && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_');
+
+    /// <param name="turns">The conversation; null for texts.</param>
     /// <param name="write">The conversation as the chat template of another tokenizer has it; null for texts.</param>
     /// <exception cref="ApiException">A prompt is empty, there are more answers than run at a time, or the gate that was asked for cannot be had.</exception>
     public async Task<Completion> CreateAsync(
         HttpContext context, string idPrefix, CompletionSettings settings, ModelTokenizer tokenizer, IReadOnlyList<int[]> prompts, string promptParameter,
-        int defaultMaxTokens, Func<ModelTokenizer, int[]>? write = null)
+        int defaultMaxTokens, Func<ModelTokenizer, int[]>? write = null, IReadOnlyList<ChatTurn>? turns = null)
     {
         if (prompts.Any(p => p.Length == 0))
             throw ApiErrors.Invalid(promptParameter, $"Invalid '{promptParameter}': it has no tokens.", "empty_prompt");
@@ -33,6 +38,8 @@ internal sealed class CompletionFactory(MeshSessions sessions, RequestedGates ga
         var id = idPrefix + RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", IdLength);
         settings = settings with { Ensemble = await gates.BringAsync(settings.Ensemble, tokenizers.Current.Fingerprint, context.RequestAborted) };
         var session = sessions.Begin(context, id, settings);
+        if (prompts is [var prompt] && settings is { Background: false, Ensemble: null or { SkipsLearning: false } })
+            await guide.BeginAsync(session, Guide.QuestionOf(turns, prompt, tokenizer, settings.Tools is not null), prompt, settings.Sampling, context.RequestAborted);
         return new()
         {
             Id = id,

@@ -5,6 +5,7 @@ using Router.Api.Errors;
 using Router.Api.Governance.Routing;
 using Router.Api.Hosting;
 using Router.Api.Json;
+using Router.Api.Learning.Answers;
 using Router.Api.Observations;
 
 namespace Router.Api.Generation;
@@ -15,7 +16,7 @@ namespace Router.Api.Generation;
 /// </summary>
 internal sealed partial class CompletionRunner(
     ITokenLoop loop, PromptScorer scorer, GenerationQueue queue, BackgroundPace background, AnswerBuffers buffers, Shutdown shutdown, RouterMeter meter,
-    ObservationWindow observations, ILogger<CompletionRunner> log)
+    ObservationWindow observations, Guide guide, ILogger<CompletionRunner> log)
 {
     public async Task RunAsync(HttpContext context, Completion completion, ICompletionFormat format)
     {
@@ -227,6 +228,7 @@ internal sealed partial class CompletionRunner(
         {
             slot.Dispose();
             CompletionSpan.End(completion);
+            guide.End(completion.Id, completion.Session.Guidance);
             if (completion.Settings.Background)
                 meter.OnBackground(completion.PromptTokens + completion.CompletionTokens);
             else

@@ -202,6 +202,7 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
             Settings = settings,
             Experts = ReadExperts(mesh),
             GateHash = gate,
+            SkipsLearning = !mesh.Flag("learning", otherwise: true),
         };
     }
 

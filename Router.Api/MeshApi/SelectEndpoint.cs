@@ -6,6 +6,7 @@ using Router.Api.Errors;
 using Router.Api.Generation;
 using Router.Api.Governance.Routing;
 using Router.Api.Json;
+using Router.Api.Learning.Answers;
 using Router.Api.OpenApi;
 using Router.Api.Text;
 
@@ -19,22 +20,27 @@ internal static class SelectEndpoint
     public static void MapSelect(this IEndpointRouteBuilder app) =>
         app.MapPost("/mesh/select", SelectAsync).Describe<SelectRequest, SelectResponse>("Mesh", "Which experts would answer a text, and with which weights.");
 
-    private static async Task SelectAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers, ITokenLoop loop, GenerationQueue queue, MeshSessions sessions, RequestedGates gates)
+    private static async Task SelectAsync(
+        HttpContext context, SettingsReader reader, TokenizerSource tokenizers, ITokenLoop loop, GenerationQueue queue, MeshSessions sessions, RequestedGates gates, Guide guide)
     {
         var tokenizer = tokenizers.Current;
         GenerationRequest request;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            var prompt = Prompt(body, tokenizer);
+            var turns = body.Has("messages") ? ChatMessages.Read(body) : null;
+            var prompt = turns is null ? tokenizer.Encode(body.RequiredText("text"), addSpecial: true) : ChatPrompt.Render(tokenizer, turns, ChatEnd.NewAnswer, variables: null);
             var wanted = body.Object("mesh") is { } mesh ? reader.ReadEnsemble(mesh) : null;
+            var session = sessions.Peek(null, await gates.BringAsync(wanted, tokenizer.Fingerprint, context.RequestAborted));
+            if (wanted is not { SkipsLearning: true })
+                await guide.BeginAsync(session, Guide.QuestionOf(turns, prompt, tokenizer, hasTools: false), prompt, sampling: null, context.RequestAborted);
             request = new()
             {
                 Prompt = prompt.Length > 0 ? prompt : throw ApiErrors.Invalid("text", "Invalid 'text': it has no tokens.", "empty_prompt"),
                 EndTokens = tokenizer.EndTokens,
                 MaxTokens = 1,
                 Sampling = new() { Temperature = 0 },
-                Routing = sessions.Peek(null, await gates.BringAsync(wanted, tokenizer.Fingerprint, context.RequestAborted)),
+                Routing = session,
                 Trace = true,
             };
         }
@@ -47,10 +53,6 @@ internal static class SelectEndpoint
         }
         throw new InvalidOperationException("The token loop ended without a token.");
     }
-
-    private static int[] Prompt(in JsonFields body, ModelTokenizer tokenizer) => body.Has("messages")
-        ? ChatPrompt.Render(tokenizer, ChatMessages.Read(body), ChatEnd.NewAnswer, variables: null)
-        : tokenizer.Encode(body.RequiredText("text"), addSpecial: true);
 
     private static void Write(Utf8JsonWriter json, int promptTokens, TokenTrace trace)
     {

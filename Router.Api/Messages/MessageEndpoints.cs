@@ -28,7 +28,7 @@ internal static class MessageEndpoints
         var tokenizer = tokenizers.For(request.Settings.Only);
         var prompt = Write(tokenizer);
         var settings = ChatPrompt.ReadThoughts(request.Settings, tokenizer, prompt, request.End);
-        var completion = await factory.CreateAsync(context, "msg_", settings, tokenizer, [prompt], "messages", int.MaxValue, Write);
+        var completion = await factory.CreateAsync(context, "msg_", settings, tokenizer, [prompt], "messages", int.MaxValue, Write, request.Turns);
         await runner.RunAsync(context, completion, request.Parts, new MessagesFormat(context));
 
         int[] Write(ModelTokenizer own) => ChatPrompt.Encode(own, request.Turns, request.Settings, request.End);

@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Observations;
 using Mesh.Ensemble.TokenLoop;
 using Router.Api.Generation;
+using Router.Api.Learning.Answers;
 
 namespace Router.Api.Observations;
 
@@ -10,9 +11,12 @@ internal sealed class AnswerObserver(ObservationWindow window, Completion comple
 {
     private readonly long _begun = time.GetTimestamp();
     private readonly List<int> _tokens = [];   // the first ones, where texts are kept
+    private readonly Guidance? _guidance = choice.Index == 0 ? completion.Session.Guidance : null;   // feedback names a completion, and is taken to mean its first answer
     private bool _isFirst = true;
 
     public void OnPrompt(double sum, int tokens) => completion.Session.OnPrompt(sum, tokens);
+
+    public void OnFirstScore(ExpertId expert, double score) => _guidance?.OnFirstScore(expert, score);
 
     public void OnRound(TimeSpan elapsed, int tokens)
     {
@@ -26,6 +30,7 @@ internal sealed class AnswerObserver(ObservationWindow window, Completion comple
     public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens)
     {
         window.OnVote(expert, weight, answered, tokens);
+        _guidance?.OnVote(expert, weight, tokens);
         if (completion.Settings.Receipt)
             completion.Weights.AddOrUpdate(expert, weight * tokens, (_, sum) => sum + weight * tokens);
     }

@@ -55,6 +55,8 @@ public sealed record MeshRequest
 {
     [JsonPropertyName("trace"), Description("Tell of every token who voted and how it was mixed.")] public bool? Trace { get; init; }
     [JsonPropertyName("background"), Description("The mesh's own work: users go first, and it is counted nowhere.")] public bool? Background { get; init; }
+    [JsonPropertyName("learning"), DefaultValue(true), Description("With false, feedback has no say in this answer, and feedback on it teaches nothing.")]
+    public bool? Learning { get; init; }
     [JsonPropertyName("hold"), Range(0, 256), DefaultValue(0)]
     [Description("So many of the newest tokens of a stream are held back, in case an expert is found out that wrote them.")]
     public int? Hold { get; init; }
@@ -207,7 +209,10 @@ public sealed record AdapterRequest
 public sealed record FeedbackRequest
 {
     [JsonPropertyName("completion_id"), Required] public string CompletionId { get; init; } = "";
-    [JsonPropertyName("vote"), Required, AllowedValues("up", "down")] public string Vote { get; init; } = "up";
+    [JsonPropertyName("vote"), AllowedValues("up", "down"), Description("Required for a thumb and a check.")] public string? Vote { get; init; }
+    [JsonPropertyName("kind"), AllowedValues("thumb", "check", "accepted", "edited"), DefaultValue("thumb")]
+    [Description("A person's thumb, a program's check, or what the person did with the answer: accepted counts as half a thumb up, edited as half a thumb down.")]
+    public string? Kind { get; init; }
     [JsonPropertyName("model")] public string? Model { get; init; }
     [JsonPropertyName("prompt")] public string? Prompt { get; init; }
     [JsonPropertyName("answer")] public string? Answer { get; init; }

@@ -35,7 +35,7 @@ internal static class ResponseEndpoints
         var tokenizer = tokenizers.For(request.Settings.Only);
         var prompt = Write(tokenizer);
         var settings = ChatPrompt.ReadThoughts(request.Settings, tokenizer, prompt);
-        var completion = await factory.CreateAsync(context, ItemIds.Prefix, settings, tokenizer, [prompt], "input", int.MaxValue, Write);
+        var completion = await factory.CreateAsync(context, ItemIds.Prefix, settings, tokenizer, [prompt], "input", int.MaxValue, Write, turns);
         await runner.RunAsync(context, completion, RequestPart.Of(request.Instructions, items), new ResponsesFormat(request, input, past.Responses, owner, store, time, log));
 
         int[] Write(ModelTokenizer own) => request.Truncate

@@ -40,11 +40,18 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
             throw ApiErrors.Unauthorized("Incorrect API key provided.", WrongKey);
         }
         context.Items[typeof(Authentication)] = known;
-        if (!known.IsAdmin && context.GetEndpoint()?.Metadata.GetMetadata<AdminOnlyAttribute>() is not null)
+        if (context.GetEndpoint()?.Metadata.GetMetadata<AdminOnlyAttribute>() is not null)
+            RequireAdmin(context);
+        return next(context);
+    }
+
+    /// <exception cref="ApiException">403: keys are in use, and this one is a user's.</exception>
+    public static void RequireAdmin(HttpContext context)
+    {
+        if (context.Items[typeof(Authentication)] is ApiKey { IsAdmin: false } known)
             throw new ApiException(
                 StatusCodes.Status403Forbidden, $"The API key '{known.Name}' may not do this: it needs the role admin. Whoever runs the router can give it: keys role {known.Name} admin",
                 ApiErrors.InvalidRequest, code: "admin_required");
-        return next(context);
     }
 
     /// <summary>Whose key it was; null where none is needed.</summary>

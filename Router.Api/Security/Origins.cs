@@ -14,7 +14,7 @@ internal static class Origins
         services.AddCors();
         services.AddOptions<CorsOptions>().Configure<IOptions<RouterOptions>>((cors, router) => cors.AddDefaultPolicy(policy => policy
             .WithOrigins([.. router.Value.AllowedOrigins]).AllowAnyHeader().AllowAnyMethod()
-            .WithExposedHeaders("x-request-id", "request-id", "Retry-After", "x-mesh-label", "x-mesh-override", "x-mesh-value")
+            .WithExposedHeaders("x-request-id", "request-id", "Retry-After", "x-mesh-label", "x-mesh-override", "x-mesh-value", "x-mesh-learned")
             .SetPreflightMaxAge(PreflightAge)));
     }
 }

@@ -17,7 +17,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Router.Api.Embeddings;
 using Router.Api.Experts;
+using Router.Api.Learning.Storage;
 using Router.Api.Responses;
+using Router.Api.Tests.Learning;
 using Router.Api.Tests.Responses;
 using ServiceDefaults;
 
@@ -113,6 +115,7 @@ internal sealed class RouterHost : IAsyncDisposable
         builder.Services.AddSingleton(loop);
         builder.Services.AddSingleton<IEmbedder>(experts);
         builder.Services.AddSingleton<IResponseStore, MemoryResponses>();
+        builder.Services.AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
         configure?.Invoke(builder);

@@ -19,6 +19,9 @@ internal sealed record EnsembleOverrides
     /// <summary>That file, once it is here.</summary>
     public GateModel? Gate { get; init; }
 
+    /// <summary>Feedback has no say in its answer, and nothing is kept to learn from.</summary>
+    public bool SkipsLearning { get; init; }
+
     /// <summary>The request leaves everything to the mesh.</summary>
     public bool IsEmpty => this == new EnsembleOverrides();
 

@@ -2,11 +2,14 @@ using System.Collections.Immutable;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
+using Mesh.Ensemble.Gating;
+using Mesh.Ensemble.Gating.Priors;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Phases;
 using Router.Api.Governance.Canary;
 using Router.Api.Governance.Experts;
+using Router.Api.Learning.Answers;
 
 namespace Router.Api.Governance.Routing;
 
@@ -19,9 +22,13 @@ internal sealed class MeshSession(
 {
     private readonly ExpertFilter _wanted = new(only is { } one ? [one] : overrides?.Experts);
     private Held? _held;
+    private PriorSum? _both;
 
     /// <summary>Whether experts stand better or worse by it afterwards.</summary>
     public bool IsObserved { get; init; } = true;
+
+    /// <summary>What feedback says for it; null where it takes no part in learning.</summary>
+    public Guidance? Guidance { get; private set; }
 
     public SessionSnapshot Current
     {
@@ -39,6 +46,16 @@ internal sealed class MeshSession(
 
     /// <summary>The experts that could embed a text now.</summary>
     public IEnumerable<ExpertPeer> Embedders => pool.Peers.Where(p => Current.Experts.Admits(p.Id));
+
+    /// <summary>Once, before the first token.</summary>
+    public void Follow(Guidance guidance)
+    {
+        Guidance = guidance;
+        if (guidance.IsNeutral)
+            return;
+        _both = new(standings, guidance);
+        Renew(routing.Current, pool.Peers);
+    }
 
     public void OnPrompt(double sum, int tokens) => meter?.OnPrompt(sum, tokens);
 
@@ -72,14 +89,16 @@ internal sealed class MeshSession(
             2 or 3 => side.Options with { Gate = GateKind.Learned },
             _ => side.Options,
         };
-        var snapshot = new SessionSnapshot(overrides?.Over(options) ?? options, overrides?.Gate ?? side.Gate, mesh.Version, arm, phase)
+        var snapshot = new SessionSnapshot(overrides?.Over(options) ?? options, overrides?.Gate ?? side.Gate, mesh.Version, arm, phase, side.Learning)
         {
             Experts = experts,
-            Prior = phase.Effective == 3 ? standings : null,
+            Prior = PriorOf(phase.Effective, isGuided: _both is not null && Guidance!.Settings == side.Learning && phase.Effective != 1),
         };
         Volatile.Write(ref _held, new(mesh, peers, snapshot));
         return snapshot;
     }
+
+    private IGatePrior? PriorOf(int? phase, bool isGuided) => phase == 3 ? isGuided ? _both : standings : isGuided ? Guidance : null;
 
     /// <summary>A session that has one expert keeps it while it is there.</summary>
     private ExpertId? Alone(IEnumerable<ExpertPeer> able)

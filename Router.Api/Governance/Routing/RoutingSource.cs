@@ -64,7 +64,7 @@ internal sealed partial class RoutingSource : IAppliedVersion
         // Nobody of the control meets an expert that is only tried.
         var tried = canary?.Routing.Experts.Admitted.Select(s => s.Id).Except(routing.Experts.Admitted.Select(s => s.Id)) ?? [];
         var control = new ArmRouting(
-            routing.Ensemble.Over(_own), GateOf(routing.Gate, gateOf, otherwise: Current.Control.Gate), FilterOf(routing.Experts, tried), routing.Phase, []);
+            routing.Ensemble.Over(_own), GateOf(routing.Gate, gateOf, otherwise: Current.Control.Gate), FilterOf(routing.Experts, tried), routing.Phase, [], routing.Learning);
         return new(configuration.Version, control, canary is null ? null : Candidate(canary, routing, gateOf, ref fault), canary, configuration.Policy.PhaseThresholds);
     }
 
@@ -75,7 +75,7 @@ internal sealed partial class RoutingSource : IAppliedVersion
         if (fault is not null || (gate is null && canary.Routing.Gate is not null))
             return null;
         var brings = canary.Routing.Experts.Admitted.Select(s => s.Id).Except(control.Experts.Admitted.Select(s => s.Id));
-        return new(canary.Routing.Ensemble.Over(_own), gate, FilterOf(canary.Routing.Experts, []), canary.Routing.Phase, [.. brings]);
+        return new(canary.Routing.Ensemble.Over(_own), gate, FilterOf(canary.Routing.Experts, []), canary.Routing.Phase, [.. brings], canary.Routing.Learning);
     }
 
     /// <param name="otherwise">While it is not here.</param>

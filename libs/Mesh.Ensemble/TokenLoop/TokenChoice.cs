@@ -92,8 +92,12 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
             if (!lane.HasAnswered)
                 continue;
             evidence.Observe(lane);
-            if (lane.IsVoter)
-                Insert(lane, routing.Gate.Score(lane.Number), scores);
+            if (!lane.IsVoter)
+                continue;
+            var score = routing.Gate.Score(lane.Number);
+            Insert(lane, score, scores);
+            if (text.Answered == 0)
+                request.Observer?.OnFirstScore(lane.Peer.Id, score);
         }
         for (var i = 0; i < _voters.Count; i++)
             _distributions[i] = _voters[i].Reply.Distributions[place];

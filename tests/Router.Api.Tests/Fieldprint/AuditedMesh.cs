@@ -11,6 +11,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Experts;
 using Router.Api.Generation;
+using Router.Api.Learning.Storage;
+using Router.Api.Tests.Learning;
 using Router.Api.Tests.Experts;
 
 namespace Router.Api.Tests.Fieldprint;
@@ -36,7 +38,7 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
         mesh._stranger.Unsigned = unsigned;
         var builder = WebApplication.CreateBuilder(
             ["--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings]);
-        builder.Services.AddSingleton<IExpertActors>(mesh).AddSingleton<ISpecStore>(new MemoryStore());
+        builder.Services.AddSingleton<IExpertActors>(mesh).AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
         builder.AddEnsemble();
         builder.AddRouterApi();

@@ -1,0 +1,20 @@
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Router.Api.Learning.Answers;
+using Router.Api.Learning.Reports;
+using Router.Api.Learning.Storage;
+
+namespace Router.Api.Learning;
+
+/// <summary>Learning from feedback. Methods other than the regression are services of the type <see cref="Mesh.Learning.ILearner"/> with the method as their key.</summary>
+internal static class LearningServices
+{
+    public static void AddLearning(this IServiceCollection services)
+    {
+        services.AddOptions<LearningOptions>().BindConfiguration(LearningOptions.Section).ValidateDataAnnotations().ValidateOnStart();
+        services.TryAddSingleton<ILearningStore, DaprLearningStore>();
+        services.AddSingleton<LessonBook>().AddSingleton<DecisionLog>().AddSingleton<Regressions>();
+        services.AddSingleton<Learners>().AddSingleton<Guide>().AddSingleton<Teacher>().AddSingleton<LearningReports>();
+        services.AddHostedService(provider => provider.GetRequiredService<DecisionLog>());
+        services.AddHostedService<LessonFollower>();
+    }
+}

@@ -1,0 +1,51 @@
+using System.Collections.Concurrent;
+using Mesh.Governance.Configurations;
+using Mesh.Learning.Lessons;
+using Mesh.Learning.Regression;
+using Router.Api.Learning.Storage;
+
+namespace Router.Api.Learning;
+
+/// <summary>
+/// The regression of the book's lessons, as people's settings let them count. It is fitted anew from all lessons when they change, so a lesson that is forgotten or
+/// ignored leaves no trace. Answers use the old fit meanwhile.
+/// </summary>
+internal sealed class Regressions
+{
+    /// <summary>Both sides of a canary, before and after a change.</summary>
+    private const int MostKept = 4;
+
+    private static readonly LearningSettings None = new();
+
+    private Fits _fits;
+
+    public Regressions(LessonBook book)
+    {
+        _fits = new(book.Lessons, []);
+        book.Changed += () => Refit(book.Lessons);
+    }
+
+    /// <summary>The lessons that count.</summary>
+    public static IReadOnlyList<Lesson> Counted(IReadOnlyList<Lesson> lessons, LearningSettings? settings) =>
+        settings?.Ignored is null ? lessons : [.. lessons.Where(lesson => !settings.Ignores(lesson.At))];
+
+    /// <param name="phase">The effective one.</param>
+    public RegressionModel For(LearningSettings? settings, int? phase)
+    {
+        var (fits, key) = (Volatile.Read(ref _fits), new Key(settings ?? None, phase));
+        if (fits.Models.TryGetValue(key, out var model))
+            return model;
+        if (fits.Models.Count >= MostKept)
+            fits.Models.Clear();
+        return fits.Models[key] = Fit(fits.Lessons, key);
+    }
+
+    private void Refit(IReadOnlyList<Lesson> lessons) =>
+        Volatile.Write(ref _fits, new(lessons, new(Volatile.Read(ref _fits).Models.Keys.Select(key => KeyValuePair.Create(key, Fit(lessons, key))))));
+
+    private static RegressionModel Fit(IReadOnlyList<Lesson> lessons, Key key) => new(Sums.Of(Counted(lessons, key.Settings)));
+
+    private readonly record struct Key(LearningSettings Settings, int? Phase);
+
+    private sealed record Fits(IReadOnlyList<Lesson> Lessons, ConcurrentDictionary<Key, RegressionModel> Models);
+}
