@@ -1,0 +1,46 @@
+using Mesh.Learning.Choices;
+using Mesh.Learning.Evaluation;
+using Mesh.Learning.Lessons;
+using Mesh.Learning.Questions;
+
+namespace Mesh.Learning.Tests.Evaluation;
+
+/// <summary>The gate prefers an expert that is liked in 30 % of its answers to one that is in 90 %.</summary>
+public sealed class PastTrafficTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Traffic_that_explored_tells_what_other_ways_of_choosing_would_have_got(int seed)
+    {
+        var lessons = Traffic(seed, spread: 1);
+        var (answered, gate, learned) = (PastTraffic.AsAnswered(lessons)!, PastTraffic.GateAlone(lessons)!, PastTraffic.Regression(lessons, _ => true, default)!);
+        Assert.Equal(lessons.Average(l => l.Reward > 0 ? 1.0 : 0), answered.Liked, 9);
+        Assert.InRange(0.3, gate.Low, gate.High);
+        Assert.Equal(1, gate.Coverage, 0.15);
+        Assert.True(gate.High < answered.Low && answered.High < learned.Low, $"{gate} {answered} {learned}");
+        Assert.InRange(learned.Liked, 0.75, 0.95);
+        Assert.Equal(gate, PastTraffic.Regression(lessons, _ => false, default));
+    }
+
+    [Fact]
+    public void Traffic_that_never_tried_the_other_expert_says_so_by_its_coverage() =>
+        Assert.InRange(PastTraffic.Regression(Traffic(1, spread: 0), _ => true, default)!.Coverage, 0, 0.8);
+
+    [Fact]
+    public void Answers_of_an_expert_that_was_named_are_no_choices() =>
+        Assert.Null(PastTraffic.AsAnswered([.. Traffic(1, 0).Select(l => l with { Decision = l.Decision with { Parts = [l.Decision.Parts[0]] } })]));
+
+    private static List<Lesson> Traffic(int seed, float spread)
+    {
+        var (random, belief) = (new Random(seed), new Belief(0, spread));
+        return [.. Enumerable.Range(0, 400).Select(i =>
+        {
+            var bonus = belief.Draw(random);
+            var better = bonus > 0.5 ? 1 : 0;
+            var decision = new Decision(
+                LearningMethod.Regression, QuestionReader.Read($"What is {i} + 1?", false), [new("worse", 0, 0.5f, default, 0, 1 - better), new("better", 0, 0, belief, bonus, better)]);
+            return new Lesson($"a{i}", "ann", DateTimeOffset.UnixEpoch, random.NextDouble() < 0.3 + 0.6 * better ? 1 : -1, decision, decision.Chance());
+        })];
+    }
+}
