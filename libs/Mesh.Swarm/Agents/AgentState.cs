@@ -34,7 +34,7 @@ internal sealed class AgentState
 
     public bool Holds(Guid lesson) => _positions.ContainsKey(lesson);
 
-    public bool IsRevised(Guid lesson) => _positions.TryGetValue(lesson, out var at) && _journal[at].Revised;
+    public bool IsRevised(Guid lesson) => !_positions.TryGetValue(lesson, out var at) || _journal[at].Revised;
 
     public Heritage Bequeath() => new(_genome!, _head.Generation + 1, Fitness, [.. _journal.Items], _head.Horizon);
 

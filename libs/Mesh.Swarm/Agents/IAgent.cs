@@ -54,7 +54,7 @@ public sealed record Teaching(AgentId Agent, Example Example, bool WithResponse)
 /// <param name="Interactions">The lessons that it has learned since its birth.</param>
 public sealed record AgentStatus(AgentId Agent, long Interactions, Fitness Fitness);
 
-/// <param name="Revised">The vote was changed at some time, so descendants may hold an older one.</param>
+/// <param name="Revised">Descendants may hold an older vote: it was changed at some time, or the lesson has left the journal.</param>
 public sealed record Learned(AgentStatus Status, bool Revised, byte[]? Response);
 
 /// <summary>A lesson in an agent's journal.</summary>

@@ -10,22 +10,31 @@ internal sealed class Lifecycle(ISwarmUnits units, Calls calls, Func<Task<IReadO
 {
     private const int MostSweeps = 8;
 
-    /// <summary>Reports to the broker and does what it asks until nothing is open.</summary>
+    /// <summary>
+    /// Reports to the broker and does what it asks. A birth or burial that fails stays open at the broker for the next caller, and this does not throw:
+    /// one host that is down must not hold up the lessons of all other agents.
+    /// </summary>
     public async Task<Census> SettleAsync(Report report, CancellationToken cancellationToken)
     {
-        var census = await calls.OneAsync(token => units.Broker.ReportAsync(report, token), cancellationToken);
-        while (census is not { Unborn: [], Unburied: [] })
+        var (triedBirths, triedBurials) = (new HashSet<AgentId>(), new HashSet<AgentId>());
+        while (true)
         {
+            var census = await calls.OneAsync(token => units.Broker.ReportAsync(report, token), cancellationToken);
             var genomes = census.Unborn.Any(division => division.Parent is null) ? await founders().WaitAsync(cancellationToken) : [];
-            await Task.WhenAll(
-                calls.AllAsync(census.Unborn, (division, token) => BearAsync(division, genomes, token), cancellationToken),
-                calls.AllAsync(census.Unburied, (agent, token) => units.Agent(agent.Place).DieAsync(agent, token), cancellationToken));
+            var births = Task.WhenAll(census.Unborn.Where(d => triedBirths.Add(d.Child)).Select(d => TryAsync(d.Child, token => BearAsync(d, genomes, token), cancellationToken)));
+            var burials = Task.WhenAll(census.Unburied.Where(triedBurials.Add).Select(a => TryAsync(a, token => units.Agent(a.Place).DieAsync(a, token), cancellationToken)));
             // The statuses go along again, because a division may have waited for these births.
-            var done = report with { Born = [.. census.Unborn.Select(division => division.Child)], Buried = census.Unburied };
-            census = await calls.OneAsync(token => units.Broker.ReportAsync(done, token), cancellationToken);
+            report = report with { Born = [.. (await births).OfType<AgentId>()], Buried = [.. (await burials).OfType<AgentId>()] };
+            cancellationToken.ThrowIfCancellationRequested();
+            if (report is { Born: [], Buried: [] })
+                return census;
         }
-        return census;
     }
+
+    /// <exception cref="IOException">A birth is still open.</exception>
+    public async Task<Census> BearAllAsync(CancellationToken cancellationToken) => await SettleAsync(Report.Nothing, cancellationToken) is var census && census.Unborn is [var open, ..]
+        ? throw new IOException($"Agent {open.Child} could not be born: its place or its parent's does not answer.")
+        : census;
 
     /// <summary>Calls every place. A child that is born meanwhile may have inherited what the call was to remove, so then it calls them again.</summary>
     public async Task TellAllAsync(Func<int, CancellationToken, Task> call, CancellationToken cancellationToken)
@@ -37,11 +46,18 @@ internal sealed class Lifecycle(ISwarmUnits units, Calls calls, Func<Task<IReadO
             if (census.Births == told)
                 return;
             if (census.Unborn.Count > 0)
-                census = await SettleAsync(Report.Nothing, cancellationToken);
+                census = await BearAllAsync(cancellationToken);
             await calls.AllAsync(Enumerable.Range(0, census.Places), call, cancellationToken);
             told = census.Births;
         }
         throw new TimeoutException("Agents were born faster than all could be reached. Try again.");
+    }
+
+    private async Task<AgentId?> TryAsync(AgentId agent, Func<CancellationToken, Task> call, CancellationToken cancellationToken)
+    {
+        var step = calls.AllAsync([agent], (_, token) => call(token), cancellationToken);
+        await step.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return step.IsCompletedSuccessfully ? agent : null;
     }
 
     private async Task BearAsync(Division division, IReadOnlyList<Genome> genomes, CancellationToken cancellationToken)

@@ -42,7 +42,8 @@ public sealed class SwarmLearner : ILearner
     }
 
     /// <summary>Lets the founders be born, and finishes open births and deaths. The first lesson for agents does that too.</summary>
-    public Task<Census> StartAsync(CancellationToken cancellationToken) => SettleAsync(Report.Nothing, cancellationToken);
+    /// <exception cref="IOException">A birth is still open.</exception>
+    public async Task<Census> StartAsync(CancellationToken cancellationToken) => await NoticeAsync(await _lifecycle.BearAllAsync(cancellationToken), cancellationToken);
 
     /// <summary>Writes nothing. Units that fail or miss <see cref="SwarmOptions.AdviceDeadline"/> are left out; without any, the advice is neutral.</summary>
     public async ValueTask<Advice> AdviseAsync(Question question, IReadOnlyList<Candidate> experts, CancellationToken cancellationToken)
@@ -122,7 +123,7 @@ public sealed class SwarmLearner : ILearner
             agents = await StandInsAsync(example, cancellationToken);
         var replies = await Task.WhenAll(agents.Select(agent => _calls.OneAsync(token => _units.Agent(agent.Place).LearnAsync(new(agent, example, withResponse), token), cancellationToken)));
         var learned = replies.OfType<Learned>().ToList();
-        await SettleAsync(Report.Nothing with { Learned = [.. learned.Select(l => l.Status)] }, cancellationToken);
+        await NoticeAsync(await _lifecycle.SettleAsync(new([.. learned.Select(l => l.Status)], [], []), cancellationToken), cancellationToken);
         // Descendants of these agents may hold an earlier vote.
         if (replies.Any(reply => reply is null or { Revised: true }))
             await ReviseAsync(example, cancellationToken);
@@ -152,10 +153,10 @@ public sealed class SwarmLearner : ILearner
         return [.. holders];
     }
 
-    private async Task<Census> SettleAsync(Report report, CancellationToken cancellationToken)
+    /// <summary>Takes a new sample of agents if any was born or died.</summary>
+    private async Task<Census> NoticeAsync(Census census, CancellationToken cancellationToken)
     {
-        var census = await _lifecycle.SettleAsync(report, cancellationToken);
-        var changes = census.Births + census.Disused;
+        var changes = 2 * census.Births - census.Unborn.Count + census.Disused;
         if (Interlocked.Exchange(ref _changes, changes) != changes)
             await _roster.RenewAsync((ulong)changes, cancellationToken);
         return census;

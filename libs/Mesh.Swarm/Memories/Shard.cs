@@ -31,9 +31,8 @@ public sealed class Shard(IUnitStore store, SwarmOptions options) : IShard
 
     public async Task ForgetAsync(IReadOnlyList<Guid> lessons, CancellationToken cancellationToken)
     {
-        // In parts, so that no save is larger than a store takes.
-        foreach (var part in Example.SetOf(lessons).Chunk(ShardState.MostRemoved))
-            await _state.ChangeAsync(state => state.Forget(part), cancellationToken);
+        for (var left = Example.SetOf(lessons); left.Count > 0;)
+            await _state.ChangeAsync(state => state.ForgetSome(left), cancellationToken);
     }
 
     public async Task<int> CountAsync(CancellationToken cancellationToken) => (await _state.GetAsync(cancellationToken)).Count;

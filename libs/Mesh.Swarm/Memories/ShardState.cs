@@ -7,8 +7,8 @@ namespace Mesh.Swarm.Memories;
 /// <summary>The memories of a shard, without gaps: the last one moves into the place of one that is removed. Each method that changes it returns what must be saved.</summary>
 internal sealed class ShardState(SwarmOptions options)
 {
-    /// <summary>Memories that one save removes at most.</summary>
-    public const int MostRemoved = 16;
+    /// <summary>Removing stops for one save when it has changed so many pages, so that no save is larger than a store takes.</summary>
+    private const int MostPages = 16;
 
     private const string HeadKey = "shard";
 
@@ -41,16 +41,18 @@ internal sealed class ShardState(SwarmOptions options)
             return [];
         _memories[at] = memory;
         Index(at);
-        for (var removed = 0; removed < MostRemoved && FirstToEnd() is var first && (Count > options.MostMemories || _ends[first] < memory.Example.At.UtcTicks); removed++)
+        while (_memories.ChangedPages < MostPages && FirstToEnd() is var first && (Count > options.MostMemories || _ends[first] < memory.Example.At.UtcTicks))
             Remove(first);
         return Save();
     }
 
-    public List<Change> Forget(Guid[] lessons)
+    /// <param name="left">Those that are done are taken out of it.</param>
+    public List<Change> ForgetSome(HashSet<Guid> left)
     {
         var before = Count;
-        foreach (var id in lessons)
-            if (_positions.TryGetValue(id, out var at))
+        left.RemoveWhere(id => !_positions.ContainsKey(id));
+        for (var at = Count - 1; left.Count > 0 && _memories.ChangedPages < MostPages; at--)
+            if (left.Remove(_memories[at].Example.Id))
                 Remove(at);
         return Count == before ? [] : Save();
     }

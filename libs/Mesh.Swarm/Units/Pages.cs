@@ -8,6 +8,8 @@ internal sealed class Pages<T>(int size)
 
     public int Count => _items.Count;
 
+    public int ChangedPages => _changed.Count;
+
     public IReadOnlyList<T> Items => _items;
 
     /// <summary>Setting the item at <see cref="Count"/> adds it.</summary>
