@@ -61,6 +61,7 @@ public sealed class DocumentTests
         Assert.True(document.GetProperty("components").TryGetProperty("securitySchemes", out _));
 
         static bool HasSchema(JsonElement responses, string status) =>
-            responses.TryGetProperty(status, out var response) && response.GetProperty("content").GetProperty("application/json").TryGetProperty("schema", out _);
+            responses.TryGetProperty(status, out var response)
+            && response.GetProperty("content").EnumerateObject().Single(c => c.Name is "application/json" or "application/x-ndjson").Value.TryGetProperty("schema", out _);
     }
 }
