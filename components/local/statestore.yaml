@@ -11,5 +11,8 @@ spec:
       value: "state.db"
     - name: busyTimeout
       value: "5s"
+    # Without it, values whose time is over stay in the file for ever.
+    - name: cleanupInterval
+      value: "10m"
     - name: actorStateStore
       value: "true"

@@ -1,3 +1,4 @@
+using Dapr.Sidecar.Actors;
 using Dapr.Sidecar.Components;
 using Dapr.Sidecar.Storage;
 using Microsoft.Data.Sqlite;
@@ -20,8 +21,10 @@ internal sealed class StateStore : IAsyncDisposable
 {
     private readonly Database _database;
     private readonly StateTable _table;
+    private readonly PeriodicTimer? _cleanup;
+    private readonly Task _cleaning = Task.CompletedTask;
 
-    /// <exception cref="FormatException">The component names a table that cannot be.</exception>
+    /// <exception cref="FormatException">The component names a table or an interval that cannot be.</exception>
     public StateStore(Component component, Database database)
     {
         (Component, _database, _table) = (component, database, new(component));
@@ -30,6 +33,8 @@ internal sealed class StateStore : IAsyncDisposable
             _table.Create(connection);
             FormatOne.Move(connection, _table);
         }).GetAwaiter().GetResult();
+        if (CleanupIntervalOf(component) is { } interval)
+            _cleaning = CleanAsync(_cleanup = new(interval));
     }
 
     public Component Component { get; }
@@ -47,7 +52,27 @@ internal sealed class StateStore : IAsyncDisposable
             Apply(connection, write);
     }, cancellationToken);
 
-    public ValueTask DisposeAsync() => _database.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        _cleanup?.Dispose();
+        await _cleaning;
+        await _database.DisposeAsync();
+    }
+
+    /// <summary>As with daprd, what has ended stays in the file unless the component names an interval above 0.</summary>
+    private static TimeSpan? CleanupIntervalOf(Component component) => component.Metadata.GetValueOrDefault("cleanupInterval") switch
+    {
+        null or "" or "0" or ['-', ..] => null,
+        var text when DaprTime.TryParseDuration(text, out var span) && span.TotalDays < 40 => span.TotalMilliseconds >= 1 ? span : null,
+        var text => throw new FormatException($"The component '{component.Name}' has the cleanupInterval '{text}'; it takes a duration such as 10m, below 40 days."),
+    };
+
+    private async Task CleanAsync(PeriodicTimer timer)
+    {
+        // One that fails is made up for by the next.
+        while (await timer.WaitForNextTickAsync())
+            await _database.WriteAsync(_table.DeleteEnded).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private void Apply(SqliteConnection connection, StateWrite write)
     {

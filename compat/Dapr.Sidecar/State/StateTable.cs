@@ -64,6 +64,8 @@ internal sealed class StateTable
 
     public void Delete(SqliteConnection connection, string key) => connection.Execute(_delete, key);
 
+    public void DeleteEnded(SqliteConnection connection) => connection.Execute($"DELETE FROM {Name} WHERE expiration_time <= CURRENT_TIMESTAMP");
+
     private static byte[] Decode(byte[] value, bool isBinary)
     {
         if (!isBinary)

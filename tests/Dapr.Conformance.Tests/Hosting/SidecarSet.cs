@@ -17,6 +17,7 @@ public sealed record SidecarSpec(params AppSpec[] Apps)
 {
     /// <summary>Of the state store; null is one in the folder of the set.</summary>
     public string? Database { get; init; }
+    public string CleanupInterval { get; init; } = "10m";
     public string MaxBodySize { get; init; } = "1Mi";
     public (string, string)[] Environment { get; init; } = [];
 }
@@ -72,6 +73,7 @@ public abstract class SidecarSet(SidecarSpec spec) : IAsyncDisposable
               metadata:
               - { name: connectionString, value: "{{Spec.Database ?? folder["state.db"]}}" }
               - { name: actorStateStore, value: "true" }
+              - { name: cleanupInterval, value: {{Spec.CleanupInterval}} }
               - { name: busyTimeout, value: 30s }
             ---
             apiVersion: dapr.io/v1alpha1
