@@ -73,12 +73,12 @@ internal sealed class CompletionFactory(MeshSessions sessions, RequestedGates ga
 
     private static int ContextLength(IEnumerable<ExpertPeer> peers) => peers.Select(p => p.Card.ContextLength).DefaultIfEmpty(int.MaxValue).Min();
 
-    /// <summary>Changes when what answers changes: the tokenizer, the experts or how they are mixed.</summary>
+    /// <summary>Changes when what answers changes: the tokenizer, the experts, how they are mixed, or the feedback that counts.</summary>
     private static string Fingerprint(ModelTokenizer tokenizer, MeshSession session, CompletionSettings settings)
     {
         var (options, gate) = (session.Current.Options, session.Current.GateModel);
         var peers = session.Peers.Select(p => $"{p.Id}={p.Card.Name}");
         var facts = $"{tokenizer.Fingerprint}|{settings.Only}|{options.K},{options.Gate},{options.Mix},{options.EvidenceDecay},{options.EvidenceWeight},{gate?.Hash}|{string.Join('|', peers)}";
-        return "fp_" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts)).AsSpan(0, 5));
+        return "fp_" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts + session.Guidance?.Basis)).AsSpan(0, 5));
     }
 }

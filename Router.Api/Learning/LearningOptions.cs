@@ -20,6 +20,10 @@ internal sealed class LearningOptions
     [Range(typeof(TimeSpan), "00:01:00", "90.00:00:00")]
     public TimeSpan FeedbackWindow { get; set; } = TimeSpan.FromDays(1);
 
+    /// <summary>Most decisions that one router writes to the state store in an hour. Feedback on further answers counts only at the same router, and soon after the answer.</summary>
+    [Range(0, 10_000_000)]
+    public int DecisionsPerHour { get; set; } = 10_000;
+
     /// <summary>How often the router looks for feedback that other routers took.</summary>
     [Range(typeof(TimeSpan), "00:00:00.100", "01:00:00")]
     public TimeSpan RefreshInterval { get; set; } = TimeSpan.FromSeconds(5);

@@ -30,6 +30,9 @@ internal sealed class Guidance : IGatePrior
     /// <summary>What people had decided when it was drawn. When they decide otherwise, it counts no more.</summary>
     public LearningSettings? Settings { get; init; }
 
+    /// <summary>Changes with the feedback that had a say; empty where none had.</summary>
+    public string Basis { get; init; } = "";
+
     public bool IsNeutral => _experts.Values.All(expert => expert.Bonus == 0);
 
     /// <summary>In nats; an expert that came later has none.</summary>

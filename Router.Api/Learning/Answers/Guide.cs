@@ -16,7 +16,7 @@ using Router.Api.Learning.Storage;
 namespace Router.Api.Learning.Answers;
 
 /// <summary>Asks the learner before an answer, and keeps the decision after it.</summary>
-internal sealed class Guide(Learners learners, DecisionLog decisions)
+internal sealed class Guide(Learners learners, LessonBook book, DecisionLog decisions)
 {
     /// <summary>Of a prompt that is no conversation, so many of the last tokens are the question.</summary>
     private const int MostTokens = 1024;
@@ -50,7 +50,8 @@ internal sealed class Guide(Learners learners, DecisionLog decisions)
         var advice = method == LearningMethod.Off || experts.Length < 2
             ? null
             : await learners.AdviseAsync(routing.Learning, routing.Phase.Effective, question, experts, cancellationToken);
-        session.Follow(new Guidance(method, question, experts, advice, Draw) { Settings = routing.Learning });
+        var basis = advice is null ? "" : $"|{method},{routing.Version},{book.Lessons.Count},{book.Lessons.LastOrDefault()?.At.UtcTicks}";
+        session.Follow(new Guidance(method, question, experts, advice, Draw) { Settings = routing.Learning, Basis = basis });
 
         float Draw(Candidate expert, Belief belief) => sampling is null || belief.Spread == 0 ? belief.Expected() : belief.Draw(NoiseOf(sampling, prompt, expert));
     }

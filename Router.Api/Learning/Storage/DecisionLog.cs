@@ -19,12 +19,20 @@ internal sealed partial class DecisionLog(ILearningStore store, IOptions<Learnin
     private readonly BoundedMap<(Decision Decision, DateTimeOffset At)> _recent = new(MostInMemory);
     private readonly Channel<KeyValuePair<string, Decision>> _unwritten =
         Channel.CreateBounded<KeyValuePair<string, Decision>>(new BoundedChannelOptions(MostInMemory) { FullMode = BoundedChannelFullMode.DropOldest });
+    private (long Number, int Decisions) _hour;
     private bool _isFailing;
 
     public void Add(string answer, Decision decision)
     {
+        var now = time.GetUtcNow();
+        var hour = now.UtcTicks / TimeSpan.TicksPerHour;
         lock (_recent)
-            _recent.Set(answer, (decision, time.GetUtcNow()));
+        {
+            _recent.Set(answer, (decision, now));
+            _hour = (hour, _hour.Number == hour ? _hour.Decisions + 1 : 1);
+            if (_hour.Decisions > options.Value.DecisionsPerHour)
+                return;
+        }
         _unwritten.Writer.TryWrite(new(KeyOf(answer), decision));
     }
 

@@ -2,10 +2,11 @@ namespace Mesh.EndToEnd.Tests.SelfPrompt;
 
 /// <summary>
 /// A mesh that was set up badly: one expert for a token, chosen by nothing, and a deadline that is too short. Its agent looks when it is asked to, and canaries are judged by what the tests ask alone.
+/// One test's thumbs must not change the answers of the next.
 /// </summary>
 public abstract class BadMesh(string sidecar) : MeshFixture(
     $"--Mesh:Sidecar={sidecar}", "--Mesh:Ensemble:K=1", "--Mesh:Ensemble:Gate=uniform", "--Mesh:Ensemble:MinimumDeadline=00:00:00.005",
-    "--Mesh:SelfPrompt:Look=00:00:00.500", "--Mesh:Governance:Service:Probes=0", "--Mesh:Governance:Service:CanaryLook=00:00:00.500")
+    "--Mesh:SelfPrompt:Look=00:00:00.500", "--Mesh:Governance:Service:Probes=0", "--Mesh:Governance:Service:CanaryLook=00:00:00.500", "--Mesh:Learning:Method=Off")
 {
     /// <summary>The sidecar of the agent.</summary>
     public abstract string AgentsSidecar { get; }

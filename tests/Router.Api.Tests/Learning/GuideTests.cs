@@ -61,6 +61,20 @@ public sealed class GuideTests
         Assert.True(drawn.Count > 1);
     }
 
+    [Fact]
+    public async Task The_fingerprint_changes_with_the_feedback_that_counts()
+    {
+        await using var router = await LearningRouter.StartAsync();
+        var before = await FingerprintAsync();
+        await router.PreferAsync("gamma", rounds: 1);
+        Assert.NotEqual(before, await FingerprintAsync());
+        await router.ForgetAsync();
+        Assert.Equal(before, await FingerprintAsync());
+
+        async Task<string?> FingerprintAsync() =>
+            (await router.Host.AskAsync("/v1/completions", new { model = "mesh", prompt = "1 + 1", max_tokens = 1 })).GetProperty("system_fingerprint").GetString();
+    }
+
     [Theory]
     [InlineData("--Mesh:Learning:Method=Off", "off")]
     [InlineData("--Mesh:Ensemble:Gate=Uniform", "uniform")]

@@ -35,6 +35,15 @@ public sealed class TeacherTests
     }
 
     [Fact]
+    public async Task Decisions_beyond_the_bound_stay_out_of_the_store_and_can_be_rated_at_their_router()
+    {
+        var store = new MemoryLearningStore();
+        await using (var router = await LearningRouter.StartAsync(store, settings: "--Mesh:Learning:DecisionsPerHour=0"))
+            Assert.Equal("yes", await router.RateAsync((await router.AskAsync()).Id, "up"));
+        Assert.DoesNotContain(store.Values.Keys, key => key.StartsWith("decision", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_second_vote_replaces_the_first_and_what_people_did_counts_half()
     {
         await using var router = await LearningRouter.StartAsync();
