@@ -8,27 +8,42 @@ namespace Mesh.Learning.Regression;
 public sealed class RegressionLearner : ILearner
 {
     private readonly List<Lesson> _lessons = [];
+    private (Sums Sums, double[] Weights) _summed = (Sums.Empty, []);
     private RegressionModel? _model;
 
     public ValueTask<Advice> AdviseAsync(Question question, IReadOnlyList<Candidate> experts, CancellationToken cancellationToken)
     {
         var beliefs = new Belief[experts.Count];
-        (_model ??= new(Sums.Of(_lessons))).Advise(question, [.. experts], beliefs);
+        (_model ??= new(Sum())).Advise(question, [.. experts], beliefs);
         return new(new Advice(beliefs));
     }
 
     public ValueTask LearnAsync(Lesson lesson, CancellationToken cancellationToken)
     {
-        _lessons.RemoveAll(lesson.Replaces);
+        Remove(lesson.Replaces);
         _lessons.Add(lesson);
-        _model = null;
         return default;
     }
 
     public ValueTask ForgetAsync(IReadOnlyList<Lesson> lessons, CancellationToken cancellationToken)
     {
-        _lessons.RemoveAll(kept => lessons.Any(kept.Replaces));
-        _model = null;
+        Remove(kept => lessons.Any(kept.Replaces));
         return default;
+    }
+
+    private void Remove(Predicate<Lesson> isGone)
+    {
+        if (_lessons.RemoveAll(isGone) > 0)
+            _summed = (Sums.Empty, []);
+        _model = null;
+    }
+
+    /// <summary>Sums are exact. So while the older lessons keep their weights, adding the new ones gives the same as summing all again.</summary>
+    private Sums Sum()
+    {
+        var weights = LessonWeights.Of(_lessons);
+        var (sums, from) = weights.AsSpan().StartsWith(_summed.Weights) ? (_summed.Sums, _summed.Weights.Length) : (Sums.Empty, 0);
+        _summed = (sums.Plus(Sums.Of(_lessons[from..], weights[from..])), weights);
+        return _summed.Sums;
     }
 }

@@ -7,9 +7,6 @@ namespace Mesh.Learning.Regression;
 /// <summary>The sums of all experts, by their names. It does not change. An expert whose sums are all 0 is not in it.</summary>
 public sealed class Sums(IEnumerable<KeyValuePair<string, ExpertSums>> experts) : IEquatable<Sums>
 {
-    /// <summary>An expert with a smaller share of an answer learns nothing from it.</summary>
-    private const float LeastShare = 0.02f;
-
     private static readonly ExpertSums Zero = new();
 
     public static Sums Empty { get; } = new([]);
@@ -19,19 +16,19 @@ public sealed class Sums(IEnumerable<KeyValuePair<string, ExpertSums>> experts) 
     /// <summary>Each lesson counts as <see cref="LessonWeights"/> says.</summary>
     public static Sums Of(IReadOnlyList<Lesson> lessons) => Of(lessons, LessonWeights.Of(lessons));
 
-    /// <summary>An expert has the part of a lesson that it had of the answer.</summary>
+    /// <summary>A lesson is about the expert with the largest share of the answer. Were it split by shares, all would get the same thumbs, and the lead would never change.</summary>
     /// <param name="weights">One for each lesson, 0 to 1.</param>
     public static Sums Of(IReadOnlyList<Lesson> lessons, IReadOnlyList<double> weights)
     {
         var experts = new Dictionary<string, ExpertSums>();
         Span<float> features = stackalloc float[Features.Count];
         for (var i = 0; i < lessons.Count; i++)
-            foreach (var part in lessons[i].Decision.Parts.Where(p => p.Share >= LeastShare))
+            if (lessons[i].Decision.Parts.MaxBy(p => p.Share) is { Share: > 0 } part)
             {
                 Features.Write(lessons[i].Decision.Question, part.Prior, features);
                 if (!experts.TryGetValue(part.Expert, out var sums))
                     experts[part.Expert] = sums = new();
-                sums.Add(features, lessons[i].Reward, weights[i] * part.Share);
+                sums.Add(features, lessons[i].Reward, weights[i]);
             }
         return new(experts);
     }
