@@ -14,7 +14,7 @@ internal static class Beliefs
     private const float NatsPerReward = Belief.MostNats;
 
     /// <summary>The spread for an expert of which nothing is known, in rewards.</summary>
-    private const float Exploration = 0.6f;
+    private const float Exploration = 0.4f;
 
     /// <summary>For how many memories the first guess counts: 0 without agents, else what the agents expect.</summary>
     private const float PlainGuess = 0.5f, AgentsGuess = 3;

@@ -32,9 +32,10 @@ internal sealed class Lifecycle(ISwarmUnits units, Calls calls, Func<Task<IReadO
     }
 
     /// <exception cref="IOException">A birth is still open.</exception>
-    public async Task<Census> BearAllAsync(CancellationToken cancellationToken) => await SettleAsync(Report.Nothing, cancellationToken) is var census && census.Unborn is [var open, ..]
-        ? throw new IOException($"Agent {open.Child} could not be born: its place or its parent's does not answer.")
-        : census;
+    public async Task<Census> BearAllAsync(CancellationToken cancellationToken) =>
+        await SettleAsync(Report.Nothing, cancellationToken) is var census && census.Unborn is [var open, ..]
+            ? throw new IOException($"Agent {open.Child} could not be born: its place or its parent's does not answer.")
+            : census;
 
     /// <summary>Calls every place. A child that is born meanwhile may have inherited what the call was to remove, so then it calls them again.</summary>
     public async Task TellAllAsync(Func<int, CancellationToken, Task> call, CancellationToken cancellationToken)

@@ -22,7 +22,8 @@ internal sealed class Roster(ISwarmUnits units, SwarmOptions options, Calls call
         var agents = new List<AgentId>();
         foreach (var word in note?.Split(' ') ?? [])
         {
-            if (word.Split('.') is not [var first, var second] || !int.TryParse(first, NumberStyles.None, null, out var place) || !long.TryParse(second, NumberStyles.None, null, out var number))
+            if (word.Split('.') is not [var first, var second]
+                || !int.TryParse(first, NumberStyles.None, null, out var place) || !long.TryParse(second, NumberStyles.None, null, out var number))
                 return [];
             agents.Add(new(place, number));
         }

@@ -121,7 +121,8 @@ public sealed class SwarmLearner : ILearner
         IReadOnlyList<AgentId> agents = [.. Roster.Read(note).Where(agent => agent.Place < _options.MostAgents)];
         if (agents.Count == 0)
             agents = await StandInsAsync(example, cancellationToken);
-        var replies = await Task.WhenAll(agents.Select(agent => _calls.OneAsync(token => _units.Agent(agent.Place).LearnAsync(new(agent, example, withResponse), token), cancellationToken)));
+        var replies = await Task.WhenAll(
+            agents.Select(agent => _calls.OneAsync(token => _units.Agent(agent.Place).LearnAsync(new(agent, example, withResponse), token), cancellationToken)));
         var learned = replies.OfType<Learned>().ToList();
         await NoticeAsync(await _lifecycle.SettleAsync(new([.. learned.Select(l => l.Status)], [], []), cancellationToken), cancellationToken);
         // Descendants of these agents may hold an earlier vote.

@@ -44,7 +44,8 @@ public sealed record Cue(byte[] Embedding, bool WithResponses = false, bool With
 /// <summary>A memory without its question.</summary>
 /// <param name="Similarity">The cosine between its question and the cue, above 0.</param>
 public sealed record Neighbour(
-    Guid Id, DateTimeOffset At, float Similarity, float Reward, float Weight, IReadOnlyList<Credit> Credits, AgentId? Agent, float Fitness, byte[]? Response, MemoryText? Text);
+    Guid Id, DateTimeOffset At, float Similarity, float Reward, float Weight, IReadOnlyList<Credit> Credits,
+    AgentId? Agent, float Fitness, byte[]? Response, MemoryText? Text);
 
 /// <summary>The text of a memory. It comes from another conversation, so it is external whatever a message says.</summary>
 public sealed record MemoryText(string Value)

@@ -54,7 +54,8 @@ public sealed record Genome(byte[] Weights, byte[] Memory, float Penalty, ulong 
         Weights.Length == Parameters * sizeof(float) && Memory.Length == Question.Size * sizeof(float) && Penalty is >= LeastPenalty and <= MostPenalty
         && float.IsFinite(TensorPrimitives.Norm(Floats(Weights)) + TensorPrimitives.Norm(Floats(Memory)))
             ? this
-            : throw new ArgumentException($"A genome needs {Parameters} finite weights, a memory of {Question.Size} finite numbers and a penalty from {LeastPenalty} to {MostPenalty}.");
+            : throw new ArgumentException(
+                $"A genome needs {Parameters} finite weights, a memory of {Question.Size} finite numbers and a penalty from {LeastPenalty} to {MostPenalty}.");
 
     private static Range After(Range layer, int rows) => layer.End..(layer.End.Value + rows * Wide);
 }

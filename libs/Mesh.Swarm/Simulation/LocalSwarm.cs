@@ -46,7 +46,8 @@ public sealed class LocalSwarm(SwarmOptions options, LocalHosts? hosts = null) :
 
     private sealed class LocalShard(LocalUnit<Shard> unit) : IShard
     {
-        public Task<IReadOnlyList<Neighbour>> RecallAsync(Cue cue, CancellationToken cancellationToken) => unit.CallAsync(cue, (s, m, t) => s.RecallAsync(m, t), cancellationToken);
+        public Task<IReadOnlyList<Neighbour>> RecallAsync(Cue cue, CancellationToken cancellationToken) =>
+            unit.CallAsync(cue, (s, m, t) => s.RecallAsync(m, t), cancellationToken);
 
         public Task KeepAsync(Memory memory, CancellationToken cancellationToken) => unit.TellAsync(memory, (s, m, t) => s.KeepAsync(m, t), cancellationToken);
 
@@ -57,7 +58,8 @@ public sealed class LocalSwarm(SwarmOptions options, LocalHosts? hosts = null) :
 
     private sealed class LocalBroker(LocalUnit<Broker> unit) : IBroker
     {
-        public Task<IReadOnlyList<AgentId>> SampleAsync(Sample sample, CancellationToken cancellationToken) => unit.CallAsync(sample, (b, m, t) => b.SampleAsync(m, t), cancellationToken);
+        public Task<IReadOnlyList<AgentId>> SampleAsync(Sample sample, CancellationToken cancellationToken) =>
+            unit.CallAsync(sample, (b, m, t) => b.SampleAsync(m, t), cancellationToken);
 
         public Task<Census> ReportAsync(Report report, CancellationToken cancellationToken) => unit.CallAsync(report, (b, m, t) => b.ReportAsync(m, t), cancellationToken);
 

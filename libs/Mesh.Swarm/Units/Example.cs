@@ -25,8 +25,8 @@ public sealed record Example(Guid Id, DateTimeOffset At, byte[] Embedding, float
     public static Example Of(Lesson lesson)
     {
         var parts = lesson.Decision.Parts.Where(p => p.Share >= LeastShare).OrderByDescending(p => p.Share).Take(MostCredits);
-        return new Example(IdOf(lesson), lesson.At, lesson.Decision.Question.Embedding, lesson.Reward, lesson.Weight, [.. parts.Select(p => new Credit(p.Expert, Math.Min(1, p.Share)))])
-            .Checked();
+        Credit[] credits = [.. parts.Select(p => new Credit(p.Expert, Math.Min(1, p.Share)))];
+        return new Example(IdOf(lesson), lesson.At, lesson.Decision.Question.Embedding, lesson.Reward, lesson.Weight, credits).Checked();
     }
 
     public static Guid IdOf(Lesson lesson) => new(SHA256.HashData(Encoding.UTF8.GetBytes($"{lesson.Answer.Length} {lesson.Answer}{lesson.Person}")).AsSpan(0, 16));
@@ -37,9 +37,11 @@ public sealed record Example(Guid Id, DateTimeOffset At, byte[] Embedding, float
     internal Example Checked()
     {
         Embeddings.Check(Embedding);
-        return Reward is >= -1 and <= 1 && Weight is > 0 and <= 1 && Credits.Count <= MostCredits && Credits.All(c => c is { Share: > 0 and <= 1, Expert.Length: > 0 and <= MostNameLength })
+        return Reward is >= -1 and <= 1 && Weight is > 0 and <= 1 && Credits.Count <= MostCredits
+            && Credits.All(c => c is { Share: > 0 and <= 1, Expert.Length: > 0 and <= MostNameLength })
             ? this
-            : throw new ArgumentException($"A lesson needs a reward from -1 to 1, a weight above 0 to 1, and at most {MostCredits} experts with names of 1 to {MostNameLength} characters.");
+            : throw new ArgumentException(
+                $"A lesson needs a reward from -1 to 1, a weight above 0 to 1, and at most {MostCredits} experts with names of 1 to {MostNameLength} characters.");
     }
 
     internal static HashSet<Guid> SetOf(IReadOnlyList<Guid> ids) =>

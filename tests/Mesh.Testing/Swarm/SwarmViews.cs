@@ -13,7 +13,8 @@ public static class SwarmViews
 {
     public static IReadOnlyList<Candidate> Experts { get; } = [new("small"), new("large")];
 
-    public static Question Sum(int number = 0) => QuestionReader.Read($"What is the sum of 3 and 4, part {(char)('a' + number % 26)}{(char)('a' + number / 26)}?", hasTools: false);
+    public static Question Sum(int number = 0) =>
+        QuestionReader.Read($"What is the sum of 3 and 4, part {(char)('a' + number % 26)}{(char)('a' + number / 26)}?", hasTools: false);
 
     /// <summary>Asks for advice, and makes a thumb on an answer of that expert. A higher number is a later lesson.</summary>
     public static async Task<Lesson> ThumbAsync(this ILearner learner, LearningMethod method, int number, float reward = 1, string expert = "small")
@@ -43,5 +44,6 @@ public static class SwarmViews
         return living;
     }
 
-    public static Task<int[]> MemoriesAsync(this ISwarmUnits units, int shards) => Task.WhenAll(Enumerable.Range(0, shards).Select(shard => units.Shard(shard).CountAsync(default)));
+    public static Task<int[]> MemoriesAsync(this ISwarmUnits units, int shards) =>
+        Task.WhenAll(Enumerable.Range(0, shards).Select(shard => units.Shard(shard).CountAsync(default)));
 }
