@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using Mesh.Tool.Verbs;
 using Mesh.Tool.Verbs.Fieldprint;
 using Mesh.Tool.Verbs.Governance;
+using Mesh.Tool.Verbs.Learning;
 using Mesh.Tool.Verbs.Ledger;
 using Mesh.Tool.Verbs.Machines;
 using Mesh.Tool.Verbs.Models;
@@ -25,6 +26,7 @@ internal static class MeshCommand
             InviteVerb.Create(terminal), JoinVerb.Create(terminal), MachinesVerb.Create(terminal), RevokeVerb.Create(terminal),
             SelfPromptVerb.Create(terminal), ExpertsVerb.Create(terminal), ModelsVerb.Create(terminal),
             UpVerb.Create(terminal), SimulateVerb.Create(terminal), FieldprintVerb.Create(terminal), ReceiptVerb.Create(terminal), EvalVerb.Create(), TrainVerb.Create(),
+            LearnVerb.Create(terminal),
         };
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new HelpWithExample((HelpAction)help.Action!);

@@ -56,7 +56,7 @@ internal sealed class Scorer(string? cache)
     }
 
     /// <summary>The model's bytes and the texts' tokens: another of either has another name.</summary>
-    private static string NameOf(ExpertSpec spec, IReadOnlyList<EvalText> texts)
+    public static string NameOf(ExpertSpec spec, IReadOnlyList<EvalText> texts)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         using (var model = File.OpenRead(spec.ModelPath))

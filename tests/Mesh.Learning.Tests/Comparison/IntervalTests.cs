@@ -1,0 +1,36 @@
+using Mesh.Learning.Comparison;
+
+namespace Mesh.Learning.Tests.Comparison;
+
+public sealed class IntervalTests
+{
+    /// <summary>Five ones and five zeros have a standard error of 1/6, and Student's quantile for 9 degrees is 2.262.</summary>
+    [Theory]
+    [InlineData(5)]
+    [InlineData(500)]
+    public void More_seeds_do_not_make_up_for_few_questions(int seeds)
+    {
+        var interval = Of(seeds, 10, (_, question) => question % 2);
+        Assert.Equal(0.5, interval.Mean);
+        Assert.Equal(2.262 / 6, interval.Half, tolerance: 0.001);
+    }
+
+    [Fact]
+    public void It_holds_the_true_mean_in_about_95_of_100_trials()
+    {
+        var random = new Random(1);
+        Assert.InRange(Enumerable.Range(0, 400).Count(_ =>
+        {
+            var (ofSeed, ofQuestion) = (Noise(10), Noise(30));
+            return Of(10, 30, (seed, question) => ofSeed[seed] + ofQuestion[question] + random.NextDouble() - 0.5) is { Low: < 0, High: > 0 };
+        }), 372, 398);
+
+        double[] Noise(int count) => [.. Enumerable.Range(0, count).Select(_ => random.NextDouble() - 0.5)];
+    }
+
+    [Fact]
+    public void One_seed_or_no_value_gives_no_interval() => Assert.Equal((double.NaN, double.NaN), (Of(1, 10, (_, question) => question).Half, Interval.Of([]).Half));
+
+    private static Interval Of(int seeds, int questions, Func<int, int, double> value) =>
+        Interval.Of([.. from seed in Enumerable.Range(0, seeds) from question in Enumerable.Range(0, questions) select (seed, question, value(seed, question))]);
+}

@@ -1,0 +1,90 @@
+using System.CommandLine;
+using System.Globalization;
+using Mesh.Learning.Comparison;
+using Mesh.Tool.Learning;
+using Spectre.Console;
+
+namespace Mesh.Tool.Verbs.Learning;
+
+/// <summary><c>mesh learn compare</c>: every way to learn from feedback on the same traffic, replayed from the table of <c>mesh learn table</c>.</summary>
+internal static class CompareVerb
+{
+    private const int MostSeeds = 1000;
+
+    public static Command Create(Terminal terminal)
+    {
+        var path = new Option<string>("--table") { Description = "A file of `mesh learn table`.", DefaultValueFactory = _ => Path.Combine("bench", "learning", "table.json") };
+        var newExpert = new Option<string>("--new-expert") { Description = "The expert that comes half-way; the table's last one unless given." };
+        var noise = new Option<int[]>("--noise") { Description = "Per cent of wrong thumbs; a table for each.", AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => [0, 10, 30] };
+        var answers = new Option<int>("--answers") { Description = "Answers that people judge before the new expert comes, and again after it.", DefaultValueFactory = _ => 100 };
+        var thumbs = new Option<Thumbs>("--thumbs") { Description = "Which thumbs people give.", DefaultValueFactory = _ => Thumbs.Both };
+        var tied = new Option<bool>("--tied") { Description = "On its own domain the gates find the new expert as likely as the best old one." };
+        var seeds = new Option<int>("--seeds") { Description = $"Replays of each method, 5 to {MostSeeds}.", DefaultValueFactory = _ => 20 };
+        var quick = new Option<bool>("--quick") { Description = "Leave out memories and the swarm, which take most of the time." };
+        Corpus.AtLeast(answers, 0);
+        var verb = new Verb("compare", "Compares the ways to learn from feedback on the same replayed traffic. It needs no model.", "mesh learn compare --new-expert unix --noise 10 --tied")
+        {
+            path, newExpert, noise, answers, thumbs, tied, seeds, quick,
+        };
+        verb.Does(terminal, async (arguments, cancellationToken) =>
+        {
+            if (arguments.GetValue(noise)!.Any(percent => percent is < 0 or > 100))
+                throw ToolException.Usage("--noise must be 0 to 100.");
+            if (arguments.GetValue(seeds) is < 5 or > MostSeeds)
+                throw ToolException.Usage($"--seeds must be 5 to {MostSeeds}.");
+            if (!Enum.IsDefined(arguments.GetValue(thumbs)))
+                throw ToolException.Usage("--thumbs must be both, down or up.");
+            var table = Checked(() => AnswerTable.Load(arguments.GetValue(path)!));
+            var expert = arguments.GetValue(newExpert) ?? table.Experts[^1];
+            var domain = Checked(() => table.DomainOf(expert));
+            var traffic = new Traffic(expert) { Answers = arguments.GetValue(answers), Thumbs = arguments.GetValue(thumbs), TiedDomain = arguments.GetValue(tied) ? domain : null };
+            foreach (var percent in arguments.GetValue(noise)!)
+            {
+                var (replay, outcomes) = (Checked(() => new Replay(table, traffic with { Noise = percent / 100.0 })), new OrderedDictionary<Contender, Outcome>());
+                foreach (var contender in arguments.GetValue(quick) ? Contenders.Quick : Contenders.All)
+                    outcomes[contender] = await replay.RunAsync(contender, [.. Enumerable.Range(1, arguments.GetValue(seeds))], cancellationToken);
+                terminal.Out.Write(TableOf($"{percent} % wrong thumbs", table, outcomes, expert, domain));
+            }
+            terminal.Print($"Per cent of the answers to questions that had no feedback, with 95 % intervals. New half-way: the expert {expert} and the domain {table.NewDomain}.");
+            terminal.Print("Gains, also those by domain, are paired differences from the same gate without feedback; for the evidence alone, from the trained gate.");
+            var time = DecisionTime.Of(table, terminal.Clock);
+            terminal.Print(string.Create(
+                CultureInfo.InvariantCulture, $"A decision of the regression among {table.Experts.Length} experts takes {time.Decision:f1} us, the embedding {time.Embedding:f1} us more."));
+            return ExitCode.Ok;
+        });
+        return verb;
+    }
+
+    private static T Checked<T>(Func<T> make)
+    {
+        try
+        {
+            return make();
+        }
+        catch (Exception fault) when (fault is InvalidDataException or IOException or ArgumentException)
+        {
+            throw ToolException.Usage(fault.Message);
+        }
+    }
+
+    private static Table TableOf(string title, AnswerTable table, OrderedDictionary<Contender, Outcome> outcomes, string expert, string domain)
+    {
+        var domains = table.Rows.Select(row => row.Domain).Distinct().Order(StringComparer.Ordinal).ToArray();
+        var printed = Consoles.Table(title, ["right", "gain", "over regression", .. domains, $"{expert} leads in {domain}"]);
+        foreach (var (contender, outcome) in outcomes)
+        {
+            var without = outcomes[contender.IsTrained || contender == Contenders.Evidence ? Contenders.Gate : Contenders.Evidence];
+            printed.AddRow(
+            [
+                contender.Name, Cell(outcome.Right()), Gain(outcome, without, null), Gain(outcome, outcomes[Contenders.Regression], null),
+                .. domains.Select(one => Gain(outcome, without, one)), Cell(outcome.Led(expert, domain)),
+            ]);
+        }
+        return printed;
+    }
+
+    private static string Gain(Outcome outcome, Outcome other, string? domain) => outcome == other ? "" : Cell(outcome.Gain(other, domain), "+0.0;-0.0;0.0");
+
+    private static string Cell(Interval share, string format = "0.0") =>
+        double.IsNaN(share.Half) ? "too few" : string.Create(CultureInfo.InvariantCulture, $"{(100 * share.Mean).ToString(format, CultureInfo.InvariantCulture)} ± {100 * share.Half:f1}");
+}

@@ -1,0 +1,12 @@
+using System.CommandLine;
+
+namespace Mesh.Tool.Verbs.Learning;
+
+/// <summary><c>mesh learn</c>: what the mesh learns from feedback.</summary>
+internal static class LearnVerb
+{
+    public static Command Create(Terminal terminal) => new("learn", "What the mesh learns from feedback, and how well.")
+    {
+        TableVerb.Create(terminal), CompareVerb.Create(terminal),
+    };
+}
