@@ -1,4 +1,5 @@
 using Mesh.Governance.Http;
+using Mesh.Learning;
 using Mesh.Learning.Lessons;
 using Router.Api.Learning.Storage;
 
@@ -39,7 +40,7 @@ internal sealed partial class Teacher(DecisionLog decisions, LessonBook book, Le
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var learner = learners.Remote(lesson.Decision.Method);
         if (learner is not null)
-            await learner.LearnAsync(lesson, either.Token);
+            await learner.LearnAsync(Capped(lesson), either.Token);
         await book.SettleAsync(lesson, either.Token);
         // It was forgotten on its way.
         if (learner is not null && !book.Lessons.Any(lesson.Replaces))
@@ -60,7 +61,14 @@ internal sealed partial class Teacher(DecisionLog decisions, LessonBook book, Le
         return lessons.Count;
     }
 
-    private async Task ForgetAsync(Mesh.Learning.ILearner learner, IReadOnlyList<Lesson> lessons, CancellationToken cancellationToken)
+    /// <summary>Such a learner knows no people, so each lesson of a flood comes with the weight that it has beside the others now.</summary>
+    private Lesson Capped(Lesson lesson)
+    {
+        List<Lesson> lessons = [.. book.Lessons.Where(kept => !kept.Replaces(lesson)), lesson];
+        return lesson with { Weight = Math.Max(float.Epsilon, (float)LessonWeights.Of(lessons)[^1]) };
+    }
+
+    private async Task ForgetAsync(ILearner learner, IReadOnlyList<Lesson> lessons, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(LongestLesson, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);

@@ -94,7 +94,7 @@ public sealed class TeacherTests
         Assert.Equal("beta", weights[0].Expert);
         await next.RateAsync(advised, "up");
         await LearningRouter.UntilAsync(async () => await next.StatusAsync() is { Lessons: 2, Waiting: 0 });
-        Assert.Equal("who took part", learner.Answers[advised]);
+        Assert.Equal("who took part", learner.Answers[advised].Decision.Note);
         await next.ForgetAsync();
         Assert.Empty(learner.Answers);
 
@@ -102,17 +102,31 @@ public sealed class TeacherTests
             store, builder => builder.Services.AddKeyedSingleton<ILearner>(LearningMethod.Swarm, learner), "--Mesh:Learning:Method=Swarm", "--Mesh:Learning:AdviceTimeout=00:01:00");
     }
 
+    [Fact]
+    public async Task A_learner_gets_the_lessons_of_a_flood_with_little_weight()
+    {
+        var (store, learner) = (new MemoryLearningStore(), new Remote());
+        using var book = new LessonBook(store);
+        foreach (var (person, i) in Enumerable.Repeat("flood", 39).Concat(["ann", "bob"]).Select((person, i) => (person, i)))
+            await book.AddAsync(LessonBookTests.LessonOf($"a{i}", person), isDue: false, default);
+        var last = LessonBookTests.LessonOf("last", "flood");
+        await book.AddAsync(last with { Decision = last.Decision with { Method = LearningMethod.Swarm } }, isDue: true, default);
+        await using var router = await LearningRouter.StartAsync(store, builder => builder.Services.AddKeyedSingleton<ILearner>(LearningMethod.Swarm, learner));
+        await LearningRouter.UntilAsync(async () => await router.StatusAsync() is { Lessons: 42, Waiting: 0 });
+        Assert.Equal(LessonWeights.LeastCap / 40, learner.Answers["last"].Weight);
+    }
+
     private sealed class Remote : ILearner
     {
         public bool IsAway { get; set; }
-        public ConcurrentDictionary<string, string?> Answers { get; } = [];
+        public ConcurrentDictionary<string, Lesson> Answers { get; } = [];
 
         public ValueTask<Advice> AdviseAsync(Question question, IReadOnlyList<Candidate> experts, CancellationToken cancellationToken) =>
             IsAway ? throw new IOException("It is away.") : new(new Advice([.. experts.Select(e => new Belief(e.Expert == "beta" ? 2 : 0, 0))], "who took part"));
 
         public ValueTask LearnAsync(Lesson lesson, CancellationToken cancellationToken)
         {
-            Answers[lesson.Answer] = IsAway ? throw new IOException("It is away.") : lesson.Decision.Note;
+            Answers[lesson.Answer] = IsAway ? throw new IOException("It is away.") : lesson;
             return default;
         }
 
