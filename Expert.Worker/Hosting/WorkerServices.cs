@@ -2,6 +2,7 @@ using Expert.Worker.Actors;
 using Expert.Worker.Experts;
 using Expert.Worker.Gateway;
 using Expert.Worker.Streams;
+using Expert.Worker.Swarm;
 using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http.Certificates;
@@ -26,6 +27,7 @@ internal static partial class WorkerServices
         builder.Services.AddSingleton(listener).AddSingleton<WorkerIdentity>().AddSingleton<StreamTickets>().AddSingleton<IStreamGuard>(services => services.GetRequiredService<StreamTickets>());
         builder.Services.AddHostedService<Standby>();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromSeconds(30));
+        builder.Services.AddSingleton<SidecarHttp>();
         builder.Services.AddActors(options =>
         {
             options.Actors.RegisterActor<ExpertActor>();
@@ -35,6 +37,7 @@ internal static partial class WorkerServices
             options.ActorIdleTimeout = TimeSpan.FromHours(24);
             options.DrainOngoingCallTimeout = TimeSpan.FromSeconds(3);
             options.DrainRebalancedActors = true;
+            options.RegisterSwarm();
         });
     }
 

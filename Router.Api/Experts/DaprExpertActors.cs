@@ -3,6 +3,7 @@ using Dapr.Actors;
 using Dapr.Actors.Client;
 using Mesh.Contracts.Experts;
 using Microsoft.Extensions.Options;
+using ServiceDefaults;
 
 namespace Router.Api.Experts;
 
@@ -91,7 +92,5 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
 
     private string? Token() => configuration["DAPR_API_TOKEN"];
 
-    private string Endpoint() => configuration["DAPR_HTTP_ENDPOINT"] is { Length: > 0 } endpoint
-        ? endpoint
-        : $"http://127.0.0.1:{configuration["DAPR_HTTP_PORT"] ?? "3500"}";
+    private string Endpoint() => SidecarHttp.EndpointOf(configuration);
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Learning.Answers;
 using Router.Api.Learning.Reports;
 using Router.Api.Learning.Storage;
+using Router.Api.Learning.Swarm;
 
 namespace Router.Api.Learning;
 
@@ -16,5 +17,6 @@ internal static class LearningServices
         services.AddSingleton<Learners>().AddSingleton<Guide>().AddSingleton<Teacher>().AddSingleton<LearningReports>();
         services.AddHostedService(provider => provider.GetRequiredService<DecisionLog>());
         services.AddHostedService<LessonFollower>();
+        services.AddSwarm();
     }
 }

@@ -33,10 +33,10 @@ public sealed record SwarmOptions
     /// <summary>A memory is collected when a lesson comes that is so much newer; one of an unfit agent sooner. At most 10 years.</summary>
     public TimeSpan MemoryLife { get; init; } = TimeSpan.FromDays(180);
 
-    /// <summary>Whether a memory may hold a text.</summary>
+    /// <summary>Whether a memory may hold a text. No setting: a router keeps no texts.</summary>
     public bool KeepsTexts { get; init; }
 
-    /// <summary>Advice leaves out the units that have not answered by then. At most a minute.</summary>
+    /// <summary>Advice leaves out the units that have not answered by then. At most a minute. No setting: a router derives it from its own wait.</summary>
     public TimeSpan AdviceDeadline { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A call of a unit is cancelled after this time. At most 10 minutes.</summary>

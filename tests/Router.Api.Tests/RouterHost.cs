@@ -8,6 +8,9 @@ using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Http;
 using Mesh.Inference;
+using Mesh.Swarm;
+using Mesh.Swarm.Simulation;
+using Mesh.Swarm.Units;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -116,6 +119,7 @@ internal sealed class RouterHost : IAsyncDisposable
         builder.Services.AddSingleton<IEmbedder>(experts);
         builder.Services.AddSingleton<IResponseStore, MemoryResponses>();
         builder.Services.AddSingleton<ILearningStore, MemoryLearningStore>();
+        builder.Services.AddSingleton<ISwarmUnits>(services => new LocalSwarm(services.GetRequiredService<IOptions<SwarmOptions>>().Value));
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
         configure?.Invoke(builder);

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Router.Api.Errors;
 using Router.Api.Feedback;
 using Router.Api.Learning.Storage;
+using Router.Api.Learning.Swarm;
 using Router.Api.OpenApi;
 using Router.Api.Security;
 
@@ -23,6 +24,7 @@ internal static class LearningEndpoints
         app.MapGet("/mesh/learning/feedback", ExportAsync).Produces<string>(contentType: "application/x-ndjson")
             .Describe("Learning", "The caller's feedback as it is learned from, a JSON object a line." + Query);
         app.MapDelete("/mesh/learning/feedback", ForgetAsync).Describe<Forgotten>("Learning", "Removes the caller's feedback, and what was learned from it." + Query);
+        app.MapSwarm();
     }
 
     private static JsonHttpResult<LearningStatus> Status(HttpContext context, LearningReports reports) =>

@@ -58,4 +58,7 @@ public sealed class Agent(IUnitStore store) : IAgent
     }
 
     public async Task DieAsync(AgentId agent, CancellationToken cancellationToken) => await _state.ChangeAsync(state => state.Die(agent), cancellationToken);
+
+    public async Task<AgentProfile?> DescribeAsync(AgentId agent, CancellationToken cancellationToken) =>
+        await _state.GetAsync(cancellationToken) is var state && state.Is(agent) ? new(agent, state.Generation, state.Interactions, state.Fitness.Mean()) : null;
 }

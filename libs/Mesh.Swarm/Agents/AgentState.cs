@@ -14,6 +14,8 @@ internal sealed class AgentState
     private Genome? _genome;
     private Mind? _mind;
 
+    public int Generation => _head.Generation;
+
     public long Interactions => _head.Interactions;
 
     public Fitness Fitness => _head.Fitness;

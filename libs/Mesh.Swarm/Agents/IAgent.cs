@@ -26,6 +26,9 @@ public interface IAgent
 
     /// <summary>Removes all but the agent's number.</summary>
     Task DieAsync(AgentId agent, CancellationToken cancellationToken);
+
+    /// <summary>Writes nothing.</summary>
+    Task<AgentProfile?> DescribeAsync(AgentId agent, CancellationToken cancellationToken);
 }
 
 /// <param name="Place">Its address. Places are used again, so the dead leave nothing behind that grows.</param>
@@ -53,6 +56,10 @@ public sealed record Teaching(AgentId Agent, Example Example, bool WithResponse)
 
 /// <param name="Interactions">The lessons that it has learned since its birth.</param>
 public sealed record AgentStatus(AgentId Agent, long Interactions, Fitness Fitness);
+
+/// <param name="Generation">0 for a founder.</param>
+/// <param name="Fitness">See <see cref="Agents.Fitness.Mean"/>.</param>
+public sealed record AgentProfile(AgentId Agent, int Generation, long Interactions, float Fitness);
 
 /// <param name="Revised">Descendants may hold an older vote: it was changed at some time, or the lesson has left the journal.</param>
 public sealed record Learned(AgentStatus Status, bool Revised, byte[]? Response);

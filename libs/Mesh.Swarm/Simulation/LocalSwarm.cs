@@ -42,6 +42,9 @@ public sealed class LocalSwarm(SwarmOptions options, LocalHosts? hosts = null) :
         public Task BearAsync(Birth birth, CancellationToken cancellationToken) => unit.TellAsync(birth, (a, m, t) => a.BearAsync(m, t), cancellationToken);
 
         public Task DieAsync(AgentId agent, CancellationToken cancellationToken) => unit.TellAsync(agent, (a, m, t) => a.DieAsync(m, t), cancellationToken);
+
+        public Task<AgentProfile?> DescribeAsync(AgentId agent, CancellationToken cancellationToken) =>
+            unit.CallAsync(agent, (a, m, t) => a.DescribeAsync(m, t), cancellationToken);
     }
 
     private sealed class LocalShard(LocalUnit<Shard> unit) : IShard

@@ -35,7 +35,7 @@ public abstract class SwarmContract
     /// <summary>All units lose what they hold in memory. It returns when they answer again.</summary>
     protected abstract Task RestartAsync();
 
-    [Theory]
+    [SkippableTheory]
     [InlineData(LearningMethod.Memories)]
     [InlineData(LearningMethod.Swarm)]
     [InlineData(Both)]
@@ -57,7 +57,7 @@ public abstract class SwarmContract
         Assert.Equal([default, default], await BeliefsAsync(learner));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_repeated_lesson_changes_nothing_also_after_a_restart()
     {
         var (units, learner) = await SwarmAsync(Both);
@@ -72,7 +72,7 @@ public abstract class SwarmContract
         Assert.Equal(6 * Options.Copies, (await units.MemoriesAsync(Options.Shards)).Sum());
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_changed_vote_reaches_descendants_and_a_late_repeat_does_not_undo_it()
     {
         var (units, learner) = await SwarmAsync(Both);
@@ -87,7 +87,7 @@ public abstract class SwarmContract
         Assert.Equal(-1, (await learner.RecallAsync(first.Decision.Question, default)).Single(memory => memory.Id == Example.IdOf(first)).Reward);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task Each_division_has_one_child_and_the_bounds_hold()
     {
         var (units, learner) = await SwarmAsync(Both);
@@ -102,7 +102,7 @@ public abstract class SwarmContract
         Assert.Equal(Options.MostMemories, (await units.MemoriesAsync(Options.Shards)).Max());
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_late_birth_brings_no_dead_child_back_and_a_late_death_takes_no_successor()
     {
         var place = (await StartAsync()).Agent(0);

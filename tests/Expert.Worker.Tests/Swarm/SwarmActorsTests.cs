@@ -1,0 +1,48 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Mesh.Contracts.Experts;
+using Mesh.Swarm.Remote;
+
+namespace Expert.Worker.Tests.Swarm;
+
+public sealed class SwarmActorsTests
+{
+    private static readonly string[] Types = ["SwarmBroker", "SwarmAgent", "SwarmShard"];
+
+    [Fact]
+    public async Task Idle_units_leave_memory_after_an_hour_and_experts_stay_for_a_day()
+    {
+        await using var worker = await WorkerApp.StartAsync();
+        using var http = new HttpClient { BaseAddress = new(worker.Url) };
+
+        var config = await http.GetFromJsonAsync<JsonElement>("/dapr/config");
+
+        Assert.Equal([ExpertActorContract.ActorType, .. Types], config.GetProperty("entities").EnumerateArray().Select(type => type.GetString()));
+        Assert.StartsWith("24h", config.GetProperty("actorIdleTimeout").GetString());
+        Assert.Equal(
+            Types.Select(type => $"{type} 1h0m0s0ms"),
+            config.GetProperty("entitiesConfig").EnumerateArray().Select(own => $"{own.GetProperty("entities")[0]} {own.GetProperty("actorIdleTimeout")}"));
+    }
+
+    [Fact]
+    public async Task Units_answer_the_sidecar_alone_and_not_on_the_port_of_streams()
+    {
+        await using var worker = await WorkerApp.StartAsync(null, "--APP_API_TOKEN=secret");
+        using var http = new HttpClient { BaseAddress = new(worker.Url) };
+        foreach (var path in Types.Select(type => $"/actors/{type}/local-0/method/{UnitActors.Method}"))
+        {
+            using var withoutToken = await http.PutAsJsonAsync(path, new { });
+            Assert.Equal(HttpStatusCode.Unauthorized, withoutToken.StatusCode);
+
+            using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(new Uri(worker.StreamUrl(ExpertId.Parse("unix"))), path))
+            {
+                Version = HttpVersion.Version20,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+                Headers = { { "dapr-api-token", "secret" } },
+            };
+            using var onStreamPort = await http.SendAsync(request);
+            Assert.Equal(HttpStatusCode.NotFound, onStreamPort.StatusCode);
+        }
+    }
+}
