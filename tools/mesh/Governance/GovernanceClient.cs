@@ -30,6 +30,9 @@ internal sealed class GovernanceClient : IDisposable
 
     public Uri Url => _http.BaseAddress!;
 
+    /// <summary>What is asked at the router, as messages name it.</summary>
+    public string Service { get; set; } = Problem.Governance;
+
     /// <param name="more">How much longer than usual the answer may take.</param>
     public async Task<JsonElement> GetAsync(string path, CancellationToken cancellationToken, TimeSpan more = default) =>
         Json((await SendAsync(HttpMethod.Get, path, null, more, cancellationToken))!);
@@ -54,6 +57,10 @@ internal sealed class GovernanceClient : IDisposable
 
     public async Task<JsonElement> PutAsync(string path, byte[] bytes, CancellationToken cancellationToken) =>
         Json((await SendAsync(HttpMethod.Put, path, () => new ByteArrayContent(bytes) { Headers = { ContentType = new("application/octet-stream") } }, default, cancellationToken))!);
+
+    /// <param name="more">How much longer than usual the answer may take.</param>
+    public async Task<JsonElement> DeleteAsync(string path, CancellationToken cancellationToken, TimeSpan more = default) =>
+        Json((await SendAsync(HttpMethod.Delete, path, null, more, cancellationToken))!);
 
     public static HttpContent Note(string note) => new StringContent(note, Encoding.UTF8, MediaTypeHeaderValue.Parse("text/plain; charset=utf-8"));
 
@@ -83,7 +90,7 @@ internal sealed class GovernanceClient : IDisposable
             var body = await response.Content.ReadAsByteArrayAsync(either.Token);
             if (isOptional && response.StatusCode == HttpStatusCode.NotFound)
                 return null;
-            return response.IsSuccessStatusCode ? body : throw Problem.Of(response.StatusCode, body, Url);
+            return response.IsSuccessStatusCode ? body : throw Problem.Of(response.StatusCode, body, Url, Service);
         }
         catch (HttpRequestException fault)
         {
@@ -107,5 +114,5 @@ internal sealed class GovernanceClient : IDisposable
         }
     }
 
-    private ToolException Foreign(string why) => new(ExitCode.Unreachable, $"What answers at {Url} is no governance of a mesh, or one of another version: {why}");
+    private ToolException Foreign(string why) => new(ExitCode.Unreachable, $"What answers at {Url} is no {Service} of a mesh, or one of another version: {why}");
 }

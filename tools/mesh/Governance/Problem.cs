@@ -7,6 +7,8 @@ namespace Mesh.Tool.Governance;
 /// <summary>Refusals in plain words: what the mesh says, and what can be done about it.</summary>
 internal static class Problem
 {
+    public const string Governance = "governance";
+
     private static readonly Dictionary<string, string> Advice = new()
     {
         [ActCode.UnknownMember] = "`mesh member list` shows the members.",
@@ -24,7 +26,7 @@ internal static class Problem
     };
 
     /// <summary>The answer of a router or of governance, whichever form of error it has.</summary>
-    public static ToolException Of(HttpStatusCode status, byte[] body, Uri url)
+    public static ToolException Of(HttpStatusCode status, byte[] body, Uri url, string service = Governance)
     {
         var (code, detail) = Read(body);
         if (code is not null && Advice.TryGetValue(code, out var advice))
@@ -32,9 +34,9 @@ internal static class Problem
         if (status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden && code is null or "invalid_api_key")
             return new(ExitCode.Refused, $"{url} asks for an API key: --api-key or MESH_API_KEY. {detail}".TrimEnd());
         if ((int)status >= 500)
-            return new(ExitCode.Unreachable, $"Governance does not answer at {url}: {detail ?? $"status {(int)status}"}");
-        if (status == HttpStatusCode.NotFound && code is null)
-            return new(ExitCode.Unreachable, $"There is no governance at {url}. Is Mesh:Governance enabled there?");
+            return new(ExitCode.Unreachable, $"{char.ToUpperInvariant(service[0])}{service[1..]} does not answer at {url}: {detail ?? $"status {(int)status}"}");
+        if (status == HttpStatusCode.NotFound && (code is null || service != Governance))
+            return new(ExitCode.Unreachable, $"There is no {service} at {url}. {(service == Governance ? "Is Mesh:Governance enabled there?" : "Is it a router of this version?")}");
         return new(ExitCode.Refused, detail ?? $"{url} refused it with status {(int)status}.");
     }
 

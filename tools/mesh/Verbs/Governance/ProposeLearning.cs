@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json;
 using Mesh.Governance.Operations;
 using Mesh.Learning;
@@ -11,9 +10,6 @@ namespace Mesh.Tool.Verbs.Governance;
 internal static class ProposeLearning
 {
     private const string Own = "own";
-    private const string Times = "A time is 2030-01-31, 2030-01-31T14:00 (both UTC), 2030-01-31T14:00+01:00, or how long ago: 90s, 15m, 12h, 7d.";
-
-    private static readonly string[] Formats = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
 
     private static readonly Dictionary<string, LearningMethod> Methods =
         Enum.GetValues<LearningMethod>().ToDictionary(method => JsonNamingPolicy.SnakeCaseLower.ConvertName(method.ToString()));
@@ -22,7 +18,7 @@ internal static class ProposeLearning
     {
         var method = new Option<string?>("--method") { Description = $"What turns feedback into a preference for experts; '{Own}' goes back to each router's setting." };
         method.AcceptOnlyFromAmong([.. Methods.Keys, Own]);
-        var ignore = new Option<string?>("--ignore-since") { Description = $"Feedback from this time on stops counting, which undoes what it taught. {Times}", HelpName = "time" };
+        var ignore = new Option<string?>("--ignore-since") { Description = $"Feedback from this time on stops counting, which undoes what it taught. {Times.Help}", HelpName = "time" };
         var count = new Option<string?>("--count-since") { Description = "Ignored feedback from this time on counts again.", HelpName = "time" };
         var until = new Option<string?>("--until") { Description = "The end of that period. Default: now.", HelpName = "time" };
         var command = new Verb("learning", "Chooses how the mesh learns from feedback, or undoes what the feedback of a period taught.",
@@ -42,9 +38,5 @@ internal static class ProposeLearning
     }
 
     /// <returns>Unix time in seconds.</returns>
-    private static long TimeOf(string? text, long now) =>
-        text is null ? now
-        : Durations.TryParse(text, out var ago) ? Math.Max(0, now - (long)ago.TotalSeconds)
-        : DateTimeOffset.TryParseExact(text, Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? time.ToUnixTimeSeconds()
-        : throw ToolException.Usage($"'{Plain.Of(text)}' is no time. {Times}");
+    private static long TimeOf(string? text, long now) => text is null ? now : Times.Parse(text, now).ToUnixTimeSeconds();
 }

@@ -7,6 +7,7 @@ internal static class LearnVerb
 {
     public static Command Create(Terminal terminal) => new("learn", "What the mesh learns from feedback, and how well.")
     {
+        LearnStatusVerb.Create(terminal), ExportVerb.Create(terminal), ForgetVerb.Create(terminal), EvaluateVerb.Create(terminal),
         TableVerb.Create(terminal), CompareVerb.Create(terminal),
     };
 }

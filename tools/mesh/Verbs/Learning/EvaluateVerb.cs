@@ -1,0 +1,54 @@
+using System.CommandLine;
+using Mesh.Learning.Evaluation;
+using Mesh.Tool.Governance;
+using Mesh.Tool.Learning;
+
+namespace Mesh.Tool.Verbs.Learning;
+
+/// <summary><c>mesh learn evaluate</c>: ways of choosing experts, judged on the answers that people rated.</summary>
+internal static class EvaluateVerb
+{
+    public static Command Create(Terminal terminal)
+    {
+        var person = new Option<string?>("--without-person") { Description = "Adds a candidate that does not learn from the API key of this name.", HelpName = "name" };
+        var since = new Option<string?>("--without-since") { Description = $"Adds a candidate that does not learn from feedback from this time on. {Times.Help}", HelpName = "time" };
+        var until = new Option<string?>("--without-until") { Description = "The same, up to this time. Together, these options leave out what meets all of them.", HelpName = "time" };
+        var command = new Verb("evaluate", "Estimates from past ratings how many answers people would like with and without learning. For admins.",
+            "mesh learn evaluate\nmesh learn evaluate --without-since 12h") { person, since, until };
+        var mesh = new MeshOptions(command, terminal);
+        WrongArguments.RefuseSecrets(command);
+        command.Does(terminal, async (arguments, cancellationToken) =>
+        {
+            var named = FeedbackChoice.Of(arguments.GetValue(person), isAll: false, completion: null, arguments.GetValue(since), arguments.GetValue(until), terminal.Now);
+            var leftOut = named.Query.Length == 0 ? null : named with { IsAll = named.Person is null };
+            using var client = new LearningClient(mesh, arguments);
+            var (evaluation, json) = await client.EvaluateAsync(leftOut, cancellationToken);
+            if (mesh.IsJson(arguments))
+                terminal.Print(json);
+            else if (evaluation.AsAnswered is null)
+                terminal.Say($"There is nothing to judge yet. It takes rated answers for which the mesh chose among several experts.");
+            else
+                Show(terminal, evaluation, leftOut);
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+
+    private static void Show(Terminal terminal, TrafficEvaluation evaluation, FeedbackChoice? leftOut)
+    {
+        List<(string Name, Estimate? Estimate)> ways = [("the mesh as it answered", evaluation.AsAnswered), ("the gate alone", evaluation.GateAlone), ("the regression", evaluation.Regression)];
+        if (leftOut is not null)
+            ways.Add(("the candidate", evaluation.Candidate));
+        terminal.Out.Write(LearningView.Of(ways));
+        if (leftOut is not null)
+            terminal.Say($"The candidate is the regression without {leftOut.Words}.");
+        foreach (var (name, estimate) in ways)
+            if (LearningView.Doubt(estimate) is { } doubt)
+                terminal.Say($"[yellow]Do not rely on the estimate for {name}: {doubt}[/]");
+        if (leftOut is { IsAll: true })
+        {
+            var end = leftOut.Until is { } until ? $" --until {Times.Text(until)}" : "";
+            terminal.Say($"To propose it: mesh propose learning --ignore-since {Times.Text(leftOut.Since ?? DateTimeOffset.UnixEpoch)}{end} --reason '...'");
+        }
+    }
+}

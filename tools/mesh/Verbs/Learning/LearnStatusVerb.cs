@@ -1,0 +1,30 @@
+using System.CommandLine;
+using Mesh.Tool.Governance;
+using Mesh.Tool.Learning;
+
+namespace Mesh.Tool.Verbs.Learning;
+
+/// <summary><c>mesh learn status</c>: what feedback has changed.</summary>
+internal static class LearnStatusVerb
+{
+    public static Command Create(Terminal terminal)
+    {
+        var command = new Verb("status", "What feedback has changed: each expert's ratings and bonus, and which questions moved to another expert.", "mesh learn status");
+        var mesh = new MeshOptions(command, terminal);
+        command.Does(terminal, async (arguments, cancellationToken) =>
+        {
+            using var client = new LearningClient(mesh, arguments);
+            var (status, json) = await client.StatusAsync(cancellationToken);
+            if (mesh.IsJson(arguments))
+            {
+                terminal.Print(json);
+                return ExitCode.Ok;
+            }
+            terminal.Out.Write(LearningView.Of(status));
+            if (status.Lessons == 0)
+                terminal.Say($"No feedback yet. Give an answer a thumb in the console, or send one to POST /mesh/feedback.");
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+}
