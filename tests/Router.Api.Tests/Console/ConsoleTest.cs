@@ -20,7 +20,7 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
 
     public async Task InitializeAsync() => _router = await RouterHost.StartAsync(Experts, Loop, Map, $"--Mesh:Data={Data}");
 
-    public async Task DisposeAsync()
+    public virtual async Task DisposeAsync()
     {
         foreach (var page in _pages)   // before the router, which they would ask on and on
             await page.Context.CloseAsync();
@@ -37,9 +37,10 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
     {
     }
 
-    protected async Task<IPage> OpenAsync(ColorScheme scheme = ColorScheme.Light, int width = 1366, int height = 657)
+    /// <param name="address">Another router than the scripted one.</param>
+    protected async Task<IPage> OpenAsync(ColorScheme scheme = ColorScheme.Light, int width = 1366, int height = 657, Uri? address = null)
     {
-        var page = await browser.OpenAsync(_router.Address, _errors, scheme, width, height);
+        var page = await browser.OpenAsync(address ?? _router.Address, _errors, scheme, width, height);
         _pages.Add(page);
         return page;
     }

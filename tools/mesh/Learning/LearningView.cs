@@ -30,7 +30,7 @@ internal static class LearningView
             ProposalView.Row(grid, "ignored", $"{status.Ignored} of them, by a vote");
         if (status.Waiting > 0)
             ProposalView.Row(grid, "waiting", $"{status.Waiting} of them have not reached the swarm yet");
-        ProposalView.Row(grid, "answers", $"{status.Answers} since this router started; feedback changed who led {status.Changed} of them");
+        ProposalView.Row(grid, "answers", $"{status.Answers} since this router started; learning changed who led {status.Changed} of them");
         if (status.Experts.Count == 0)
             return grid;
 

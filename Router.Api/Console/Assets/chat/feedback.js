@@ -1,23 +1,59 @@
-// A thumb up or down, kept by the router for training.
+// A thumb up or down, which the router keeps and learns from. Pressed again, it is taken back.
 
-import { post } from "../page/client.js";
-import { announce, iconButton } from "../page/dom.js";
+import { call, post } from "../page/client.js";
+import { announce, element, iconButton } from "../page/dom.js";
 import { piecesOf } from "./chunks.js";
 import { fail } from "./failure.js";
 
+/** What became of a thumb, by the header x-mesh-learned. */
+const outcomes = new Map([
+  ["yes", "Kept for learning."],
+  ["unknown_answer", "Kept, but not learned from: the router no longer knows this answer."],
+  ["halted", "Kept, but not learned from: the mesh is halted."],
+  ["unavailable", "Kept, but not learned from: the state store does not answer."],
+]);
+
+const pressed = new Set();   // for each answer that has a thumb, the function that shows its thumbs
+
+/** All feedback was forgotten, so no thumb is pressed any more. */
+export const releaseThumbs = () => pressed.forEach(show => show(null, ""));
+
 export function thumbs(message, question) {
   const buttons = ["up", "down"].map(vote =>
-    iconButton(vote, vote === "up" ? "Good answer" : "Bad answer", event => rate(event.currentTarget, vote), { ariaPressed: "false" }));
-  return buttons;
+    iconButton(vote, vote === "up" ? "Good answer" : "Bad answer", event => press(event.currentTarget, vote), { ariaPressed: "false" }));
+  const outcome = element("span", { className: "outcome" });
+  let last = Promise.resolve();
+  return [...buttons, outcome];
+
+  /** Clicks reach the router in their order: else it could keep a thumb that was taken back. */
+  function press(button, vote) {
+    last = last.then(() => button.ariaPressed === "true" ? takeBack() : rate(button, vote));
+  }
 
   async function rate(button, vote) {
     try {
-      await post("/mesh/feedback", { completion_id: message.id, vote, model: message.model, prompt: question.content, answer: message.content, weights: weightsOf(message) });
-      for (const other of buttons) other.ariaPressed = String(other === button);
-      announce("Thank you, kept.");
+      const response = await post("/mesh/feedback",
+        { completion_id: message.id, vote, model: message.model, prompt: question.content, answer: message.content, weights: weightsOf(message) });
+      show(button, outcomes.get(response.headers.get("x-mesh-learned")) ?? "Kept.");
     } catch (error) {
       fail(`The thumb was not kept: ${error.message}`);
     }
+  }
+
+  async function takeBack() {
+    try {
+      await call(`/mesh/learning/feedback?${new URLSearchParams({ completion_id: message.id })}`, { method: "DELETE" });
+      show(null, "Taken back.");
+    } catch (error) {
+      fail(`The thumb was not taken back: ${error.message}`);
+    }
+  }
+
+  function show(button, text) {
+    for (const each of buttons) each.ariaPressed = String(each === button);
+    if (button) pressed.add(show); else pressed.delete(show);
+    outcome.textContent = text;
+    if (text) announce(text);
   }
 }
 

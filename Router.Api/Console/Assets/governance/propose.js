@@ -29,6 +29,15 @@ export function startPropose() {
   offerExperts();
 }
 
+/** Comes here from another page with the form filled in, but for the reason. */
+export function offer(kind, values) {
+  $("kind").value = kind;
+  showFields();
+  for (const [name, value] of Object.entries(values)) $("fields").querySelector(`[name="${name}"]`).value = value;
+  addEventListener("hashchange", () => $("propose-reason").focus(), { once: true });   // it is hidden until then
+  location.hash = "governance";
+}
+
 function showFields() {
   forgetPlan();
   $("fields").replaceChildren(...forms[$("kind").value].fields.map(field => element("label", { title: field.help ?? "" }, field.label, input(field))));

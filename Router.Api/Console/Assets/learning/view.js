@@ -1,0 +1,40 @@
+// The page of learning at #learning: what feedback changed, a question to try it on, and the ways to take it back.
+
+import { words } from "../governance/api.js";
+import { get } from "../page/client.js";
+import { $, element } from "../page/dom.js";
+import { whileShown } from "../page/pages.js";
+import { evaluationSection } from "./evaluation.js";
+import { changesSection, showStatus, stateSection } from "./status.js";
+import { trialSection } from "./trial.js";
+import { undoSection } from "./undo.js";
+import { showYours, yoursSection } from "./yours.js";
+
+const every = 5000;   // ms between two looks
+
+export function startLearning() {
+  const lookAgain = whileShown("learning", look, () => build(() => lookAgain()));
+  $("key").addEventListener("change", lookAgain);   // another key is another person
+}
+
+/** Once, when the page is first shown. */
+function build(lookAgain) {
+  if ($("learning").hasChildNodes()) return;
+  const part = (...sections) => element("div", { className: "part" }, ...sections);
+  $("learning").append(
+    element("h2", { className: "hidden", textContent: "Learning" }), element("p", { id: "learning-failure", className: "bad", role: "alert" }),
+    part(changesSection(), trialSection(), evaluationSection()), part(stateSection(), yoursSection(lookAgain), undoSection()));
+}
+
+async function look() {
+  let failure = "";
+  try {
+    const status = await get("/mesh/learning");
+    showStatus(status);
+    showYours(status);
+  } catch (error) {
+    failure = `What was learned cannot be read: ${words(error)}`;
+  }
+  if ($("learning-failure").textContent !== failure) $("learning-failure").textContent = failure;   // else it is read out at every look
+  return every;
+}

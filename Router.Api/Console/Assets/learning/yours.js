@@ -1,0 +1,54 @@
+// A person's own feedback: to download, and to take back.
+
+import { releaseThumbs } from "../chat/feedback.js";
+import { call, get, getKey } from "../page/client.js";
+import { $, element } from "../page/dom.js";
+import { count } from "../page/format.js";
+import { ask, failureLine, hint, section } from "./parts.js";
+
+const route = "/mesh/learning/feedback";
+
+/** `lookAgain` shows at once what is left. */
+export function yoursSection(lookAgain) {
+  const failure = failureLine();
+  const button = (textContent, run) => element("button", { type: "button", textContent, onclick: event => ask(event.currentTarget, failure, run) });
+  return section("yours", "Your feedback", element("p", { id: "yours", className: "hint" }),
+    element("div", { className: "row" }, button("Download", download), button("Forget…", () => askToForget(lookAgain))), failure);
+}
+
+const whose = () => getKey() ? "with your API key" : "without an API key, by you or anybody else";
+
+export const showYours = ({ yours }) => { $("yours").textContent = `${count(yours, "rating")} came ${whose()}.`; };
+
+/** A plain link would not carry the API key. */
+async function download() {
+  const href = URL.createObjectURL(await (await call(route)).blob());
+  element("a", { href, download: "feedback.jsonl" }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+  return "Downloaded as feedback.jsonl.";
+}
+
+async function askToForget(lookAgain) {
+  const { yours } = await get("/mesh/learning");   // what the page shows may be seconds old, or another key's
+  const failure = failureLine();
+  const now = element("button", { className: "danger", textContent: "Forget it" });
+  const onsubmit = event => {
+    event.preventDefault();
+    ask(now, failure, async () => {
+      const { lessons } = await (await call(route, { method: "DELETE" })).json();
+      dialog.close();
+      releaseThumbs();
+      $("trial").replaceChildren();
+      lookAgain();
+      return `Forgotten: ${count(lessons, "rating")}.`;
+    });
+  };
+  const dialog = element("dialog", { className: "danger", "aria-labelledby": "forget-title", onclose: () => dialog.remove() }, element("form", { method: "dialog", onsubmit },
+    element("h2", { id: "forget-title", textContent: "Forget your feedback?" }),
+    element("p", { textContent: `This removes ${count(yours, "rating")} that came ${whose()}. What was learned goes too, and so do the texts that this router kept.` }),
+    hint("It cannot be undone."), failure,
+    element("div", { className: "row" }, element("button", { type: "button", textContent: "Keep it", onclick: () => dialog.close() }), now)));
+  document.body.append(dialog);
+  dialog.showModal();
+  return "";
+}
