@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Xml.Linq;
 using Mesh.Simulation.Runs;
+using static Mesh.Simulation.Pictures.Shapes;
 
 namespace Mesh.Simulation.Timelines;
 
@@ -14,7 +14,6 @@ public static class TimelinePicture
         text { fill: var(--ink); } .axis { stroke: var(--faint); } .up { fill: var(--up); } .lease { fill: var(--lease); } .alone { fill: var(--alone); fill-opacity: 0.3; }
         .token { stroke: var(--token); } .halt { fill: var(--halt); } .commit { stroke: var(--commit); } .down { fill: none; stroke: var(--halt); stroke-dasharray: 3 3; }
         """;
-    private static readonly XNamespace Svg = "http://www.w3.org/2000/svg";
 
     public static XDocument Of(MeshRun run)
     {
@@ -91,13 +90,6 @@ public static class TimelinePicture
     private static XElement Box(TimeSpan from, TimeSpan to, double y, double height, string kind, TimeSpan end) =>
         new(Svg + "rect", Attribute("x", X(from.TotalSeconds, end)), Attribute("y", y), Attribute("width", X(to.TotalSeconds, end) - X(from.TotalSeconds, end)), Attribute("height", height), new XAttribute("class", kind));
 
-    private static XElement Line(double x1, double y1, double x2, double y2, string kind) =>
-        new(Svg + "line", Attribute("x1", x1), Attribute("y1", y1), Attribute("x2", x2), Attribute("y2", y2), new XAttribute("class", kind));
-
     private static XElement Diamond(double x, double y, string text) =>
         new(Svg + "path", new XAttribute("d", FormattableString.Invariant($"M{x:0.##} {y - 6:0.##} l5 6 l-5 6 l-5 -6 z")), new XAttribute("class", "halt"), new XElement(Svg + "title", text));
-
-    private static XElement Text(double x, double y, string text) => new(Svg + "text", Attribute("x", x), Attribute("y", y), text);
-
-    private static XAttribute Attribute(string name, double value) => new(name, value.ToString("0.##", CultureInfo.InvariantCulture));
 }

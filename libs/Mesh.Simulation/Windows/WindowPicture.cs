@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Xml.Linq;
 using Mesh.Chorus.Windows;
+using static Mesh.Simulation.Pictures.Shapes;
 
 namespace Mesh.Simulation.Windows;
 
@@ -18,7 +19,6 @@ public static class WindowPicture
         text { fill: var(--ink); } .axis { stroke: var(--faint); } .wait { fill: var(--wait); fill-opacity: 0.45; } .batch { fill: var(--batch); fill-opacity: 0.75; }
         .phase { fill: none; stroke: var(--phase); stroke-width: 1; } .order { fill: none; stroke: var(--order); stroke-width: 2; }
         """;
-    private static readonly XNamespace Svg = "http://www.w3.org/2000/svg";
 
     /// <param name="milliseconds">Shown, after some seconds that let the sessions fall into step.</param>
     public static XDocument Of(WindowRow row, IReadOnlyList<WindowPolicy> policies, int seed, double milliseconds)
@@ -92,11 +92,4 @@ public static class WindowPicture
             x += 36 + 6.2 * text.Length;
         }
     }
-
-    private static XElement Line(double x1, double y1, double x2, double y2) =>
-        new(Svg + "line", Attribute("x1", x1), Attribute("y1", y1), Attribute("x2", x2), Attribute("y2", y2), new XAttribute("class", "axis"));
-
-    private static XElement Text(double x, double y, string text) => new(Svg + "text", Attribute("x", x), Attribute("y", y), text);
-
-    private static XAttribute Attribute(string name, double value) => new(name, value.ToString("0.##", CultureInfo.InvariantCulture));
 }

@@ -17,7 +17,8 @@ internal sealed class Population(SwarmOptions options)
     /// <summary>Places that are searched for the least fit agent, and for disused ones in one report.</summary>
     private const int Rivals = 256, Swept = 16;
 
-    private readonly Pages<Resident?> _places = new(64);
+    /// <summary>Pages are small, because in a large swarm each agent of a lesson is on another one.</summary>
+    private readonly Pages<Resident?> _places = new(16);
     private readonly SortedSet<int> _free = [];
 
     /// <summary>The lessons of all agents together. It stands still while nobody gives feedback, so an idle swarm does not die.</summary>

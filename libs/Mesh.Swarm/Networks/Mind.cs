@@ -13,7 +13,9 @@ internal sealed class Mind(Genome genome)
     public const int MostExperts = 32;
 
     /// <summary>Earlier lessons that are stepped on again with each new one.</summary>
-    private const int Rehearsals = 6, Recent = 32;
+    public const int Rehearsals = 6;
+
+    private const int Recent = 32;
 
     private readonly Network _network = new(genome);
     private readonly Dictionary<string, Head> _heads = [];

@@ -13,8 +13,19 @@ public sealed class LocalHosts(int count)
     private readonly Dictionary<(string Unit, string Key), byte[]> _values = [];
     private readonly int[] _lives = new int[count];
     private readonly bool[] _down = new bool[count];
+    private Traffic _traffic;
 
     public int Count => count;
+
+    /// <summary>Of all units so far.</summary>
+    public Traffic Traffic
+    {
+        get
+        {
+            lock (_lock)
+                return _traffic;
+        }
+    }
 
     /// <summary>Says whether the unit's host is killed at this moment. It starts again at once, and the call fails with an <see cref="IOException"/>.</summary>
     public Func<Write, bool> KillsAt { get; set; } = _ => false;
@@ -40,6 +51,12 @@ public sealed class LocalHosts(int count)
             return _down[host] ? throw new IOException($"Host {host} is down.") : _lives[host];
     }
 
+    internal void Add(Traffic traffic)
+    {
+        lock (_lock)
+            _traffic += traffic;
+    }
+
     internal IUnitStore StoreOf(string unit, int host) => new Store(this, unit, host);
 
     private void Save(string unit, int host, IReadOnlyList<Change> changes)
@@ -54,6 +71,7 @@ public sealed class LocalHosts(int count)
                     _values.Remove((unit, key));
                 else
                     _values[(unit, key)] = bytes;
+            _traffic += new Traffic(BytesWritten: write.Bytes);
             Survive(host, write with { IsStored = true });
         }
     }
@@ -71,7 +89,11 @@ public sealed class LocalHosts(int count)
         public Task<byte[]?> GetAsync(string key, CancellationToken cancellationToken)
         {
             lock (hosts._lock)
-                return Task.FromResult(hosts._values.GetValueOrDefault((unit, key)));
+            {
+                var value = hosts._values.GetValueOrDefault((unit, key));
+                hosts._traffic += new Traffic(BytesRead: value?.Length ?? 0);
+                return Task.FromResult(value);
+            }
         }
 
         public Task SaveAsync(IReadOnlyList<Change> changes, CancellationToken cancellationToken)

@@ -19,7 +19,8 @@ internal sealed class LocalUnit<T>(string name, int number, LocalHosts? hosts, F
             var host = number % hosts.Count;
             if (hosts.LifeOf(host) is var life && (_unit is null || life != _life))
                 (_unit, _life) = (make(hosts.StoreOf(name, host)), life);
-            return Carried(await call(_unit, Carried(message), cancellationToken));
+            hosts.Add(new(Calls: 1));
+            return Carried(await call(_unit, Carried(message, hosts), cancellationToken), hosts);
         }
         finally
         {
@@ -36,7 +37,12 @@ internal sealed class LocalUnit<T>(string name, int number, LocalHosts? hosts, F
         },
         cancellationToken);
 
-    private static TValue Carried<TValue>(TValue value) => SwarmJson.Read<TValue>(SwarmJson.Write(value));
+    private static TValue Carried<TValue>(TValue value, LocalHosts hosts)
+    {
+        var bytes = SwarmJson.Write(value);
+        hosts.Add(new(BytesSent: bytes.Length));
+        return SwarmJson.Read<TValue>(bytes);
+    }
 
     private sealed class NoStore : IUnitStore
     {

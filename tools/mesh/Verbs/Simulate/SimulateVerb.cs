@@ -10,6 +10,7 @@ internal static class SimulateVerb
         var command = ScenarioVerb.Create(terminal);
         command.Subcommands.Add(WindowsVerb.Create(terminal));
         command.Subcommands.Add(PriorsVerb.Create(terminal));
+        command.Subcommands.Add(SwarmVerb.Create(terminal));
         return command;
     }
 }
