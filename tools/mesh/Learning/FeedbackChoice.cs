@@ -14,7 +14,8 @@ internal sealed record FeedbackChoice(string? Person, bool IsAll, string? Comple
     {
         get
         {
-            (string Name, string? Value)[] parts = [("person", Person), ("all", IsAll ? "true" : null), ("completion_id", Completion), ("since", Text(Since)), ("until", Text(Until))];
+            (string Name, string? Value)[] parts =
+                [("person", Person), ("all", IsAll ? "true" : null), ("completion_id", Completion), ("since", Text(Since)), ("until", Text(Until))];
             var query = string.Join('&', parts.Where(part => part.Value is not null).Select(part => $"{part.Name}={Uri.EscapeDataString(part.Value!)}"));
             return query.Length == 0 ? "" : "?" + query;
         }

@@ -39,7 +39,8 @@ internal static class LearningView
             experts.AddRow(ProposalView.Cells(e.Expert, $"{e.Up}", $"{e.Down}", Invariant($"{e.Bonus:+0.00;-0.00;0.00}"), $"{e.LedByGate}", $"{e.LedNow}"));
         var parts = new List<IRenderable> { grid, experts };
         if (status.Replayed > 0)
-            parts.Add(new Text($"Bonus and leads are for the newest {Count(status.Replayed, "rated question")}. {(status.Moves.Count == 0 ? "None moved to another expert." : "These moved:")}"));
+            parts.Add(new Text(
+                $"Bonus and leads are for the newest {Count(status.Replayed, "rated question")}. {(status.Moves.Count == 0 ? "None moved to another expert." : "These moved:")}"));
         if (status.Moves.Count > 0)
         {
             var moves = ProposalView.Table("from", "to", "questions");
@@ -55,7 +56,8 @@ internal static class LearningView
         var table = ProposalView.Table("experts chosen by", "liked", "95 % interval", "effective ratings", "coverage");
         foreach (var (name, e) in ways)
             table.AddRow(e is null ? ProposalView.Cells(name, "-", "-", "0", "-") : ProposalView.Cells(
-                name, Invariant($"{e.Liked * 100:0} %"), Invariant($"{e.Low * 100:0} to {e.High * 100:0} %"), Invariant($"{Math.Floor(e.Effective + Rounding)}"), Invariant($"{e.Coverage:0.00}")));
+                name, Invariant($"{e.Liked * 100:0} %"), Invariant($"{e.Low * 100:0} to {e.High * 100:0} %"),
+                Invariant($"{Math.Floor(e.Effective + Rounding)}"), Invariant($"{e.Coverage:0.00}")));
         return table;
     }
 

@@ -28,7 +28,8 @@ export async function evaluate(result, period) {
   }
   const ways = period ? [["With the period", found.regression], ["Without it", found.candidate]]
     : [["The mesh as it answered", found.as_answered], ["The gate alone", found.gate_alone], ["The regression", found.regression]];
-  const rows = table("Estimated share of liked answers", ["Choice of experts", "Liked (95% interval)", "Effective ratings", "Coverage"], ways.map(([name, estimate]) => [name, ...cellsOf(estimate)]));
+  const rows = table("Estimated share of liked answers", ["Choice of experts", "Liked (95% interval)", "Effective ratings", "Coverage"],
+    ways.map(([name, estimate]) => [name, ...cellsOf(estimate)]));
   withBars(rows, 1, ways.map(([, estimate]) => [estimate?.low ?? 0, estimate?.high ?? 0, "var(--accent)"]));
   const doubts = ways.filter(([, estimate]) => doubtOf(estimate)).map(([name, estimate]) => element("p", { className: "doubt", textContent: `${name}: ${doubtOf(estimate)}` }));
   result.append(rows, ...doubts);

@@ -11,8 +11,8 @@ internal static class EvaluateVerb
     public static Command Create(Terminal terminal)
     {
         var person = new Option<string?>("--without-person") { Description = "Adds a candidate that does not learn from the API key of this name.", HelpName = "name" };
-        var since = new Option<string?>("--without-since") { Description = $"Adds a candidate that does not learn from feedback from this time on. {Times.Help}", HelpName = "time" };
-        var until = new Option<string?>("--without-until") { Description = "The same, up to this time. Together, these options leave out what meets all of them.", HelpName = "time" };
+        var since = new Option<string?>("--without-since") { Description = $"Adds a candidate without the feedback since this time. {Times.Help}", HelpName = "time" };
+        var until = new Option<string?>("--without-until") { Description = "The same, up to this time. What is left out meets all of these options.", HelpName = "time" };
         var command = new Verb("evaluate", "Estimates from past ratings how many answers people would like with and without learning. For admins.",
             "mesh learn evaluate\nmesh learn evaluate --without-since 12h") { person, since, until };
         var mesh = new MeshOptions(command, terminal);
@@ -36,7 +36,8 @@ internal static class EvaluateVerb
 
     private static void Show(Terminal terminal, TrafficEvaluation evaluation, FeedbackChoice? leftOut)
     {
-        List<(string Name, Estimate? Estimate)> ways = [("the mesh as it answered", evaluation.AsAnswered), ("the gate alone", evaluation.GateAlone), ("the regression", evaluation.Regression)];
+        List<(string Name, Estimate? Estimate)> ways =
+            [("the mesh as it answered", evaluation.AsAnswered), ("the gate alone", evaluation.GateAlone), ("the regression", evaluation.Regression)];
         if (leftOut is not null)
             ways.Add(("the candidate", evaluation.Candidate));
         terminal.Out.Write(LearningView.Of(ways));
