@@ -1,8 +1,6 @@
 using Governance.Workflows.Errors;
 using Governance.Workflows.Ledger;
 using Mesh.Governance.Acts;
-using Mesh.Governance.Operations;
-using Mesh.Governance.State;
 using Mesh.Ledger.Artifacts;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -29,17 +27,8 @@ internal static class ArtifactEndpoints
             if (memory.Length > ArtifactStore.MostBytes)
                 throw new ActRefusedException(ActCode.TooLarge, $"An artifact has at most {ArtifactStore.MostBytes} bytes.");
         }
-        var named = NamedBy(await ledger.RefreshAsync(cancellationToken));
+        var named = NamedArtifacts.Of(await ledger.RefreshAsync(cancellationToken));
         return TypedResults.Ok(new ArtifactName(await artifacts.PutAsync(memory.ToArray(), named.Contains, cancellationToken)));
-    }
-
-    /// <summary>What proposals ask for, what is or was in force, and what runs of self-improvement still need.</summary>
-    private static HashSet<string> NamedBy(GovernanceState state)
-    {
-        var asked = state.Proposals.Values.Select(p => (p.Act.Operation as SetGate)?.Hash);
-        var configured = state.History.SelectMany(c => new[] { c.Before, c.After }).Append(state.Configuration!).Select(c => c.Routing.Gate);
-        var running = state.SelfRuns.Values.Where(r => !r.IsEnded).SelectMany(r => r.Steps).Select(s => s.Act.Artifact);
-        return [.. asked.Concat(configured).Concat(running).OfType<string>()];
     }
 
     private static async Task<FileContentHttpResult> GetAsync(string hash, ArtifactStore artifacts, HttpResponse response, CancellationToken cancellationToken)

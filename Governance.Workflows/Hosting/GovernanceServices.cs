@@ -13,6 +13,7 @@ using Governance.Workflows.Ledger;
 using Governance.Workflows.Machines;
 using Governance.Workflows.Nodes;
 using Governance.Workflows.Overseeing;
+using Governance.Workflows.Pooling;
 using Governance.Workflows.Proposals;
 using Governance.Workflows.SelfImprovement;
 using Governance.Workflows.Status;
@@ -67,6 +68,7 @@ internal static class GovernanceServices
         services.AddHostedService<Beginning>();
         services.AddSingleton<NewsDelivery>().AddSingleton<Cosigning>().AddHostedService(provider => provider.GetRequiredService<Cosigning>());
         services.AddHostedService<HaltCatchUp>().AddSingleton<IRequiredWorkflows, DueWorkflows>();
+        services.AddSingleton<Collector>().AddHostedService<RoundSchedule>();
         services.AddHealthChecks().AddCheck<LedgerHealth>("ledger");
         var store = builder.Configuration[$"{ServiceOptions.Section}:StateStore"] ?? new ServiceOptions().StateStore;
         // The package's generator registers the rest by the names of their classes.

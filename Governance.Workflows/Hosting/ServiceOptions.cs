@@ -42,6 +42,10 @@ internal sealed class ServiceOptions
     /// <summary>A file with governance's own API key on one line, for routers that ask for keys; empty: it has none.</summary>
     public string ApiKeyFile { get; set; } = "";
 
+    /// <summary>How often governance starts a round of learning in phase 3, if the mesh has two members or more; 0 leaves that to people.</summary>
+    [Range(typeof(TimeSpan), "00:00:00", "30.00:00:00")]
+    public TimeSpan RoundInterval { get; set; } = TimeSpan.FromDays(1);
+
     /// <summary>How long a step that is due may stay undone before its workflow is woken, then begun again.</summary>
     [Range(typeof(TimeSpan), "00:00:01", "01:00:00")]
     public TimeSpan StuckAfter { get; set; } = TimeSpan.FromSeconds(15);

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Governance.Workflows.Deployment;
 using Governance.Workflows.Evaluation;
 using Governance.Workflows.Halting;
+using Governance.Workflows.Pooling;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
@@ -31,7 +32,8 @@ internal sealed record FollowUps(ImmutableDictionary<string, FollowUp> Awaited, 
                 return Awaited.ContainsKey(entry.Id) ? this with { Awaited = Awaited.Remove(entry.Id) } : this;
             case EntryTypes.Proposal:
                 var proposal = SignedAct.Parse<Proposal>(NoteOf(entry));
-                return proposal.Act.Operation is EvaluateRouting ? With(EntryIds.Report(proposal.Hash, EvaluationReportActivity.Step), new(entry.Type, proposal.Hash)) : this;
+                var step = proposal.Act.Operation switch { EvaluateRouting => EvaluationReportActivity.Step, StartRound => RoundReportActivity.Step, _ => null };
+                return step is null ? this : With(EntryIds.Report(proposal.Hash, step), new(entry.Type, proposal.Hash));
             case EntryTypes.Configuration:
                 return entry.Body.Deserialize(GovernanceJson.Default.ConfigurationBody)!.Proposal is { } hash ? With(EntryIds.Report(hash, EntryIds.EffectStep), new(entry.Type, hash)) : this;
             case EntryTypes.Halt:

@@ -2,6 +2,7 @@ using Governance.Workflows.Approval;
 using Governance.Workflows.Deployment;
 using Governance.Workflows.Hosting;
 using Governance.Workflows.Ledger;
+using Governance.Workflows.Pooling;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Workflows;
@@ -39,11 +40,14 @@ internal sealed class DueWorkflows(
                 };
         foreach (var awaited in ledger.View.FollowUps.Awaited.Values)
             if (awaited.Cause is EntryTypes.Halt or EntryTypes.Resume || (state.Proposals.TryGetValue(awaited.About, out var about) && !IsUndecided(about)))
-                yield return Require(starter.For(awaited, state), $"{state.IsUndoPending}", true, patience + EffectActivity.Patience);
+            {
+                var due = starter.For(awaited, state);
+                yield return Require(due, $"{state.IsUndoPending}", true, patience + (due.Name == nameof(RoundWorkflow) ? 2 * Collector.Patience : EffectActivity.Patience));
+            }
     }
 
     /// <summary>A measurement that a text from outside asks for is done once somebody approved it, and else not at all.</summary>
-    private static bool IsUndecided(ProposalState proposal) => proposal is { Act.Operation: EvaluateRouting, Status: not ProposalStatus.Approved };
+    private static bool IsUndecided(ProposalState proposal) => proposal is { Act.Operation: EvaluateRouting or StartRound, Status: not ProposalStatus.Approved };
 
     private static RequiredWorkflow Require(DueWorkflow due, string progress, bool isReady, TimeSpan patience) => new(due.Name, due.Id, due.Input)
     {

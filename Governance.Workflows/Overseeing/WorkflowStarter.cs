@@ -6,6 +6,7 @@ using Governance.Workflows.Halting;
 using Governance.Workflows.Hosting;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.PhaseTransition;
+using Governance.Workflows.Pooling;
 using Governance.Workflows.Quarantine;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
@@ -26,7 +27,8 @@ internal sealed partial class WorkflowStarter(DaprWorkflowClient workflows, IOpt
     public DueWorkflow? For(ProposalState proposal) => proposal switch
     {
         { Status: ProposalStatus.Open } => new(nameof(ApprovalWorkflow), ApprovalWorkflow.IdOf(proposal.Hash), new ApprovalInput(proposal.Hash, options.Value.Reminder)),
-        { Status: ProposalStatus.Approved, Act.Operation: EvaluateRouting } or { Status: ProposalStatus.Approved or ProposalStatus.Deploying, IsClosed: false } => CarryingOut(proposal),
+        { Status: ProposalStatus.Approved, Act.Operation: EvaluateRouting or StartRound }
+            or { Status: ProposalStatus.Approved or ProposalStatus.Deploying, IsClosed: false } => CarryingOut(proposal),
         _ => null,
     };
 
@@ -43,6 +45,7 @@ internal sealed partial class WorkflowStarter(DaprWorkflowClient workflows, IOpt
     private DueWorkflow CarryingOut(ProposalState proposal) => proposal switch
     {
         { Act.Operation: EvaluateRouting } => new(nameof(EvaluationWorkflow), EvaluationWorkflow.IdOf(proposal.Hash), proposal.Hash),
+        { Act.Operation: StartRound } => new(nameof(RoundWorkflow), RoundWorkflow.IdOf(proposal.Hash), proposal.Hash),
         { Act.Operation: QuarantineExpert } => new(nameof(QuarantineWorkflow), QuarantineWorkflow.IdOf(proposal.Hash), proposal.Hash),
         // Once it is tried, its precondition was met, and what was its child goes on alone.
         { Act.Operation: SetPhase, Status: ProposalStatus.Approved } => new(nameof(PhaseTransitionWorkflow), PhaseTransitionWorkflow.IdOf(proposal.Hash), Deployment(proposal)),

@@ -1,6 +1,8 @@
+using Mesh.Governance.Http.Pooling;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Learning.Answers;
 using Router.Api.Learning.Reports;
+using Router.Api.Learning.Sharing;
 using Router.Api.Learning.Storage;
 using Router.Api.Learning.Swarm;
 
@@ -15,6 +17,8 @@ internal static class LearningServices
         services.TryAddSingleton<ILearningStore, DaprLearningStore>();
         services.AddSingleton<LessonBook>().AddSingleton<DecisionLog>().AddSingleton<Regressions>();
         services.AddSingleton<Learners>().AddSingleton<Guide>().AddSingleton<Teacher>().AddSingleton<LearningReports>();
+        services.AddOptions<SharingOptions>().BindConfiguration(SharingOptions.Section).ValidateDataAnnotations().ValidateOnStart();
+        services.AddSingleton<PoolArtifacts>().AddSingleton<IContributor, Contributor>();
         services.AddHostedService(provider => provider.GetRequiredService<DecisionLog>());
         services.AddHostedService<LessonFollower>();
         services.AddSwarm();

@@ -30,6 +30,8 @@ namespace Mesh.Governance;
 [JsonSerializable(typeof(ArtifactStatement))]
 [JsonSerializable(typeof(SelfStep))]
 [JsonSerializable(typeof(AuditReport))]
+[JsonSerializable(typeof(ContributionRequest))]
+[JsonSerializable(typeof(ContributionStatement))]
 [JsonSerializable(typeof(Ruling))]
 [JsonSerializable(typeof(AnswerStatement))]
 [JsonSerializable(typeof(ValueOverride))]

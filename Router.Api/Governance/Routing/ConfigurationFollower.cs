@@ -2,22 +2,24 @@ using Mesh.Contracts.Catalog;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Router.Api.Experts;
+using Router.Api.Learning.Sharing;
 
 namespace Router.Api.Governance.Routing;
 
 /// <summary>
-/// Brings this router to the configuration that its node has: settings and quarantine at once, then the experts and the gate files, which take their time; a newer
+/// Brings this router to the configuration that its node has: settings and quarantine at once, then the experts, gate files and pools, which take their time; a newer
 /// version does not wait for them.
 /// </summary>
 internal sealed partial class ConfigurationFollower(
-    IMeshNode node, RoutingSource routing, GateArtifacts gates, IExpertDirectory experts, TimeProvider time, ILogger<ConfigurationFollower> log) : BackgroundService
+    IMeshNode node, RoutingSource routing, GateArtifacts gates, PoolArtifacts pools, IExpertDirectory experts, TimeProvider time, ILogger<ConfigurationFollower> log)
+    : BackgroundService
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
 
     /// <summary>What the node knows at start holds from the first request on.</summary>
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        routing.Apply(node.Configuration, gates.Find);
+        Apply(node.Configuration);
         return base.StartAsync(cancellationToken);
     }
 
@@ -27,7 +29,7 @@ internal sealed partial class ConfigurationFollower(
         {
             var revision = node.Revision;
             var configuration = node.Configuration;
-            routing.Apply(configuration, gates.Find);
+            Apply(configuration);
             using var superseded = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
             var work = configuration is null ? Task.CompletedTask : BringAsync(configuration, superseded.Token);
             Task change = node.WaitForChangeAsync(revision, stoppingToken);
@@ -41,21 +43,35 @@ internal sealed partial class ConfigurationFollower(
     private async Task BringAsync(MeshConfiguration configuration, CancellationToken cancellationToken)
     {
         var backoff = new Backoff(LongestPause, time);
+        var named = RoutingSource.PoolsOf(configuration);
         while (true)
         {
             var done = await TryAsync(() => GovernAsync(configuration, cancellationToken), cancellationToken);
-            foreach (var gate in new[] { configuration.Routing.Gate, configuration.Canary?.Routing.Gate }.OfType<string>().Distinct())
-            {
-                var isNew = gates.Find(gate) is null;
-                done &= await TryAsync(() => gates.EnsureAsync(gate, cancellationToken), cancellationToken);
-                if (isNew && gates.Find(gate) is not null)
-                    routing.Apply(configuration, gates.Find);
-            }
+            done &= await BringAsync(gates, [configuration.Routing.Gate, configuration.Canary?.Routing.Gate], configuration, cancellationToken);
+            // Every round makes a new pool, so old ones must go.
+            done &= await TryAsync(() => Task.Run(() => pools.KeepOnly(named), cancellationToken), cancellationToken);
+            done &= await BringAsync(pools, named, configuration, cancellationToken);
             if (done)
                 return;
             await backoff.WaitAsync(cancellationToken);
         }
     }
+
+    /// <returns>Whether all are here. Each is used as soon as it is.</returns>
+    private async Task<bool> BringAsync<T>(ArtifactCache<T> cache, IEnumerable<string?> hashes, MeshConfiguration configuration, CancellationToken cancellationToken) where T : class
+    {
+        var done = true;
+        foreach (var hash in hashes.OfType<string>().Distinct())
+        {
+            var isNew = cache.Find(hash) is null;
+            done &= await TryAsync(() => cache.EnsureAsync(hash, cancellationToken), cancellationToken);
+            if (isNew && cache.Find(hash) is not null)
+                Apply(configuration);
+        }
+        return done;
+    }
+
+    private void Apply(MeshConfiguration? configuration) => routing.Apply(configuration, gates.Find, hash => pools.Find(hash) is not null);
 
     /// <summary>Both sides' experts are loaded; who may vote for whom is the routing's.</summary>
     private Task GovernAsync(MeshConfiguration configuration, CancellationToken cancellationToken)

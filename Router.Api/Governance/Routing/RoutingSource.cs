@@ -42,18 +42,26 @@ internal sealed partial class RoutingSource : IAppliedVersion
 
     /// <summary>Takes over a configuration, or goes back to the router's own settings.</summary>
     /// <param name="gateOf">The gate file of that hash, where it is here.</param>
-    public void Apply(MeshConfiguration? configuration, Func<string, GateModel?> gateOf)
+    /// <param name="hasPool">Whether the pool of that hash is here.</param>
+    public void Apply(MeshConfiguration? configuration, Func<string, GateModel?> gateOf, Func<string, bool> hasPool)
     {
         var fault = (string?)null;
         var next = configuration is null ? Ungoverned : Read(configuration, gateOf, out fault);
+        var hasPools = PoolsOf(configuration).All(hasPool);
+        if (!hasPools)
+            next = next with { Candidate = null };
         if (fault is not null && fault != Fault)
             LogRefused(configuration!.Version, fault);
         Fault = fault;
         _meter.Follow(next.Candidate is null ? null : next.Canary!.Proposal);
         Volatile.Write(ref _current, next);
-        if (fault is null && new[] { configuration?.Routing.Gate, configuration?.Canary?.Routing.Gate }.OfType<string>().All(gate => gateOf(gate) is not null))
+        if (fault is null && hasPools && new[] { configuration?.Routing.Gate, configuration?.Canary?.Routing.Gate }.OfType<string>().All(gate => gateOf(gate) is not null))
             Volatile.Write(ref _applied, next.Version);
     }
+
+    /// <summary>The hashes of both sides' pools.</summary>
+    public static string[] PoolsOf(MeshConfiguration? configuration) =>
+        [.. new[] { configuration?.Routing.Learning?.Pool, configuration?.Canary?.Routing.Learning?.Pool }.OfType<string>()];
 
     private MeshRouting Read(MeshConfiguration configuration, Func<string, GateModel?> gateOf, out string? fault)
     {

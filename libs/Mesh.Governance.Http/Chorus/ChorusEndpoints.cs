@@ -5,6 +5,7 @@ using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Configurations;
 using Mesh.Governance.Http.Nodes;
+using Mesh.Governance.Http.Pooling;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Signing;
 using Microsoft.AspNetCore.Builder;
@@ -31,6 +32,7 @@ internal static class ChorusEndpoints
         chorus.MapPost("/add-checkpoint", AddCheckpointAsync);
         chorus.MapPost("/head", HeadAsync);
         chorus.MapPost("/configuration", ConfigureAsync);
+        chorus.MapPost("/contribution", ContributionEndpoint.AnswerAsync);
     }
 
     private static async Task<ContentHttpResult> AddCheckpointAsync(HttpRequest request, GovernedNode node, TimeProvider clock)

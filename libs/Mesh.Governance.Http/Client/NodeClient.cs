@@ -10,6 +10,7 @@ using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Chorus;
 using Mesh.Governance.Http.Configurations;
 using Mesh.Governance.Http.Nodes;
+using Mesh.Governance.Http.Pooling;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Signing;
 
@@ -66,6 +67,11 @@ public sealed class NodeClient(HttpClient http, TimeSpan deadline, TimeProvider 
 
     public Task<Acknowledgement> ResumeAsync(Uri node, string note, CancellationToken cancellationToken) =>
         AskAsync(HttpMethod.Post, node, "resume", Text(note), NodeJson.Default.Acknowledgement, cancellationToken);
+
+    /// <summary>Asks a router for its member's sums. They are not verified yet.</summary>
+    /// <param name="note">A signed <see cref="Acts.ContributionRequest"/>.</param>
+    public Task<SignedContribution> ContributionAsync(Uri node, string note, CancellationToken cancellationToken) =>
+        AskAsync(HttpMethod.Post, node, "contribution", Text(note), NodeJson.Default.SignedContribution, cancellationToken);
 
     private async Task<T> AskAsync<T>(HttpMethod method, Uri node, string path, HttpContent? content, JsonTypeInfo<T> type, CancellationToken cancellationToken)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Mesh.Chorus.Leases;
+using Mesh.Governance.Http.Pooling;
 using Mesh.Governance.Members;
 
 namespace Mesh.Governance.Http.Nodes;
@@ -43,6 +44,7 @@ public sealed record HeadNews(string? Head, IReadOnlyList<string> Halts, IReadOn
 [JsonSerializable(typeof(HeadNews))]
 [JsonSerializable(typeof(Acknowledgement))]
 [JsonSerializable(typeof(ActsSnapshot))]
+[JsonSerializable(typeof(SignedContribution))]
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(JsonArray))]
 internal sealed partial class NodeJson : JsonSerializerContext;

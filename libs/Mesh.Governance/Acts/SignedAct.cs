@@ -39,6 +39,10 @@ public sealed record SignedAct<T>(T Act, SignedNote Note, string Hash) where T :
             : throw new ActRefusedException(ActCode.WrongSignature, $"This {T.Kind} is not signed with the key that '{name}' has now.");
     }
 
+    /// <summary>The node of this name and kind, if it signed; otherwise null.</summary>
+    public MeshNode? SignedByNode(string name, NodeKind kind, MeshConfiguration configuration) =>
+        configuration.Nodes.FirstOrDefault(n => n.Name == name && n.Kind == kind && Note.IsSignedBy(n.Verifier.As(KeyKind.Note)));
+
     /// <summary>Every member who signed. Signatures of others say nothing.</summary>
     public IReadOnlyList<Member> Signers(MeshConfiguration configuration) =>
         [.. configuration.Members.Where(m => Note.Signatures.Any(s => s.Name == m.Name) && Note.IsSignedBy(m.Verifier))];

@@ -6,6 +6,7 @@ using Mesh.Governance.Acts;
 using Mesh.Governance.Members;
 using Mesh.Governance.Phases;
 using Mesh.Governance.Tiers;
+using Mesh.Learning.Pooling;
 using Mesh.Ledger.Signing;
 
 namespace Mesh.Governance.Configurations;
@@ -99,6 +100,8 @@ public static class ConfigurationCheck
             faults.Unless(IsName(node.Name), $"A node's name is {NameRule}");
             faults.Unless(IsKey(() => node.Verifier, node.Name, KeyKind.Cosignature), $"The key of the node '{node.Name}' is no verifier key of that name for cosignatures.");
             faults.Unless(node.Url is null || (node.Url.Length <= 512 && Uri.TryCreate(node.Url, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"), $"The address of the node '{node.Name}' is no HTTP address.");
+            faults.Unless(node.LearningMember is null || (node.Kind == NodeKind.Router && Pool.IsName(node.LearningMember)),
+                $"Only a router speaks for a member of the pool, and its name is {Pool.NameRule}.");
         }
     }
 

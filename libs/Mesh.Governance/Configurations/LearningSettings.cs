@@ -7,6 +7,7 @@ namespace Mesh.Governance.Configurations;
 public sealed record LearningSettings
 {
     public const int MostPeriods = 64;
+    public const int MostExpelled = 64;
 
     /// <summary>Null: as the routers have it.</summary>
     public LearningMethod? Method { get; init; }
@@ -17,11 +18,17 @@ public sealed record LearningSettings
     /// <summary>SHA-256 of the members' pooled sums, an artifact, in hex; they count in phase 3. Null: there are none.</summary>
     public string? Pool { get; init; }
 
+    /// <summary>Members whose sums are subtracted from the pool, and who take part in no round; null: nobody.</summary>
+    public IReadOnlyList<string>? Expelled { get; init; }
+
     internal bool IsEmpty => Equals(new());
 
     public bool Ignores(DateTimeOffset at) => Ignored?.Any(period => period.Holds(at)) ?? false;
 
-    public bool Equals(LearningSettings? other) => other is not null && (Method, Pool) == (other.Method, other.Pool) && (Ignored ?? []).SequenceEqual(other.Ignored ?? []);
+    public bool HasExpelled(string member) => Expelled?.Contains(member) ?? false;
+
+    public bool Equals(LearningSettings? other) => other is not null &&
+        (Method, Pool) == (other.Method, other.Pool) && (Ignored ?? []).SequenceEqual(other.Ignored ?? []) && (Expelled ?? []).SequenceEqual(other.Expelled ?? []);
 
     public override int GetHashCode() => HashCode.Combine(Method, Pool);
 
@@ -29,6 +36,8 @@ public sealed record LearningSettings
     {
         faults.Unless(Method is null || Enum.IsDefined(Method.Value), "There is no such method of learning.");
         faults.Unless(Pool is null || SignedAct.IsHash(Pool), "The pool is named by its SHA-256, 64 lower hex digits.");
+        faults.Unless(Expelled is null or { Count: > 0 and <= MostExpelled }, $"A list of expelled members has 1 to {MostExpelled} of them.");
+        faults.Unless(Expelled?.All(Learning.Pooling.Pool.IsName) ?? true, $"The name of a member of the pool is {Learning.Pooling.Pool.NameRule}.");
         if (Ignored is null)
             return;
         faults.Unless(Ignored.Count is > 0 and <= MostPeriods, $"A list of ignored feedback has 1 to {MostPeriods} periods. Join some, or count one again.");

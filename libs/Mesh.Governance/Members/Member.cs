@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Mesh.Learning.Pooling;
 using Mesh.Ledger.Signing;
 
 namespace Mesh.Governance.Members;
@@ -55,7 +56,8 @@ public enum NodeKind
 /// <summary>A process of the mesh. Every one is a witness.</summary>
 /// <param name="Key">Its verifier key as a witness, of kind <see cref="KeyKind.Cosignature"/>; its name is the node's.</param>
 /// <param name="Url">Where it is reached, unless a setting of governance says otherwise.</param>
-public sealed record MeshNode(string Name, string Key, NodeKind Kind, string? Url = null)
+/// <param name="LearningMember">Of a router: see <see cref="SpeaksFor"/>. Null: <see cref="Pool.DefaultMember"/>.</param>
+public sealed record MeshNode(string Name, string Key, NodeKind Kind, string? Url = null, string? LearningMember = null)
 {
     private VerifierKey? _verifier;
 
@@ -63,7 +65,11 @@ public sealed record MeshNode(string Name, string Key, NodeKind Kind, string? Ur
     [JsonIgnore]
     public VerifierKey Verifier => _verifier?.Text == Key ? _verifier : _verifier = VerifierKey.Parse(Key);
 
-    public bool Equals(MeshNode? other) => other is not null && (Name, Key, Kind, Url) == (other.Name, other.Key, other.Kind, other.Url);
+    /// <summary>The one member of the pool whose sums this router may give. People decide that when they admit it.</summary>
+    [JsonIgnore]
+    public string SpeaksFor => LearningMember ?? Pool.DefaultMember;
+
+    public bool Equals(MeshNode? other) => other is not null && (Name, Key, Kind, Url, LearningMember) == (other.Name, other.Key, other.Kind, other.Url, other.LearningMember);
 
     public override int GetHashCode() => HashCode.Combine(Name, Key);
 }

@@ -48,7 +48,10 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
                 return RoutingChanges.Apply(operation, before);
             case SetEnsemble or SetGate or QuarantineExpert or ReleaseExpert or AdmitExpert or RemoveExpert or SetPhase:
                 return RoutingChanges.Apply(operation, before);
-            case SetLearning or IgnoreFeedback or CountFeedback:
+            case StartRound:
+                LearningChanges.RequirePooling(before.Routing);
+                return before;
+            case SetLearning or IgnoreFeedback or CountFeedback or SetPool or ExpelFromPool or ReadmitToPool:
                 return LearningChanges.Apply(operation, before);
             case AddMember or RevokeMember or SetRoles or RotateKey or AdmitNode or RemoveNode:
                 return MemberChanges.Apply(operation, before);

@@ -1,16 +1,48 @@
 using Mesh.Governance.Configurations;
+using Mesh.Governance.Phases;
 
 namespace Mesh.Governance.Operations;
 
 /// <summary>Operations on what the mesh learns from feedback.</summary>
 internal static class LearningChanges
 {
-    /// <summary>Feedback that is ignored is ignored in the sessions of a canary too.</summary>
-    public static MeshConfiguration Apply(Operation operation, MeshConfiguration before) => before with
+    private const int MostWhy = 2000;
+
+    /// <summary>Ignored feedback and expelled members do not count in the sessions of a canary either.</summary>
+    public static MeshConfiguration Apply(Operation operation, MeshConfiguration before)
     {
-        Routing = Apply(operation, before.Routing),
-        Canary = operation is IgnoreFeedback && before.Canary is { } canary ? canary with { Routing = Apply(operation, canary.Routing) } : before.Canary,
-    };
+        Check(operation, before.Routing);
+        return before with
+        {
+            Routing = Apply(operation, before.Routing),
+            Canary = operation is IgnoreFeedback or ExpelFromPool && before.Canary is { } canary ? canary with { Routing = Apply(operation, canary.Routing) } : before.Canary,
+        };
+    }
+
+    public static void RequirePooling(RoutingSettings routing) =>
+        Change.Require(routing.Phase == PhaseTable.Pooling, $"Members pool their sums in phase {PhaseTable.Pooling}, and the mesh is not in it.");
+
+    /// <summary>An expulsion makes the mesh safer, so it outlasts a halt, as a quarantine does.</summary>
+    public static RoutingSettings KeepExpelled(RoutingSettings routing, RoutingSettings now) =>
+        (now.Learning?.Expelled ?? []).Aggregate(routing, (kept, member) => Apply(new ExpelFromPool(member, ""), kept));
+
+    private static void Check(Operation operation, RoutingSettings before)
+    {
+        switch (operation)
+        {
+            case SetPool(var hash, not null):
+                Change.Require(hash is not null, "A round has a pool.");
+                RequirePooling(before);
+                break;
+            case ExpelFromPool(var member, var why):
+                Change.Require(why.Length is > 0 and <= MostWhy, $"Why a member is expelled has 1 to {MostWhy} characters.");
+                Change.Require(before.Learning?.HasExpelled(member) != true, $"'{member}' is expelled already.");
+                break;
+            case ReadmitToPool(var member):
+                Change.Require(before.Learning?.HasExpelled(member) == true, $"'{member}' is not expelled.");
+                break;
+        }
+    }
 
     /// <summary>Settings that say nothing are left out, so that one configuration has one form.</summary>
     private static RoutingSettings Apply(Operation operation, RoutingSettings before)
@@ -24,6 +56,9 @@ internal static class LearningChanges
         SetLearning(var method) => before with { Method = method },
         IgnoreFeedback(var from, var until) => before with { Ignored = With(before.Ignored ?? [], Checked(from, until)) },
         CountFeedback(var from, var until) => before with { Ignored = Without(before.Ignored ?? [], Checked(from, until)) },
+        SetPool(var hash, _) => before with { Pool = hash },
+        ExpelFromPool(var member, _) => before with { Expelled = [.. (before.Expelled ?? []).Union([member])] },
+        ReadmitToPool(var member) => before with { Expelled = before.Expelled?.Except([member]).ToArray() is { Length: > 0 } rest ? rest : null },
         _ => throw new ArgumentException($"{operation.GetType().Name} is no operation on learning.", nameof(operation)),
     };
 

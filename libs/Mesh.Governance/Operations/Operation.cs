@@ -34,6 +34,10 @@ public enum Domain
 [JsonDerivedType(typeof(SetLearning), "set_learning")]
 [JsonDerivedType(typeof(IgnoreFeedback), "ignore_feedback")]
 [JsonDerivedType(typeof(CountFeedback), "count_feedback")]
+[JsonDerivedType(typeof(StartRound), "start_round")]
+[JsonDerivedType(typeof(SetPool), "set_pool")]
+[JsonDerivedType(typeof(ExpelFromPool), "expel_from_pool")]
+[JsonDerivedType(typeof(ReadmitToPool), "readmit_to_pool")]
 [JsonDerivedType(typeof(AddMember), "add_member")]
 [JsonDerivedType(typeof(RevokeMember), "revoke_member")]
 [JsonDerivedType(typeof(SetRoles), "set_roles")]
@@ -85,6 +89,20 @@ public sealed record IgnoreFeedback(long From, long Until) : Operation;
 
 /// <summary>Lets ignored feedback of a <see cref="Period"/> count again.</summary>
 public sealed record CountFeedback(long From, long Until) : Operation;
+
+/// <summary>Has governance collect the members' sums, try them, and propose their pool. By itself it changes nothing.</summary>
+public sealed record StartRound : Operation;
+
+/// <summary>The members' pooled sums, which count in phase 3.</summary>
+/// <param name="Hash">SHA-256 of the artifact in hex; null: no pool.</param>
+/// <param name="Round">The hash of the <see cref="StartRound"/> that made it; null goes back to a pool that was in force.</param>
+public sealed record SetPool(string? Hash = null, string? Round = null) : Operation;
+
+/// <summary>Subtracts a member's sums from whichever pool is in force, and keeps the member out of rounds.</summary>
+/// <param name="Member">As <see cref="MeshNode.SpeaksFor"/> names it.</param>
+public sealed record ExpelFromPool(string Member, string Why) : Operation;
+
+public sealed record ReadmitToPool(string Member) : Operation;
 
 public sealed record AddMember(Member Member) : Operation;
 

@@ -18,6 +18,9 @@ public static class PhaseTable
 {
     public const int Last = 3;
 
+    /// <summary>The phase in which members pool what they learn from feedback.</summary>
+    public const int Pooling = 3;
+
     /// <param name="thresholds">Least experts online of the phases 1 to <see cref="Last"/>.</param>
     public static PhaseStatus Of(int? phase, IReadOnlyList<int> thresholds, int online)
     {

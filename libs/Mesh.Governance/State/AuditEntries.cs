@@ -1,10 +1,8 @@
 using System.Security.Cryptography;
 using Mesh.Governance.Acts;
-using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Ledger.Entries;
-using Mesh.Ledger.Signing;
 using static Mesh.Governance.State.EntryReading;
 
 namespace Mesh.Governance.State;
@@ -17,7 +15,7 @@ internal static class AuditEntries
         var signed = SignedAct.Parse<AuditReport>(entry.Read(GovernanceJson.Default.NoteBody).Note).Of(state.Governed);
         var act = signed.Act;
         entry.RequireId(EntryIds.Audits(act));
-        Require(Signer(signed, act.Router, NodeKind.Router, state.Governed) is not null, ActCode.WrongSignature, $"This report is not signed by a router '{act.Router}' of this mesh.");
+        Require(signed.SignedByNode(act.Router, NodeKind.Router, state.Governed) is not null, ActCode.WrongSignature, $"This report is not signed by a router '{act.Router}' of this mesh.");
         SignedAct.CheckNotAhead<AuditReport>(act.Created / 1000, entry.Time / 1000.0);
         if (state.Audits.TryGetValue(act.Router, out var last))
         {
@@ -34,8 +32,5 @@ internal static class AuditEntries
     /// The node that may have an expert quarantined without a vote: governance itself, once audits have shown a breach. People release the expert as any other. Null: it takes a member.
     /// </summary>
     public static MeshNode? MayQuarantine(GovernanceState state, SignedAct<Proposal> signed) =>
-        signed.Act.Operation is QuarantineExpert(var expert, _) && state.Breaches.ContainsKey(expert.Value) ? Signer(signed, signed.Act.Proposer, NodeKind.Governance, state.Governed) : null;
-
-    private static MeshNode? Signer<T>(SignedAct<T> signed, string name, NodeKind kind, MeshConfiguration configuration) where T : IAct<T> =>
-        configuration.Nodes.FirstOrDefault(n => n.Name == name && n.Kind == kind && signed.Note.IsSignedBy(n.Verifier.As(KeyKind.Note)));
+        signed.Act.Operation is QuarantineExpert(var expert, _) && state.Breaches.ContainsKey(expert.Value) ? signed.SignedByNode(signed.Act.Proposer, NodeKind.Governance, state.Governed) : null;
 }

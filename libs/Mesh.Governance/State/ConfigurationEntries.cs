@@ -114,14 +114,14 @@ internal static class ConfigurationEntries
 
     /// <summary>
     /// The changes that are still in effect are a stack: each was made on top of the one before. Taken back newest first, a field that several of them changed ends as the oldest one found it,
-    /// so it is enough to know what that one found. Quarantines of since then stay.
+    /// so it is enough to know what that one found. Quarantines and expulsions of since then stay.
     /// </summary>
     private static MeshConfiguration AfterHalt(GovernanceState state, string halt)
     {
         var now = state.Governed;
         Require(state.Halts.ContainsKey(halt), ActCode.NotFound, $"There is no halt {halt} that goes on.");
         Require(state.IsUndoPending, ActCode.Conflict, "Nothing is left for this halt to undo.");
-        var routing = Last(state) is [.., var oldest] ? state.History[oldest].Before.Routing : now.Routing;
+        var routing = Last(state) is [.., var oldest] ? LearningChanges.KeepExpelled(state.History[oldest].Before.Routing, now.Routing) : now.Routing;
         var quarantined = routing.Experts.Quarantined.Union(now.Routing.Experts.Quarantined).ToArray();
         return now with { Version = now.Version + 1, Canary = null, Routing = routing with { Experts = routing.Experts with { Quarantined = quarantined } } };
     }

@@ -116,6 +116,9 @@ public sealed record GovernanceState
     public OverrideState FindOverride(string id) =>
         Overrides.TryGetValue(id, out var found) ? found : throw new ActRefusedException(ActCode.NotFound, $"There is no override '{id}'.");
 
+    /// <summary>The proposal of the pool that a round made; null if there is none.</summary>
+    public ProposalState? PoolOf(string round) => Proposals.Values.FirstOrDefault(p => p.Act.Operation is SetPool set && set.Round == round);
+
     /// <summary>How a proposal's votes stand.</summary>
     public Tally Tally(ProposalState proposal) => proposal.IsProven ? new(0, 0, 0, 0) : Approvals.Count(proposal.Tier, proposal.Parties, proposal.Votes, Governed);
 

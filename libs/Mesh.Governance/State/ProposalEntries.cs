@@ -23,7 +23,8 @@ internal static class ProposalEntries
         Require(state.Unfinished.Count < GovernanceState.MostUnfinished, ActCode.TooLarge, $"{GovernanceState.MostUnfinished} proposals wait; withdraw some.");
 
         var row = TierTable.Of(act.Operation);
-        var node = AuditEntries.MayQuarantine(state, signed);
+        var proven = AuditEntries.MayQuarantine(state, signed);
+        var node = proven ?? RoundEntries.MayPropose(state, signed);
         var proposer = node is null ? signed.SignedBy(act.Proposer, configuration) : new Member(node.Name, node.Key, row.Proposers);
         Require(row.MayPropose(proposer), ActCode.WrongRole, $"'{proposer.Name}' may not propose this: it takes the role {string.Join(" or ", row.Proposers).ToLowerInvariant()}.");
         var tier = TierTable.Of(act);
@@ -37,9 +38,10 @@ internal static class ProposalEntries
             Require(state.Locked.ContainsKey(lift.Domain), ActCode.Invalid, "That domain is not read-only.");
         _ = Change.Of(act.Operation, configuration);
         state.RequireOwnKey(act.Operation);
+        RoundEntries.Check(state, act.Operation, isOfGovernance: node is not null);
 
         var review = tier == Tier.DeployMajor ? (long)Math.Ceiling(configuration.Policy.MajorReviewSeconds * 1000) : 0;
-        var proposal = new ProposalState(signed.Hash, act, tier, new(proposer.Name, proposer.PublicKey, MemberChanges.SubjectOf(act.Operation)), state.Size, entry.Time, Math.Max(act.Created * 1000, entry.Time) + review) { Note = body.Note, IsProven = node is not null };
+        var proposal = new ProposalState(signed.Hash, act, tier, new(proposer.Name, proposer.PublicKey, MemberChanges.SubjectOf(act.Operation)), state.Size, entry.Time, Math.Max(act.Created * 1000, entry.Time) + review) { Note = body.Note, IsProven = proven is not null };
         var tally = state.Tally(proposal);
         Require(!tally.IsHopeless, ActCode.NotApproved, $"Nobody could approve this: it takes {tally.Needed} approvers who did not propose it and whom it is not about, and there are {tally.Voters}.");
         return state.With(tally.Needed == 0 ? proposal with { Status = ProposalStatus.Approved, IsDecided = true } : proposal);

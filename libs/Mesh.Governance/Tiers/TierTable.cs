@@ -25,6 +25,9 @@ public static class TierTable
         Routing = new(Tier.DeployMinor, Domain.Routing, true, Role.Deployer),
         // Tried on a share of the sessions, a bad expert would go on with the others.
         Quarantine = new(Tier.DeployMinor, Domain.Experts, false, Role.Deployer, Role.Oncall),
+        Expulsion = Quarantine with { Domain = Domain.Routing },
+        // Its pool comes before the approvers, so not everybody may start one.
+        Round = Sandbox with { Proposers = [Role.Deployer] },
         Experts = new(Tier.DeployMajor, Domain.Experts, true, Role.Deployer),
         Phase = new(Tier.DeployMajor, Domain.Phase, true, Role.Deployer),
         Members = new(Tier.DeployMajor, Domain.Members, false, Role.Admin),
@@ -54,15 +57,17 @@ public static class TierTable
 
     /// <summary>
     /// Whether it is promoted from its canary alone. Phase 0 is not: one expert answers alone on purpose, and gates that compare answers would refuse what people ask for to be safe.
-    /// The same holds for learning less.
+    /// The same holds for learning less, and for going back to an earlier pool.
     /// </summary>
-    public static bool NeedsCanary(Operation operation) => Of(operation).HasCanary && operation is not (SetPhase(0) or SetLearning(LearningMethod.Off) or IgnoreFeedback);
+    public static bool NeedsCanary(Operation operation) => Of(operation).HasCanary && operation is not (SetPhase(0) or SetLearning(LearningMethod.Off) or IgnoreFeedback or SetPool(_, null));
 
     internal static TierRow? Find(Operation operation) => operation switch
     {
         SuggestText => Suggestion,
         EvaluateRouting => Sandbox,
-        SetEnsemble or SetGate or SetLearning or IgnoreFeedback or CountFeedback => Routing,
+        SetEnsemble or SetGate or SetLearning or IgnoreFeedback or CountFeedback or SetPool or ReadmitToPool => Routing,
+        StartRound => Round,
+        ExpelFromPool => Expulsion,
         QuarantineExpert => Quarantine,
         ReleaseExpert or AdmitExpert or RemoveExpert => Experts,
         SetPhase => Phase,

@@ -1,7 +1,11 @@
 using System.Diagnostics;
 using Governance.Workflows.Approval;
 using Governance.Workflows.Deployment;
+using Governance.Workflows.Pooling;
 using Mesh.Governance.Acts;
+using Mesh.Governance.Operations;
+using Mesh.Learning.Pooling;
+using Mesh.Testing.Learning;
 using Mesh.Testing.Sidecars;
 using Xunit.Abstractions;
 
@@ -64,6 +68,22 @@ public abstract class FaultFacts<TFixture>(TFixture fixture, ITestOutputHelper o
         await telling.VoteAsync(hash, VoteChoice.Approve, "ben", "cleo");
         await telling.StatusAsync(hash, "promoted");
         await telling.EndAsync(Stories.Promoted.Steps);
+    }
+
+    /// <summary>Governance dies when the pool is proposed and the round not yet reported. Later the engine runs the round anew, with other sums.</summary>
+    [SkippableFact]
+    public async Task A_round_proposes_one_pool_however_often_it_is_begun()
+    {
+        Skip.If(fixture.Missing is not null, fixture.Missing);
+        var mesh = fixture.Mesh;
+        Assert.Equal(1, await TellAsync(mesh, Stories.All["round"], new Kill(1, [GovernedMesh.Governance], Moment.Written, TimeSpan.Zero)));
+        var before = await mesh.ReplayAsync();
+        var round = before.Proposals.Values.Where(p => p.Act.Operation is StartRound).MaxBy(p => p.Index)!.Hash;
+        mesh.Routers[0].Shares = Pool.Empty.With(Pool.DefaultMember, Contribution.Of(MemberLessons.Of(0)));
+        var again = await mesh.Workflows.ScheduleNewWorkflowAsync(nameof(RoundWorkflow), $"again-{round}", round);
+        await mesh.EventuallyAsync(async () => await mesh.Workflows.GetWorkflowStateAsync(again) is { IsWorkflowCompleted: true }, () => "the round has run again");
+        Assert.Equal(before.Find(round).Reason, (await mesh.Workflows.GetWorkflowStateAsync(again))!.ReadOutputAs<string>());
+        Assert.Equal(before.Size, (await mesh.ReplayAsync()).Size);
     }
 
     /// <summary>As daprd 1.16 does when it loses the timer or the reminder of a workflow: there a call is enough.</summary>
@@ -143,6 +163,7 @@ public abstract class FaultFacts<TFixture>(TFixture fixture, ITestOutputHelper o
             await Stories.Promoted.TellAsync(change);
             await change.EndAsync(Stories.Promoted.Steps);
         }
+        await story.PrepareAsync(mesh);
         using var telling = await Telling.BeginAsync(mesh, plan);
         await story.TellAsync(telling);
         await telling.EndAsync(story.Steps);

@@ -3,12 +3,18 @@ using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
+using Mesh.Learning.Pooling;
+using Mesh.Testing.Learning;
 
 namespace Governance.Workflows.Tests.Faults;
 
 /// <param name="Steps">The ids of its entries, hashes by the order of their appearance.</param>
 /// <param name="HasWorkflow">Whether a workflow carries it on.</param>
-internal sealed record Story(IReadOnlyList<string> Steps, Func<Telling, Task> TellAsync, bool HasWorkflow = true);
+internal sealed record Story(IReadOnlyList<string> Steps, Func<Telling, Task> TellAsync, bool HasWorkflow = true)
+{
+    /// <summary>Brings the mesh to where the story begins.</summary>
+    public Func<GovernedMesh, Task> PrepareAsync { get; init; } = _ => Task.CompletedTask;
+}
 
 /// <summary>What people do in a governed mesh, and how it must end, whoever dies meanwhile.</summary>
 internal static class Stories
@@ -30,6 +36,7 @@ internal static class Stories
         ["evaluation"] = new(["proposal/#0", "report/#0/evaluation"], EvaluationAsync),
         ["halt"] = new(["halt/#0", "configuration/halt/#0", "report/#0/effect", "resume/#1", "report/#0/resumed"], HaltAsync),
         ["self"] = new(["self/#0/observe", "self/#0/analyse", "self/#0/propose"], SelfAsync, HasWorkflow: false),
+        ["round"] = new(["proposal/#0", "report/#0/round", .. Promoted.Steps.Select(step => step.Replace("#0", "#1"))], RoundAsync) { PrepareAsync = EnterPoolingAsync },
     };
 
     /// <summary>A minor change that was not there before.</summary>
@@ -114,6 +121,30 @@ internal static class Stories
         await telling.RecordAsync(run, "observe");
         Assert.Equal(stands, await telling.StepsAsync(run));
         Assert.Equal(before, await telling.ConfigurationAsync());
+    }
+
+    /// <summary>Governance collects the router's sums and proposes their pool once; people approve it, and it runs.</summary>
+    private static async Task RoundAsync(Telling telling)
+    {
+        var shared = telling.Mesh.Routers[0].Shares = Pool.Empty.With(Pool.DefaultMember, Contribution.Of(MemberLessons.Of((int)(await telling.ConfigurationAsync()).Version)));
+        var round = await telling.ProposeAsync("ada", new StartRound());
+        await telling.UntilAsync(round, shown => shown.TryGetProperty("outcome", out _), "is reported");
+        var state = await telling.Mesh.ReplayAsync();
+        Assert.EndsWith("Took part: local.", state.Find(round).Reason);
+        await telling.VoteAsync(state.PoolOf(round)!.Hash, VoteChoice.Approve, "ben", "cleo");
+        await telling.StatusAsync(state.PoolOf(round)!.Hash, "promoted");
+        var (pool, stored) = ((await telling.ConfigurationAsync()).Routing.Learning!.Pool, Array.Empty<byte>());
+        await telling.Mesh.EventuallyAsync(async () => (stored = await telling.Mesh.Http.GetByteArrayAsync($"/governance/artifacts/{pool}")).Length > 0, () => "the pool is given");
+        Assert.Equal(PoolFormat.Write(shared), stored);
+    }
+
+    private static async Task EnterPoolingAsync(GovernedMesh mesh)
+    {
+        using var telling = await Telling.BeginAsync(mesh);
+        if ((await telling.ConfigurationAsync()).Routing.Phase == 3)
+            return;
+        await ApprovedAsync(telling, new SetPhase(3), "promoted");
+        await telling.EndAsync(Promoted.Steps);
     }
 
     private static async Task ApprovedAsync(Telling telling, Operation operation, string end)

@@ -6,7 +6,9 @@ using Mesh.Governance.Canaries;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Governance.Http.Pooling;
 using Mesh.Governance.Members;
+using Mesh.Learning.Pooling;
 using Mesh.Ledger.Checkpoints;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -21,7 +23,7 @@ namespace Governance.Workflows.Tests.Faults;
 /// A node of the mesh, real as a witness and in what it runs, that answers as a router does: sessions of a canary are counted, and a candidate with
 /// <see cref="Bad"/> as its <c>k</c> fails them all.
 /// </summary>
-internal sealed class TestRouter : ICanaryReport, IAsyncDisposable
+internal sealed class TestRouter : ICanaryReport, IContributor, IAsyncDisposable
 {
     public const int Bad = 13;
     public const string ApiKey = "sk-mesh-a-test";
@@ -38,7 +40,7 @@ internal sealed class TestRouter : ICanaryReport, IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
         builder.Configuration.AddInMemoryCollection([new("Mesh:Data", data), new("Mesh:Instance", name), new("Mesh:Governance:Enabled", "true")]);
-        builder.Services.AddSingleton<ICanaryReport>(this);
+        builder.Services.AddSingleton<ICanaryReport>(this).AddSingleton<IContributor>(this);
         builder.AddMeshNode(kind);
         _app = builder.Build();
         _app.Use(ListenAsync);
@@ -51,6 +53,9 @@ internal sealed class TestRouter : ICanaryReport, IAsyncDisposable
 
     /// <summary>Sessions end and are not counted: no canary is decided.</summary>
     public bool IsBlind { get; set; }
+
+    /// <summary>What it gives in a round of learning; null: nothing.</summary>
+    public Pool? Shares { get; set; }
 
     /// <summary>It is asked to cosign so many entries: they are in the store, and no majority has seen them.</summary>
     public event Action<long>? Written;
@@ -78,6 +83,8 @@ internal sealed class TestRouter : ICanaryReport, IAsyncDisposable
         lock (_gate)
             (_run, _canary) = (run, null);
     }
+
+    public Pool? Contribute(LearningSettings? settings) => Shares;
 
     public JsonNode? Report()
     {

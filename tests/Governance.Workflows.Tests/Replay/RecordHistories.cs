@@ -18,6 +18,7 @@ public sealed class RecordHistories
         await using var mesh = await GovernedMesh.StartAsync(new DaprdProcesses(hasScheduler: true), recording);
         foreach (var (name, story) in Stories.All)
         {
+            await story.PrepareAsync(mesh);
             recording.Prefix = name + ".";
             using var telling = await Telling.BeginAsync(mesh);
             await story.TellAsync(telling);

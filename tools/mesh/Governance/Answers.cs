@@ -21,8 +21,9 @@ internal sealed record ProposalAnswer(
 {
     public string Kind => Operation.ValueKind == JsonValueKind.Object && Operation.TryGetProperty("kind", out var kind) ? kind.GetString() ?? "?" : "?";
 
-    /// <summary>Whether nothing more becomes of it; a text or an evaluation ends with its approval.</summary>
-    public bool IsOver => Status is "rejected" or "expired" or "withdrawn" or "promoted" or "undone" or "failed" || (Status == "approved" && Kind is ("suggest_text" or "evaluate_routing"));
+    /// <summary>Whether nothing more becomes of it; a text or an evaluation ends with its approval, a round with its report.</summary>
+    public bool IsOver => Status is "rejected" or "expired" or "withdrawn" or "promoted" or "undone" or "failed"
+        || (Status == "approved" && (Kind is "suggest_text" or "evaluate_routing" || (Kind == "start_round" && Outcome is not null)));
 
     public bool IsGood => Status is "promoted" or "approved" or "deploying" or "open";
 }
@@ -57,6 +58,18 @@ internal sealed record StatusAnswer(
     string Mesh, long Version, string Lease, QuorumAnswer Quorum, IReadOnlyList<NodeAnswer> Nodes, IReadOnlyList<HaltAnswer> Halts,
     double? LeaseRemainingMs = null, PhaseAnswer? Phase = null, IReadOnlyList<LockAnswer>? Locked = null);
 
+/// <param name="History">Newest first.</param>
+internal sealed record HistoryAnswer(IReadOnlyList<VersionAnswer> History);
+
+internal sealed record VersionAnswer(ConfigurationAnswer Before, ConfigurationAnswer After);
+
+/// <summary>As much of a configuration as says which pool is in force.</summary>
+internal sealed record ConfigurationAnswer(RoutingAnswer Routing);
+
+internal sealed record RoutingAnswer(LearningAnswer? Learning = null);
+
+internal sealed record LearningAnswer(string? Pool = null);
+
 internal sealed record ArtifactAnswer(string Hash);
 
 /// <param name="Progress">Share of the model that is downloaded or loaded, 0 to 1.</param>
@@ -71,6 +84,7 @@ internal sealed record ExpertsAnswer(IReadOnlyList<ExpertAnswer> Experts);
 [JsonSerializable(typeof(DryRunAnswer))]
 [JsonSerializable(typeof(ProposedAnswer))]
 [JsonSerializable(typeof(StatusAnswer))]
+[JsonSerializable(typeof(HistoryAnswer))]
 [JsonSerializable(typeof(ArtifactAnswer))]
 [JsonSerializable(typeof(ExpertsAnswer))]
 [JsonSerializable(typeof(MachinesAnswer))]

@@ -4,6 +4,7 @@ import { settings } from "./settings.js";
 
 const apiKey = { id: "key", label: "API key's name", maxLength: 64 };
 const name = { label: "Expert", list: "known-experts", required: true, maxLength: 64 };
+const poolMember = { id: "member", label: "Member of the pool", required: true, maxLength: 63 };
 const period = [{ id: "from", label: "From", type: "datetime-local", required: true }, { id: "until", label: "Until", type: "datetime-local", required: true }];
 const seconds = ({ from, until }) => ({ from: Date.parse(from) / 1000, until: Date.parse(until) / 1000 });
 
@@ -33,6 +34,13 @@ export const forms = {
   },
   ignore_feedback: { label: "Ignore the feedback of a period", fields: period, make: values => ({ kind: "ignore_feedback", ...seconds(values) }) },
   count_feedback: { label: "Count ignored feedback again", fields: period, make: values => ({ kind: "count_feedback", ...seconds(values) }) },
+  start_round: { label: "Start a round of learning together", fields: [], make: () => ({ kind: "start_round" }) },
+  expel_from_pool: {
+    label: "Expel a member from the pool",
+    fields: [poolMember, { id: "why", label: "Why", required: true, maxLength: 2000 }],
+    make: values => ({ kind: "expel_from_pool", ...values }),
+  },
+  readmit_to_pool: { label: "Readmit a member to the pool", fields: [poolMember], make: values => ({ kind: "readmit_to_pool", ...values }) },
   add_member: {
     label: "Add a member",
     fields: [{ id: "key", label: "Verifier key", required: true, maxLength: 300 }, { id: "roles", label: "Roles, with commas", maxLength: 100, placeholder: "approver, oncall" }],

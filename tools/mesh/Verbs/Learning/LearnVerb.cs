@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Tool.Verbs.Governance;
 
 namespace Mesh.Tool.Verbs.Learning;
 
@@ -9,5 +10,6 @@ internal static class LearnVerb
     {
         LearnStatusVerb.Create(terminal), ExportVerb.Create(terminal), ForgetVerb.Create(terminal), EvaluateVerb.Create(terminal),
         TableVerb.Create(terminal), CompareVerb.Create(terminal),
+        PoolVerbs.Round(terminal), PoolVerbs.Undo(terminal), PoolVerbs.Expel(terminal), PoolVerbs.Readmit(terminal),
     };
 }

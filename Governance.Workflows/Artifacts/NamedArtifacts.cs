@@ -1,0 +1,17 @@
+using Mesh.Governance.Operations;
+using Mesh.Governance.State;
+
+namespace Governance.Workflows.Artifacts;
+
+/// <summary>The artifacts that stay when others make room.</summary>
+internal static class NamedArtifacts
+{
+    /// <summary>What proposals ask for, what is or was in force, and what runs of self-improvement still need.</summary>
+    public static HashSet<string> Of(GovernanceState state)
+    {
+        var asked = state.Proposals.Values.Select(p => (p.Act.Operation as SetGate)?.Hash ?? (p.Act.Operation as SetPool)?.Hash);
+        var configured = state.History.SelectMany(c => new[] { c.Before, c.After }).Append(state.Configuration!).SelectMany(c => new[] { c.Routing.Gate, c.Routing.Learning?.Pool });
+        var running = state.SelfRuns.Values.Where(r => !r.IsEnded).SelectMany(r => r.Steps).Select(s => s.Act.Artifact);
+        return [.. asked.Concat(configured).Concat(running).OfType<string>()];
+    }
+}

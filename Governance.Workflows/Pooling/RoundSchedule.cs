@@ -1,0 +1,55 @@
+using Governance.Workflows.Hosting;
+using Governance.Workflows.Ledger;
+using Governance.Workflows.Proposals;
+using Mesh.Governance.Acts;
+using Mesh.Governance.Http;
+using Mesh.Governance.Members;
+using Mesh.Governance.Operations;
+using Mesh.Governance.Phases;
+using Mesh.Governance.State;
+using Microsoft.Extensions.Options;
+
+namespace Governance.Workflows.Pooling;
+
+/// <summary>Starts a round once in every <see cref="ServiceOptions.RoundInterval"/>.</summary>
+internal sealed partial class RoundSchedule(
+    GovernanceLedger ledger, ProposalOffice proposals, IMeshNode node, IOptions<ServiceOptions> options, TimeProvider time, ILogger<RoundSchedule> log) : BackgroundService
+{
+    private static readonly TimeSpan Look = TimeSpan.FromSeconds(5);
+
+    /// <summary>The proposal is the same throughout an interval, so a restart or a second process starts no second round. Null: none is due.</summary>
+    /// <param name="now">Unix time in seconds.</param>
+    public static Proposal? Due(GovernanceState state, string governance, long now, TimeSpan interval)
+    {
+        var (configuration, seconds) = (state.Configuration!, (long)interval.TotalSeconds);
+        var members = configuration.Nodes.Where(n => n.Kind == NodeKind.Router).Select(n => n.SpeaksFor).Distinct().Count(m => configuration.Routing.Learning?.HasExpelled(m) != true);
+        if (seconds == 0 || configuration.Routing.Phase != PhaseTable.Pooling || members < 2 || state.IsHalted)
+            return null;
+        var start = now - now % seconds;
+        return state.Proposals.Values.Any(p => p is { Act.Operation: SetPool, IsClosed: false } || (p.Act.Operation is StartRound && p.Received >= start * 1000))
+            ? null
+            : new(configuration.Mesh, governance, new StartRound(), "A round is due.", start, start + 2 * seconds, $"{start:x16}");
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        await ledger.Opened.WaitAsync(stoppingToken);
+        using var timer = new PeriodicTimer(Look, time);
+        string? last = null;
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+            try
+            {
+                if (Due(ledger.State, node.Name, time.GetUtcNow().ToUnixTimeSeconds(), options.Value.RoundInterval) is { } act && node.Sign(SignedAct.TextOf(act)) is { } note)
+                    await proposals.ProposeAsync(note.ToString(), stoppingToken);
+                last = null;
+            }
+            catch (Exception fault) when (!stoppingToken.IsCancellationRequested)
+            {
+                if (fault.Message != last)
+                    LogNotStarted(last = fault.Message);
+            }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "A round of learning is due and could not be started. It is tried again: {Fault}")]
+    private partial void LogNotStarted(string fault);
+}
