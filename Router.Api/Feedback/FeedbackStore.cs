@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Mesh.Learning.Lessons;
 using Router.Api.Errors;
@@ -36,6 +37,18 @@ internal sealed class FeedbackStore(IConfiguration configuration) : IDisposable
         }
     }
 
+    /// <summary>Oldest first. A slow reader holds up nobody who writes.</summary>
+    /// <param name="isMeant">Gets a line's person, completion and time.</param>
+    public async IAsyncEnumerable<string> ReadAsync(Func<string, string, DateTimeOffset, bool> isMeant, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        if (!File.Exists(FilePath))
+            yield break;
+        using var reader = new StreamReader(new FileStream(FilePath, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+        while (await reader.ReadLineAsync(cancellationToken) is { } line)
+            if (Holds(line, isMeant) == true)
+                yield return line;
+    }
+
     /// <summary>Writes the file anew without some lines, and returns how many they were. A crash leaves the old file or the new one.</summary>
     /// <param name="isMeant">Gets a line's person, completion and time.</param>
     public async Task<int> RemoveAsync(Func<string, string, DateTimeOffset, bool> isMeant, CancellationToken cancellationToken)
@@ -49,8 +62,9 @@ internal sealed class FeedbackStore(IConfiguration configuration) : IDisposable
             await using (var file = File.Create(made))
             {
                 await using var writer = new StreamWriter(file, leaveOpen: true) { NewLine = "\n" };
+                // A line that a crash cut off goes too: nobody can read it, and it may be this person's.
                 await foreach (var line in File.ReadLinesAsync(FilePath, cancellationToken))
-                    if (Goes(line, isMeant))
+                    if (Holds(line, isMeant) != false)
                         removed++;
                     else
                         await writer.WriteLineAsync(line);
@@ -80,8 +94,8 @@ internal sealed class FeedbackStore(IConfiguration configuration) : IDisposable
         return last[0] == '\n' ? [] : [(byte)'\n'];
     }
 
-    /// <summary>A line that a crash cut off goes too: nobody can read it, and it may be this person's.</summary>
-    private static bool Goes(string line, Func<string, string, DateTimeOffset, bool> isMeant)
+    /// <summary>Null for what is no line of feedback.</summary>
+    private static bool? Holds(string line, Func<string, string, DateTimeOffset, bool> isMeant)
     {
         try
         {
@@ -91,7 +105,7 @@ internal sealed class FeedbackStore(IConfiguration configuration) : IDisposable
         }
         catch (Exception fault) when (fault is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            return true;
+            return null;
         }
     }
 }

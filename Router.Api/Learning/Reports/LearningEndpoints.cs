@@ -23,6 +23,8 @@ internal static class LearningEndpoints
             .Describe<TrafficEvaluation>("Learning", "How often past answers would have been liked with and without learning, and without some feedback." + Query);
         app.MapGet("/mesh/learning/feedback", ExportAsync).Produces<string>(contentType: "application/x-ndjson")
             .Describe("Learning", "The caller's feedback as it is learned from, a JSON object a line." + Query);
+        app.MapGet("/mesh/feedback", ExportTextsAsync).Produces<string>(contentType: "application/x-ndjson")
+            .Describe("Learning", "The caller's feedback as this router took it, with its texts, a JSON object a line." + Query);
         app.MapDelete("/mesh/learning/feedback", ForgetAsync).Describe<Forgotten>("Learning", "Removes the caller's feedback, and what was learned from it." + Query);
         app.MapSwarm();
     }
@@ -34,7 +36,7 @@ internal static class LearningEndpoints
     {
         var choice = FeedbackChoice.Read(context, otherwise: null);
         await RefreshAsync(book, context.RequestAborted);
-        return TypedResults.Json(reports.Evaluate(context.Request.Query.Count == 0 ? null : choice.Holds, context.RequestAborted), LearningJson.Default.TrafficEvaluation);
+        return TypedResults.Json(reports.Evaluate(context.Request.Query.Count == 0 ? null : choice, context.RequestAborted), LearningJson.Default.TrafficEvaluation);
     }
 
     private static async Task ExportAsync(HttpContext context, LessonBook book)
@@ -47,6 +49,14 @@ internal static class LearningEndpoints
             await JsonSerializer.SerializeAsync(context.Response.Body, lesson, LearningJson.Default.Lesson, context.RequestAborted);
             await context.Response.Body.WriteAsync(NewLine, context.RequestAborted);
         }
+    }
+
+    private static async Task ExportTextsAsync(HttpContext context, FeedbackStore file)
+    {
+        var choice = FeedbackChoice.Read(context, FeedbackChoice.CallerOf(context));
+        context.Response.ContentType = "application/x-ndjson";
+        await foreach (var line in file.ReadAsync(choice.Holds, context.RequestAborted))
+            await context.Response.WriteAsync(line + "\n", context.RequestAborted);
     }
 
     private static async Task<JsonHttpResult<Forgotten>> ForgetAsync(HttpContext context, Teacher teacher, FeedbackStore file)

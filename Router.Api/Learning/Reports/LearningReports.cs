@@ -49,20 +49,24 @@ internal sealed class LearningReports(LessonBook book, Regressions regressions, 
 
     /// <param name="leftOut">The lessons that a candidate would not learn from; null for no candidate.</param>
     /// <exception cref="ApiException">429: another evaluation runs. It takes a core for seconds.</exception>
-    public TrafficEvaluation Evaluate(Func<Lesson, bool>? leftOut, CancellationToken cancellationToken)
+    public TrafficEvaluation Evaluate(FeedbackChoice? leftOut, CancellationToken cancellationToken)
     {
         if (Interlocked.Exchange(ref _isEvaluating, 1) == 1)
             throw ApiErrors.Busy("Another evaluation is running. Please try again later.", TimeSpan.FromSeconds(5));
         try
         {
             var lessons = Regressions.Counted(book.Lessons, sessions.Peek(null, null).Current.Learning);
+            List<Lesson> judging = [.. lessons.Where(Judges)];
             return new(
-                PastTraffic.AsAnswered(lessons), PastTraffic.GateAlone(lessons), PastTraffic.Regression(lessons, _ => true, cancellationToken),
-                leftOut is null ? null : PastTraffic.Regression(lessons, lesson => !leftOut(lesson), cancellationToken));
+                PastTraffic.AsAnswered(judging), PastTraffic.GateAlone(judging), PastTraffic.Regression(lessons, _ => true, Judges, cancellationToken),
+                leftOut is null ? null : PastTraffic.Regression(lessons, lesson => !leftOut.Holds(lesson), Judges, cancellationToken));
         }
         finally
         {
             Volatile.Write(ref _isEvaluating, 0);
         }
+
+        // Who is doubted does not judge their own case. A period does, as often nothing came after it.
+        bool Judges(Lesson lesson) => leftOut?.Person is null || !leftOut.Holds(lesson);
     }
 }

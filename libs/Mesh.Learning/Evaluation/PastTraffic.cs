@@ -31,9 +31,10 @@ public static class PastTraffic
 
     /// <summary>The regression, judged on each lesson with what it could have learned before that one (progressive validation, in 20 steps).</summary>
     /// <param name="teaches">The lessons that it may learn from.</param>
-    public static Estimate? Regression(IReadOnlyList<Lesson> lessons, Func<Lesson, bool> teaches, CancellationToken cancellationToken)
+    /// <param name="judges">The lessons that it is judged by.</param>
+    public static Estimate? Regression(IReadOnlyList<Lesson> lessons, Func<Lesson, bool> teaches, Func<Lesson, bool> judges, CancellationToken cancellationToken)
     {
-        var judged = Judged(lessons);
+        var judged = Judged(lessons, judges);
         var weighed = new List<(double, Lesson)>();
         foreach (var block in judged.Chunk(Math.Max(1, (judged.Count + Blocks - 1) / Blocks)))
         {
@@ -56,7 +57,8 @@ public static class PastTraffic
     }
 
     /// <summary>An answer of one expert that was asked for by name was no choice.</summary>
-    private static List<int> Judged(IReadOnlyList<Lesson> lessons) => [.. Enumerable.Range(0, lessons.Count).Where(i => lessons[i].Decision.Parts.Count > 1).TakeLast(MostJudged)];
+    private static List<int> Judged(IReadOnlyList<Lesson> lessons, Func<Lesson, bool>? judges = null) =>
+        [.. Enumerable.Range(0, lessons.Count).Where(i => lessons[i].Decision.Parts.Count > 1 && judges?.Invoke(lessons[i]) != false).TakeLast(MostJudged)];
 
     /// <summary>The interval is Wilson's, for the effective number of lessons.</summary>
     private static Estimate? Of(IEnumerable<(double Weight, Lesson Lesson)> weighed)

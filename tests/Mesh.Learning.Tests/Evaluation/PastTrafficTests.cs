@@ -14,18 +14,18 @@ public sealed class PastTrafficTests
     public void Traffic_that_explored_tells_what_other_ways_of_choosing_would_have_got(int seed)
     {
         var lessons = Traffic(seed, spread: 1);
-        var (answered, gate, learned) = (PastTraffic.AsAnswered(lessons)!, PastTraffic.GateAlone(lessons)!, PastTraffic.Regression(lessons, _ => true, default)!);
+        var (answered, gate, learned) = (PastTraffic.AsAnswered(lessons)!, PastTraffic.GateAlone(lessons)!, PastTraffic.Regression(lessons, _ => true, _ => true, default)!);
         Assert.Equal(lessons.Average(l => l.Reward > 0 ? 1.0 : 0), answered.Liked, 9);
         Assert.InRange(0.3, gate.Low, gate.High);
         Assert.Equal(1, gate.Coverage, 0.15);
         Assert.True(gate.High < answered.Low && answered.High < learned.Low, $"{gate} {answered} {learned}");
         Assert.InRange(learned.Liked, 0.75, 0.95);
-        Assert.Equal(gate, PastTraffic.Regression(lessons, _ => false, default));
+        Assert.Equal(gate, PastTraffic.Regression(lessons, _ => false, _ => true, default));
     }
 
     [Fact]
     public void Traffic_that_never_tried_the_other_expert_says_so_by_its_coverage() =>
-        Assert.InRange(PastTraffic.Regression(Traffic(1, spread: 0), _ => true, default)!.Coverage, 0, 0.8);
+        Assert.InRange(PastTraffic.Regression(Traffic(1, spread: 0), _ => true, _ => true, default)!.Coverage, 0, 0.8);
 
     [Fact]
     public void Answers_of_an_expert_that_was_named_are_no_choices() =>

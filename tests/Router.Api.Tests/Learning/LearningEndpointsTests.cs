@@ -20,10 +20,12 @@ public sealed class LearningEndpointsTests
         await router.PreferAsync("beta", rounds: 2);
         Assert.NotEqual(before, await router.SelectAsync());
         Assert.Equal(Enumerable.Repeat("bob", 8), (await router.ExportAsync()).Select(l => l.Person));
+        Assert.Equal(File.ReadAllLines(router.FeedbackFile)[4..], (await router.Client.GetStringAsync("/mesh/feedback")).Split('\n')[..^1]);
         Assert.True(await router.StatusAsync() is { Lessons: 12, People: 2, Yours: 8 });
         foreach (var query in (string[])["?person=ann", "?all=true"])
         {
             await RouterHost.ErrorAsync(await router.Client.GetAsync("/mesh/learning/feedback" + query), 403);
+            await RouterHost.ErrorAsync(await router.Client.GetAsync("/mesh/feedback" + query), 403);
             await RouterHost.ErrorAsync(await router.Client.DeleteAsync("/mesh/learning/feedback" + query), 403);
         }
         await RouterHost.ErrorAsync(await router.Client.GetAsync("/mesh/learning/evaluation"), 403);
@@ -33,6 +35,9 @@ public sealed class LearningEndpointsTests
         Assert.All(File.ReadAllLines(router.FeedbackFile), line => Assert.Contains("\"ann\"", line));
 
         Use(keys.Key);
+        await router.RateAsync((await router.AskAsync()).Id, "up");
+        Assert.Contains("\"as_answered\":{", await router.Client.GetStringAsync("/mesh/learning/evaluation?person=ann"));
+        Assert.Contains("\"as_answered\":null", await router.Client.GetStringAsync("/mesh/learning/evaluation?person=client"));
         var first = (await router.ExportAsync("?all=true"))[0];
         Assert.Equal(new(0, 0), await router.ForgetAsync("?person=ann&until=2020-01-01"));
         Assert.Equal(new(1, 1), await router.ForgetAsync($"?all=true&completion_id={first.Answer}"));

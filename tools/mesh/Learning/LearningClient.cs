@@ -33,6 +33,10 @@ internal sealed class LearningClient : IDisposable
     public async Task<string[]> ExportAsync(FeedbackChoice choice, CancellationToken cancellationToken) =>
         (await _router.GetTextAsync(Feedback + choice.Query, cancellationToken)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
+    /// <summary>A JSON object for each piece of feedback as it was sent to this router, oldest first.</summary>
+    public async Task<string[]> ExportTextsAsync(FeedbackChoice choice, CancellationToken cancellationToken) =>
+        (await _router.GetTextAsync("mesh/feedback" + choice.Query, cancellationToken)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
     public async Task<(Forgotten Forgotten, string Json)> ForgetAsync(FeedbackChoice choice, CancellationToken cancellationToken) =>
         Read(await _router.DeleteAsync(Feedback + choice.Query, cancellationToken, Longer), LearningJson.Default.Forgotten);
 

@@ -33,6 +33,7 @@ export async function evaluate(result, period) {
   withBars(rows, 1, ways.map(([, estimate]) => [estimate?.low ?? 0, estimate?.high ?? 0, "var(--accent)"]));
   const doubts = ways.filter(([, estimate]) => doubtOf(estimate)).map(([name, estimate]) => element("p", { className: "doubt", textContent: `${name}: ${doubtOf(estimate)}` }));
   result.append(rows, ...doubts);
+  if (period) result.append(hint("The ratings of that period judge both. If they are false, so is this comparison."));
   return "The estimates are shown.";
 }
 

@@ -48,6 +48,7 @@ internal static class EvaluateVerb
                 terminal.Say($"[yellow]Do not rely on the estimate for {name}: {doubt}[/]");
         if (leftOut is { IsAll: true })
         {
+            terminal.Say($"The ratings of that period judge both. If they are false, so is this comparison.");
             var end = leftOut.Until is { } until ? $" --until {Times.Text(until)}" : "";
             terminal.Say($"To propose it: mesh propose learning --ignore-since {Times.Text(leftOut.Since ?? DateTimeOffset.UnixEpoch)}{end} --reason '...'");
         }

@@ -10,15 +10,16 @@ internal static class ExportVerb
     public static Command Create(Terminal terminal)
     {
         var output = new Option<string?>("--out") { Description = "The file to write. Default: standard output.", HelpName = "file" };
+        var texts = new Option<bool>("--texts") { Description = "The feedback as it was sent to this router instead, with its prompts, answers and comments." };
         var command = new Verb("export", "Writes your feedback as the mesh learns from it, one JSON object a line. Questions are in it as numbers, not as text.",
-            "mesh learn export --out mine.jsonl\nmesh learn export --all --since 7d") { output };
+            "mesh learn export --out mine.jsonl\nmesh learn export --all --since 7d") { output, texts };
         var feedback = new FeedbackOptions(command, terminal);
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             var choice = feedback.Read(arguments);
             using var client = new LearningClient(mesh, arguments);
-            var lines = await client.ExportAsync(choice, cancellationToken);
+            var lines = await (arguments.GetValue(texts) ? client.ExportTextsAsync(choice, cancellationToken) : client.ExportAsync(choice, cancellationToken));
             var file = arguments.GetValue(output);
             if (file is null)
                 Array.ForEach(lines, terminal.Print);
