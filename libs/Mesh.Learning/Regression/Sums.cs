@@ -16,7 +16,7 @@ public sealed class Sums(IEnumerable<KeyValuePair<string, ExpertSums>> experts) 
     /// <summary>Each lesson counts as <see cref="LessonWeights"/> says.</summary>
     public static Sums Of(IReadOnlyList<Lesson> lessons) => Of(lessons, LessonWeights.Of(lessons));
 
-    /// <summary>A lesson is about the expert with the largest share of the answer. Were it split by shares, all would get the same thumbs, and the lead would never change.</summary>
+    /// <summary>A lesson is about the expert with the largest share of the answer. Split by shares, all would get the same thumbs and the lead would stay.</summary>
     /// <param name="weights">One for each lesson, 0 to 1.</param>
     public static Sums Of(IReadOnlyList<Lesson> lessons, IReadOnlyList<double> weights)
     {

@@ -57,7 +57,8 @@ public sealed class ShippedMeshTests
     {
         var (specs, gate) = (ModelCatalog.Read("models", Samples.Root), GateModel.Load(Path.Combine(Samples.Root, "models", "gate.json")));
         using var tokenizer = ModelTokenizer.Load(specs[0].ModelPath);
-        var exchanges = Prompts.Select(prompt => tokenizer.EncodeChat([new("user", prompt.Text)])).Select(tokens => new Exchange(Samples.Text("", 0, tokens), tokens.Length)).ToArray();
+        var exchanges = Prompts.Select(prompt => tokenizer.EncodeChat([new("user", prompt.Text)]))
+            .Select(tokens => new Exchange(Samples.Text("", 0, tokens), tokens.Length)).ToArray();
         var (names, columns) = (specs.Select(spec => spec.Id.Value).ToArray(), new List<Reply[]>());
         foreach (var spec in specs)
             columns.Add(await new Answerer(tokenizer, tokens: 0, cache: null).RunAsync(spec, exchanges, _ => { }, default));

@@ -19,7 +19,8 @@ internal static class Contenders
 
     public static IReadOnlyList<Contender> All { get; } =
     [
-        Gate, Regression, OfSwarm("nearest memories", LearningMethod.Memories), OfSwarm("swarm", LearningMethod.Swarm), OfSwarm("swarm with memories", LearningMethod.SwarmMemories),
+        Gate, Regression,
+        OfSwarm("nearest memories", LearningMethod.Memories), OfSwarm("swarm", LearningMethod.Swarm), OfSwarm("swarm with memories", LearningMethod.SwarmMemories),
         .. Quick.Where(contender => !contender.IsTrained),
     ];
 

@@ -32,7 +32,8 @@ internal sealed class TableMaker(IReadOnlyList<ExpertSpec> specs, ModelTokenizer
     {
         var prompt = tokenizer.EncodeChat([new("user", question.Question)]);
         int[] end = tokenizer.End < 0 ? [] : [tokenizer.End];
-        return new(new(question.Domain, number, number % EvalText.Folds, [.. prompt, .. tokenizer.Encode(question.Answer ?? question.Accept[0]), .. end], Unscored: 1), prompt.Length);
+        int[] tokens = [.. prompt, .. tokenizer.Encode(question.Answer ?? question.Accept[0]), .. end];
+        return new(new(question.Domain, number, number % EvalText.Folds, tokens, Unscored: 1), prompt.Length);
     }
 
     /// <summary>One gate for each fold, which has seen neither that fold, nor the new domain, nor the late expert.</summary>

@@ -44,7 +44,8 @@ public sealed class TableVerbTests : IDisposable
     [InlineData("""{"domain": "verses", "question": "Why?"}""", "line 7")]
     [InlineData("""{"domain": "verses", "question": "Why?", "accept": [null]}""", "line 7")]
     [InlineData("", "no question of the domain 'verses'")]
-    public async Task Wrong_questions_are_refused(string line, string message) => AssertRefused(await RunAsync(_folder.Write("q.jsonl", string.Join('\n', [.. Sums, line])), Models), message);
+    public async Task Wrong_questions_are_refused(string line, string message) =>
+        AssertRefused(await RunAsync(_folder.Write("q.jsonl", string.Join('\n', [.. Sums, line])), Models), message);
 
     [Fact]
     public async Task Missing_files_and_too_few_experts_or_questions_are_refused()

@@ -15,14 +15,16 @@ internal static class CompareVerb
     {
         var path = new Option<string>("--table") { Description = "A file of `mesh learn table`.", DefaultValueFactory = _ => Path.Combine("bench", "learning", "table.json") };
         var newExpert = new Option<string>("--new-expert") { Description = "The expert that comes half-way; the table's last one unless given." };
-        var noise = new Option<int[]>("--noise") { Description = "Per cent of wrong thumbs; a table for each.", AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => [0, 10, 30] };
+        var noise = new Option<int[]>("--noise") { Description = "Per cent of wrong thumbs.", AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => [0, 10, 30] };
         var answers = new Option<int>("--answers") { Description = "Answers that people judge before the new expert comes, and again after it.", DefaultValueFactory = _ => 100 };
         var thumbs = new Option<Thumbs>("--thumbs") { Description = "Which thumbs people give.", DefaultValueFactory = _ => Thumbs.Both };
         var tied = new Option<bool>("--tied") { Description = "On its own domain the gates find the new expert as likely as the best old one." };
         var seeds = new Option<int>("--seeds") { Description = $"Replays of each method, 5 to {MostSeeds}.", DefaultValueFactory = _ => 20 };
         var quick = new Option<bool>("--quick") { Description = "Leave out memories and the swarm, which take most of the time." };
         Corpus.AtLeast(answers, 0);
-        var verb = new Verb("compare", "Compares the ways to learn from feedback on the same replayed traffic. It needs no model.", "mesh learn compare --new-expert unix --noise 10 --tied")
+        var verb = new Verb(
+            "compare", "Compares the ways to learn from feedback on the same replayed traffic. It needs no model.",
+            "mesh learn compare --new-expert unix --noise 10 --tied")
         {
             path, newExpert, noise, answers, thumbs, tied, seeds, quick,
         };
@@ -49,7 +51,8 @@ internal static class CompareVerb
             terminal.Print("Gains, also those by domain, are paired differences from the same gate without feedback; for the evidence alone, from the trained gate.");
             var time = DecisionTime.Of(table, terminal.Clock);
             terminal.Print(string.Create(
-                CultureInfo.InvariantCulture, $"A decision of the regression among {table.Experts.Length} experts takes {time.Decision:f1} us, the embedding {time.Embedding:f1} us more."));
+                CultureInfo.InvariantCulture,
+                $"A decision of the regression among {table.Experts.Length} experts takes {time.Decision:f1} us, the embedding {time.Embedding:f1} us more."));
             return ExitCode.Ok;
         });
         return verb;
@@ -86,5 +89,7 @@ internal static class CompareVerb
     private static string Gain(Outcome outcome, Outcome other, string? domain) => outcome == other ? "" : Cell(outcome.Gain(other, domain), "+0.0;-0.0;0.0");
 
     private static string Cell(Interval share, string format = "0.0") =>
-        double.IsNaN(share.Half) ? "too few" : string.Create(CultureInfo.InvariantCulture, $"{(100 * share.Mean).ToString(format, CultureInfo.InvariantCulture)} ± {100 * share.Half:f1}");
+        double.IsNaN(share.Half)
+            ? "too few"
+            : string.Create(CultureInfo.InvariantCulture, $"{(100 * share.Mean).ToString(format, CultureInfo.InvariantCulture)} ± {100 * share.Half:f1}");
 }
