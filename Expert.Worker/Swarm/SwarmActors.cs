@@ -13,8 +13,11 @@ internal static class SwarmActors
     public static void RegisterSwarm(this ActorRuntimeOptions options)
     {
         foreach (var kind in Enum.GetValues<UnitKind>())
-            options.Actors.RegisterActor<UnitActor>(
-                UnitActors.TypeOf(kind),
-                new ActorRuntimeOptions { ActorIdleTimeout = IdleTimeout, DrainOngoingCallTimeout = options.DrainOngoingCallTimeout, DrainRebalancedActors = options.DrainRebalancedActors });
+            options.Actors.RegisterActor<UnitActor>(UnitActors.TypeOf(kind), new ActorRuntimeOptions
+            {
+                ActorIdleTimeout = IdleTimeout,
+                DrainOngoingCallTimeout = options.DrainOngoingCallTimeout,
+                DrainRebalancedActors = options.DrainRebalancedActors,
+            });
     }
 }

@@ -46,10 +46,14 @@ public sealed class SwarmTests
         {
             // The thumbs come together, so their lessons and the divisions that they cause are under way at the kill.
             (string Id, string Vote)[] answers =
-                [(await AskAsync(router, liked), "up"), (await AskAsync(router, disliked), "down"), (await AskAsync(router, "mesh"), "up"), (await AskAsync(router, disliked), "down")];
+            [
+                (await AskAsync(router, liked), "up"), (await AskAsync(router, disliked), "down"),
+                (await AskAsync(router, "mesh"), "up"), (await AskAsync(router, disliked), "down"),
+            ];
             await Task.WhenAll(answers.Select(answer => RateAsync(router, answer.Id, answer.Vote)));
             await Task.WhenAll(victims.Select(victim => mesh.ReplaceAsync(victim, Limit)));
-            await Task.WhenAll(victims.Select(victim => mesh.App.ResourceNotifications.WaitForResourceHealthyAsync(victim, WaitBehavior.WaitOnResourceUnavailable))).WaitAsync(Limit);
+            foreach (var victim in victims)
+                await mesh.App.ResourceNotifications.WaitForResourceHealthyAsync(victim, WaitBehavior.WaitOnResourceUnavailable).WaitAsync(Limit);
             await SettledAsync(router);
         }
 
@@ -134,7 +138,8 @@ public sealed class SwarmTests
     private sealed class SwarmMesh(string sidecar, string models) : MeshFixture(
         $"--Mesh:Sidecar={sidecar}", $"--Mesh:Models={models}", "--Mesh:Governance:Enabled=false",
         "--Mesh:Learning:Method=SwarmMemories", "--Mesh:Learning:AdviceTimeout=00:01:00", "--Mesh:Learning:RefreshInterval=00:00:00.500",
-        $"--Mesh:Swarm:Founders={Founders}", $"--Mesh:Swarm:DivideAt={DivideAt}", $"--Mesh:Swarm:MostAgents={Places}", $"--Mesh:Swarm:Asked={Places}", $"--Mesh:Swarm:Copies={Copies}")
+        $"--Mesh:Swarm:Founders={Founders}", $"--Mesh:Swarm:DivideAt={DivideAt}", $"--Mesh:Swarm:MostAgents={Places}",
+        $"--Mesh:Swarm:Asked={Places}", $"--Mesh:Swarm:Copies={Copies}")
     {
         protected override int ReadyExperts => 2;
     }

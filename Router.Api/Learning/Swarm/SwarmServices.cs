@@ -31,7 +31,8 @@ internal static class SwarmServices
     private static SwarmLearner LearnerOf(LearningMethod method, IServiceProvider provider)
     {
         var deadline = TimeSpan.FromMilliseconds(Math.Max(1, AdviceShare * provider.Options<LearningOptions>().AdviceTimeout.TotalMilliseconds));
-        return new(method, provider.GetRequiredService<ISwarmUnits>(), provider.Options<SwarmOptions>() with { AdviceDeadline = deadline }, provider.GetRequiredService<TimeProvider>());
+        var options = provider.Options<SwarmOptions>() with { AdviceDeadline = deadline };
+        return new(method, provider.GetRequiredService<ISwarmUnits>(), options, provider.GetRequiredService<TimeProvider>());
     }
 
     private static T Options<T>(this IServiceProvider provider) where T : class => provider.GetRequiredService<IOptions<T>>().Value;

@@ -18,7 +18,7 @@ public sealed class HostedUnit(UnitKind kind, IUnitStore store, TimeProvider tim
     private Copy? _copy;
     private long _compared;
 
-    /// <summary>Safe for concurrent use. It ends after the call's <see cref="SwarmOptions.CallDeadline"/>, and not when the caller leaves: what it has loaded serves the next.</summary>
+    /// <summary>Safe for concurrent use. It ends after the call's <see cref="SwarmOptions.CallDeadline"/>, not when the caller leaves.</summary>
     /// <exception cref="ArgumentException">This kind of unit has no such method, or a value is out of range.</exception>
     /// <exception cref="InvalidDataException">The message, or the stored state, cannot be read.</exception>
     public async Task<byte[]> CallAsync(UnitCall call)
