@@ -24,4 +24,10 @@ internal sealed class UnitActor : Actor, IUnitActor
     }
 
     public Task<byte[]> CallAsync(UnitCall call) => _unit.CallAsync(call);
+
+    protected override Task OnDeactivateAsync()
+    {
+        _unit.Dispose();
+        return Task.CompletedTask;
+    }
 }

@@ -9,13 +9,17 @@ namespace Mesh.Swarm.Remote;
 /// One unit in the process that hosts it. It does not rely on an actor runtime for two things. Calls overlap when a caller gives up, so it takes turns itself.
 /// A host is not told that a unit has moved away while its sidecar was dead, so it compares its copy's stamp with the store's.
 /// </summary>
-public sealed class HostedUnit(UnitKind kind, IUnitStore store, TimeProvider time)
+public sealed class HostedUnit(UnitKind kind, IUnitStore store, TimeProvider time) : IDisposable
 {
     /// <summary>An answer waits for advice, so advice comes from a copy that was compared with the store at most so long ago.</summary>
     public static readonly TimeSpan AdviceAge = TimeSpan.FromSeconds(5);
 
+    /// <summary>A unit that nobody calls for so long drops its copy. The next call loads it again.</summary>
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromHours(1);
+
     private readonly SemaphoreSlim _turn = new(1);
-    private Copy? _copy;
+    private volatile Copy? _copy;
+    private ITimer? _idle;
     private long _compared;
 
     /// <summary>Safe for concurrent use. It ends after the call's <see cref="SwarmOptions.CallDeadline"/>, not when the caller leaves.</summary>
@@ -27,6 +31,8 @@ public sealed class HostedUnit(UnitKind kind, IUnitStore store, TimeProvider tim
         await _turn.WaitAsync(deadline.Token);
         try
         {
+            _idle ??= time.CreateTimer(_ => _copy = null, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _idle.Change(IdleTimeout, Timeout.InfiniteTimeSpan);
             return await RunAsync(await UnitAsync(call, deadline.Token), call, deadline.Token);
         }
         finally
@@ -35,16 +41,18 @@ public sealed class HostedUnit(UnitKind kind, IUnitStore store, TimeProvider tim
         }
     }
 
+    public void Dispose() => _idle?.Dispose();
+
     private async Task<object> UnitAsync(UnitCall call, CancellationToken cancellationToken)
     {
-        var isAdvice = call.Method is UnitMethod.Ask or UnitMethod.Recall;
-        if (isAdvice && _copy is { Store.Stamp: not null } && time.GetElapsedTime(_compared) < AdviceAge)
-            return _copy.Unit;
+        var (copy, isAdvice) = (_copy, call.Method is UnitMethod.Ask or UnitMethod.Recall);
+        if (isAdvice && copy is { Store.Stamp: not null } && time.GetElapsedTime(_compared) < AdviceAge)
+            return copy.Unit;
         var stamp = await StampedStore.ReadStampAsync(store, cancellationToken);
         _compared = time.GetTimestamp();
-        if (_copy is null || _copy.Store.Stamp != stamp || (!isAdvice && _copy.Options != call.Options))
-            _copy = Make(new(store, stamp), call.Options);
-        return _copy.Unit;
+        if (copy is null || copy.Store.Stamp != stamp || (!isAdvice && copy.Options != call.Options))
+            _copy = copy = Make(new(store, stamp), call.Options);
+        return copy.Unit;
     }
 
     private Copy Make(StampedStore stamped, SwarmOptions options) => new(stamped, options, kind switch

@@ -11,7 +11,7 @@ public sealed class SwarmActorsTests
     private static readonly string[] Types = ["SwarmBroker", "SwarmAgent", "SwarmShard"];
 
     [Fact]
-    public async Task Idle_units_leave_memory_after_an_hour_and_experts_stay_for_a_day()
+    public async Task A_worker_hosts_the_three_types_with_the_options_of_experts()
     {
         await using var worker = await WorkerApp.StartAsync();
         using var http = new HttpClient { BaseAddress = new(worker.Url) };
@@ -19,10 +19,7 @@ public sealed class SwarmActorsTests
         var config = await http.GetFromJsonAsync<JsonElement>("/dapr/config");
 
         Assert.Equal([ExpertActorContract.ActorType, .. Types], config.GetProperty("entities").EnumerateArray().Select(type => type.GetString()));
-        Assert.StartsWith("24h", config.GetProperty("actorIdleTimeout").GetString());
-        Assert.Equal(
-            Types.Select(type => $"{type} 1h0m0s0ms"),
-            config.GetProperty("entitiesConfig").EnumerateArray().Select(own => $"{own.GetProperty("entities")[0]} {own.GetProperty("actorIdleTimeout")}"));
+        Assert.False(config.TryGetProperty("entitiesConfig", out var own) && own.GetArrayLength() > 0);
     }
 
     [Fact]

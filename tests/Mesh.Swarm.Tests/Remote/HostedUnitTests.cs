@@ -68,6 +68,22 @@ public sealed class HostedUnitTests
     }
 
     [Fact]
+    public async Task An_idle_unit_drops_its_copy_and_loads_it_again()
+    {
+        var shard = ShardOn(Host());
+        await shard.KeepAsync(Memory(1), default);
+        var held = _store.HoldAfterReading("page-0");
+        Assert.Equal(1, await shard.CountAsync(default).WaitAsync(TimeSpan.FromMinutes(1)));
+
+        _time.Advance(HostedUnit.IdleTimeout);
+
+        var loading = shard.CountAsync(default);
+        Assert.False(loading.IsCompleted);
+        held.SetResult();
+        Assert.Equal(1, await loading);
+    }
+
+    [Fact]
     public async Task The_options_of_the_caller_hold_without_a_restart_of_the_host()
     {
         var host = Host();
