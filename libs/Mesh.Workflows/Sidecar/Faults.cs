@@ -11,7 +11,9 @@ internal static class Faults
 
     /// <summary>The sidecar is not there, or the wire to it broke. A closed lock is one of a workflow actor, as daprd 1.16 ends.</summary>
     public static bool IsAway(this RpcException e) =>
-        e.StatusCode == StatusCode.Unavailable || e.Status.DebugException is HttpRequestException or IOException || Says(e, "lock closed");
+        e.StatusCode == StatusCode.Unavailable || e.Status.DebugException is HttpRequestException or IOException || Says(e, "lock closed")
+        // The answer came in the instant of the call's deadline. Another disposed object, as the channel, stays disposed.
+        || e.Status.DebugException is ObjectDisposedException { ObjectName: "System.Net.Http.HttpConnectionResponseContent" };
 
     public static bool IsTaken(this RpcException e) => Says(e, "already exists");
 

@@ -33,6 +33,15 @@ public sealed class ClientRetriesTests
     }
 
     [Fact]
+    public async Task An_answer_that_met_its_deadline_is_asked_for_again_and_a_disposed_channel_is_not()
+    {
+        Assert.Equal("done", await RunAsync([Disposed("System.Net.Http.HttpConnectionResponseContent"), null], waits: true));
+        await Assert.ThrowsAsync<RpcException>(() => RunAsync([Disposed("GrpcChannel")], waits: true));
+
+        static RpcException Disposed(string name) => new(new(StatusCode.Internal, "Error starting gRPC call.", new ObjectDisposedException(name)));
+    }
+
+    [Fact]
     public async Task Its_patience_ends_with_the_fault_itself()
     {
         var began = _time.GetUtcNow();
