@@ -20,7 +20,7 @@ internal sealed class UnitActor : Actor, IUnitActor
     public UnitActor(ActorHost host, SidecarHttp sidecar, TimeProvider time) : base(host)
     {
         var type = host.ActorTypeInfo.ActorTypeName;
-        _unit = new(Enum.GetValues<UnitKind>().Single(kind => UnitActors.TypeOf(kind) == type), new ActorUnitStore(sidecar, type, host.Id.GetId()), time);
+        _unit = new(Enum.GetValues<UnitKind>().Single(kind => UnitActors.TypeOf(kind) == type), new ActorUnitStore(sidecar, type, host.Id.GetId(), time), time);
     }
 
     public Task<byte[]> CallAsync(UnitCall call) => _unit.CallAsync(call);
