@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Dapr.Client;
 using Microsoft.Extensions.Options;
 using Router.Api.Experts;
@@ -36,7 +37,10 @@ internal sealed class DaprLearningStore(DaprClient dapr, IOptions<RegistryOption
     public Task PutAsync<T>(IReadOnlyList<KeyValuePair<string, T>> values, TimeSpan life, CancellationToken cancellationToken) where T : class => WithinAsync(async token =>
     {
         var metadata = new Dictionary<string, string> { ["ttlInSeconds"] = ((long)life.TotalSeconds).ToString(CultureInfo.InvariantCulture) };
-        await dapr.SaveBulkStateAsync(Store, [.. values.Select(v => new SaveStateItem<T>(Key(v.Key), v.Value, etag: null!, metadata: metadata))], token);
+        var writes = values.Select(v => new StateTransactionRequest(
+            Key(v.Key), JsonSerializer.SerializeToUtf8Bytes(v.Value, dapr.JsonSerializerOptions), StateOperationType.Upsert, metadata: metadata));
+        // The client's bulk save does not show the sidecar its API token.
+        await dapr.ExecuteStateTransactionAsync(Store, [.. writes], null, token);
         return true;
     }, cancellationToken);
 
@@ -53,7 +57,7 @@ internal sealed class DaprLearningStore(DaprClient dapr, IOptions<RegistryOption
         catch (Exception fault)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw new LearningStoreException($"The state store '{Store}' does not answer: {fault.Message}", fault);
+            throw new LearningStoreException($"The state store '{Store}' does not answer: {fault.GetBaseException().Message}", fault);
         }
     }
 }

@@ -16,9 +16,12 @@ internal sealed partial class DecisionLog(ILearningStore store, IOptions<Learnin
     /// <summary>Answers that end within this time are one write.</summary>
     private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(100);
 
+    private static readonly TimeSpan LastWrite = TimeSpan.FromSeconds(2);
+
     private readonly BoundedMap<(Decision Decision, DateTimeOffset At)> _recent = new(MostInMemory);
     private readonly Channel<KeyValuePair<string, Decision>> _unwritten =
         Channel.CreateBounded<KeyValuePair<string, Decision>>(new BoundedChannelOptions(MostInMemory) { FullMode = BoundedChannelFullMode.DropOldest });
+    private readonly List<KeyValuePair<string, Decision>> _writing = [];
     private (long Number, int Decisions) _hour;
     private bool _isFailing;
 
@@ -53,15 +56,21 @@ internal sealed partial class DecisionLog(ILearningStore store, IOptions<Learnin
     {
         while (await _unwritten.Reader.WaitToReadAsync(stoppingToken))
         {
-            await Task.Delay(Gathering, time, stoppingToken);
-            await WriteAsync(CancellationToken.None);
+            do
+            {
+                await Task.Delay(_isFailing ? 10 * Gathering : Gathering, time, stoppingToken);
+                await WriteAsync(stoppingToken);
+            }
+            while (_isFailing);
         }
     }
 
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         await base.StopAsync(cancellationToken);
-        await WriteAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // A sidecar that has gone before its router must not hold up the stop.
+        using var deadline = new CancellationTokenSource(LastWrite, time);
+        await WriteAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task<Decision?> LookAsync(string answer, CancellationToken cancellationToken)
@@ -76,9 +85,10 @@ internal sealed partial class DecisionLog(ILearningStore store, IOptions<Learnin
     {
         try
         {
-            while (Take() is { Count: > 0 } decisions)
+            while (Take())
             {
-                await store.PutAsync(decisions, options.Value.FeedbackWindow, cancellationToken);
+                await store.PutAsync(_writing, options.Value.FeedbackWindow, cancellationToken);
+                _writing.Clear();
                 _isFailing = false;
             }
         }
@@ -90,16 +100,16 @@ internal sealed partial class DecisionLog(ILearningStore store, IOptions<Learnin
         }
     }
 
-    private List<KeyValuePair<string, Decision>> Take()
+    /// <summary>What a write that failed has left is part of the next.</summary>
+    private bool Take()
     {
-        var decisions = new List<KeyValuePair<string, Decision>>();
-        while (decisions.Count < MostInOneWrite && _unwritten.Reader.TryRead(out var decision))
-            decisions.Add(decision);
-        return decisions;
+        while (_writing.Count < MostInOneWrite && _unwritten.Reader.TryRead(out var decision))
+            _writing.Add(decision);
+        return _writing.Count > 0;
     }
 
     private static string KeyOf(string answer) => "decision-" + answer;
 
-    [LoggerMessage(LogLevel.Warning, "Feedback on the newest answers can be learned from only at this router, until it stops: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Feedback on the newest answers counts only at this router, until their decisions are stored: {Reason}")]
     private partial void LogUnwritten(string reason);
 }

@@ -21,6 +21,9 @@ public abstract class SidecarProcesses(bool comesBack) : IAsyncDisposable
 
     public int GrpcPort => _grpc ??= NextPort();
 
+    /// <summary>What callers of the sidecar's API have to show, as under AppHost; empty asks for nothing.</summary>
+    public string ApiToken { get; init; } = "";
+
     /// <summary>Of its processes; the one that serves the API is the first.</summary>
     public abstract IReadOnlyList<string> Names { get; }
 
@@ -67,7 +70,7 @@ public abstract class SidecarProcesses(bool comesBack) : IAsyncDisposable
     protected int NextPort() => _ports.Dequeue();
 
     protected void Start(string name, string program, IEnumerable<string> arguments, string? lastWords = null) =>
-        _processes.Add(name, new(program, arguments, Folder, [new("DAPR_HOST_IP", "127.0.0.1"), .. Environment], comesBack, lastWords));
+        _processes.Add(name, new(program, arguments, Folder, [new("DAPR_HOST_IP", "127.0.0.1"), new("DAPR_API_TOKEN", ApiToken), .. Environment], comesBack, lastWords));
 
     /// <summary>What its components read there.</summary>
     protected virtual IReadOnlyDictionary<string, string> Environment => new Dictionary<string, string>();

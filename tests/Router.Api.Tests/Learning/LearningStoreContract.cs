@@ -1,3 +1,4 @@
+using Mesh.Learning.Choices;
 using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Options;
 using Router.Api.Experts;
@@ -24,7 +25,10 @@ public abstract class LearningStoreContract : StateStoreTest
 
         var decision = LessonBookTests.LessonOf("a").Decision;
         await store.PutAsync([KeyValuePair.Create("d1", decision), KeyValuePair.Create("d2", decision)], TimeSpan.FromHours(1), default);
-        Assert.Equal(decision.Parts, (await Store("one").ReadAsync<Mesh.Learning.Choices.Decision>("d2", default)).Value!.Parts);
+        Assert.Equal(decision.Parts, (await Store("one").ReadAsync<Decision>("d2", default)).Value!.Parts);
+
+        await store.PutAsync([KeyValuePair.Create("d3", decision)], TimeSpan.FromSeconds(1), default);
+        await LearningRouter.UntilAsync(async () => this is LearningStoreInMemoryTests || (await store.ReadAsync<Decision>("d3", default)).Value is null);
 
         using LessonBook first = new(Store("one")), second = new(Store("one")), stranger = new(Store("other"));
         // The same answers, so the same pages.
@@ -39,9 +43,21 @@ public abstract class LearningStoreContract : StateStoreTest
         new DaprLearningStore(Client, Options.Create(new RegistryOptions()), Options.Create(new LearningOptions { Member = member }), TimeProvider.System);
 }
 
-public sealed class LearningStoreOnTheEmbeddedSidecarTests() : LearningStoreContract(new EmbeddedProcesses(), null);
+public sealed class LearningStoreOnTheEmbeddedSidecarTests() : LearningStoreContract(new EmbeddedProcesses { ApiToken = "token" }, null);
 
-public sealed class LearningStoreOnDaprdTests() : LearningStoreContract(DaprdProcesses.Missing is null ? new DaprdProcesses() : null, DaprdProcesses.Missing);
+public sealed class LearningStoreOnDaprdTests() : LearningStoreContract(DaprdProcesses.Missing is null ? new DaprdProcesses { ApiToken = "token" } : null, DaprdProcesses.Missing);
+
+[Trait("Category", "Long")]
+public sealed class LearningStoreOnRedisTests() : LearningStoreContract(null, DaprdProcesses.Missing ?? StoreServer.MissingFor(StoreServer.Redis))
+{
+    protected override string Server => StoreServer.Redis;
+}
+
+[Trait("Category", "Long")]
+public sealed class LearningStoreOnPostgresTests() : LearningStoreContract(null, DaprdProcesses.Missing ?? StoreServer.MissingFor(StoreServer.Postgres))
+{
+    protected override string Server => StoreServer.Postgres;
+}
 
 public sealed class LearningStoreInMemoryTests() : LearningStoreContract(null, null)
 {

@@ -35,6 +35,17 @@ public sealed class TeacherTests
     }
 
     [Fact]
+    public async Task A_decision_that_the_store_did_not_take_is_written_when_it_is_back()
+    {
+        var (store, refused) = (new MemoryLearningStore(), 0);
+        store.Before = (key, _) => _ = key.StartsWith("decision", StringComparison.Ordinal) && refused++ == 0 ? throw new LearningStoreException("It is away.") : false;
+        await using var router = await LearningRouter.StartAsync(store);
+        var id = (await router.AskAsync()).Id;
+        await LearningRouter.UntilAsync(() => Task.FromResult(store.Values.ContainsKey("decision-" + id)));
+        Assert.Equal(2, refused);
+    }
+
+    [Fact]
     public async Task Decisions_beyond_the_bound_stay_out_of_the_store_and_can_be_rated_at_their_router()
     {
         var store = new MemoryLearningStore();
