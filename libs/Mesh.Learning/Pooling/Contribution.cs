@@ -9,7 +9,7 @@ namespace Mesh.Learning.Pooling;
 public static class Contribution
 {
     /// <summary>For so many whole lessons a member counts at most, for each expert.</summary>
-    public const double Cap = 200;
+    public const double Cap = 500;
 
     /// <summary>The sums of fewer lessons say too much about each of them, and stay at home.</summary>
     public const double LeastLessons = 5;
@@ -40,11 +40,11 @@ public static class Contribution
         sums.Experts.Count > MostExperts ? $"more than {MostExperts} experts"
         : !sums.Experts.Keys.All(name => ExpertId.TryParse(name, out _)) ? "a name that no expert can have"
         : sums.Experts.Values.Any(expert => expert.Weight > Cap) ? "sums above the cap"
-        : !sums.Experts.Values.All(ArePossible) ? "sums that no feedback can give"
+        : sums.Experts.Values.Any(expert => Decompose(expert) is null) ? "sums that no feedback can give"
         : null;
 
     /// <summary>Scaled down as a whole, so that they still say the same.</summary>
-    internal static ExpertSums Capped(ExpertSums sums) => sums.Weight <= Cap ? sums : Scaled(sums, Cap / sums.Weight);
+    private static ExpertSums Capped(ExpertSums sums) => sums.Weight <= Cap ? sums : Scaled(sums, Cap / sums.Weight);
 
     internal static ExpertSums Scaled(ExpertSums sums, double factor) => new([.. sums.Numbers.ToArray().Select(number => (long)Math.Round(number * factor))]);
 
@@ -52,14 +52,14 @@ public static class Contribution
         number + (long)(ExpertSums.One * noise * Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble())))]);
 
     /// <summary>Noise makes sums impossible. They get just enough on the diagonal of A to be possible again, which acts like a larger ridge penalty.</summary>
-    private static ExpertSums Mended(ExpertSums sums)
+    internal static ExpertSums Mended(ExpertSums sums)
     {
         for (var shift = 0L; ; shift += Math.Max(ExpertSums.One / 16, shift / 8))
         {
             var numbers = sums.Numbers.ToArray();
             for (var row = 0; row < Size; row++)
                 numbers[row * (row + 3) / 2] += shift;
-            if (Capped(new(numbers)) is var capped && ArePossible(capped))
+            if (Capped(new(numbers)) is var capped && Decompose(capped) is not null)
                 return capped;
         }
     }
@@ -68,7 +68,8 @@ public static class Contribution
     /// Features and rewards lie between -1 and 1. So no diagonal entry of A is above the weight W, and <c>[A b; b' W]</c> is positive semidefinite: it is at least a sum of
     /// <c>w (x, r)(x, r)'</c>. Cholesky's decomposition tests that.
     /// </summary>
-    private static bool ArePossible(ExpertSums sums)
+    /// <returns>The lower triangular factor; null if the sums are impossible.</returns>
+    internal static double[,]? Decompose(ExpertSums sums)
     {
         var lower = new double[Size + 1, Size + 1];
         for (var row = 0; row <= Size; row++)
@@ -76,13 +77,13 @@ public static class Contribution
             {
                 var rest = row < Size ? sums.A(row, column) : column < Size ? sums.B(column) : sums.Weight;
                 if (row == column && rest > sums.Weight + Rounding)
-                    return false;
+                    return null;
                 for (var k = 0; k < column; k++)
                     rest -= lower[row, k] * lower[column, k];
                 if (row == column && !(rest + Rounding > 0))
-                    return false;
+                    return null;
                 lower[row, column] = row == column ? Math.Sqrt(rest + Rounding) : rest / lower[column, column];
             }
-        return true;
+        return lower;
     }
 }

@@ -36,4 +36,7 @@ public sealed class Pool
     /// <summary>Bit for bit the pool that never had them. Those who are not in it are passed over.</summary>
     public Pool Without(params IEnumerable<string> members) =>
         members.Aggregate(this, (pool, member) => pool.Members.TryGetValue(member, out var sums) ? new(pool.Members.Remove(member), pool.Total.Minus(sums)) : pool);
+
+    /// <summary>The members who have sums for an expert, with those sums.</summary>
+    internal (string Member, ExpertSums Sums)[] Sharing(string expert) => [.. Members.Where(m => m.Value.Experts.ContainsKey(expert)).Select(m => (m.Key, m.Value.Experts[expert]))];
 }

@@ -47,6 +47,22 @@ public sealed class CollectorTests : IClassFixture<PoolingMesh>
             leftOut);
     }
 
+    [Fact]
+    public async Task A_router_that_is_not_in_phase_3_shares_nothing_whatever_governance_thinks()
+    {
+        using var earlier = new PoolingMesh { Phase = 2 };
+        await earlier.InitializeAsync();
+        try
+        {
+            earlier.Nodes["b"].Shares = Of("b");
+            Assert.Contains(new("b", "its router is not in phase 3"), (await earlier.Collector.CollectAsync(Round, earlier.Configuration, default)).LeftOut);
+        }
+        finally
+        {
+            await earlier.DisposeAsync();
+        }
+    }
+
     [Theory]
     [InlineData("b", "a", 0, 403)]
     [InlineData("governance", "b", 0, 400)]

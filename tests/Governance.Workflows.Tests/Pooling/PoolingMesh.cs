@@ -15,11 +15,13 @@ using Microsoft.Extensions.Options;
 
 namespace Governance.Workflows.Tests.Pooling;
 
-/// <summary>Real nodes in phase 3 without the governance program: the routers <c>a</c> to <c>d</c> speak for members of those names, and <c>a2</c> for <c>a</c> too.</summary>
+/// <summary>Real nodes without the governance program: the routers <c>a</c> to <c>d</c> speak for members of those names, and <c>a2</c> for <c>a</c> too.</summary>
 public sealed class PoolingMesh : IAsyncLifetime, IDisposable, IHttpClientFactory
 {
     private readonly TemporaryFolder _data = new();
     private readonly LabLedger _lab = new();
+
+    public int Phase { get; init; } = 3;
 
     public MeshConfiguration Configuration { get; private set; } = null!;
 
@@ -41,7 +43,7 @@ public sealed class PoolingMesh : IAsyncLifetime, IDisposable, IHttpClientFactor
         {
             Mesh = "lab",
             Version = 1,
-            Routing = new() { Phase = 3 },
+            Routing = new() { Phase = Phase },
             Members = [new("ada", _lab.Ada.Verifier.Text, [Role.Admin])],
             Nodes = [.. names.Zip(Ports.Free(names.Length), Node)],
         };

@@ -8,7 +8,7 @@ namespace Mesh.Learning.Tests.Pooling;
 public sealed class PoolTests
 {
     /// <summary>Some below the cap, some above it, one with noise.</summary>
-    private static readonly Sums[] Contributions = [.. Enumerable.Range(0, 5).Select(i => Contribution.Of(MemberLessons.Of(i, 30 + 200 * i), i == 1 ? 1 : 0, new Random(i)))];
+    private static readonly Sums[] Contributions = [.. Enumerable.Range(0, 5).Select(i => Contribution.Of(MemberLessons.Of(i, 30 + 400 * i), i == 1 ? 1 : 0, new Random(i)))];
 
     [Fact]
     public void Expelling_gives_bit_for_bit_the_pool_that_never_had_the_member()

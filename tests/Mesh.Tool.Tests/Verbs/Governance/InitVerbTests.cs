@@ -39,6 +39,15 @@ public sealed class InitVerbTests : IDisposable
     }
 
     [Fact]
+    public async Task A_router_is_named_with_the_member_of_the_pool_that_it_speaks_for()
+    {
+        foreach (var wrong in new[] { "lab", "router-2=lab", "router-1=No Name" })
+            Assert.Equal(ExitCode.Usage, (await _cli.RunAsync([.. _arguments, "--learning-member", wrong])).Code);
+        Assert.Equal(ExitCode.Ok, (await _cli.RunAsync([.. _arguments, "--learning-member", "router-1=lab"])).Code);
+        Assert.Equal("lab", Assert.Single(GenesisFile.Read(Path.Combine(Out, "genesis.json"))!.Configuration.Nodes).SpeaksFor);
+    }
+
+    [Fact]
     public async Task A_node_that_runs_is_asked_for_its_name_and_key()
     {
         using var key = SigningKey.Create("worker-1");

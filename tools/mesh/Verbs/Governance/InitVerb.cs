@@ -22,9 +22,10 @@ internal static class InitVerb
         var name = new Option<string>("--mesh") { Description = "The mesh's name.", Required = true };
         var members = new Option<string[]>("--member") { Description = $"A member: their name, verifier key (`mesh keys new`) and roles ({Roles.All}).", Required = true, HelpName = "name=vkey:role,role" };
         var nodes = new Option<string[]>("--node") { Description = "A node: its name, verifier key (it says it when it starts, and at /chorus/node), kind (router, worker, governance) and address; or the address alone of one that runs, which is asked for the rest.", Required = true, HelpName = "name=vkey:kind[@url]|url" };
+        var speakers = new Option<string[]>("--learning-member") { Description = "The member of the pool that a router speaks for. Default: local.", HelpName = "router=member" };
         var policy = new Option<string?>("--policy") { Description = "JSON with the fields of the policy that differ from the default." };
         var output = new Option<string>("--out") { Description = "The folder for genesis.json, which every node gets, and log.key, which only governance gets.", Required = true };
-        var command = new Verb("init", "Makes the genesis of a mesh: its first people, nodes and rules, and its ledger's key.", Example) { name, members, nodes, policy, output };
+        var command = new Verb("init", "Makes the genesis of a mesh: its first people, nodes and rules, and its ledger's key.", Example) { name, members, nodes, speakers, policy, output };
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             var configuration = new MeshConfiguration
@@ -32,7 +33,8 @@ internal static class InitVerb
                 Mesh = arguments.GetValue(name)!,
                 Version = 1,
                 Members = [.. arguments.GetValue(members)!.Select(Member)],
-                Nodes = await RunningNodes.ReadAsync(terminal, arguments.GetValue(nodes)!, Node, cancellationToken),
+                Nodes = (arguments.GetValue(speakers) ?? []).Aggregate<string, IReadOnlyList<MeshNode>>(
+                    await RunningNodes.ReadAsync(terminal, arguments.GetValue(nodes)!, Node, cancellationToken), Speaking),
                 Policy = arguments.GetValue(policy) is { } file ? ProposePolicy.Read(file, new TierPolicy()) : new(),
             };
             string[] faults = [.. ConfigurationCheck.Faults(configuration), .. Gaps(configuration)];
@@ -66,6 +68,10 @@ internal static class InitVerb
 
     private static Member Member(string text) => Split(text) is var (name, key, rest) && Roles.TryParse(rest, out var roles)
         ? new(name, key, roles) : throw ToolException.Usage($"'{text}' is no member: write name=vkey:role,role with roles of {Roles.All}.");
+
+    private static MeshNode[] Speaking(IReadOnlyList<MeshNode> nodes, string text) => text.Split('=') is [var router, var member] && nodes.Any(node => node.Name == router)
+        ? [.. nodes.Select(node => node.Name == router ? node with { LearningMember = member } : node)]
+        : throw ToolException.Usage($"--learning-member: write router=member with a router that --node names, not '{text}'.");
 
     private static MeshNode Node(string text)
     {

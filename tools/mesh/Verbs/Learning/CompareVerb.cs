@@ -58,7 +58,7 @@ internal static class CompareVerb
         return verb;
     }
 
-    private static T Checked<T>(Func<T> make)
+    internal static T Checked<T>(Func<T> make)
     {
         try
         {
@@ -88,7 +88,7 @@ internal static class CompareVerb
 
     private static string Gain(Outcome outcome, Outcome other, string? domain) => outcome == other ? "" : Cell(outcome.Gain(other, domain), "+0.0;-0.0;0.0");
 
-    private static string Cell(Interval share, string format = "0.0") =>
+    internal static string Cell(Interval share, string format = "0.0") =>
         double.IsNaN(share.Half)
             ? "too few"
             : string.Create(CultureInfo.InvariantCulture, $"{(100 * share.Mean).ToString(format, CultureInfo.InvariantCulture)} ± {100 * share.Half:f1}");

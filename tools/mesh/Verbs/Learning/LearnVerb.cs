@@ -10,6 +10,6 @@ internal static class LearnVerb
     {
         LearnStatusVerb.Create(terminal), ExportVerb.Create(terminal), ForgetVerb.Create(terminal), EvaluateVerb.Create(terminal),
         TableVerb.Create(terminal), CompareVerb.Create(terminal),
-        PoolVerbs.Round(terminal), PoolVerbs.Undo(terminal), PoolVerbs.Expel(terminal), PoolVerbs.Readmit(terminal),
+        PoolVerbs.Round(terminal), PoolVerbs.Undo(terminal), PoolVerbs.Expel(terminal), PoolVerbs.Readmit(terminal), PoisonVerb.Create(terminal),
     };
 }
