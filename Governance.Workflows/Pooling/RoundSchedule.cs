@@ -22,7 +22,8 @@ internal sealed partial class RoundSchedule(
     public static Proposal? Due(GovernanceState state, string governance, long now, TimeSpan interval)
     {
         var (configuration, seconds) = (state.Configuration!, (long)interval.TotalSeconds);
-        var members = configuration.Nodes.Where(n => n.Kind == NodeKind.Router).Select(n => n.SpeaksFor).Distinct().Count(m => configuration.Routing.Learning?.HasExpelled(m) != true);
+        var members = configuration.Nodes.Where(n => n.Kind == NodeKind.Router).Select(n => n.SpeaksFor).Distinct()
+            .Count(m => configuration.Routing.Learning?.HasExpelled(m) != true);
         if (seconds == 0 || configuration.Routing.Phase != PhaseTable.Pooling || members < 2 || state.IsHalted)
             return null;
         var start = now - now % seconds;

@@ -31,7 +31,8 @@ public static class Contribution
     {
         ArgumentOutOfRangeException.ThrowIfNegative(noise);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(noise, MostNoise);
-        var shared = Sums.Of(lessons).Experts.Where(e => e.Value.Weight >= LeastLessons && ExpertId.TryParse(e.Key, out _)).OrderByDescending(e => e.Value.Weight).Take(MostExperts);
+        var shared = Sums.Of(lessons).Experts.Where(e => e.Value.Weight >= LeastLessons && ExpertId.TryParse(e.Key, out _))
+            .OrderByDescending(e => e.Value.Weight).Take(MostExperts);
         return new(shared.Select(e => KeyValuePair.Create(e.Key, Mended(noise == 0 ? e.Value : Noisy(e.Value, noise, random ?? Random.Shared)))));
     }
 

@@ -29,7 +29,9 @@ public sealed class Pool
     public Pool With(string member, Sums contribution)
     {
         var others = Without(member);
-        var fault = !IsName(member) ? "a name that no member can have" : others.Members.Count == MostMembers ? $"more than {MostMembers} members" : Contribution.Fault(contribution);
+        var fault = !IsName(member) ? "a name that no member can have"
+            : others.Members.Count == MostMembers ? $"more than {MostMembers} members"
+            : Contribution.Fault(contribution);
         return fault is null ? new(others.Members.Add(member, contribution), others.Total.Plus(contribution)) : throw new InvalidDataException(fault);
     }
 
@@ -38,5 +40,6 @@ public sealed class Pool
         members.Aggregate(this, (pool, member) => pool.Members.TryGetValue(member, out var sums) ? new(pool.Members.Remove(member), pool.Total.Minus(sums)) : pool);
 
     /// <summary>The members who have sums for an expert, with those sums.</summary>
-    internal (string Member, ExpertSums Sums)[] Sharing(string expert) => [.. Members.Where(m => m.Value.Experts.ContainsKey(expert)).Select(m => (m.Key, m.Value.Experts[expert]))];
+    internal (string Member, ExpertSums Sums)[] Sharing(string expert) =>
+        [.. Members.Where(m => m.Value.Experts.ContainsKey(expert)).Select(m => (m.Key, m.Value.Experts[expert]))];
 }

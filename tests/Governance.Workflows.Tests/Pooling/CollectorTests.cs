@@ -40,10 +40,12 @@ public sealed class CollectorTests : IClassFixture<PoolingMesh>
     {
         (_mesh.Nodes["b"].Shares, _mesh.Nodes["c"].Shares, _mesh.Nodes["d"].Shares) = (Of("a"), null, Pool.Empty.With("d", Sums.Empty));
         var away = _mesh.Configuration.Nodes[1] with { Name = "away", LearningMember = "e" };
-        var (pool, leftOut) = await CollectAsync(_mesh.Configuration with { Nodes = [.. _mesh.Configuration.Nodes, away], Routing = new() { Learning = new() { Expelled = ["a"] } } });
+        var (pool, leftOut) = await CollectAsync(
+            _mesh.Configuration with { Nodes = [.. _mesh.Configuration.Nodes, away], Routing = new() { Learning = new() { Expelled = ["a"] } } });
         Assert.Empty(pool.Members);
         Assert.Equal(
-            [new("a", "expelled"), new("b", "its router speaks for another member"), new("c", "it shares nothing"), new("d", "too little feedback"), new("e", "its router has no address")],
+            [new("a", "expelled"), new("b", "its router speaks for another member"), new("c", "it shares nothing"), new("d", "too little feedback"),
+                new("e", "its router has no address")],
             leftOut);
     }
 

@@ -43,7 +43,8 @@ public sealed class RoundScheduleTests
 
     [Fact]
     public void Pools_that_wait_or_are_in_force_do_not_make_room_for_other_artifacts() => Assert.Equal(
-        ["in force", "waiting"], NamedArtifacts.Of(State(Two with { Routing = new() { Learning = new() { Pool = "in force" } } }, new SetPool("waiting"), ProposalStatus.Open)).Order());
+        ["in force", "waiting"],
+        NamedArtifacts.Of(State(Two with { Routing = new() { Learning = new() { Pool = "in force" } } }, new SetPool("waiting"), ProposalStatus.Open)).Order());
 
     private static Proposal? Due(GovernanceState state, long now) => RoundSchedule.Due(state, "governance", now, TimeSpan.FromDays(1));
 

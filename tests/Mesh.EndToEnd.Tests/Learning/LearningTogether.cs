@@ -64,7 +64,8 @@ public abstract class LearningTogether<TMesh>(TMesh mesh) : IClassFixture<TMesh>
     {
         Assert.True(mesh.App.ResourceNotifications.TryGetCurrentState("router", out var first));
         var settings = first.Snapshot.EnvironmentVariables.Where(v => v is { IsFromSpec: true, Value: not null }).ToDictionary(v => v.Name, v => v.Value!);
-        (settings["ASPNETCORE_URLS"], settings["Mesh__GrpcPort"], settings["Mesh__Instance"], settings["Mesh__Learning__Member"]) = ($"{address}", $"{MeshFixture.FreePort()}", "lab", "lab");
+        (settings["ASPNETCORE_URLS"], settings["Mesh__GrpcPort"], settings["Mesh__Instance"], settings["Mesh__Learning__Member"]) =
+            ($"{address}", $"{MeshFixture.FreePort()}", "lab", "lab");
         var own = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
         var folder = Path.Combine(Checkout.Root, "Router.Api");
         return new("dotnet", [Path.Combine(folder, "bin", own.Parent!.Name, own.Name, "Router.Api.dll")], folder, settings, comesBack: false);
@@ -72,7 +73,8 @@ public abstract class LearningTogether<TMesh>(TMesh mesh) : IClassFixture<TMesh>
 
     private static async Task RateAsync(HttpClient router, string expert, string vote)
     {
-        using var answer = await router.PostAsJsonAsync("/v1/chat/completions", new { model = expert, max_tokens = 1, messages = new[] { new { role = "user", content = Question } } });
+        using var answer = await router.PostAsJsonAsync("/v1/chat/completions",
+            new { model = expert, max_tokens = 1, messages = new[] { new { role = "user", content = Question } } });
         var id = (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString();
         using var rated = await router.PostAsJsonAsync("/mesh/feedback", new { completion_id = id, vote });
         Assert.Equal("yes", rated.Headers.GetValues("x-mesh-learned").Single());
@@ -87,7 +89,8 @@ public abstract class LearningTogether<TMesh>(TMesh mesh) : IClassFixture<TMesh>
         return parts.ToDictionary(part => part.GetProperty("expert").GetString()!, part => part.GetProperty("belief").GetProperty("mean").GetDouble());
     }
 
-    private async Task<JsonElement[]> OpenAsync() => [.. (await mesh.Router.GetFromJsonAsync<JsonElement>("/governance/proposals?status=open")).GetProperty("proposals").EnumerateArray()];
+    private async Task<JsonElement[]> OpenAsync() =>
+        [.. (await mesh.Router.GetFromJsonAsync<JsonElement>("/governance/proposals?status=open")).GetProperty("proposals").EnumerateArray()];
 
     private Task<(int Code, string Said)> RunAsync(params string[] arguments) =>
         MeshTool.RunAsync(mesh.Data, [.. arguments, "--as", "ada", "--reason", "a test", "--url", $"{mesh.Router.BaseAddress}"]);
@@ -109,7 +112,8 @@ public abstract class LearningTogether<TMesh>(TMesh mesh) : IClassFixture<TMesh>
         await _people.PromotedAsync(hash, Limit);
         var version = (await _people.ConfigurationAsync()).Version;
         await MeshFixture.Eventually(
-            async () => (await mesh.Router.GetFromJsonAsync<JsonElement>("/chorus/node")).GetProperty("applied").GetInt64() >= version, "the router has applied the new version", Limit);
+            async () => (await mesh.Router.GetFromJsonAsync<JsonElement>("/chorus/node")).GetProperty("applied").GetInt64() >= version,
+            "the router has applied the new version", Limit);
     }
 }
 

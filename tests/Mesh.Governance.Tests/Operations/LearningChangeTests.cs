@@ -73,7 +73,8 @@ public sealed class LearningChangeTests
     public void No_canary_can_refuse_to_learn_less()
     {
         Assert.All(new Operation[] { new SetLearning(LearningMethod.Off), new IgnoreFeedback(1, 2) }, operation => Assert.False(TierTable.NeedsCanary(operation)));
-        Assert.All(new Operation[] { new SetLearning(LearningMethod.Swarm), new SetLearning(), new CountFeedback(1, 2) }, operation => Assert.True(TierTable.NeedsCanary(operation)));
+        Assert.All(new Operation[] { new SetLearning(LearningMethod.Swarm), new SetLearning(), new CountFeedback(1, 2) },
+            operation => Assert.True(TierTable.NeedsCanary(operation)));
     }
 
     [Fact]

@@ -36,6 +36,7 @@ public sealed class PoolVerbsTests : ServedTests
     public void An_undo_goes_back_and_never_forward(string pools, string? expected)
     {
         var versions = pools.Select(pool => new Tool.Governance.ConfigurationAnswer(new(pool == '.' ? null : new($"{pool}")))).ToArray();
-        Assert.Equal(expected, PoolVerbs.Previous($"{pools[^1]}", [.. versions.Zip(versions.Skip(1), (before, after) => new Tool.Governance.VersionAnswer(before, after)).Reverse()]));
+        Assert.Equal(expected,
+            PoolVerbs.Previous($"{pools[^1]}", [.. versions.Zip(versions.Skip(1), (before, after) => new Tool.Governance.VersionAnswer(before, after)).Reverse()]));
     }
 }

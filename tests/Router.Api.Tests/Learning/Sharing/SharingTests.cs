@@ -100,7 +100,9 @@ public sealed class SharingTests
 
     private string Put(params (string Member, Sums Sums)[] members) => _store.Put(PoolFormat.Write(members.Aggregate(Pool.Empty, (pool, m) => pool.With(m.Member, m.Sums))));
 
-    private Task<LearningRouter> StartAsync(params string[] settings) => LearningRouter.StartAsync(null, builder => builder.Services.AddSingleton<IArtifactSource>(_store), settings);
+    private Task<LearningRouter> StartAsync(params string[] settings) =>
+        LearningRouter.StartAsync(null, builder => builder.Services.AddSingleton<IArtifactSource>(_store), settings);
 
-    private Task AppliedAsync(LearningRouter router) => LearningRouter.UntilAsync(() => Task.FromResult(router.Host.Services.GetRequiredService<RoutingSource>().Applied == _version));
+    private Task AppliedAsync(LearningRouter router) =>
+        LearningRouter.UntilAsync(() => Task.FromResult(router.Host.Services.GetRequiredService<RoutingSource>().Applied == _version));
 }

@@ -25,7 +25,8 @@ internal static class InitVerb
         var speakers = new Option<string[]>("--learning-member") { Description = "The member of the pool that a router speaks for. Default: local.", HelpName = "router=member" };
         var policy = new Option<string?>("--policy") { Description = "JSON with the fields of the policy that differ from the default." };
         var output = new Option<string>("--out") { Description = "The folder for genesis.json, which every node gets, and log.key, which only governance gets.", Required = true };
-        var command = new Verb("init", "Makes the genesis of a mesh: its first people, nodes and rules, and its ledger's key.", Example) { name, members, nodes, speakers, policy, output };
+        var command = new Verb("init", "Makes the genesis of a mesh: its first people, nodes and rules, and its ledger's key.", Example)
+        { name, members, nodes, speakers, policy, output };
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             var configuration = new MeshConfiguration

@@ -12,7 +12,8 @@ internal static class PoolVerbs
 
     public static Command Round(Terminal terminal)
     {
-        var command = new Verb("round", "Has governance collect the members' sums, try them, and put their pool before the approvers.", "mesh learn round --reason 'a new expert' --wait");
+        var command = new Verb("round", "Has governance collect the members' sums, try them, and put their pool before the approvers.",
+            "mesh learn round --reason 'a new expert' --wait");
         ProposalFlow.Attach(command, terminal, Operation (ParseResult _) => new StartRound());
         return command;
     }
@@ -47,7 +48,8 @@ internal static class PoolVerbs
     internal static string? Previous(string pool, IReadOnlyList<VersionAnswer> versions) =>
         versions.LastOrDefault(v => v.After.Routing.Learning?.Pool == pool && v.Before.Routing.Learning?.Pool != pool) is { } first
             ? first.Before.Routing.Learning?.Pool
-            : throw new ToolException(ExitCode.Refused, $"The pool is older than the last {Versions} versions of the configuration. `mesh learn undo --all` goes back to no pool.");
+            : throw new ToolException(ExitCode.Refused,
+                $"The pool is older than the last {Versions} versions of the configuration. `mesh learn undo --all` goes back to no pool.");
 
     private static async Task<string?> PreviousAsync(ProposalContext context)
     {

@@ -18,7 +18,8 @@ internal static class ProposeLearning
     {
         var method = new Option<string?>("--method") { Description = $"What turns feedback into a preference for experts; '{Own}' goes back to each router's setting." };
         method.AcceptOnlyFromAmong([.. Methods.Keys, Own]);
-        var ignore = new Option<string?>("--ignore-since") { Description = $"Feedback from this time on stops counting, which undoes what it taught. {Times.Help}", HelpName = "time" };
+        var ignore = new Option<string?>("--ignore-since")
+        { Description = $"Feedback from this time on stops counting, which undoes what it taught. {Times.Help}", HelpName = "time" };
         var count = new Option<string?>("--count-since") { Description = "Ignored feedback from this time on counts again.", HelpName = "time" };
         var until = new Option<string?>("--until") { Description = "The end of that period. Default: now.", HelpName = "time" };
         var command = new Verb("learning", "Chooses how the mesh learns from feedback, or undoes what the feedback of a period taught.",

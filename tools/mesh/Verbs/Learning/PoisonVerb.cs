@@ -19,7 +19,8 @@ internal static class PoisonVerb
         var path = new Option<string>("--table") { Description = "A file of `mesh learn table`.", DefaultValueFactory = _ => Path.Combine("bench", "learning", "table.json") };
         var thumbs = new Option<int>("--thumbs") { Description = $"Thumbs of each member, 1 to {MostThumbs}; a tenth are wrong.", DefaultValueFactory = _ => 300 };
         var seeds = new Option<int>("--seeds") { Description = $"Rounds of each kind, 5 to {MostSeeds}.", DefaultValueFactory = _ => 40 };
-        var verb = new Verb("poison", "Simulates rounds of ten members, two of whom poison the pool. It needs no model and no mesh.", "mesh learn poison --thumbs 100") { path, thumbs, seeds };
+        var verb = new Verb("poison", "Simulates rounds of ten members, two of whom poison the pool. It needs no model and no mesh.", "mesh learn poison --thumbs 100")
+        { path, thumbs, seeds };
         verb.Does(terminal, (arguments, cancellationToken) =>
         {
             if (arguments.GetValue(thumbs) is < 1 or > MostThumbs || arguments.GetValue(seeds) is < 5 or > MostSeeds)
@@ -27,7 +28,8 @@ internal static class PoisonVerb
             var table = CompareVerb.Checked(() => AnswerTable.Load(arguments.GetValue(path)!));
             var rounds = CompareVerb.Checked(() => new PoisonedRounds(table, arguments.GetValue(thumbs), arguments.GetValue(seeds), cancellationToken));
             terminal.Out.Write(TableOf(rounds, [.. table.Rows.Select(row => row.Domain).Distinct()], cancellationToken));
-            terminal.Print("Per cent of the answers to questions that had no feedback, with 95 % intervals. Differences are paired, from the pooled feedback of the eight honest members.");
+            terminal.Print("Per cent of the answers to questions that had no feedback, with 95 % intervals.");
+            terminal.Print("Differences are paired, from the pooled feedback of the eight honest members.");
             return Task.FromResult(ExitCode.Ok);
         });
         return verb;
@@ -35,14 +37,17 @@ internal static class PoisonVerb
 
     private static Table TableOf(PoisonedRounds rounds, string[] domains, CancellationToken cancellationToken)
     {
-        var (honest, printed) = (rounds.Honest, Consoles.Table("", ["right", "difference", "in the worst domain", "the same without checks and trial", "poisoners left out", "honest left out"]));
+        var honest = rounds.Honest;
+        var printed = Consoles.Table("", ["right", "difference", "in the worst domain", "the same without checks and trial", "poisoners left out", "honest left out"]);
         printed.AddRow("pooled honest feedback", CompareVerb.Cell(honest.Right()));
         printed.AddRow(Row("no feedback", rounds.Gate));
         printed.AddRow(Row("one member alone", rounds.Alone));
         foreach (var (attack, noise) in Enum.GetValues<Attack>().Select(attack => (attack, 0.0)).Concat(Noises.Select(noise => (Attack.None, noise))))
         {
             var outcome = rounds.Run(attack, noise, cancellationToken);
-            var name = noise > 0 ? FormattableString.Invariant($"no attack, noise {noise}") : $"attack: {JsonNamingPolicy.SnakeCaseLower.ConvertName($"{attack}").Replace('_', ' ')}";
+            var name = noise > 0
+                ? FormattableString.Invariant($"no attack, noise {noise}")
+                : $"attack: {JsonNamingPolicy.SnakeCaseLower.ConvertName($"{attack}").Replace('_', ' ')}";
             printed.AddRow([.. Row(name, outcome.Tried), Worst(outcome.Untried), attack == Attack.None ? "" : Share(outcome.PoisonersLeftOut), Share(outcome.HonestLeftOut)]);
         }
         return printed;
