@@ -12,8 +12,8 @@ using Microsoft.Extensions.Logging;
 using Router.Api.Experts;
 using Router.Api.Generation;
 using Router.Api.Learning.Storage;
-using Router.Api.Tests.Learning;
 using Router.Api.Tests.Experts;
+using Router.Api.Tests.Learning;
 
 namespace Router.Api.Tests.Fieldprint;
 

@@ -41,10 +41,8 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
     /// <summary>The answer's id, and the experts' weights in its first token, highest first.</summary>
     public async Task<(string Id, (string Expert, double Weight)[] Weights)> AskAsync(string question = Sum, string model = "mesh", object? mesh = null, double temperature = 0, int? seed = null)
     {
-        var answer = await host.AskAsync("/v1/chat/completions", new
-        {
-            model, temperature, seed, max_tokens = 2, messages = new[] { new { role = "user", content = question } }, mesh = mesh ?? new { trace = true },
-        });
+        var messages = new[] { new { role = "user", content = question } };
+        var answer = await host.AskAsync("/v1/chat/completions", new { model, temperature, seed, max_tokens = 2, messages, mesh = mesh ?? new { trace = true } });
         return (answer.GetProperty("id").GetString()!, WeightsOf(answer.GetProperty("choices")[0].GetProperty("mesh").GetProperty("tokens")[0].GetProperty("votes")));
     }
 
