@@ -60,7 +60,7 @@ public static class PastTraffic
     private static List<int> Judged(IReadOnlyList<Lesson> lessons, Func<Lesson, bool>? judges = null) =>
         [.. Enumerable.Range(0, lessons.Count).Where(i => lessons[i].Decision.Parts.Count > 1 && judges?.Invoke(lessons[i]) != false).TakeLast(MostJudged)];
 
-    /// <summary>The interval is Wilson's, for the effective number of lessons.</summary>
+    /// <summary>The interval is Wilson's, for the effective number of lessons. Answers that are not covered might all have been liked, or none (Manski's bounds).</summary>
     private static Estimate? Of(IEnumerable<(double Weight, Lesson Lesson)> weighed)
     {
         var (count, sum, squares, liked) = (0, 0.0, 0.0, 0.0);
@@ -71,6 +71,7 @@ public static class PastTraffic
         var (share, n) = (liked / sum, sum * sum / squares);
         var centre = (share + Z * Z / (2 * n)) / (1 + Z * Z / n);
         var half = Z * Math.Sqrt(Math.Max(0, share * (1 - share)) / n + Z * Z / (4 * n * n)) / (1 + Z * Z / n);
-        return new(share, Math.Max(0, centre - half), Math.Min(1, centre + half), n, sum / count);
+        var covered = Math.Min(1, sum / count);
+        return new(share, covered * Math.Max(0, centre - half), 1 - covered * Math.Max(0, 1 - centre - half), n, sum / count);
     }
 }

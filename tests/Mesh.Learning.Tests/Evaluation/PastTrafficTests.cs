@@ -28,6 +28,20 @@ public sealed class PastTrafficTests
         Assert.InRange(PastTraffic.Regression(Traffic(1, spread: 0), _ => true, _ => true, default)!.Coverage, 0, 0.8);
 
     [Fact]
+    public void The_gate_gets_no_credit_for_the_questions_that_learning_took_from_it()
+    {
+        // On half of the questions the gate's choice is always liked. The others all went to the second expert, so nobody knows.
+        List<Lesson> lessons = [.. Traffic(1, spread: 0).Select((l, i) => l with
+        {
+            Reward = 1,
+            Decision = l.Decision with { Parts = [l.Decision.Parts[0], l.Decision.Parts[1] with { Belief = new(i % 2, 0), Bonus = i % 2 }] },
+        })];
+        var gate = PastTraffic.GateAlone(lessons)!;
+        Assert.Equal((0.5, 1), (gate.Coverage, Math.Round(gate.High, 6)));
+        Assert.InRange(gate.Low, 0.45, 0.5);
+    }
+
+    [Fact]
     public void Answers_of_an_expert_that_was_named_are_no_choices() =>
         Assert.Null(PastTraffic.AsAnswered([.. Traffic(1, 0).Select(l => l with { Decision = l.Decision with { Parts = [l.Decision.Parts[0]] } })]));
 

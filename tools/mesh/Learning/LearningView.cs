@@ -11,7 +11,7 @@ namespace Mesh.Tool.Learning;
 internal static class LearningView
 {
     /// <summary>Below these an estimate rests on too few answers, or leaves out too many. The console warns at the same.</summary>
-    private const double LeastEffective = 30, LeastCoverage = 0.8;
+    private const double LeastEffective = 30, LeastCoverage = 0.95;
 
     /// <summary>30 ratings of equal weight may add up to 29.999999.</summary>
     private const double Rounding = 1e-6;

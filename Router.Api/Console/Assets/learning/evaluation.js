@@ -8,7 +8,7 @@ import { ask, failureLine, hint, section, withBars } from "./parts.js";
 
 // Below these an estimate rests on too few answers, or leaves out too many. `mesh learn evaluate` warns at the same.
 const leastEffective = 30;
-const leastCoverage = 0.8;
+const leastCoverage = 0.95;
 
 export function evaluationSection() {
   const [failure, result] = [failureLine(), element("div", { id: "evaluation" })];
