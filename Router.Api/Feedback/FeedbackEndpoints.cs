@@ -53,7 +53,8 @@ internal static class FeedbackEndpoints
         await store.AppendAsync(line.WrittenMemory, context.RequestAborted);
         canary.OnFeedback(completion, up);
         // What was begun is ended, also when the caller leaves: the file has it already.
-        context.Response.Headers[Teacher.Header] = await teacher.TakeAsync(completion, FeedbackChoice.CallerOf(context), up, implied is null ? 1 : ImpliedWeight, CancellationToken.None);
+        var learned = await teacher.TakeAsync(completion, FeedbackChoice.CallerOf(context), up, implied is null ? 1 : ImpliedWeight, CancellationToken.None);
+        context.Response.Headers[Teacher.Header] = learned;
         context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 

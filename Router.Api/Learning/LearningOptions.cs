@@ -16,11 +16,11 @@ internal sealed class LearningOptions
     [Required, RegularExpression("^[a-z0-9][a-z0-9-]{0,62}$", ErrorMessage = "Member must be 1 to 63 of a-z, 0-9 and '-'.")]
     public string Member { get; set; } = "local";
 
-    /// <summary>How long after an answer feedback on it can be learned from. So long its decision is kept in the state store, about 2 KB.</summary>
+    /// <summary>How long an answer can be rated. Its decision, about 2 KB, stays in the state store for that time.</summary>
     [Range(typeof(TimeSpan), "00:01:00", "90.00:00:00")]
     public TimeSpan FeedbackWindow { get; set; } = TimeSpan.FromDays(1);
 
-    /// <summary>Most decisions that one router writes to the state store in an hour. Feedback on further answers counts only at the same router, and soon after the answer.</summary>
+    /// <summary>Most decisions that a router stores in an hour. Feedback on further answers counts only at that router, and not for long.</summary>
     [Range(0, 10_000_000)]
     public int DecisionsPerHour { get; set; } = 10_000;
 
@@ -28,7 +28,7 @@ internal sealed class LearningOptions
     [Range(typeof(TimeSpan), "00:00:00.100", "01:00:00")]
     public TimeSpan RefreshInterval { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long an answer waits for the swarm or the memories; then the gate decides alone. Nobody waits for the regression.</summary>
+    /// <summary>How long an answer waits for the swarm or the memories. Then the gate decides alone.</summary>
     [Range(typeof(TimeSpan), "00:00:00.001", "00:01:00")]
     public TimeSpan AdviceTimeout { get; set; } = TimeSpan.FromMilliseconds(500);
 }

@@ -26,7 +26,8 @@ public abstract partial class MeshProcesses<TFixture>
                 }
             await KilledAsync("router");
             await AnswersAgainAsync();
-            await MeshFixture.Eventually(async () => (await Router.GetFromJsonAsync("/mesh/learning", LearningJson.Default.LearningStatus))!.Lessons >= 12, "the lessons are read", Recovery);
+            await MeshFixture.Eventually(
+                async () => (await Router.GetFromJsonAsync("/mesh/learning", LearningJson.Default.LearningStatus))!.Lessons >= 12, "the lessons are read", Recovery);
             Assert.True(await WeightAsync() > before + 0.05);
         }
         finally

@@ -58,7 +58,8 @@ internal sealed partial class ConfigurationFollower(
     }
 
     /// <returns>Whether all are here. Each is used as soon as it is.</returns>
-    private async Task<bool> BringAsync<T>(ArtifactCache<T> cache, IEnumerable<string?> hashes, MeshConfiguration configuration, CancellationToken cancellationToken) where T : class
+    private async Task<bool> BringAsync<T>(ArtifactCache<T> cache, IEnumerable<string?> hashes, MeshConfiguration configuration, CancellationToken cancellationToken)
+        where T : class
     {
         var done = true;
         foreach (var hash in hashes.OfType<string>().Distinct())

@@ -35,13 +35,11 @@ internal sealed class Guidance : IGatePrior
 
     public bool IsNeutral => _experts.Values.All(expert => expert.Bonus == 0);
 
-    /// <summary>In nats; an expert that came later has none.</summary>
-    public float BonusOf(ExpertId expert) => _experts.GetValueOrDefault(expert)?.Bonus ?? 0;
-
+    /// <summary>An expert that came later has no bonus.</summary>
     public void Add(ReadOnlySpan<int> prompt, ReadOnlySpan<ExpertPeer> experts, Span<double> scores)
     {
         for (var i = 0; i < experts.Length; i++)
-            scores[i] += BonusOf(experts[i].Id);
+            scores[i] += _experts.GetValueOrDefault(experts[i].Id)?.Bonus ?? 0;
     }
 
     /// <param name="score">With the bonus.</param>

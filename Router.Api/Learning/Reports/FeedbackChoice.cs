@@ -10,6 +10,7 @@ namespace Router.Api.Learning.Reports;
 internal sealed record FeedbackChoice(string? Person, string? Answer, DateTimeOffset? Since, DateTimeOffset? Until)
 {
     private static readonly string[] Known = ["person", "all", "completion_id", "since", "until"];
+    private static readonly string[] Times = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
 
     /// <summary>Whose feedback a request gives: without API keys all are one person.</summary>
     public static string CallerOf(HttpContext context) => Authentication.KeyName(context) ?? Lesson.Anybody;
@@ -39,7 +40,7 @@ internal sealed record FeedbackChoice(string? Person, string? Answer, DateTimeOf
     public bool Holds(string person, string answer, DateTimeOffset at) => (Person ?? person) == person && (Answer ?? answer) == answer && !(at < Since) && !(at > Until);
 
     private static DateTimeOffset? TimeOf(IQueryCollection query, string name) => (string?)query[name] is not { } text ? null
-        : DateTimeOffset.TryParseExact(text, ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"], CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+        : DateTimeOffset.TryParseExact(text, Times, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
         ? time
         : throw ApiErrors.Invalid(name, $"Invalid '{name}': expected a time such as 2026-05-31 or 2026-05-31T14:00:00Z.");
 }

@@ -110,6 +110,6 @@ internal sealed partial class DecisionLog(ILearningStore store, IOptions<Learnin
 
     private static string KeyOf(string answer) => "decision-" + answer;
 
-    [LoggerMessage(LogLevel.Warning, "Feedback on the newest answers counts only at this router, until their decisions are stored: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "The newest answers are not stored yet, so only this router can learn from feedback on them: {Reason}")]
     private partial void LogUnwritten(string reason);
 }

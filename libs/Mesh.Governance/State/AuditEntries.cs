@@ -15,7 +15,8 @@ internal static class AuditEntries
         var signed = SignedAct.Parse<AuditReport>(entry.Read(GovernanceJson.Default.NoteBody).Note).Of(state.Governed);
         var act = signed.Act;
         entry.RequireId(EntryIds.Audits(act));
-        Require(signed.SignedByNode(act.Router, NodeKind.Router, state.Governed) is not null, ActCode.WrongSignature, $"This report is not signed by a router '{act.Router}' of this mesh.");
+        Require(signed.SignedByNode(act.Router, NodeKind.Router, state.Governed) is not null, ActCode.WrongSignature,
+            $"This report is not signed by a router '{act.Router}' of this mesh.");
         SignedAct.CheckNotAhead<AuditReport>(act.Created / 1000, entry.Time / 1000.0);
         if (state.Audits.TryGetValue(act.Router, out var last))
         {
@@ -32,5 +33,6 @@ internal static class AuditEntries
     /// The node that may have an expert quarantined without a vote: governance itself, once audits have shown a breach. People release the expert as any other. Null: it takes a member.
     /// </summary>
     public static MeshNode? MayQuarantine(GovernanceState state, SignedAct<Proposal> signed) =>
-        signed.Act.Operation is QuarantineExpert(var expert, _) && state.Breaches.ContainsKey(expert.Value) ? signed.SignedByNode(signed.Act.Proposer, NodeKind.Governance, state.Governed) : null;
+        signed.Act.Operation is QuarantineExpert(var expert, _) && state.Breaches.ContainsKey(expert.Value)
+            ? signed.SignedByNode(signed.Act.Proposer, NodeKind.Governance, state.Governed) : null;
 }

@@ -41,7 +41,13 @@ internal static class ProposalEntries
         RoundEntries.Check(state, act.Operation, isOfGovernance: node is not null);
 
         var review = tier == Tier.DeployMajor ? (long)Math.Ceiling(configuration.Policy.MajorReviewSeconds * 1000) : 0;
-        var proposal = new ProposalState(signed.Hash, act, tier, new(proposer.Name, proposer.PublicKey, MemberChanges.SubjectOf(act.Operation)), state.Size, entry.Time, Math.Max(act.Created * 1000, entry.Time) + review) { Note = body.Note, IsProven = proven is not null };
+        var proposal = new ProposalState(
+            signed.Hash, act, tier, new(proposer.Name, proposer.PublicKey, MemberChanges.SubjectOf(act.Operation)), state.Size, entry.Time,
+            Math.Max(act.Created * 1000, entry.Time) + review)
+        {
+            Note = body.Note,
+            IsProven = proven is not null,
+        };
         var tally = state.Tally(proposal);
         Require(!tally.IsHopeless, ActCode.NotApproved, $"Nobody could approve this: it takes {tally.Needed} approvers who did not propose it and whom it is not about, and there are {tally.Voters}.");
         return state.With(tally.Needed == 0 ? proposal with { Status = ProposalStatus.Approved, IsDecided = true } : proposal);

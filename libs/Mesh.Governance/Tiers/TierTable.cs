@@ -56,10 +56,12 @@ public static class TierTable
     };
 
     /// <summary>
-    /// Whether it is promoted from its canary alone. Phase 0 is not: one expert answers alone on purpose, and gates that compare answers would refuse what people ask for to be safe.
+    /// Whether it is promoted from its canary alone. Phase 0 is not: one expert answers alone on purpose, and gates that compare answers would refuse
+    /// what people ask for to be safe.
     /// The same holds for learning less, and for going back to an earlier pool.
     /// </summary>
-    public static bool NeedsCanary(Operation operation) => Of(operation).HasCanary && operation is not (SetPhase(0) or SetLearning(LearningMethod.Off) or IgnoreFeedback or SetPool(_, null));
+    public static bool NeedsCanary(Operation operation) =>
+        Of(operation).HasCanary && operation is not (SetPhase(0) or SetLearning(LearningMethod.Off) or IgnoreFeedback or SetPool(_, null));
 
     internal static TierRow? Find(Operation operation) => operation switch
     {

@@ -6,7 +6,7 @@ namespace Mesh.Learning.Evaluation;
 
 /// <summary>The share of answers that would have been liked, 0 to 1, with its 95 % interval.</summary>
 /// <param name="Effective">For so many lessons the estimate stands (Kish's effective sample size).</param>
-/// <param name="Coverage">Mean importance weight, about 1. Well below 1, the policy often chooses experts that were never tried, and the estimate says nothing about those answers.</param>
+/// <param name="Coverage">Mean importance weight, about 1. Below 1, the policy also chooses experts that were never tried on such questions.</param>
 public sealed record Estimate(double Liked, double Low, double High, double Effective, double Coverage);
 
 /// <summary>

@@ -33,7 +33,8 @@ public static class QuestionReader
         // A word that is repeated must not drown the others.
         foreach (ref var sum in sums)
             sum = MathF.CopySign(MathF.Sqrt(Math.Abs(sum)), sum);
-        return new(Question.Pack(sums), MathF.Log(1 + text.Length) / MathF.Log(1 + MostCharacters), Share(foreign, letters), Share(numbers, words), Share(symbols, words), hasTools);
+        var length = MathF.Log(1 + text.Length) / MathF.Log(1 + MostCharacters);
+        return new(Question.Pack(sums), length, Share(foreign, letters), Share(numbers, words), Share(symbols, words), hasTools);
     }
 
     /// <summary>A word is a run of letters or of digits, or one other character. Scripts without spaces have a word in every character.</summary>

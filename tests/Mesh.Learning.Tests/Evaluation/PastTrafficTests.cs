@@ -53,7 +53,8 @@ public sealed class PastTrafficTests
             var bonus = belief.Draw(random);
             var better = bonus > 0.5 ? 1 : 0;
             var decision = new Decision(
-                LearningMethod.Regression, QuestionReader.Read($"What is {i} + 1?", false), [new("worse", 0, 0.5f, default, 0, 1 - better), new("better", 0, 0, belief, bonus, better)]);
+                LearningMethod.Regression, QuestionReader.Read($"What is {i} + 1?", false),
+                    [new("worse", 0, 0.5f, default, 0, 1 - better), new("better", 0, 0, belief, bonus, better)]);
             return new Lesson($"a{i}", "ann", DateTimeOffset.UnixEpoch, random.NextDouble() < 0.3 + 0.6 * better ? 1 : -1, decision, decision.Chance());
         })];
     }

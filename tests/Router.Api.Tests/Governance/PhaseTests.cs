@@ -125,7 +125,8 @@ public sealed class PhaseTests
     private void Online(params string[] names) =>
         _pool.Peers = [.. names.Select(n => new ToyExpert(ExpertId.Parse(n), new(8, 1))).Select(t => new ExpertPeer(t.Card with { Parameters = t.Expert.Value[0] }, t))];
 
-    private void Apply(int? phase, params string[] quarantined) => _routing.Apply(Configurations.Of(1, Configurations.Quarantine(quarantined) with { Phase = phase }), _ => null, _ => false);
+    private void Apply(int? phase, params string[] quarantined) =>
+        _routing.Apply(Configurations.Of(1, Configurations.Quarantine(quarantined) with { Phase = phase }), _ => null, _ => false);
 
     private MeshSession Session() => new MeshSessions(_routing, _pool, _standings, new()).Peek(null, null);
 

@@ -91,6 +91,7 @@ public sealed class LearningEndpointsTests
         // Without any feedback the regression is the gate.
         Assert.Equal(evaluation.GateAlone, evaluation.Candidate);
 
-        async Task<TrafficEvaluation> EvaluateAsync(string query) => (await router.Client.GetFromJsonAsync("/mesh/learning/evaluation" + query, LearningJson.Default.TrafficEvaluation))!;
+        async Task<TrafficEvaluation> EvaluateAsync(string query) =>
+            (await router.Client.GetFromJsonAsync("/mesh/learning/evaluation" + query, LearningJson.Default.TrafficEvaluation))!;
     }
 }

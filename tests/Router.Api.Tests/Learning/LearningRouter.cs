@@ -39,7 +39,8 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
     }
 
     /// <summary>The answer's id, and the experts' weights in its first token, highest first.</summary>
-    public async Task<(string Id, (string Expert, double Weight)[] Weights)> AskAsync(string question = Sum, string model = "mesh", object? mesh = null, double temperature = 0, int? seed = null)
+    public async Task<(string Id, (string Expert, double Weight)[] Weights)> AskAsync(
+        string question = Sum, string model = "mesh", object? mesh = null, double temperature = 0, int? seed = null)
     {
         var messages = new[] { new { role = "user", content = question } };
         var answer = await host.AskAsync("/v1/chat/completions", new { model, temperature, seed, max_tokens = 2, messages, mesh = mesh ?? new { trace = true } });
@@ -68,7 +69,8 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
     public async Task<LearningStatus> StatusAsync() => (await Client.GetFromJsonAsync("/mesh/learning", LearningJson.Default.LearningStatus))!;
 
     public async Task<List<Lesson>> ExportAsync(string query = "") =>
-        [.. (await Client.GetStringAsync("/mesh/learning/feedback" + query)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => JsonSerializer.Deserialize(l, LearningJson.Default.Lesson)!)];
+        [.. (await Client.GetStringAsync("/mesh/learning/feedback" + query)).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(l => JsonSerializer.Deserialize(l, LearningJson.Default.Lesson)!)];
 
     public async Task<Forgotten> ForgetAsync(string query = "") => (await Client.DeleteFromJsonAsync("/mesh/learning/feedback" + query, LearningJson.Default.Forgotten))!;
 
@@ -79,5 +81,6 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
     }
 
     private static (string, double)[] WeightsOf(JsonElement votes) =>
-        [.. votes.EnumerateArray().Select(v => (Expert: v.GetProperty("expert").GetString()!, Weight: v.GetProperty("weight").GetDouble())).OrderByDescending(v => v.Weight).ThenBy(v => v.Expert)];
+        [.. votes.EnumerateArray().Select(v => (Expert: v.GetProperty("expert").GetString()!, Weight: v.GetProperty("weight").GetDouble()))
+            .OrderByDescending(v => v.Weight).ThenBy(v => v.Expert)];
 }

@@ -32,7 +32,8 @@ public abstract class LearningStoreContract : StateStoreTest
 
         using LessonBook first = new(Store("one")), second = new(Store("one")), stranger = new(Store("other"));
         // The same answers, so the same pages.
-        await Task.WhenAll(new[] { first, second }.SelectMany((book, i) => Enumerable.Range(0, 8).Select(n => book.AddAsync(LessonBookTests.LessonOf($"a{n % 4}", $"p{i}-{n}"), false, default))));
+        await Task.WhenAll(new[] { first, second }.SelectMany(
+            (book, i) => Enumerable.Range(0, 8).Select(n => book.AddAsync(LessonBookTests.LessonOf($"a{n % 4}", $"p{i}-{n}"), false, default))));
         foreach (var book in new[] { first, second, stranger })
             await book.RefreshAsync(whole: false, default);
         Assert.Equal((16, 0), (first.Lessons.Count, stranger.Lessons.Count));

@@ -8,7 +8,8 @@ namespace Router.Api.Tests.Learning;
 public sealed class LessonBookTests
 {
     internal static Lesson LessonOf(string answer, string person = "ann") =>
-        new(answer, person, DateTimeOffset.UnixEpoch, 1, new(LearningMethod.Regression, QuestionReader.Read("Define river.", false), [new("alpha", 0, 1, new(0.5f, 2), 1.25f, 1)]), 0.5);
+        new(answer, person, DateTimeOffset.UnixEpoch, 1,
+            new(LearningMethod.Regression, QuestionReader.Read("Define river.", false), [new("alpha", 0, 1, new(0.5f, 2), 1.25f, 1)]), 0.5);
 
     [Fact]
     public async Task A_router_that_dies_at_any_call_of_the_store_loses_nothing_that_it_acknowledged()

@@ -59,7 +59,8 @@ public sealed class TeacherTests
     {
         await using var router = await LearningRouter.StartAsync();
         var id = (await router.AskAsync()).Id;
-        foreach (var (vote, kind, reward, weight) in new (string?, string?, float, float)[] { ("up", null, 1, 1), ("down", "check", -1, 1), (null, "accepted", 1, 0.5f), (null, "edited", -1, 0.5f) })
+        (string?, string?, float, float)[] votes = [("up", null, 1, 1), ("down", "check", -1, 1), (null, "accepted", 1, 0.5f), (null, "edited", -1, 0.5f)];
+        foreach (var (vote, kind, reward, weight) in votes)
         {
             await router.RateAsync(id, vote, kind);
             var lesson = Assert.Single(await router.ExportAsync());
@@ -110,7 +111,8 @@ public sealed class TeacherTests
         Assert.Empty(learner.Answers);
 
         Task<LearningRouter> StartAsync() => LearningRouter.StartAsync(
-            store, builder => builder.Services.AddKeyedSingleton<ILearner>(LearningMethod.Swarm, learner), "--Mesh:Learning:Method=Swarm", "--Mesh:Learning:AdviceTimeout=00:01:00");
+            store, builder => builder.Services.AddKeyedSingleton<ILearner>(LearningMethod.Swarm, learner),
+            "--Mesh:Learning:Method=Swarm", "--Mesh:Learning:AdviceTimeout=00:01:00");
     }
 
     [Fact]

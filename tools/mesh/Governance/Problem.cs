@@ -36,7 +36,8 @@ internal static class Problem
         if ((int)status >= 500)
             return new(ExitCode.Unreachable, $"{char.ToUpperInvariant(service[0])}{service[1..]} does not answer at {url}: {detail ?? $"status {(int)status}"}");
         if (status == HttpStatusCode.NotFound && (code is null || service != Governance))
-            return new(ExitCode.Unreachable, $"There is no {service} at {url}. {(service == Governance ? "Is Mesh:Governance enabled there?" : "Is it a router of this version?")}");
+            return new(ExitCode.Unreachable,
+                $"There is no {service} at {url}. {(service == Governance ? "Is Mesh:Governance enabled there?" : "Is it a router of this version?")}");
         return new(ExitCode.Refused, detail ?? $"{url} refused it with status {(int)status}.");
     }
 

@@ -53,7 +53,8 @@ public abstract class ResponseStoreContract : StateStoreTest
     private static JsonElement Json(string text) => JsonDocument.Parse(text).RootElement;
 
     private DaprResponseStore Store(string name = "statestore", TimeSpan? ttl = null) =>
-        new(Client, Options.Create(new RegistryOptions { StateStore = name }), Options.Create(new RouterOptions { ResponseTtl = ttl ?? TimeSpan.FromDays(1) }), TimeProvider.System);
+        new(Client, Options.Create(new RegistryOptions { StateStore = name }),
+            Options.Create(new RouterOptions { ResponseTtl = ttl ?? TimeSpan.FromDays(1) }), TimeProvider.System);
 }
 
 public sealed class ResponseStoreOnTheEmbeddedSidecarTests() : ResponseStoreContract(new EmbeddedProcesses(), null);

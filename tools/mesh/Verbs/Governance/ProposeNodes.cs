@@ -17,9 +17,14 @@ internal static class ProposeNodes
         var kind = new Option<NodeKind>("--kind") { Description = "What it is.", Required = true };
         var url = new Option<string?>("--node-url") { Description = "Where it is reached." };
         var member = new Option<string?>("--learning-member") { Description = "The member of the pool that a router speaks for, its Mesh__Learning__Member. Default: local." };
-        var command = new Verb("add", "Admits a node as a witness.", "mesh propose node add worker-3 --key worker-3+1a2b3c4d+BG... --kind worker --node-url http://10.0.0.7:8090 --reason 'a third machine'") { name, key, kind, url, member };
+        var command = new Verb("add", "Admits a node as a witness.",
+            "mesh propose node add worker-3 --key worker-3+1a2b3c4d+BG... --kind worker --node-url http://10.0.0.7:8090 --reason 'a third machine'")
+        {
+            name, key, kind, url, member,
+        };
         ProposalFlow.Attach(command, terminal, context => Task.FromResult<Operation>(new AdmitNode(
-            new(context.Arguments.GetValue(name)!, context.Arguments.GetValue(key)!, context.Arguments.GetValue(kind), context.Arguments.GetValue(url), context.Arguments.GetValue(member)))),
+            new(context.Arguments.GetValue(name)!, context.Arguments.GetValue(key)!, context.Arguments.GetValue(kind),
+                context.Arguments.GetValue(url), context.Arguments.GetValue(member)))),
             hasKeyAlias: false);
         return command;
     }
