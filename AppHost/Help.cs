@@ -16,8 +16,8 @@ internal static class Help
           Mesh__Port        port of the router on 127.0.0.1; default 8080
           Mesh__GrpcPort    port of the router's gRPC service; default: a free one, which the dashboard shows
           Mesh__Models      GGUF files, folders of them, catalogue files, or names that are downloaded:
-                            hf:OWNER/REPO[:QUANT], preset:qwen2.5; separated by ';'; default: those that ship
-          Mesh__GateFile    trained gate (mesh train gate); default gate.json beside the default models
+                            hf:OWNER/REPO[:QUANT], preset:smollm2, preset:qwen2.5; separated by ';'; default: the tiny ones that ship
+          Mesh__GateFile    trained gate (mesh train gate); default: that of the tiny models, or of preset:smollm2
           Mesh__Sidecar     embedded or daprd; default: daprd where it is found (DAPRD, PATH, ~/.dapr/bin)
           Mesh__Transport   direct or actor: how tokens travel between router and workers; default direct
           Mesh__Data        folder for everything kept; default {Installation.Data ?? ".mesh"}

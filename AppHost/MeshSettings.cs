@@ -8,13 +8,14 @@ namespace AppHost;
 internal sealed class MeshSettings
 {
     private const int DefaultPort = 8080, DefaultGatewayPort = 8443;
-    private const string ModelKey = "Mesh__SelfPrompt__ApiKey";
+    private const string ModelKey = "Mesh__SelfPrompt__ApiKey", GateKey = "Mesh__GateFile";
     private readonly Dictionary<string, string> _values;
+    private readonly bool _namesGate;
 
     private MeshSettings(Dictionary<string, string> values)
     {
         ApiKeyOfModel = values.Remove(ModelKey, out var key) && key.Length > 0 ? key : null;
-        _values = values;
+        (_values, _namesGate) = (values, values.ContainsKey(GateKey));
     }
 
     /// <summary>For the one service that asks another model: handed to no other, and shown nowhere.</summary>
@@ -45,6 +46,9 @@ internal sealed class MeshSettings
         set => _values["Mesh__Models"] = value;
     }
 
+    /// <summary>The trained gate; null or empty: none.</summary>
+    public string? GateFile => _values.GetValueOrDefault(GateKey);
+
     /// <exception cref="DistributedApplicationException">Mesh__Port or Mesh__GrpcPort is no port.</exception>
     public static MeshSettings Read(IConfiguration configuration, string repository)
     {
@@ -57,9 +61,6 @@ internal sealed class MeshSettings
             values["Mesh__Models"] = Path.Combine(repository, "models");
         if (string.IsNullOrEmpty(values.GetValueOrDefault("Mesh__Data")))
             values["Mesh__Data"] = Installation.Data ?? Path.Combine(repository, ".mesh");
-        var gate = Path.Combine(repository, "models", "gate.json");
-        if (File.Exists(gate))
-            values.TryAdd("Mesh__GateFile", gate);
         // One word for what router and workers each have to do.
         if (string.Equals(values.GetValueOrDefault("Mesh__Deterministic"), "true", StringComparison.OrdinalIgnoreCase))
             values["Mesh__Ensemble__Deterministic"] = values["Mesh__Inference__Deterministic"] = "true";
@@ -72,11 +73,25 @@ internal sealed class MeshSettings
         values.TryAdd("Mesh__Governance__Service__Probes", "40");
         // The mesh looks at itself once an hour; what it finds, people decide.
         values.TryAdd("Mesh__SelfPrompt__Enabled", values["Mesh__Governance__Enabled"]);
-        return new(values) { Port = PortOf("Mesh__Port") ?? DefaultPort, GrpcPort = PortOf("Mesh__GrpcPort"), GatewayPort = PortOf("Mesh__Gateway__Port") ?? DefaultGatewayPort };
+        var settings = new MeshSettings(values)
+        {
+            Port = PortOf("Mesh__Port") ?? DefaultPort,
+            GrpcPort = PortOf("Mesh__GrpcPort"),
+            GatewayPort = PortOf("Mesh__Gateway__Port") ?? DefaultGatewayPort,
+        };
+        settings.OfferGate(Path.Combine(repository, "models"));
+        return settings;
 
         int? PortOf(string name) => values.GetValueOrDefault(name) is not { } port ? null : int.TryParse(port, out var number) && number is > 0 and < 65536
             ? number
             : throw new DistributedApplicationException($"{name} is '{port}'; it must be 1 to 65535.");
+    }
+
+    /// <summary>Takes the gate that lies beside the models of a folder, unless a setting names one, or none.</summary>
+    public void OfferGate(string folder)
+    {
+        if (!_namesGate && Path.Combine(folder, "gate.json") is var gate && File.Exists(gate))
+            _values[GateKey] = gate;
     }
 
     /// <summary>Each worker is a gateway at the next port, also where <c>Mesh__Gateway__Host</c> names the port that machines dial.</summary>

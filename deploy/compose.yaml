@@ -25,6 +25,8 @@ x-settings: &settings
   APP_API_TOKEN: ${APP_API_TOKEN:?make deploy/.env first}
   Mesh__OwnWorkers: "true"
   Mesh__ApiKeysFile: /data/api-keys
+  Mesh__Models: ${MESH_EXPERTS:-/models}
+  HF_HOME: /data/hub
   Mesh__GateFile: ${MESH_GATE-/models/gate.json}
   Mesh__Governance__Enabled: "true"
   Mesh__Governance__Development: "true"

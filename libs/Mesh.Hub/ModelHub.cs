@@ -12,6 +12,8 @@ public sealed class ModelHub : IDisposable
     /// <summary>Left free: a full disk stops more than a download.</summary>
     private const long Reserve = 256 << 20;
 
+    private const string Offline = "HF_HUB_OFFLINE forbids downloads.";
+
     private readonly HubSettings _settings;
     private readonly TimeProvider _time;
     private readonly ModelCache _cache;
@@ -53,6 +55,30 @@ public sealed class ModelHub : IDisposable
         return new(name.Repository, file: model.Path);
     }
 
+    /// <summary>Whether a model is on this machine, or the hub says in time that it has it. Downloads nothing.</summary>
+    /// <returns>Null, or why it cannot be had now.</returns>
+    public async Task<string?> WhyNotAsync(HubName name, TimeSpan limit)
+    {
+        if (_cache.Find(name) is not null)
+            return null;
+        if (_settings.IsOffline)
+            return Offline;
+        using var deadline = new CancellationTokenSource(limit, _time);
+        try
+        {
+            await ChooseAsync(name, RetriesFor(name, null), deadline.Token);
+            return null;
+        }
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
+        {
+            return $"The hub at {_settings.Endpoint} gave no answer in {limit.TotalSeconds:0} s.";
+        }
+        catch (HubException fault)
+        {
+            return fault.Message;
+        }
+    }
+
     /// <summary>From this machine if it is there, else from the hub; and where that cannot be reached, from this machine whatever comes closest.</summary>
     private async Task<(Snapshot Snapshot, ModelFile Model)> GetAsync(HubName name, Func<Task<(Snapshot Snapshot, ModelFile Model)>> ask)
     {
@@ -61,7 +87,7 @@ public sealed class ModelHub : IDisposable
         try
         {
             if (_settings.IsOffline)
-                throw new HubException(HubFault.Unreachable, "HF_HUB_OFFLINE forbids downloads.");
+                throw new HubException(HubFault.Unreachable, Offline);
             return await ask();
         }
         catch (HubException fault) when (fault.Fault == HubFault.Unreachable)

@@ -33,7 +33,7 @@ public static class ModelCatalog
         {
             if (ModelName.IsOfPreset(entry))
             {
-                faults.Add($"'{entry}' is a name that only AppHost knows. Here give the models that `mesh models list --presets` shows under it.");
+                faults.Add($"'{entry}' is a name that only AppHost knows. Here give the models that `mesh models list --presets` shows under it, or their catalogue.");
                 continue;
             }
             if (ModelName.IsOfHub(entry))

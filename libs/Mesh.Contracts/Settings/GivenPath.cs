@@ -26,11 +26,15 @@ public sealed class GivenPath
         var root = new DirectoryInfo(program);
         while (root is not null && !File.Exists(Path.Combine(root.FullName, Solution)))
             root = root.Parent;
+        Checkout = root?.FullName;
         _earlier = root is null ? [] : [.. Projects.Select(project => Path.Combine(root.FullName, project))];
     }
 
     /// <summary>Of this process.</summary>
     public static GivenPath Here { get; } = new(Environment.CurrentDirectory, AppContext.BaseDirectory);
+
+    /// <summary>The folder of the solution; null: the program lies in none.</summary>
+    public string? Checkout { get; }
 
     /// <summary>A file or folder to read, or to make where there is none.</summary>
     /// <returns>The absolute path.</returns>

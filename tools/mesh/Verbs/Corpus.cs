@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
+using Mesh.Hub;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Tool.Eval;
@@ -38,9 +39,7 @@ internal sealed class Corpus
     {
         try
         {
-            var specs = ModelCatalog.Read(arguments.GetValue(_models)!, Environment.CurrentDirectory);
-            if (specs.FirstOrDefault(s => ModelName.IsOfHub(s.ModelPath)) is { ModelPath: var name })
-                throw new EvalException($"'{name}' is a name. Here give the path that `mesh models pull {name}` prints.");
+            var specs = LocalExperts.Read(arguments.GetValue(_models)!, Environment.CurrentDirectory, Environment.GetEnvironmentVariable);
             using var tokenizer = ModelTokenizer.Load(specs[0].ModelPath);
             var texts = Texts(arguments, part, tokenizer);
             var cache = arguments.GetValue(_cache) is { Length: > 0 } folder ? Path.GetFullPath(folder) : null;

@@ -1,3 +1,5 @@
+using Mesh.Contracts.Catalog;
+using Mesh.Hub;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 using Mesh.Tool.Tests.Governance;
@@ -43,6 +45,7 @@ public sealed class ModelsVerbTests : IAsyncLifetime, IDisposable
         var presets = (await RunAsync(ExitCode.Ok, "list", "--presets")).Output;
         Assert.Contains("preset:qwen2.5: ", presets);
         Assert.Contains("licence Apache-2.0", presets);
+        Assert.Contains(Path.Combine(Checkout.Root, "models", "smollm2", "experts.json"), presets);
         // This hub does not have them.
         Assert.Contains("licence Apache-2.0", (await RunAsync(ExitCode.Refused, "pull", "preset:qwen2.5")).Error);
     }
@@ -56,6 +59,36 @@ public sealed class ModelsVerbTests : IAsyncLifetime, IDisposable
         await RunAsync(ExitCode.Unverified, "pull", Name);
         await _hub.DisposeAsync();
         Assert.Contains("on another machine", (await RunAsync(ExitCode.Unreachable, "pull", Name)).Error);
+    }
+
+    [Fact]
+    public async Task A_file_that_one_has_is_found_by_its_name_without_a_network()
+    {
+        const string Sums = "hf:ada/sums-GGUF/sums.gguf";
+        Assert.Contains("mesh models pull", Assert.Throws<CatalogException>(Local).Message);
+        var copy = (await RunAsync(ExitCode.Ok, "pull", Sums, "--from", Checkout.Model("arithmetic"))).Line;
+        Assert.Equal(await File.ReadAllBytesAsync(Checkout.Model("arithmetic")), await File.ReadAllBytesAsync(copy));
+        Assert.Equal(copy, (await RunAsync(ExitCode.Ok, "pull", Sums)).Line);
+        Assert.Equal(copy, Local());
+        Assert.Equal(copy, (await RunAsync(ExitCode.Ok, "pull", Sums, "--from", Checkout.Model("arithmetic"))).Line);
+        Assert.Contains("mesh models remove", (await RunAsync(ExitCode.Usage, "pull", Sums, "--from", Checkout.Model("unix"))).Error);
+        await RunAsync(ExitCode.Ok, "remove", Sums);
+        Assert.False(File.Exists(copy));
+        Assert.Empty(_hub.Requests);
+
+        string Local() => LocalExperts.Read(Sums, _folder.Path, _cli.Variables.GetValueOrDefault).Single().ModelPath;
+    }
+
+    [Fact]
+    public async Task A_wrong_file_is_not_taken()
+    {
+        var model = Checkout.Model("unix");
+        Assert.Contains("SHA-256", (await RunAsync(ExitCode.Unverified, "pull", "preset:smollm2", "--from", model)).Error);
+        Assert.Contains("no GGUF file", (await RunAsync(ExitCode.Usage, "pull", "preset:smollm2", "--from", Path.Combine(Checkout.Root, "README.md"))).Error);
+        Assert.Contains("does not exist", (await RunAsync(ExitCode.Usage, "pull", "preset:smollm2", "--from", "absent.gguf")).Error);
+        Assert.Contains("one whole file", (await RunAsync(ExitCode.Usage, "pull", Name, "--from", model)).Error);
+        Assert.Contains("one name", (await RunAsync(ExitCode.Usage, "pull", Name, Name, "--from", model)).Error);
+        Assert.Equal("", (await RunAsync(ExitCode.Ok, "list")).Output);
     }
 
     private async Task<Ran> RunAsync(int code, params string[] arguments)

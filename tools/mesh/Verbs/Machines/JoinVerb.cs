@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Expert.Worker.Joining;
 using Mesh.Contracts.Catalog;
+using Mesh.Contracts.Settings;
 using Mesh.Governance.Http.Joining;
 using Mesh.Hub;
 using Mesh.Hub.Presets;
@@ -24,7 +25,7 @@ internal static class JoinVerb
             try
             {
                 var given = arguments.GetValue(token) is { } text ? JoinToken.Parse(text) : null;
-                var all = string.Join(';', arguments.GetValue(models)!.Split(';', StringSplitOptions.TrimEntries).SelectMany(m => Preset.Find(m)?.Models ?? [m]));
+                var all = Preset.ExpandAll(arguments.GetValue(models)!, Installation.Models);
                 await JoinedWorker.RunAsync(new(folder, all, Environment.CurrentDirectory, given, []), line => terminal.Say($"{line}"), cancellationToken);
                 return ExitCode.Ok;
             }

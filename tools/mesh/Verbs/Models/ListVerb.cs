@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Mesh.Contracts.Catalog;
+using Mesh.Contracts.Settings;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Presets;
 using Mesh.Hub.Progress;
@@ -16,13 +18,15 @@ internal static class ListVerb
         {
             if (arguments.GetValue(presets))
                 foreach (var preset in Preset.All)
-                    terminal.Print(string.Join(Environment.NewLine + "  ", [preset.ToString(), .. preset.Models]));
+                    terminal.Print(string.Join(Environment.NewLine + "  ", [preset.ToString(), .. preset.Models, .. CatalogueOf(preset)]));
             else
                 Print(terminal, new ModelCache(settings).List());
             return Task.FromResult(ExitCode.Ok);
         });
         return verb;
     }
+
+    private static string[] CatalogueOf(Preset preset) => preset.HasBranches ? [$"catalogue: {Preset.Expand(ModelName.Preset + preset.Name, Installation.Models)}"] : [];
 
     private static void Print(Terminal terminal, IReadOnlyList<CachedModel> models)
     {

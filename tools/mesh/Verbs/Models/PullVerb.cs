@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Mesh.Hub;
+using Mesh.Hub.Cache;
 
 namespace Mesh.Tool.Verbs.Models;
 
@@ -9,9 +10,21 @@ internal static class PullVerb
     public static Command Create(Terminal terminal)
     {
         var names = new Argument<string[]>("name") { Description = "hf:OWNER/REPO, hf:OWNER/REPO:QUANT, hf:OWNER/REPO/FILE.gguf or preset:NAME.", Arity = ArgumentArity.OneOrMore };
-        var verb = new Verb("pull", "Downloads models, unless they are there, and says where they lie.", "mesh models pull hf:Qwen/Qwen2.5-1.5B-Instruct-GGUF:Q4_K_M") { names };
+        var from = new Option<string?>("--from") { Description = "Copies the model from this GGUF file, and needs no network.", HelpName = "file" };
+        var verb = new Verb("pull", "Downloads models, unless they are there, and says where they lie.", "mesh models pull hf:Qwen/Qwen2.5-1.5B-Instruct-GGUF:Q4_K_M")
+        {
+            names, from,
+        };
         verb.Does(terminal, async (arguments, settings, cancellationToken) =>
         {
+            if (arguments.GetValue(from) is { } file)
+            {
+                var name = arguments.GetValue(names) is [var one] ? one : throw ToolException.Usage("--from goes with one name.");
+                if (!File.Exists(file))
+                    throw ToolException.Usage($"The file '{file}' does not exist.");
+                terminal.Print((await ModelCopy.AddAsync(name, file, settings, terminal.Clock, cancellationToken)).Path);
+                return ExitCode.Ok;
+            }
             var people = terminal.Error.Profile.Out;
             using var fetch = new ModelFetch(settings, people.Writer, people.IsTerminal, terminal.Clock);
             foreach (var name in arguments.GetValue(names)!)

@@ -1,0 +1,58 @@
+using System.Security.Cryptography;
+using Mesh.Contracts.Catalog;
+using Mesh.Hub.Names;
+using Mesh.Hub.Presets;
+
+namespace Mesh.Hub.Cache;
+
+/// <summary>Puts a file that somebody has already into the cache, as if it had been downloaded. From then on its name finds it, without a network.</summary>
+public static class ModelCopy
+{
+    /// <summary>Only the hub knows the file's commit. The beginning of its hash stands for it.</summary>
+    private const int CommitLength = 40;
+
+    /// <param name="entry"><c>hf:OWNER/REPO/FILE.gguf</c>, or a preset of one model.</param>
+    /// <exception cref="HubException">The entry does not name one file, or this is not that file.</exception>
+    /// <exception cref="IOException">The file cannot be read, or the cache not written.</exception>
+    public static async Task<CachedModel> AddAsync(string entry, string file, HubSettings settings, TimeProvider time, CancellationToken cancellationToken)
+    {
+        if (Preset.ModelsOf(entry) is not [{ File: { } path } name] || SplitFile.Of(path) is not null)
+            throw new HubException(HubFault.Wrong, $"'{entry}' does not name one whole file. Right is hf:OWNER/REPO/FILE.gguf, or a preset of one model.");
+        var hash = await HashAsync(file, cancellationToken);
+        if (Preset.All.FirstOrDefault(p => p.HasBranches && p.Models.Contains(name.ToString()))?.BaseSha256 is { } right && right != hash)
+            throw new HubException(HubFault.Corrupt, $"'{file}' is not {name}: its SHA-256 is {hash}, and that model's is {right}.");
+        var cache = new ModelCache(settings);
+        if (cache.Find(name) is { } there)
+            return await HashAsync(there.Path, cancellationToken) == hash ? there
+                : throw new HubException(HubFault.Wrong, $"Another file is on this machine as {name}. `mesh models remove {name}` deletes it.");
+        var folder = cache.RepositoryOf(name.Repository);
+        using var held = await LockFile.TakeAsync(folder.Lock(hash), () => { }, time, cancellationToken);
+        if (!File.Exists(folder.Blob(hash)))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(folder.Blob(hash))!);
+            await CopyAsync(file, folder.Partial(hash), cancellationToken);
+            File.Move(folder.Partial(hash), folder.Blob(hash));
+        }
+        folder.Place(folder.SnapshotOf(hash[..CommitLength]), path, hash);
+        return cache.Find(name)!;
+    }
+
+    private static async Task<string> HashAsync(string file, CancellationToken cancellationToken)
+    {
+        await using var stream = File.OpenRead(file);
+        var magic = new byte[4];
+        await stream.ReadAtLeastAsync(magic, magic.Length, throwOnEndOfStream: false, cancellationToken);
+        if (!"GGUF"u8.SequenceEqual(magic))
+            throw new HubException(HubFault.Wrong, $"'{file}' is no GGUF file.");
+        stream.Position = 0;
+        return Convert.ToHexStringLower(await SHA256.HashDataAsync(stream, cancellationToken));
+    }
+
+    private static async Task CopyAsync(string file, string copy, CancellationToken cancellationToken)
+    {
+        await using var source = File.OpenRead(file);
+        await using var target = File.Create(copy);
+        await source.CopyToAsync(target, cancellationToken);
+        target.Flush(flushToDisk: true);
+    }
+}
