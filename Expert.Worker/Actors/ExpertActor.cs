@@ -28,9 +28,8 @@ internal sealed partial class ExpertActor(
     protected override async Task OnActivateAsync()
     {
         var stored = await StateManager.TryGetStateAsync<ExpertSpec>(SpecState);
+        // The call that woke the actor loads the expert. It may bring another model: then the stored one is of an earlier start, and must not be fetched or refused.
         _spec = stored.HasValue ? stored.Value : null;
-        if (_spec is not null)
-            experts.Ensure(_spec);
         LogActivated(Logger, Id.GetId(), _spec?.ModelPath ?? "a model yet to be named");
     }
 

@@ -89,7 +89,8 @@ internal sealed class MeshSession(
             2 or 3 => side.Options with { Gate = GateKind.Learned },
             _ => side.Options,
         };
-        var snapshot = new SessionSnapshot(overrides?.Over(options) ?? options, overrides?.Gate ?? side.Gate, mesh.Version, arm, phase, side.Learning)
+        var gate = overrides?.Gate ?? routing.GateFor(side, peers.FirstOrDefault(p => p.Writes)?.Tokenizer);
+        var snapshot = new SessionSnapshot(overrides?.Over(options) ?? options, gate, mesh.Version, arm, phase, side.Learning)
         {
             Experts = experts,
             Prior = PriorOf(phase.Effective, isGuided: _both is not null && Guidance!.Settings == side.Learning && phase.Effective != 1),

@@ -59,6 +59,13 @@ internal sealed partial class RoutingSource : IAppliedVersion
             Volatile.Write(ref _applied, next.Version);
     }
 
+    /// <summary>
+    /// A vote outlasts a change of models, such as from the tiny experts to a preset. A gate for other tokens says nothing, so the router's own counts while it fits.
+    /// </summary>
+    /// <param name="tokenizer">Of the experts that answer; null: none does.</param>
+    public GateModel? GateFor(ArmRouting side, string? tokenizer) =>
+        _gates.Model is { } own && own.Tokenizer == tokenizer && side.Gate?.Tokenizer != tokenizer ? own : side.Gate;
+
     /// <summary>The hashes of both sides' pools.</summary>
     public static string[] PoolsOf(MeshConfiguration? configuration) =>
         [.. new[] { configuration?.Routing.Learning?.Pool, configuration?.Canary?.Routing.Learning?.Pool }.OfType<string>()];

@@ -4,6 +4,7 @@ using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Governance.Routing;
+using Router.Api.Tests.Experts;
 
 namespace Router.Api.Tests.Governance;
 
@@ -65,6 +66,19 @@ public sealed class GateArtifactsTests : IDisposable
         Assert.Equal("learned", (await router.StatusAsync()).GetProperty("ensemble").GetProperty("gate").GetString());
         await router.GovernAsync(Configurations.Of(2));
         Assert.Null(routing.Current.Control.Gate);
+    }
+
+    [Theory, InlineData(null, 2f), InlineData("of the models before", 1f)]
+    public async Task A_voted_gate_counts_unless_it_is_for_other_tokens(string? tokenizer, float bias)
+    {
+        var (own, hash) = (Path.Combine(_folder.Path, "own.json"), _store.Put(GateStore.GateFile(alpha: 2, tokenizer)));
+        await File.WriteAllBytesAsync(own, GateStore.GateFile(alpha: 1));
+        await using var router = await RouterHost.StartToysAsync(
+            builder => builder.Services.AddSingleton<IArtifactSource>(_store), $"--Mesh:Data={_folder.Path}", $"--Mesh:GateFile={own}");
+        await router.GovernAsync(Configurations.Of(1, new() { Gate = hash }));
+        var routing = router.Services.GetRequiredService<RoutingSource>();
+        await RegistryHost.EventuallyAsync(() => routing.Applied == 1, () => "the gate is here");
+        Assert.Equal(bias, router.Services.GetRequiredService<MeshSessions>().Peek(null, null).Current.GateModel!.Biases[0]);
     }
 
     public void Dispose() => _folder.Dispose();
