@@ -1,12 +1,14 @@
+using System.Security.Cryptography;
 using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Settings;
 
 namespace Expert.Worker.Experts;
 
 /// <summary>
-/// The folders under which model files may lie: <c>Mesh:ModelRoots</c> (several separated by ';'), else those of <c>Mesh:Models</c>. Symbolic links are
-/// followed before a path is judged, and the loader gets the path that was judged. What <c>Mesh:Models</c> itself names may lead elsewhere: in the cache of
-/// downloaded models every file is a link.
+/// The folders under which model files may lie: <c>Mesh:ModelRoots</c> (several separated by ';'), else those of <c>Mesh:Models</c> and
+/// <c>models</c> in the data folder. Symbolic links are followed before a path is judged, and the loader gets the path that was judged. What <c>Mesh:Models</c>
+/// itself names may lead elsewhere: in the cache of downloaded models every file is a link.
 /// </summary>
 /// <param name="files">May be loaded wherever they lead.</param>
 internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<string>? files = null)
@@ -21,12 +23,14 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
         if (configuration["Mesh:Models"] is not { Length: > 0 } models)
             return new([]);
         var specs = ModelCatalog.Read(models, baseDirectory);
-        return new(ModelCatalog.Roots(specs), [.. specs.Where(s => !HubModels.IsNamed(s)).SelectMany(s => SplitFile.All(s.ModelPath))]);
+        // People's own files need a place that an update of the mesh leaves alone.
+        string[] own = configuration[PathSettings.Data] is { Length: > 0 } data ? [Path.GetFullPath(Path.Combine(data, "models"), baseDirectory)] : [];
+        return new([.. ModelCatalog.Roots(specs), .. own], [.. specs.Where(s => !HubModels.IsNamed(s)).SelectMany(s => SplitFile.All(s.ModelPath))]);
     }
 
     /// <summary>The specification with every path resolved, and the size of its files in bytes.</summary>
     /// <param name="fetched">Where the model lies that the specification names: in the cache of downloaded models, which need not be a root.</param>
-    /// <exception cref="ExpertRefusedException">A path is relative, outside the roots or not a file that can be read.</exception>
+    /// <exception cref="ExpertRefusedException">A path is relative, outside the roots or not a file that can be read, or an adapter is not the one that was named.</exception>
     public (ExpertSpec Spec, long Bytes) Resolve(ExpertSpec spec, string? fetched = null)
     {
         var model = fetched ?? spec.ModelPath;
@@ -35,9 +39,20 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
         {
             // The other parts are found by the name of the first, which the file that a link leads to does not have.
             ModelPath = parts.Length == 1 ? parts[0] : Path.Combine(RealPath(Path.GetDirectoryName(model)!), Path.GetFileName(model)),
-            Adapters = [.. spec.Adapters.Select(a => a with { Path = Resolve(a.Path) })],
+            Adapters = [.. spec.Adapters.Select(a => a with { Path = Pinned(a, Resolve(a.Path)) })],
         };
         return (resolved, resolved.Adapters.Select(a => a.Path).Concat(parts).Sum(p => new FileInfo(p).Length));
+    }
+
+    private static string Pinned(AdapterSpec adapter, string real)
+    {
+        if (adapter.Sha256 is not { } wanted)
+            return real;
+        using var file = File.OpenRead(real);
+        var found = Convert.ToHexStringLower(SHA256.HashData(file));
+        return string.Equals(found, wanted, StringComparison.OrdinalIgnoreCase)
+            ? real
+            : throw new ExpertRefusedException($"'{adapter.Path}' is not the adapter that was named: its SHA-256 is {found}, not {wanted}.");
     }
 
     private string Resolve(string path)
@@ -47,7 +62,8 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
         var real = RealPath(path);
         // Judged before it is looked at: outside the roots nobody learns what exists.
         if (!_files.Contains(real) && !_roots.Any(root => real.StartsWith(root, StringComparison.Ordinal)))
-            throw new ExpertRefusedException($"'{path}' lies under none of the worker's model roots (Mesh:ModelRoots).");
+            throw new ExpertRefusedException(
+                $"'{path}' lies under none of the worker's model roots (Mesh:ModelRoots; without it the folders of Mesh:Models, and 'models' in the data folder).");
         return File.Exists(real) ? real : throw new ExpertRefusedException($"The file '{path}' does not exist.");
     }
 

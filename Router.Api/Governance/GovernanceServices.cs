@@ -22,7 +22,7 @@ internal static class GovernanceServices
         services.AddSingleton<MeshSessions>();
         services.AddSingleton<ExpertStandings>();
         services.AddSingleton<CanaryMeter>();
-        services.AddSingleton<ICanaryReport>(provider => provider.GetRequiredService<CanaryMeter>());
+        services.AddSingleton<ICanaryReport, CanaryReporter>();
         services.AddSingleton<GateArtifacts>();
         services.AddSingleton<RequestedGates>();
         services.AddHostedService<ConfigurationFollower>();

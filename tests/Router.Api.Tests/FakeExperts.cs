@@ -116,6 +116,8 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertPool, IEmbedder
 
     public bool IsOffline(ExpertId id) => _offline.Contains(id);
 
+    public ExpertSpec? SpecOf(ExpertId id) => Governed?.Admitted.FirstOrDefault(spec => spec.Id == id);
+
     public string? ModelPathOf(ExpertId id) => _known.GetValueOrDefault(id)?.Model?.ModelPath;
 
     public Task<ExpertStatus> RegisterAsync(ExpertSpec spec, CancellationToken cancellationToken)

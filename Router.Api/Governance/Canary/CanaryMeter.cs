@@ -1,15 +1,11 @@
 using System.Security.Cryptography;
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using Mesh.Governance.Canaries;
-using Mesh.Governance.Http;
 using Router.Api.Governance.Routing;
 
 namespace Router.Api.Governance.Canary;
 
 /// <summary>What the sessions on both sides of a canary are like, from its first to its last; another proposal begins at nothing.</summary>
-internal sealed class CanaryMeter : ICanaryReport
+internal sealed class CanaryMeter
 {
     private const int MostRemembered = 8192;
     private readonly string _run = RandomNumberGenerator.GetHexString(16, lowercase: true);
@@ -61,10 +57,4 @@ internal sealed class CanaryMeter : ICanaryReport
         lock (_gate)
             return _proposal is { } proposal ? new(proposal, _control.Read(), _candidate.Read(), _run) : null;
     }
-
-    JsonNode? ICanaryReport.Report() => Read() is { } report ? JsonSerializer.SerializeToNode(report, CanaryJson.Default.CanaryReport) : null;
 }
-
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, IgnoreReadOnlyProperties = true)]
-[JsonSerializable(typeof(CanaryReport))]
-internal sealed partial class CanaryJson : JsonSerializerContext;

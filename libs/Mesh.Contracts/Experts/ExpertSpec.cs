@@ -41,4 +41,9 @@ public sealed record ExpertSpec
 }
 
 /// <summary>A LoRA adapter file and its strength (1 = as trained).</summary>
-public sealed record AdapterSpec(string Path, float Scale = 1f);
+public sealed record AdapterSpec(string Path, float Scale = 1f)
+{
+    /// <summary>Of the file, in hex: a worker loads no other. Null: whatever lies at the path.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Sha256 { get; init; }
+}

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Mesh.Governance.Canaries;
 
 /// <summary>What routers measured of a canary, both sides of it.</summary>
@@ -5,8 +7,13 @@ namespace Mesh.Governance.Canaries;
 /// <param name="Run">Which start of a router's process counted, by chance: another one has lost what was counted before. Null in a sum.</param>
 public sealed record CanaryReport(string Proposal, ArmReport Control, ArmReport Candidate, string? Run = null)
 {
+    /// <summary>Why the candidate cannot be tried at all: an expert that it brings is refused.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Refusal { get; init; }
+
     /// <summary>Two routers' measurements together.</summary>
-    public static CanaryReport operator +(CanaryReport a, CanaryReport b) => new(a.Proposal, a.Control + b.Control, a.Candidate + b.Candidate);
+    public static CanaryReport operator +(CanaryReport a, CanaryReport b) =>
+        new(a.Proposal, a.Control + b.Control, a.Candidate + b.Candidate) { Refusal = a.Refusal ?? b.Refusal };
 }
 
 /// <summary>One side of a canary.</summary>

@@ -24,6 +24,9 @@ public static class CanaryJudge
     /// <summary>It is looked at after every session, and the first few may be anybody's: their mean says nothing of a side yet. Feedback is rare, and meant.</summary>
     private const int LeastForMeans = 8;
 
+    /// <summary>Characters of a worker's words that go into the ledger.</summary>
+    private const int MostRefusal = 1000;
+
     private const double ErrorMargin = 0.01;      // a share of the sessions
     private const double LatencyMargin = 1.25;    // a ratio
     private const double LogMargin = 0.05;        // nats a token
@@ -33,6 +36,8 @@ public static class CanaryJudge
     /// <param name="isLast">Whether there is no more time: then too little is a fail.</param>
     public static Judgement Judge(CanaryReport? report, int sessions, bool isLast)
     {
+        if (report?.Refusal is { } refusal)
+            return new(Verdict.Fail, refusal.Length <= MostRefusal ? refusal : refusal[..MostRefusal]);
         var (control, candidate) = (report?.Control ?? ArmReport.Empty, report?.Candidate ?? ArmReport.Empty);
         // A candidate that breaks is not kept until enough of it is broken.
         if (Worse(control, candidate, Math.Min(sessions, LeastForMeans)) is { } fault)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Security;
 using Mesh.Ensemble;
@@ -153,13 +154,18 @@ public static class ConfigurationCheck
 
     private static void CheckExpert(Faults faults, ExpertSpec spec)
     {
-        faults.Unless(IsPath(spec.ModelPath), $"The model of '{spec.Id}' is an absolute path.");
+        faults.Unless(IsPath(spec.ModelPath) || IsHubFile(spec.ModelPath), $"The model of '{spec.Id}' is an absolute path, or hf:OWNER/REPO/FILE.gguf.");
         faults.Unless(spec.Threads is null or (>= 1 and <= 1024), $"The threads of '{spec.Id}' are 1 to 1024.");
         faults.Unless(spec.GpuLayers is >= -1 and <= 10_000, $"The GPU layers of '{spec.Id}' are -1 (all) or more.");
         faults.Unless(spec.ContextLength is null or (>= 1 and <= 16_777_216), $"The context length of '{spec.Id}' is 1 or more.");
         faults.Unless(spec.Description is null or { Length: <= 500 }, $"The description of '{spec.Id}' has at most 500 characters.");
         faults.Unless(spec.Adapters.Count <= 16 && spec.Adapters.All(a => IsPath(a.Path) && float.IsFinite(a.Scale)), $"The adapters of '{spec.Id}' are at most 16, with absolute paths.");
+        faults.Unless(spec.Adapters.All(a => a.Sha256 is null || SignedAct.IsHash(a.Sha256)), $"The SHA-256 of an adapter of '{spec.Id}' is 64 lower hex digits.");
     }
+
+    /// <summary>A name without its file could mean another one on each machine.</summary>
+    private static bool IsHubFile(string name) =>
+        name.Length <= 1024 && ModelName.IsOfHub(name) && name.Count(c => c == '/') >= 2 && name.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Absolute on Unix or Windows, whichever this is: a ledger says the same on every machine.</summary>
     private static bool IsPath(string path) => path.Length is > 1 and <= 1024 && (path[0] is '/' or '\\' || (char.IsAsciiLetter(path[0]) && path[1] == ':'));

@@ -40,7 +40,7 @@ internal sealed record ModelPlan(
         var file = GgufFile.Read(spec.ModelPath);
         var facts = ModelFacts.Read(file);
         foreach (var adapter in spec.Adapters)
-            CheckAdapter(adapter);
+            AdapterFile.Check(adapter);
         if (spec.ContextLength is < 8)
             throw new ModelLoadException($"A context of {spec.ContextLength} tokens is too short; give at least 8.");
         var context = Math.Min(Math.Min(spec.ContextLength ?? facts.TrainedContext, facts.TrainedContext), options.MaxContext);
@@ -89,13 +89,5 @@ internal sealed record ModelPlan(
         if (options.MemoryBudget > 0)
             most = Math.Min(most, (options.MemoryBudget - others) / bytes);
         return (int)Math.Clamp(most, 1, options.MaxSequences);
-    }
-
-    private static void CheckAdapter(AdapterSpec adapter)
-    {
-        if (GgufFile.Read(adapter.Path).Text("general.type") is not "adapter")
-            throw new ModelLoadException($"'{Path.GetFileName(adapter.Path)}' is no adapter.");
-        if (!float.IsFinite(adapter.Scale))
-            throw new ModelLoadException($"The scale of adapter '{Path.GetFileName(adapter.Path)}' is {adapter.Scale}.");
     }
 }

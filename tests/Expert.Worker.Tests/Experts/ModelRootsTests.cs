@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Testing;
@@ -82,6 +83,29 @@ public sealed class ModelRootsTests : IDisposable
         var roots = ModelRoots.From(configuration, _folder.Path);
         roots.Resolve(Spec(Path.Combine(_root, "a.gguf")));
         Assert.Throws<ExpertRefusedException>(() => roots.Resolve(Spec(Path.Combine(_outside, "secret.gguf"))));
+    }
+
+    [Fact]
+    public void The_folder_models_in_the_data_folder_is_a_root_unless_roots_are_named()
+    {
+        var own = Path.Combine(Directory.CreateDirectory(Path.Combine(_outside, "models")).FullName, "my.gguf");
+        File.WriteAllText(own, "1");
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Models", _root), new("Mesh:Data", _outside)]).Build();
+        Assert.Equal(own, ModelRoots.From(configuration, _folder.Path).Resolve(Spec(own)).Spec.ModelPath);
+        Assert.Throws<ExpertRefusedException>(() => ModelRoots.From(configuration, _folder.Path).Resolve(Spec(Path.Combine(_outside, "secret.gguf"))));
+        configuration["Mesh:ModelRoots"] = _root;
+        Assert.Throws<ExpertRefusedException>(() => ModelRoots.From(configuration, _folder.Path).Resolve(Spec(own)));
+    }
+
+    [Fact]
+    public void An_adapter_with_a_hash_is_taken_only_with_these_bytes()
+    {
+        var (roots, adapter) = (new ModelRoots([_root]), Path.Combine(_root, "my.gguf"));
+        var spec = Spec(Path.Combine(_root, "a.gguf")) with { Adapters = [new(adapter) { Sha256 = Convert.ToHexStringLower(SHA256.HashData("voted"u8)) }] };
+        File.WriteAllText(adapter, "voted");
+        Assert.Equal(spec, roots.Resolve(spec).Spec);
+        File.WriteAllText(adapter, "other");
+        Assert.Contains("is not the adapter that was named", Assert.Throws<ExpertRefusedException>(() => roots.Resolve(spec)).Message);
     }
 
     /// <summary>As in the cache of downloaded models.</summary>

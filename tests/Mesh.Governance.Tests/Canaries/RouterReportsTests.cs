@@ -36,6 +36,13 @@ public sealed class RouterReportsTests
     }
 
     [Fact]
+    public void An_expert_that_one_router_sees_refused_fails_the_change_at_once_with_the_reason()
+    {
+        var reports = new RouterReports([Said("router-1", 0), new("router-2", Report("a", 0) with { Refusal = "It is no adapter." })], []);
+        Assert.Equal(new(Verdict.Fail, "It is no adapter."), reports.Judge(Sessions, isLast: false));
+    }
+
+    [Fact]
     public void A_router_that_began_again_fails_the_change_whatever_it_counts_by_now()
     {
         var first = new RouterReports([Said("router-1", 2), Said("router-2", 2)], []);

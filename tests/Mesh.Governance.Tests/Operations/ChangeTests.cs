@@ -150,6 +150,23 @@ public sealed class ChangeTests
     }
 
     [Fact]
+    public void A_branch_names_one_file_of_the_hub_and_may_name_the_hash_of_its_adapter()
+    {
+        var branch = new ExpertSpec { Id = Unix, ModelPath = "hf:ada/tiny/tiny.gguf", Adapters = [new("/models/my.gguf") { Sha256 = new('a', 64) }] };
+        Assert.Equal([branch], Change.Of(new AdmitExpert(branch), Start).After.Routing.Experts.Admitted);
+        ExpertSpec[] wrong = [branch with { ModelPath = "hf:ada/tiny" }, branch with { ModelPath = "preset:a" }, branch with { Adapters = [new("/my.gguf") { Sha256 = "a" }] }];
+        Assert.All(wrong, spec => Assert.Throws<ActRefusedException>(() => Change.Of(new AdmitExpert(spec), Start)));
+    }
+
+    /// <summary>Signatures are over these bytes.</summary>
+    [Fact]
+    public void An_admission_from_before_adapters_had_hashes_is_read_and_written_as_it_was()
+    {
+        const string Old = """{"kind":"admit_expert","spec":{"id":"unix","model_path":"/m.gguf","adapters":[{"path":"/a.gguf","scale":1}],"gpu_layers":0}}""";
+        Assert.Equal(Old, JsonSerializer.Serialize(JsonSerializer.Deserialize(Old, GovernanceJson.Default.Operation)!, GovernanceJson.Default.Operation));
+    }
+
+    [Fact]
     public void A_quarantine_holds_in_a_canary_too()
     {
         var trying = Start with { Canary = new(0.1, new('a', 64), Start.Routing with { Phase = 1 }) };

@@ -100,6 +100,20 @@ public sealed class CanaryTests
     }
 
     [Fact]
+    public async Task Governance_hears_why_the_expert_that_is_tried_is_refused()
+    {
+        await using var router = await RouterHost.StartToysAsync();
+        var report = router.Services.GetRequiredService<ICanaryReport>();
+        router.Experts.Put("other", ExpertState.Refused, "Of no matter.");
+        ExpertSpec branch = new() { Id = ExpertId.Parse("my"), ModelPath = "base.gguf" };
+        await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new() { Experts = new() { Admitted = [branch] } })));
+        await RegistryHost.EventuallyAsync(() => router.Experts.Governed is ([_], _), () => "it is admitted");
+        Assert.Null(report.Report()!["refusal"]);
+        router.Experts.Put("my", ExpertState.Refused, "It is no adapter.");
+        Assert.Equal("The expert 'my' is refused: It is no adapter.", report.Report()!["refusal"]!.GetValue<string>());
+    }
+
+    [Fact]
     public async Task A_candidate_out_of_range_is_not_tried_and_the_control_goes_on()
     {
         await using var router = await RouterHost.StartToysAsync();

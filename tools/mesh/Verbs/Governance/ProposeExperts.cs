@@ -36,7 +36,11 @@ internal static class ProposeExperts
     public static Command Admit(Terminal terminal)
     {
         var name = Expert();
-        var model = new Option<string>("--model") { Description = "The GGUF file as workers see it: an absolute path under one of their model folders.", Required = true };
+        var model = new Option<string>("--model")
+        {
+            Description = "The GGUF file as workers see it, an absolute path under one of their model folders; or hf:OWNER/REPO/FILE.gguf; or preset:NAME for its base.",
+            Required = true,
+        };
         var adapters = new Option<AdapterSpec[]>("--adapter") { Description = "A LoRA adapter and its strength: PATH or PATH=0.5; may be there several times.", CustomParser = Adapters, HelpName = "path=scale" };
         var threads = new Option<int?>("--threads") { Description = "Threads of its decode loop." };
         var layers = new Option<int>("--gpu-layers") { Description = "Layers on the GPU; -1 all." };
@@ -49,8 +53,8 @@ internal static class ProposeExperts
         ProposalFlow.Attach(command, terminal, arguments => new AdmitExpert(new()
         {
             Id = arguments.GetValue(name),
-            ModelPath = arguments.GetValue(model)!,
-            Adapters = arguments.GetValue(adapters) ?? [],
+            ModelPath = ExpertFiles.ModelOf(arguments.GetValue(model)!),
+            Adapters = [.. (arguments.GetValue(adapters) ?? []).Select(adapter => ExpertFiles.Pin(adapter, terminal))],
             Threads = arguments.GetValue(threads),
             GpuLayers = arguments.GetValue(layers),
             ContextLength = arguments.GetValue(context),

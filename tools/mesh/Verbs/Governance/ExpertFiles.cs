@@ -1,0 +1,51 @@
+using System.Security.Cryptography;
+using Mesh.Contracts.Catalog;
+using Mesh.Contracts.Experts;
+using Mesh.Hub;
+using Mesh.Hub.Presets;
+using Mesh.Inference;
+using Mesh.Inference.Loading;
+
+namespace Mesh.Tool.Verbs.Governance;
+
+/// <summary>The files of a proposed expert, as people vote on them. What is wrong is said before anybody is asked.</summary>
+internal static class ExpertFiles
+{
+    public static string ModelOf(string given)
+    {
+        if (!ModelName.Is(given))
+            return given;
+        try
+        {
+            return Preset.ModelsOf(given) is [{ File: not null } name]
+                ? name.ToString()
+                : throw ToolException.Usage($"'{given}' does not name one file. Right is hf:OWNER/REPO/FILE.gguf, or a preset of one model.");
+        }
+        catch (HubException fault)
+        {
+            throw ToolException.Usage(fault.Message);
+        }
+    }
+
+    /// <summary>With its hash, so that the vote is on these bytes. A path that is not on this machine may be on the workers'.</summary>
+    public static AdapterSpec Pin(AdapterSpec adapter, Terminal terminal)
+    {
+        if (!File.Exists(adapter.Path))
+        {
+            if (!Path.IsPathRooted(adapter.Path) && adapter.Path is not (['\\', ..] or [_, ':', ..]))
+                throw ToolException.Usage($"The adapter '{adapter.Path}' does not exist.");
+            terminal.Say($"The adapter '{adapter.Path}' is not on this machine. It is proposed without a hash: workers load whatever they have at that path.");
+            return adapter;
+        }
+        try
+        {
+            AdapterFile.Check(adapter);
+            using var file = File.OpenRead(adapter.Path);
+            return adapter with { Path = Path.GetFullPath(adapter.Path), Sha256 = Convert.ToHexStringLower(SHA256.HashData(file)) };
+        }
+        catch (Exception fault) when (fault is ModelLoadException or IOException or UnauthorizedAccessException)
+        {
+            throw ToolException.Usage(fault.Message);
+        }
+    }
+}
