@@ -1,0 +1,2 @@
+class Problem(Exception):
+    """Something that the person can mend. The message says what."""
