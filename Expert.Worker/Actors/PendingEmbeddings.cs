@@ -25,7 +25,7 @@ internal sealed class PendingEmbeddings(TimeSpan turn, TimeProvider time)
         {
             if (_pending.Count == MostPending)
                 throw new InvalidOperationException("Too many texts wait to be embedded.");
-            _pending[key] = work = (EmbedAsync(expert, EmbeddingCodec.ReadTexts(texts)), time.GetTimestamp());
+            _pending[key] = work = (EmbedAsync(expert, EmbeddingCodec.ReadTexts(texts), EmbeddingCodec.AsksLastState(texts)), time.GetTimestamp());
         }
         try
         {
@@ -44,11 +44,11 @@ internal sealed class PendingEmbeddings(TimeSpan turn, TimeProvider time)
         }
     }
 
-    private static async Task<byte[]> EmbedAsync(HostedExpert expert, IReadOnlyList<int[]> texts)
+    private static async Task<byte[]> EmbedAsync(HostedExpert expert, IReadOnlyList<int[]> texts, bool isLastState)
     {
         var vectors = new List<float[]>();
         foreach (var text in texts)
-            vectors.Add(await expert.EmbedAsync(text));
+            vectors.Add(await expert.EmbedAsync(text, isLastState));
         return EmbeddingCodec.Write(vectors);
     }
 }

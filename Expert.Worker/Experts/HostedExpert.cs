@@ -95,8 +95,9 @@ internal sealed class HostedExpert : IProgress<float>
 
     /// <inheritdoc cref="IExpertBackend.EmbedAsync"/>
     /// <exception cref="InvalidOperationException">It is not loaded.</exception>
-    public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens) =>
-        _backend?.EmbedAsync(tokens, Stopping) ?? throw new InvalidOperationException($"Expert '{Spec.Id}' is {State.ToString().ToLowerInvariant()}.");
+    public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState) =>
+        (isLastState ? _backend?.LastStateAsync(tokens, Stopping) : _backend?.EmbedAsync(tokens, Stopping))
+        ?? throw new InvalidOperationException($"Expert '{Spec.Id}' is {State.ToString().ToLowerInvariant()}.");
 
     public void Release(SessionId session) => _backend?.Release(session);
 

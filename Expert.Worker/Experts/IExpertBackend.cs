@@ -29,6 +29,10 @@ public interface IExpertBackend : IAsyncDisposable
     /// <exception cref="ArgumentException">No tokens, more than the context holds, or an id outside the vocabulary.</exception>
     Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken);
 
+    /// <summary>The normalised final hidden state at the last of <paramref name="tokens"/>.</summary>
+    /// <exception cref="ArgumentException">As for an embedding, or it has no such state.</exception>
+    Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => throw new ArgumentException("This expert shows no state.");
+
     /// <summary>Completes when no step runs.</summary>
     Task DrainAsync(CancellationToken cancellationToken);
 }

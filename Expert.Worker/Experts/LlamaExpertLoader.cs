@@ -127,6 +127,8 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
         public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => expert.EmbedAsync(tokens, cancellationToken);
 
+        public Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => expert.LastStateAsync(tokens, cancellationToken);
+
         public Task DrainAsync(CancellationToken cancellationToken) => expert.DrainAsync(cancellationToken);
 
         public ValueTask DisposeAsync() => expert.DisposeAsync();

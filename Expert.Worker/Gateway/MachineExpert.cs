@@ -42,6 +42,9 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel) : IExpert
     public async Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) =>
         EmbeddingCodec.ReadVectors(await tunnel.AskAsync($"/experts/{id}/embedding", EmbeddingCodec.Write([tokens]), Long, cancellationToken), 1)[0];
 
+    public async Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) =>
+        EmbeddingCodec.ReadVectors(await tunnel.AskAsync($"/experts/{id}/embedding", EmbeddingCodec.Write([tokens], isLastState: true), Long, cancellationToken), 1)[0];
+
     /// <summary>What it says to compute with; audits show whether it does.</summary>
     public async Task<string> IdentifyAsync(CancellationToken cancellationToken) =>
         await tunnel.AskAsync($"/experts/{id}/identity", null, Long, cancellationToken) is { Length: <= 128 } told ? Encoding.UTF8.GetString(told) : "";

@@ -33,7 +33,7 @@ internal static class JoinedEndpoints
             return Results.BadRequest();
         var bytes = new byte[(int)request.ContentLength];
         await request.Body.ReadExactlyAsync(bytes, request.HttpContext.RequestAborted);
-        return Results.Bytes(EmbeddingCodec.Write([await expert.EmbedAsync(EmbeddingCodec.ReadTexts(bytes)[0])]));
+        return Results.Bytes(EmbeddingCodec.Write([await expert.EmbedAsync(EmbeddingCodec.ReadTexts(bytes)[0], EmbeddingCodec.AsksLastState(bytes))]));
     }
 
     private static async Task<IResult> RejectAsync(string name, HttpRequest request, [FromServices] JoinedExperts experts)

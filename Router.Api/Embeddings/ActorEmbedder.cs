@@ -10,7 +10,13 @@ internal sealed class ActorEmbedder(IExpertActors actors, TimeProvider time) : I
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
-    public async Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken)
+    public Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken) =>
+        EmbedAsync(expert, texts, isLastState: false, cancellationToken);
+
+    public async Task<float[]> LastStateAsync(ExpertPeer expert, int[] text, CancellationToken cancellationToken) =>
+        (await EmbedAsync(expert, [text], isLastState: true, cancellationToken))[0];
+
+    private async Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, bool isLastState, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(Limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
@@ -18,7 +24,7 @@ internal sealed class ActorEmbedder(IExpertActors actors, TimeProvider time) : I
         {
             var vectors = new List<float[]>();
             foreach (var batch in Batches(texts))
-                vectors.AddRange(await EmbedAsync(expert.Id, batch, either.Token));
+                vectors.AddRange(await EmbedAsync(expert.Id, batch, isLastState, either.Token));
             return vectors;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -31,9 +37,9 @@ internal sealed class ActorEmbedder(IExpertActors actors, TimeProvider time) : I
         }
     }
 
-    private async Task<float[][]> EmbedAsync(ExpertId expert, IReadOnlyList<ReadOnlyMemory<int>> batch, CancellationToken cancellationToken)
+    private async Task<float[][]> EmbedAsync(ExpertId expert, IReadOnlyList<ReadOnlyMemory<int>> batch, bool isLastState, CancellationToken cancellationToken)
     {
-        var texts = EmbeddingCodec.Write(batch);
+        var texts = EmbeddingCodec.Write(batch, isLastState);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Mesh.Ensemble.Experts;
 using Mesh.Inference.Tokenizer;
+using Mesh.Learning.Questions;
 using Microsoft.Extensions.Options;
 using Router.Api.Errors;
 using Router.Api.Governance.Routing;
@@ -12,7 +13,8 @@ using Router.Api.Text;
 namespace Router.Api.Generation;
 
 /// <summary>Makes a <see cref="Completion"/> of checked settings and prompts.</summary>
-internal sealed class CompletionFactory(MeshSessions sessions, RequestedGates gates, Guide guide, TokenizerSource tokenizers, IOptions<RouterOptions> limits, TimeProvider time)
+internal sealed class CompletionFactory(
+    MeshSessions sessions, RequestedGates gates, GateReader reader, Guide guide, TokenizerSource tokenizers, IOptions<RouterOptions> limits, TimeProvider time)
 {
     private const int IdLength = 29;
 
@@ -38,8 +40,14 @@ internal sealed class CompletionFactory(MeshSessions sessions, RequestedGates ga
         var id = idPrefix + RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", IdLength);
         settings = settings with { Ensemble = await gates.BringAsync(settings.Ensemble, tokenizers.Current.Fingerprint, context.RequestAborted) };
         var session = sessions.Begin(context, id, settings);
-        if (prompts is [var prompt] && settings is { Background: false, Ensemble: null or { SkipsLearning: false } })
-            await guide.BeginAsync(session, Guide.QuestionOf(turns, prompt, tokenizer, settings.Tools is not null), prompt, settings.Sampling, context.RequestAborted);
+        if (prompts is [var prompt])
+        {
+            var question = GateReader.QuestionOf(turns, prompt, tokenizer);
+            if (settings.MaxTokens != 0)
+                await reader.ReadAsync(session, question, context.RequestAborted);
+            if (settings is { Background: false, Ensemble: null or { SkipsLearning: false } })
+                await guide.BeginAsync(session, QuestionReader.Read(question, settings.Tools is not null), prompt, settings.Sampling, context.RequestAborted);
+        }
         return new()
         {
             Id = id,

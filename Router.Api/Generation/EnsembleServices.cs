@@ -24,6 +24,7 @@ internal static class EnsembleServices
         services.AddOptions<EnsembleOptions>().BindConfiguration(Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<EnsembleOptions>, ValidateEnsembleOptions>();
         services.AddSingleton<GateSource>();
+        services.AddSingleton<GateReader>();
     }
 
     private sealed class ValidateEnsembleOptions : IValidateOptions<EnsembleOptions>

@@ -16,6 +16,9 @@ public sealed record RouterOptions
     /// <summary>Longest wait for a turn before 429.</summary>
     public TimeSpan QueueTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>How long an answer waits for the gate's reader to read the question. Then the experts are chosen without it. Above zero to one minute.</summary>
+    public TimeSpan QuestionTimeout { get; init; } = TimeSpan.FromSeconds(3);
+
     /// <summary>
     /// Share of the places, and while users are there of the tokens, that the mesh's own work (<c>mesh.background</c> of a request) takes at most; one place at least. 0.001 to 0.9.
     /// </summary>
@@ -73,6 +76,7 @@ internal sealed class ValidateRouterOptions : IValidateOptions<RouterOptions>
         Check(options.MaxConcurrent >= 1, nameof(options.MaxConcurrent), "1 or more");
         Check(options.MaxQueued >= 0, nameof(options.MaxQueued), "0 or more");
         Check(options.QueueTimeout > TimeSpan.Zero && options.QueueTimeout <= TimeSpan.FromHours(1), nameof(options.QueueTimeout), "above zero to one hour");
+        Check(options.QuestionTimeout > TimeSpan.Zero && options.QuestionTimeout <= TimeSpan.FromMinutes(1), nameof(options.QuestionTimeout), "above zero to one minute");
         Check(options.BackgroundShare is >= 0.001 and <= 0.9, nameof(options.BackgroundShare), "0.001 to 0.9");
         Check(options.ObservationWindow >= TimeSpan.FromMinutes(1) && options.ObservationWindow <= TimeSpan.FromDays(1), nameof(options.ObservationWindow), "one minute to one day");
         Check(options.MaxBodyBytes is >= 1 << 10 and <= 64 << 20, nameof(options.MaxBodyBytes), "1 KiB to 64 MiB");

@@ -60,9 +60,10 @@ public sealed record ExpertList(IReadOnlyList<ExpertView> Experts);
 /// <param name="Running">Completions being generated.</param>
 /// <param name="Waiting">Completions in the queue.</param>
 /// <param name="Ensemble">How experts are chosen and mixed unless a request says otherwise.</param>
+/// <param name="GateReader">The expert that reads questions for the gate file in use; null where that chooses otherwise.</param>
 public sealed record MeshStatus(
     string Status, int ExpertsReady, int ExpertsKnown, int Running, int Waiting, int MaxConcurrent, int MaxQueued, long UptimeSeconds, string? TokenizerFingerprint, EnsembleOptions Ensemble,
-    GovernanceView Governance);
+    GovernanceView Governance, string? GateReader);
 
 /// <summary>What people decided, and how this router stands to it.</summary>
 /// <param name="Mesh">Its name, where there is a genesis.</param>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference.Tokenizer;
+using Mesh.Learning.Questions;
 using Router.Api.Chat;
 using Router.Api.Errors;
 using Router.Api.Generation;
@@ -21,7 +22,8 @@ internal static class SelectEndpoint
         app.MapPost("/mesh/select", SelectAsync).Describe<SelectRequest, SelectResponse>("Mesh", "Which experts would answer a text, and with which weights.");
 
     private static async Task SelectAsync(
-        HttpContext context, SettingsReader reader, TokenizerSource tokenizers, ITokenLoop loop, GenerationQueue queue, MeshSessions sessions, RequestedGates gates, Guide guide)
+        HttpContext context, SettingsReader reader, TokenizerSource tokenizers, ITokenLoop loop, GenerationQueue queue, MeshSessions sessions, RequestedGates gates,
+        GateReader gateReader, Guide guide)
     {
         var tokenizer = tokenizers.Current;
         GenerationRequest request;
@@ -32,8 +34,10 @@ internal static class SelectEndpoint
             var prompt = turns is null ? tokenizer.Encode(body.RequiredText("text"), addSpecial: true) : ChatPrompt.Render(tokenizer, turns, ChatEnd.NewAnswer, variables: null);
             var wanted = body.Object("mesh") is { } mesh ? reader.ReadEnsemble(mesh) : null;
             var session = sessions.Peek(null, await gates.BringAsync(wanted, tokenizer.Fingerprint, context.RequestAborted));
+            var question = GateReader.QuestionOf(turns, prompt, tokenizer);
+            await gateReader.ReadAsync(session, question, context.RequestAborted);
             if (wanted is not { SkipsLearning: true })
-                await guide.BeginAsync(session, Guide.QuestionOf(turns, prompt, tokenizer, hasTools: false), prompt, sampling: null, context.RequestAborted);
+                await guide.BeginAsync(session, QuestionReader.Read(question, false), prompt, sampling: null, context.RequestAborted);
             request = new()
             {
                 Prompt = prompt.Length > 0 ? prompt : throw ApiErrors.Invalid("text", "Invalid 'text': it has no tokens.", "empty_prompt"),

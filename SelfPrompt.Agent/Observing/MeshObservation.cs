@@ -12,8 +12,10 @@ namespace SelfPrompt.Agent.Observing;
 /// <param name="Settings">What the router runs with, its own settings and the governed ones together.</param>
 /// <param name="Experts">All that the router knows.</param>
 /// <param name="Proposals">This agent's earlier proposals and how they ended.</param>
+/// <param name="GateReader">The expert that reads questions for the gate, where that chooses by them.</param>
 public sealed record MeshObservation(
-    long At, MeshConfiguration Configuration, EnsembleOptions Settings, IReadOnlyList<SeenExpert> Experts, RouterObservations Router, IReadOnlyList<OwnProposal> Proposals);
+    long At, MeshConfiguration Configuration, EnsembleOptions Settings, IReadOnlyList<SeenExpert> Experts, RouterObservations Router, IReadOnlyList<OwnProposal> Proposals,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? GateReader = null);
 
 /// <param name="State">As <c>/mesh/experts</c> names it: ready, starting, failed, offline, quarantined.</param>
 /// <param name="Description">Its model card's words: from outside.</param>

@@ -19,11 +19,13 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
     public async Task<MeshObservation> ObserveAsync(ToolGate gate, CancellationToken cancellationToken)
     {
         var configuration = (await ReadAsync("governance/configuration")).Deserialize(GovernanceJson.Default.MeshConfiguration)!;
-        var settings = (await ReadAsync("mesh/status")).GetProperty("ensemble").Deserialize<EnsembleOptions>()!;
+        var status = await ReadAsync("mesh/status");
+        var settings = status.GetProperty("ensemble").Deserialize<EnsembleOptions>()!;
+        var reader = status.TryGetProperty("gate_reader", out var named) ? named.GetString() : null;
         var experts = (await ReadAsync("mesh/experts")).GetProperty("experts").EnumerateArray().Select(Seen).ToArray();
         var router = (await ReadAsync("mesh/observations")).Deserialize(ObservationJson.Default.RouterObservations)!;
         var proposals = await gate.CallAsync(ToolTable.ReadMesh, new { path = "governance/proposals" }, Label.Derived, 0, OwnAsync, cancellationToken);
-        return Fitted(new(time.GetUtcNow().ToUnixTimeMilliseconds(), configuration, settings, experts, router, proposals));
+        return Fitted(new(time.GetUtcNow().ToUnixTimeMilliseconds(), configuration, settings, experts, router, proposals, reader));
 
         Task<JsonElement> ReadAsync(string path) => gate.CallAsync(ToolTable.ReadMesh, new { path }, Label.Derived, 0, stop => mesh.GetAsync(path, stop), cancellationToken);
     }

@@ -30,12 +30,13 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
 
     private bool IsPooledByLibrary => _isWhole && facts.Pooling != Pooling.None;
 
-    public async Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken)
+    /// <param name="isLastState">The last token's state alone, whatever the file says. For decoders only.</param>
+    public async Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken);
         try
         {
-            return await Task.Run(() => Embed(tokens.Span), cancellationToken);
+            return await Task.Run(() => Embed(tokens.Span, isLastState), cancellationToken);
         }
         finally
         {
@@ -50,12 +51,14 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
     }
 
     /// <summary>For <see cref="EmbedAsync"/>, and for who has the embedder for itself.</summary>
-    public float[] Embed(ReadOnlySpan<int> tokens)
+    public float[] Embed(ReadOnlySpan<int> tokens, bool isLastState = false)
     {
+        if (isLastState && _isWhole)
+            throw new ArgumentException("A model that only embeds or ranks has no last state.", nameof(isLastState));
         if (_context is null || tokens.Length > _room)
             Create(tokens.Length);
         _context!.Clear();
-        var vector = IsPooledByLibrary ? Whole(tokens) : InPieces(tokens);
+        var vector = IsPooledByLibrary ? Whole(tokens) : InPieces(tokens, isLastState ? Pooling.Last : facts.Pooling);
         var norm = TensorPrimitives.Norm<float>(vector);
         if (!float.IsFinite(norm))
             throw new InvalidOperationException("The model computed an embedding that is no number.");
@@ -71,7 +74,7 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
         return _context!.SequenceEmbedding(0, facts.Pooling == Pooling.Rank ? model.Classes : model.EmbeddingLength).ToArray();
     }
 
-    private float[] InPieces(ReadOnlySpan<int> tokens)
+    private float[] InPieces(ReadOnlySpan<int> tokens, Pooling pooling)
     {
         var vector = new float[model.EmbeddingLength];
         var most = _context!.BatchTokens;
@@ -80,14 +83,14 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
             var piece = tokens[start..Math.Min(start + most, tokens.Length)];
             Decode(piece, start);
             for (var i = 0; i < piece.Length; i++)
-                if (Counts(start + i, tokens.Length))
+                if (Counts(pooling, start + i, tokens.Length))
                     TensorPrimitives.Add(vector, _context.TokenEmbedding(i, vector.Length), vector);
         }
         return vector;
     }
 
     /// <summary>The sum will do for the mean: it is normalised anyway.</summary>
-    private bool Counts(int position, int length) => facts.Pooling switch
+    private static bool Counts(Pooling pooling, int position, int length) => pooling switch
     {
         Pooling.Cls => position == 0,
         Pooling.Last => position == length - 1,

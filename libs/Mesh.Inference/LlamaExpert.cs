@@ -153,13 +153,11 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// length. A model that ranks gives its scores instead.
     /// </summary>
     /// <exception cref="ArgumentException">No tokens, more than the context holds, or an id outside the vocabulary.</exception>
-    public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken = default)
-    {
-        ObjectDisposedException.ThrowIf(_disposed != 0, this);
-        if (tokens.IsEmpty || tokens.Length > Card.ContextLength || tokens.Span.IndexOfAnyExceptInRange(0, Card.VocabularySize - 1) >= 0)
-            throw new ArgumentException($"An embedding takes 1 to {Card.ContextLength} tokens of this vocabulary.", nameof(tokens));
-        return _embedder.EmbedAsync(tokens, cancellationToken);
-    }
+    public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken = default) => EmbedAsync(tokens, isLastState: false, cancellationToken);
+
+    /// <summary>The final hidden state at the last of <paramref name="tokens"/>, normalised: what the model would predict the next token from.</summary>
+    /// <exception cref="ArgumentException">No tokens, more than the context holds, an id outside the vocabulary, or a model that predicts no tokens.</exception>
+    public Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken = default) => EmbedAsync(tokens, isLastState: true, cancellationToken);
 
     /// <summary>How far what two sessions hold in the cache is apart, read from the rotation of their keys. A look for people and checks: it copies both sequences' state.</summary>
     /// <returns>Null: the expert holds nothing of one of them.</returns>
@@ -192,6 +190,14 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
             return;
         await Task.Run(Free);
+    }
+
+    private Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState, CancellationToken cancellationToken)
+    {
+        ObjectDisposedException.ThrowIf(_disposed != 0, this);
+        if (tokens.IsEmpty || tokens.Length > Card.ContextLength || tokens.Span.IndexOfAnyExceptInRange(0, Card.VocabularySize - 1) >= 0)
+            throw new ArgumentException($"An embedding takes 1 to {Card.ContextLength} tokens of this vocabulary.", nameof(tokens));
+        return _embedder.EmbedAsync(tokens, isLastState, cancellationToken);
     }
 
     private CachePositions Positions()

@@ -112,6 +112,12 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertPool, IEmbedder
         return expert.Channel is LlamaExpert real ? await Task.WhenAll(texts.Select(text => real.EmbedAsync(text, cancellationToken))) : [.. texts.Select(OnText ?? Vector)];
     }
 
+    /// <summary>The state of a gate's reader after a text.</summary>
+    public Func<ExpertPeer, int[], CancellationToken, Task<float[]>>? OnRead { get; set; }
+
+    public Task<float[]> LastStateAsync(ExpertPeer expert, int[] text, CancellationToken cancellationToken) =>
+        OnRead?.Invoke(expert, text, cancellationToken) ?? ((LlamaExpert)expert.Channel).LastStateAsync(text, cancellationToken);
+
     public IReadOnlyList<ExpertStatus> List() => [.. _known.Values];
 
     public bool IsOffline(ExpertId id) => _offline.Contains(id);

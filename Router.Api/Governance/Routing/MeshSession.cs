@@ -23,6 +23,7 @@ internal sealed class MeshSession(
     private readonly ExpertFilter _wanted = new(only is { } one ? [one] : overrides?.Experts);
     private Held? _held;
     private PriorSum? _both;
+    private QuestionScores? _question;
 
     /// <summary>Whether experts stand better or worse by it afterwards.</summary>
     public bool IsObserved { get; init; } = true;
@@ -54,6 +55,13 @@ internal sealed class MeshSession(
         if (guidance.IsNeutral)
             return;
         _both = new(standings, guidance);
+        Renew(routing.Current, pool.Peers);
+    }
+
+    /// <summary>Once, before the guidance. It holds also under another gate that reads questions: a running answer keeps its expert.</summary>
+    public void Follow(QuestionScores question)
+    {
+        _question = question;
         Renew(routing.Current, pool.Peers);
     }
 
@@ -93,6 +101,7 @@ internal sealed class MeshSession(
         var snapshot = new SessionSnapshot(overrides?.Over(options) ?? options, gate, mesh.Version, arm, phase, side.Learning)
         {
             Experts = experts,
+            Question = gate?.Question is null ? null : _question,
             Prior = PriorOf(phase.Effective, isGuided: _both is not null && Guidance!.Settings == side.Learning && phase.Effective != 1),
         };
         Volatile.Write(ref _held, new(mesh, peers, snapshot));

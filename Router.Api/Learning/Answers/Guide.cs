@@ -6,7 +6,6 @@ using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Sampling;
-using Mesh.Inference.Tokenizer;
 using Mesh.Learning;
 using Mesh.Learning.Choices;
 using Mesh.Learning.Questions;
@@ -18,9 +17,6 @@ namespace Router.Api.Learning.Answers;
 /// <summary>Asks the learner before an answer, and keeps the decision after it.</summary>
 internal sealed class Guide(Learners learners, LessonBook book, DecisionLog decisions)
 {
-    /// <summary>Of a prompt that is no conversation, so many of the last tokens are the question.</summary>
-    private const int MostTokens = 1024;
-
     private long _answers, _changed;
 
     /// <summary>Answers since the router began, and those of them that another expert led than the gate alone would have chosen.</summary>
@@ -33,10 +29,6 @@ internal sealed class Guide(Learners learners, LessonBook book, DecisionLog deci
         : routing.Options.Gate == GateKind.Uniform ? "The gate is uniform."
         : routing.Options.Deterministic ? "The mesh is deterministic."
         : null;
-
-    /// <summary>The last thing that the user said, or the end of a text.</summary>
-    public static Question QuestionOf(IReadOnlyList<ChatTurn>? turns, int[] prompt, ModelTokenizer tokenizer, bool hasTools) => QuestionReader.Read(
-        turns?.LastOrDefault(turn => turn.Role == "user")?.Content ?? tokenizer.Decode(prompt.AsSpan(Math.Max(0, prompt.Length - MostTokens))), hasTools);
 
     /// <summary>Gives the session its guidance. Where feedback has no say that is neutral, and the decision is kept all the same: feedback on it counts later.</summary>
     /// <param name="sampling">Null: nothing is tried out, every expert gets the bonus that is expected.</param>
@@ -71,7 +63,7 @@ internal sealed class Guide(Learners learners, LessonBook book, DecisionLog deci
     {
         if (routing is not { Options.Gate: GateKind.Learned, GateModel: { } model } || peers.FirstOrDefault()?.Tokenizer != model.Tokenizer)
             return Array.ConvertAll(peers, peer => new Candidate(peer.Id.Value));
-        var prior = new LearnedPrior(model);
+        var prior = new LearnedPrior(model, routing.Question);
         foreach (var token in prompt)
             prior.Advance(token);
         return Array.ConvertAll(peers, peer => new Candidate(peer.Id.Value, (float)prior.Score(prior.ColumnOf(peer.Id.Value))));

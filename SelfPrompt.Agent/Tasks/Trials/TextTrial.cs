@@ -17,7 +17,9 @@ internal static class TextTrial
 
     /// <summary>Why no text can be scored with the settings that an operation makes of the mesh's; null where they can be.</summary>
     public static string? WhyNot(MeshObservation seen, Operation? operation = null) =>
-        seen.Settings.Mix == MixMode.Arithmetic && (operation is not SetEnsemble set || set.Ensemble.Over(seen.Settings).Mix == MixMode.Arithmetic)
+        // Perplexity would speak for a gate without the map, and against every branch that was trained on answers alone.
+        seen.GateReader is not null ? "The gate chooses by what a question says, which the scores of texts do not measure: nothing can be scored."
+        : seen.Settings.Mix == MixMode.Arithmetic && (operation is not SetEnsemble set || set.Ensemble.Over(seen.Settings).Mix == MixMode.Arithmetic)
             ? null
             : "Texts have scores with the arithmetic mix alone: nothing can be scored.";
 

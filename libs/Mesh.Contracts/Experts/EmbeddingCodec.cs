@@ -3,7 +3,8 @@ using System.Buffers.Binary;
 namespace Mesh.Contracts.Experts;
 
 /// <summary>
-/// Wire form of texts to embed and of their vectors, little-endian. Texts: for each its number of tokens (u32), then the tokens (u32 each).
+/// Wire form of texts to embed and of their vectors, little-endian. Texts: for each its number of tokens (u32), then the tokens (u32 each). A first
+/// number with all bits set asks for the state at each text's last token in place of its embedding; a worker that does not know this refuses it as malformed.
 /// Vectors: the length of each (u32), then the values (f32 each), one vector after the other.
 /// </summary>
 public static class EmbeddingCodec
@@ -14,10 +15,16 @@ public static class EmbeddingCodec
     /// <summary>Most tokens in one call, unless it is one text alone.</summary>
     public const int MostTokens = 4096;
 
-    public static byte[] Write(IReadOnlyList<ReadOnlyMemory<int>> texts)
+    private const int LastState = -1;
+
+    public static bool AsksLastState(ReadOnlySpan<byte> texts) => BinaryPrimitives.TryReadInt32LittleEndian(texts, out var first) && first == LastState;
+
+    public static byte[] Write(IReadOnlyList<ReadOnlyMemory<int>> texts, bool isLastState = false)
     {
-        var bytes = new byte[texts.Sum(t => 4 + 4 * t.Length)];
+        var bytes = new byte[(isLastState ? 4 : 0) + texts.Sum(t => 4 + 4 * t.Length)];
         var at = 0;
+        if (isLastState)
+            Put(LastState);
         foreach (var text in texts)
         {
             Put(text.Length);
@@ -38,6 +45,8 @@ public static class EmbeddingCodec
     {
         var texts = new List<int[]>();
         var total = 0;
+        if (AsksLastState(bytes))
+            bytes = bytes[4..];
         while (bytes.Length > 0)
         {
             var length = bytes.Length < 4 ? -1 : BinaryPrimitives.ReadInt32LittleEndian(bytes);

@@ -9,11 +9,15 @@ namespace Mesh.Ensemble.Gating;
 /// <summary>
 /// A trained gate, as <c>mesh train gate</c> writes it: for every token of the vocabulary and every expert, how much that token in the text speaks for that
 /// expert, in nats, and how the evidence is weighed beside it. One JSON file; the weights are base64 of little-endian half-precision numbers, token by token.
+/// Beside these weights, or without any, it may have a <see cref="QuestionMap"/>.
 /// </summary>
 public sealed class GateModel
 {
-    /// <summary>The file format this build reads and writes.</summary>
+    /// <summary>The file format of a gate without a <see cref="Question"/>, which older builds read too.</summary>
     public const int Version = 1;
+
+    /// <summary>That of a gate with one.</summary>
+    public const int QuestionVersion = 3;
 
     /// <summary>Bound of one weight, in nats: a file cannot make one token decide a whole text.</summary>
     public const float MostWeight = 16;
@@ -26,21 +30,24 @@ public sealed class GateModel
     private readonly float[] _weights;
 
     /// <param name="experts">Names, each once; the columns of <paramref name="weights"/>.</param>
-    /// <param name="weights">Token by token, <paramref name="experts"/> of them each, in nats.</param>
+    /// <param name="weights">Token by token, <paramref name="experts"/> of them each, in nats. May be empty beside a <paramref name="question"/>.</param>
     /// <param name="biases">One an expert, in nats.</param>
     /// <exception cref="InvalidDataException">Something is out of range; the message says what.</exception>
     public GateModel(
-        string tokenizer, IReadOnlyList<string> experts, float[] weights, IReadOnlyList<float> biases, double tokenDecay, double evidenceDecay, double evidenceWeight)
+        string tokenizer, IReadOnlyList<string> experts, float[] weights, IReadOnlyList<float> biases, double tokenDecay, double evidenceDecay, double evidenceWeight,
+        QuestionMap? question = null)
     {
         (Tokenizer, Experts, _weights, Biases) = (tokenizer, experts, weights, biases);
-        (TokenDecay, EvidenceDecay, EvidenceWeight) = (tokenDecay, evidenceDecay, evidenceWeight);
-        Hash = Convert.ToHexStringLower(SHA256.HashData(MemoryMarshal.AsBytes(weights.AsSpan())))[..16];
+        (TokenDecay, EvidenceDecay, EvidenceWeight, Question) = (tokenDecay, evidenceDecay, evidenceWeight, question);
+        Hash = Convert.ToHexStringLower(SHA256.HashData([.. MemoryMarshal.AsBytes(weights.AsSpan()), .. question?.Weights ?? []]))[..16];
         Check(experts.Count is > 0 and <= MostExperts && experts.Distinct().Count() == experts.Count, $"it names {experts.Count} experts; 1 to {MostExperts} different ones are needed");
-        Check(weights.Length > 0 && weights.Length % Math.Max(1, experts.Count) == 0, $"{weights.Length} weights do not fit {experts.Count} experts");
+        Check((weights.Length > 0 || question is not null) && weights.Length % Math.Max(1, experts.Count) == 0, $"{weights.Length} weights do not fit {experts.Count} experts");
         Check(biases.Count == experts.Count && biases.All(b => Math.Abs(b) <= MostWeight), $"each expert needs one bias of at most {MostWeight} nats");
         Check(weights.All(w => Math.Abs(w) <= MostWeight), $"a weight is not a number of at most {MostWeight} nats");
         Check(tokenDecay is >= 0 and < 1 && evidenceDecay is >= 0 and < 1, "a decay is not 0 to below 1");
         Check(evidenceWeight is >= 0 and <= 100, $"the weight of the evidence is {evidenceWeight}, not 0 to 100");
+        if (question?.Fault(experts) is { } fault)
+            throw new InvalidDataException(fault);
     }
 
     /// <summary>Fingerprint of the tokenizer whose ids the weights are for.</summary>
@@ -51,6 +58,7 @@ public sealed class GateModel
     /// <summary>What speaks for each expert before anything was read, in nats.</summary>
     public IReadOnlyList<float> Biases { get; }
 
+    /// <summary>0 for a gate that only reads questions.</summary>
     public int VocabularySize => _weights.Length / Experts.Count;
 
     /// <summary>Share of what the tokens said that is left after one more token.</summary>
@@ -62,6 +70,9 @@ public sealed class GateModel
     /// <summary>As <see cref="EnsembleOptions.EvidenceWeight"/>, fitted together with the weights.</summary>
     public double EvidenceWeight { get; }
 
+    /// <summary>Null for a gate that goes by tokens alone.</summary>
+    public QuestionMap? Question { get; }
+
     /// <summary>For people: what it was trained on and how good it was on what it was not trained on.</summary>
     public string? TrainedOn { get; private init; }
 
@@ -71,6 +82,11 @@ public sealed class GateModel
     /// <summary>One weight an expert, in nats.</summary>
     public ReadOnlySpan<float> Of(int token) => _weights.AsSpan(token * Experts.Count, Experts.Count);
 
+    /// <summary>Who should answer a question.</summary>
+    /// <param name="state">The reader's last hidden state after it, normalised.</param>
+    /// <exception cref="ArgumentException">The state is of another model.</exception>
+    public QuestionScores Read(ReadOnlySpan<float> state) => (Question ?? throw new InvalidOperationException("This gate reads no questions.")).Read(Experts, state);
+
     /// <exception cref="InvalidDataException">It is no gate file, of another version, or holds values out of range; the message names the file.</exception>
     public static GateModel Load(string path)
     {
@@ -79,13 +95,14 @@ public sealed class GateModel
         {
             text = TextFile.Read(path, MostBytes);
             var file = JsonSerializer.Deserialize<GateFile>(text, Json) ?? throw new InvalidDataException("it is empty");
-            Check(file.Version == Version, $"it is of version {file.Version}; this build reads version {Version}");
+            Check(file.Version is Version or QuestionVersion, $"it is of version {file.Version}; this build reads the versions {Version} and {QuestionVersion}");
+            Check(file.Question is null || file.Version == QuestionVersion, $"it has a map of questions, which takes version {QuestionVersion}");
             Check(file.Weights.Length % 2 == 0, "its weights are cut off");
             var halves = MemoryMarshal.Cast<byte, Half>(file.Weights);
             var weights = new float[halves.Length];
             for (var i = 0; i < weights.Length; i++)
                 weights[i] = (float)halves[i];
-            return new(file.Tokenizer, file.Experts, weights, file.Biases, file.TokenDecay, file.EvidenceDecay, file.EvidenceWeight) { TrainedOn = file.TrainedOn };
+            return new(file.Tokenizer, file.Experts, weights, file.Biases, file.TokenDecay, file.EvidenceDecay, file.EvidenceWeight, file.Question) { TrainedOn = file.TrainedOn };
         }
         catch (Exception fault) when (fault is InvalidDataException or JsonException or IOException or UnauthorizedAccessException)
         {
@@ -114,7 +131,8 @@ public sealed class GateModel
         var halves = MemoryMarshal.Cast<byte, Half>(bytes.AsSpan());
         for (var i = 0; i < _weights.Length; i++)
             halves[i] = (Half)_weights[i];
-        JsonSerializer.Serialize(stream, new GateFile(Version, Tokenizer, Experts, Biases, TokenDecay, EvidenceDecay, EvidenceWeight, trainedOn, bytes), Json);
+        var version = Question is null ? Version : QuestionVersion;
+        JsonSerializer.Serialize(stream, new GateFile(version, Tokenizer, Experts, Biases, TokenDecay, EvidenceDecay, EvidenceWeight, trainedOn, bytes, Question), Json);
     }
 
     private static void Check(bool holds, string fault)
@@ -126,5 +144,6 @@ public sealed class GateModel
     private sealed record GateFile(
         [property: JsonRequired] int Version, [property: JsonRequired] string Tokenizer, [property: JsonRequired] IReadOnlyList<string> Experts,
         [property: JsonRequired] IReadOnlyList<float> Biases, [property: JsonRequired] double TokenDecay, [property: JsonRequired] double EvidenceDecay,
-        [property: JsonRequired] double EvidenceWeight, string? TrainedOn, [property: JsonRequired] byte[] Weights);
+        [property: JsonRequired] double EvidenceWeight, string? TrainedOn, [property: JsonRequired] byte[] Weights,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] QuestionMap? Question = null);
 }

@@ -30,6 +30,12 @@ public interface IGate
 
     /// <summary>For how many of the newest tokens a log-probability still makes a difference; 0 asks for none.</summary>
     int Memory { get; }
+
+    /// <summary>
+    /// Set by a gate that knows whom to ask before anybody has read the prompt: only the best experts that together hold this share of the weight are asked, and
+    /// only tokens that they voted on together are evidence. Null: everybody is asked for the first token, and K for the others.
+    /// </summary>
+    double? AskedShare => null;
 }
 
 /// <summary>Weights from scores.</summary>

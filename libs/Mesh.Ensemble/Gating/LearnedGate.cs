@@ -3,15 +3,18 @@ using Mesh.Contracts.Experts;
 namespace Mesh.Ensemble.Gating;
 
 /// <summary>The learned prior and the evidence, weighed as they were fitted together.</summary>
-public sealed class LearnedGate(GateModel model) : IGate
+/// <param name="question">What the model made of the session's question, where that was read.</param>
+public sealed class LearnedGate(GateModel model, QuestionScores? question = null) : IGate
 {
     private readonly EvidenceGate _evidence = new(model.EvidenceDecay, model.EvidenceWeight);
-    private readonly LearnedPrior _prior = new(model);
+    private readonly LearnedPrior _prior = new(model, question);
     private readonly List<int> _columns = [];
 
     public int Experts => _evidence.Experts;
 
     public int Memory => _evidence.Memory;
+
+    public double? AskedShare { get; } = question is null ? null : model.Question?.AskedShare;
 
     public int Add(ExpertId expert, double prior = 0)
     {

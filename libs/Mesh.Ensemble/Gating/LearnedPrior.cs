@@ -4,8 +4,10 @@ namespace Mesh.Ensemble.Gating;
 /// What a text's own tokens say of who should continue it, whatever the experts thought of them: <c>prior_i(t) = bias_i + sum_s decay^(t-s) W[token_s, i]</c>,
 /// a linear gate on the recency-weighted bag of tokens. One session's state; costs one row of weights a token.
 /// </summary>
-public sealed class LearnedPrior(GateModel model)
+/// <param name="question">Is added to the biases.</param>
+public sealed class LearnedPrior(GateModel model, QuestionScores? question = null)
 {
+    private readonly double[] _biases = [.. model.Experts.Select((expert, i) => model.Biases[i] + (question?.Of(expert) ?? 0))];
     private readonly double[] _sums = new double[model.Experts.Count];
 
     /// <summary>One more token of the text, oldest first. One that the model does not know says nothing.</summary>
@@ -29,6 +31,6 @@ public sealed class LearnedPrior(GateModel model)
         return -1;
     }
 
-    /// <summary>In nats, relative to the mean of the experts it knows.</summary>
-    public double Score(int column) => column < 0 ? 0 : model.Biases[column] + _sums[column];
+    /// <summary>In nats, relative to an expert that it does not know.</summary>
+    public double Score(int column) => column < 0 ? 0 : _biases[column] + _sums[column];
 }

@@ -24,6 +24,9 @@ public record RoutingSnapshot : IRoutingSource
     /// <summary>The trained gate of <see cref="GateKind.Learned"/>.</summary>
     public GateModel? GateModel { get; init; }
 
+    /// <summary>What that gate made of the session's question; null where it was not read.</summary>
+    public QuestionScores? Question { get; init; }
+
     /// <summary>What is believed of the experts beside the token loop's own priors.</summary>
     public IGatePrior? Prior { get; init; }
 
@@ -34,5 +37,5 @@ public record RoutingSnapshot : IRoutingSource
     /// <summary>Whether both are asked of the same gate.</summary>
     internal bool HasGateOf(RoutingSnapshot other) =>
         (Options.Gate, Options.EvidenceDecay, Options.EvidenceWeight) == (other.Options.Gate, other.Options.EvidenceDecay, other.Options.EvidenceWeight)
-        && ReferenceEquals(GateModel, other.GateModel) && ReferenceEquals(Prior, other.Prior);
+        && ReferenceEquals(GateModel, other.GateModel) && ReferenceEquals(Question, other.Question) && ReferenceEquals(Prior, other.Prior);
 }

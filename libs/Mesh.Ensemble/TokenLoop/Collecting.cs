@@ -8,7 +8,7 @@ namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>Gathers a round's answers until there are enough of them: looks at each, and asks again where that helps.</summary>
 internal sealed partial class Collecting(
-    SessionRouting routing, Roster roster, Round round, Evidence evidence, Patience patience, Asking asking, Signal signal, ILogger logger)
+    SessionRouting routing, Roster roster, Round round, Evidence evidence, Patience patience, Selection selection, Asking asking, Signal signal, ILogger logger)
 {
     /// <summary>Nobody is being asked who is likely to be there, and nobody could be.</summary>
     public bool IsStarving { get; private set; }
@@ -25,7 +25,7 @@ internal sealed partial class Collecting(
                 Take(lane, now);
         var (voters, inTime, missing, doubtful, wake) = Count(now);
         if (voters == 0)
-            return missing == doubtful ? Math.Min(wake, AskEverybody(now)) : wake;
+            return missing == doubtful ? Math.Min(wake, AskStandIns(now) ?? AskEverybody(now)) : wake;
         var mayEnd = inTime == 0 || (round.Number > 1 && voters >= routing.Options.K);
         return mayEnd && (missing == 0 || patience.MayGoWithout(roster.Lanes, voters, now)) ? null : wake;
     }
@@ -117,6 +117,25 @@ internal sealed partial class Collecting(
             wake = Math.Min(wake, lane.Deadline);
         }
         return (voters, inTime, missing, doubtful, wake);
+    }
+
+    /// <summary>None of the voters is likely to answer: the next best take over. Returns when to look again; null where there are none.</summary>
+    private long? AskStandIns(long now)
+    {
+        long? wake = null;
+        if (selection.StandIns() is not { } lanes)
+            return null;
+        foreach (var lane in lanes)
+        {
+            lane.Disregard();
+            lane.BecomeVoter();
+            if (lane.FreeAt <= now)
+                asking.Ask(lane, now, extends: true);
+            // One that was still being asked may have answered long ago: no signal would come for it.
+            signal.Set();
+            wake = long.MaxValue;
+        }
+        return wake;
     }
 
     /// <summary>None of the voters is likely to answer: now everyone is one. Returns when to look again.</summary>

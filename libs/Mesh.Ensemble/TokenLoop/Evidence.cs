@@ -24,7 +24,7 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
     public void SettlePrompt(List<Lane> lanes)
     {
         var window = Math.Min(routing.Gate.Memory, text.Count - text.SharedFrom);
-        if (window == 0)
+        if (window == 0 || routing.Gate.AskedShare is not null)
             return;
         if (_sums.Length < window)
             (_sums, _counts) = (new double[window], new int[window]);
@@ -91,7 +91,7 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
         for (var position = Math.Max(first, lane.Foresight.CountedTo); position < agreed; position++)
         {
             var mixture = text.Mixture(position);
-            if (!float.IsFinite(mixture))
+            if (!float.IsFinite(mixture) || !IsEvidence(lane, position))
                 continue;
             var (age, advantage) = (text.Count - 1 - position, Counted(lane, position, scores[position - first]) - mixture);
             routing.Gate.Observe(lane.Number, age, advantage);
@@ -105,7 +105,8 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
     /// <param name="wasShown">They had seen it, as a draft, before they answered: nothing bound them.</param>
     public void OnDrawn(List<Lane> lanes, int place, bool wasShown)
     {
-        if (routing.Gate.Memory == 0)
+        // One that answers alone is the mixture: there is nobody to foresee the text better than.
+        if (routing.Gate.Memory == 0 || (routing.Gate.AskedShare is not null && Voters(lanes) < 2))
             return;
         foreach (var lane in lanes)
         {
@@ -143,7 +144,30 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
     private long NumberOf(int position) => text.Appended - (text.Count - 1 - position);
 
     /// <summary>The first position of which the lane's score would be news: what the experts read otherwise says nothing of who foresees the text.</summary>
-    private int From(Lane lane) => Math.Max(text.SharedFrom, Math.Max(lane.Foresight.CountedTo, text.Count - routing.Gate.Memory));
+    private int From(Lane lane)
+    {
+        var least = Math.Max(text.SharedFrom, Math.Max(lane.Foresight.CountedTo, text.Count - routing.Gate.Memory));
+        if (routing.Gate.AskedShare is null)
+            return least;
+        var from = text.Count;
+        while (from > least && IsEvidence(lane, from - 1))
+            from--;
+        return from;
+    }
+
+    /// <summary>
+    /// Where few are asked, only tokens that the lane voted on are. A branch that was trained on answers has no opinion of a prompt; and one that takes over would be
+    /// blamed for its predecessor's words, and fall behind all who were never asked.
+    /// </summary>
+    private bool IsEvidence(Lane lane, int position) => routing.Gate.AskedShare is null || lane.Foresight.Foretold(NumberOf(position)) is not null;
+
+    private static int Voters(List<Lane> lanes)
+    {
+        var count = 0;
+        foreach (var lane in lanes)
+            count += lane is { IsVoter: true, HasAnswered: true } ? 1 : 0;
+        return count;
+    }
 }
 
 /// <summary>By how much one expert foresaw the text's newest tokens better than the mixture, in nats: also for a gate that takes the place of another.</summary>

@@ -46,7 +46,7 @@ internal sealed class Generation : IDisposable
         _drafting = new(_routing.Options.Speculation);
         _choice = new(loop.Lanes, request, _routing, _text, evidence);
         _asking = new(_routing, _roster, _round, _text, evidence, _drafting, _choice);
-        _collecting = new(_routing, _roster, _round, evidence, new(_routing, _round, evidence), _asking, _signal, loop.Logger);
+        _collecting = new(_routing, _roster, _round, evidence, new(_routing, _round, evidence), _selection, _asking, _signal, loop.Logger);
         _outbox = new(request.Hold);
         _rollBack = new(loop, request, _routing, _text, _roster, evidence, _choice, _outbox);
         _timer = loop.Time.CreateTimer(static signal => ((Signal)signal!).Set(), _signal, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

@@ -92,7 +92,7 @@ public interface IGenerationObserver
     /// <summary>The mixture's log-probabilities of those of the prompt's tokens that the experts were asked for.</summary>
     void OnPrompt(double sum, int tokens);
 
-    /// <summary>The gate's score of an expert that answered for the first token, with all priors, in nats.</summary>
+    /// <summary>The gate's score of an expert that answered for the first token, or that the gate did not need to ask, with all priors, in nats.</summary>
     void OnFirstScore(ExpertId expert, double score)
     {
     }

@@ -109,6 +109,9 @@ internal sealed class Lane
     public bool HasAnswered => State == LaneState.Answered;
     public bool MayAnswer => State == LaneState.Asked && !_isGivenUp;
 
+    /// <summary>Its last step brought nothing that can be used.</summary>
+    public bool HasFailed => _failures > 0;
+
     /// <summary>The text's window has not slid since the last question.</summary>
     public bool KnowsWindow => _epoch == _text.Epoch;
 

@@ -11,6 +11,7 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
     private static readonly Comparison<Lane> ByRank = (a, b) => a.Rank != b.Rank ? b.Rank.CompareTo(a.Rank) : a.Number.CompareTo(b.Number);
 
     private readonly List<Lane> _ranked = [];
+    private readonly Shortlist _shortlist = new(routing);
     private int _sinceRefresh;
 
     /// <summary>Asked and waited for.</summary>
@@ -19,10 +20,15 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
     /// <summary>Asked and not waited for.</summary>
     public List<Lane> Others { get; } = [];
 
-    /// <param name="isFirst">Everyone votes, so that each has evidence of the prompt.</param>
+    /// <param name="isFirst">Everyone votes, so that each has evidence of the prompt, unless the gate knows whom to ask.</param>
     public void Select(List<Lane> lanes, bool isFirst)
     {
         Rank(lanes);
+        if (routing.Gate.AskedShare is { } share)
+        {
+            SelectFew(share);
+            return;
+        }
         if (isFirst)
         {
             Voters.AddRange(_ranked.Where(static lane => lane.Admission == Admission.Listed).Take(Mixture.MostExperts));
@@ -48,8 +54,22 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
         Refresh(lanes);
     }
 
+    /// <summary>Who takes over in a round whose voters have all failed; null where the gate does not know whom to ask.</summary>
+    public List<Lane>? StandIns() => routing.Gate.AskedShare is { } share ? _shortlist.Of(_ranked, share, standsIn: true) : null;
+
     /// <summary>Whether it lacks so little of the text that it can be waited for.</summary>
     public bool IsNear(Lane lane) => routing.Options.Deterministic || text.Count - lane.Held <= NearlyThere;
+
+    /// <summary>They are waited for however far behind they are, for nobody else is up to date. A better one that has failed is tried again beside them.</summary>
+    private void SelectFew(double share)
+    {
+        var chosen = _shortlist.Of(_ranked, share, standsIn: false);
+        foreach (var lane in chosen)
+            (lane.State == LaneState.Asked ? Others : Voters).Add(lane);
+        foreach (var lane in _ranked)
+            if (lane is { Admission: Admission.Listed, HasFailed: true } && (chosen.Count == 0 || lane.Rank >= chosen[^1].Rank))
+                Others.Add(lane);
+    }
 
     /// <summary>Best first; one that votes already keeps its place unless another is clearly better.</summary>
     private void Rank(List<Lane> lanes)

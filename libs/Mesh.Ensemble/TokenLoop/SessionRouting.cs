@@ -85,5 +85,5 @@ internal sealed class SessionRouting
         return double.IsFinite(sum[0]) ? sum[0] : 0;
     }
 
-    private IGate NewGate(ExpertPeer? any) => Gates.Create(Options, Snapshot.GateModel, any?.Tokenizer);
+    private IGate NewGate(ExpertPeer? any) => Gates.Create(Options, Snapshot.GateModel, any?.Tokenizer, Snapshot.Question);
 }

@@ -89,6 +89,8 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
         foreach (var lane in lanes)
         {
             lane.Weigh(0);
+            if (text.Answered == 0 && routing.Gate.AskedShare is not null && lane is { IsVoter: false, Admission: Admission.Listed })
+                request.Observer?.OnFirstScore(lane.Peer.Id, routing.Gate.Score(lane.Number));
             if (!lane.HasAnswered)
                 continue;
             evidence.Observe(lane);

@@ -10,7 +10,7 @@ namespace Mesh.Learning.Choices;
 public sealed record Part(string Expert, float Prior, float Gate, Belief Belief, float Bonus, float Share);
 
 /// <summary>How the experts were chosen for one answer: all that is needed to learn from feedback on it, and to judge another way of choosing by it.</summary>
-/// <param name="Parts">At least one; every expert that was asked for the first token.</param>
+/// <param name="Parts">At least one; every expert that had a score for the first token.</param>
 /// <param name="Note">See <see cref="Advice.Note"/>.</param>
 public sealed record Decision(LearningMethod Method, Question Question, IReadOnlyList<Part> Parts, string? Note = null)
 {

@@ -2,6 +2,7 @@ using System.Threading.Tasks.Sources;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
+using Mesh.Ensemble.Tests.Gating;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Simulation.Experts;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -21,8 +22,8 @@ public sealed class AllocationTests
     private const int MostBytes = 32;
 #endif
 
-    [Theory, InlineData(false, 0), InlineData(true, 0), InlineData(true, 1), InlineData(true, 0, true)]
-    public async Task A_token_allocates_next_to_nothing_once_warm(bool asynchronous, double priors, bool takesBack = false)
+    [Theory, InlineData(false, 0), InlineData(true, 0), InlineData(true, 1), InlineData(true, 0, true), InlineData(true, 0, false, true)]
+    public async Task A_token_allocates_next_to_nothing_once_warm(bool asynchronous, double priors, bool takesBack = false, bool isRead = false)
     {
         var experts = Enumerable.Range(0, 4).Select(i => new ConstantExpert($"e{i}", 512, i, asynchronous)).ToArray();
         var loop = new EnsembleTokenLoop(
@@ -30,7 +31,8 @@ public sealed class AllocationTests
             NullLogger<EnsembleTokenLoop>.Instance);
         var (from, least, count) = (0L, long.MaxValue, 0);
         var request = new GenerationRequest { Prompt = new[] { 1 }, EndTokens = new HashSet<int>(), MaxTokens = 2100, Sampling = new() { Seed = 1, TopP = 0.9f } };
-        await foreach (var _ in loop.RunAsync(request with { TakesBack = takesBack }))
+        var routing = isRead ? QuestionMapTests.Routing(new() { MinimumDeadline = TimeSpan.FromMinutes(1) }, ("e0", 0.5), ("e1", 0.5)) : null;
+        await foreach (var _ in loop.RunAsync(request with { TakesBack = takesBack, Routing = routing }))
         {
             if (++count % Window != 0)
                 continue;

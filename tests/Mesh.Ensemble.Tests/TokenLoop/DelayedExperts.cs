@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
+using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Simulation.Experts;
 using Mesh.Simulation.Time;
@@ -24,13 +25,13 @@ public abstract class DelayedExperts
 
     private protected static Func<int, TimeSpan?> Always(int milliseconds) => _ => TimeSpan.FromMilliseconds(milliseconds);
 
-    private protected void Run(EnsembleOptions options, int tokens = 20, Func<int, Task>? reading = null) => _time.Run(async () =>
+    private protected void Run(EnsembleOptions options, int tokens = 20, Func<int, Task>? reading = null, RoutingSnapshot? routing = null) => _time.Run(async () =>
     {
         var loop = new EnsembleTokenLoop(_pool, options, _time, NullLogger<EnsembleTokenLoop>.Instance);
         var start = _time.GetTimestamp();
         await foreach (var e in loop.RunAsync(new()
         {
-            Prompt = new[] { 1, 2, 3 }, EndTokens = new HashSet<int>(), MaxTokens = tokens, Trace = true, Sampling = new() { Seed = 1 },
+            Prompt = new[] { 1, 2, 3 }, EndTokens = new HashSet<int>(), MaxTokens = tokens, Trace = true, Sampling = new() { Seed = 1 }, Routing = routing,
         }))
         {
             _events.Add((e, _time.GetElapsedTime(start)));

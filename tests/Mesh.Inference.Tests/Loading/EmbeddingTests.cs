@@ -25,6 +25,7 @@ public sealed class EmbeddingTests
         await expert.DrainAsync();
         Assert.Equal(1, (await expert.EmbedAsync(Text)).Sum(v => v * v), 1e-4);
         Assert.Equal(64, (await expert.EmbedAsync(new int[512])).Length);
+        await Assert.ThrowsAsync<ArgumentException>(() => expert.LastStateAsync(Text));
     }
 
     [Fact]
@@ -57,6 +58,8 @@ public sealed class EmbeddingTests
         var found = await expert.EmbedAsync(text);
         AssertSame(Reference(file.Path, text, pooling is null or 0 ? Pooling.Mean : (Pooling)pooling), found);
         AssertOther(Reference(file.Path, text, pooling is 2 ? Pooling.Last : Pooling.Cls), found);
+        if (pooling is null)
+            AssertSame(Reference(file.Path, text, Pooling.Last), await expert.LastStateAsync(text));
     }
 
     [SkippableFact]

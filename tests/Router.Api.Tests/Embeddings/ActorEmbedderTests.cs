@@ -26,6 +26,9 @@ public sealed class ActorEmbedderTests
             for (var i = 0; i < expected.Length; i++)
                 Assert.Equal(expected[i], vectors[n][i], 1e-3f);
         }
+        var last = await new ActorEmbedder(worker, TimeProvider.System).LastStateAsync(new ExpertPeer(status.Model!, new Nobody(spec.Id)), texts[0], default);
+        Assert.Equal(1, last.Zip(await reference.LastStateAsync(texts[0]), (a, b) => a * b).Sum(), 1e-3f);
+        Assert.InRange(last.Zip(vectors[0], (a, b) => a * b).Sum(), -1, 0.99f);
     }
 
     [Fact]

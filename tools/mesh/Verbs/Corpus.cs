@@ -31,6 +31,13 @@ internal sealed class Corpus
 
     public int Segment(ParseResult arguments) => arguments.GetValue(_segment);
 
+    /// <summary>Those that say which texts are read, and how.</summary>
+    public IEnumerable<Option> TextOptions => [_texts, _window, _segment, _limit, _cache];
+
+    /// <exception cref="CatalogException">An entry is wrong, or its model is not on this machine.</exception>
+    public IReadOnlyList<ExpertSpec> Experts(ParseResult arguments) =>
+        LocalExperts.Read(arguments.GetValue(_models)!, Environment.CurrentDirectory, Environment.GetEnvironmentVariable);
+
     /// <param name="Fingerprint">Of the experts' common tokenizer.</param>
     internal sealed record Scores(ScoreTable Table, string Fingerprint, int VocabularySize);
 
@@ -39,7 +46,7 @@ internal sealed class Corpus
     {
         try
         {
-            var specs = LocalExperts.Read(arguments.GetValue(_models)!, Environment.CurrentDirectory, Environment.GetEnvironmentVariable);
+            var specs = Experts(arguments);
             using var tokenizer = ModelTokenizer.Load(specs[0].ModelPath);
             var texts = Texts(arguments, part, tokenizer);
             var cache = arguments.GetValue(_cache) is { Length: > 0 } folder ? Path.GetFullPath(folder) : null;

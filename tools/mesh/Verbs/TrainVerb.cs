@@ -1,8 +1,12 @@
 using System.CommandLine;
 using System.Globalization;
+using Mesh.Contracts.Catalog;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Gating;
+using Mesh.Inference;
+using Mesh.Templates;
 using Mesh.Tool.Eval;
+using Mesh.Tool.Questions;
 using Mesh.Training.Gates;
 using Mesh.Training.Scores;
 using Spectre.Console;
@@ -11,24 +15,48 @@ namespace Mesh.Tool.Verbs;
 
 /// <summary>
 /// <c>mesh train gate</c>: fits the learned gate on four texts of five and measures it on those it has not seen. One that is not better there than the evidence
-/// alone is not written.
+/// alone is not written. With <c>--questions</c> it is <see cref="QuestionTraining"/>.
 /// </summary>
 internal static class TrainVerb
 {
-    public static Command Create() => new("train", "Fits what the mesh learns from texts.") { Gate() };
+    public static Command Create(Terminal terminal) => new("train", "Fits what the mesh learns from texts.") { Gate(terminal) };
 
-    private static Command Gate()
+    private static Command Gate(Terminal terminal)
     {
-        var command = new Command("gate", "Fits the gate's learned prior: which tokens of a text speak for which expert.");
+        var command = new Verb(
+            "gate", "Fits the gate's learned prior: which tokens of a text speak for which expert, or with --questions who should answer a question.",
+            "mesh train gate --models experts.json --questions questions.jsonl --out gate.json");
         var corpus = new Corpus(command);
         var output = new Option<string>("--out") { Description = "The gate file to write.", DefaultValueFactory = _ => Path.Combine("models", "gate.json") };
         var epochs = new Option<int>("--epochs") { Description = "Times that every text is read.", DefaultValueFactory = _ => TrainingPlan.DefaultEpochs };
         var force = new Option<bool>("--force") { Description = "Write it even if it is not better than the evidence alone." };
+        var questions = new Option<string?>("--questions") { Description = "In place of texts: a .jsonl file, {\"domain\", \"question\"} a line. A domain names an expert." };
+        var reader = new Option<string?>("--reader") { Description = "With --questions: the expert that reads them. Unless named, the one without adapters." };
         Corpus.AtLeast(epochs, 1);
-        foreach (var option in new Option[] { output, epochs, force })
+        foreach (var option in new Option[] { output, epochs, force, questions, reader })
             command.Options.Add(option);
-        command.SetAction((arguments, cancellationToken) => Faults.ReportAsync(async () =>
+        command.SetAction((arguments, cancellationToken) => arguments.GetValue(questions) is { } file ? Faults.ReportAsync(terminal.Error, async () =>
         {
+            if (corpus.TextOptions.Concat([epochs, force]).FirstOrDefault(option => IsGiven(arguments, option)) is { } other)
+                throw ToolException.Usage($"{other.Name} is for texts: it does not go with --questions.");
+            // The default is the gate of the experts that ship.
+            var path = IsGiven(arguments, output) ? Path.GetFullPath(arguments.GetValue(output)!) : throw ToolException.Usage("With --questions, name the gate file with --out.");
+            if (Directory.Exists(path) || !Directory.Exists(Path.GetDirectoryName(path)))
+                throw ToolException.Usage($"--out must name a file in a folder that exists; '{path}' is none.");
+            try
+            {
+                var members = Members.Of(corpus.Experts(arguments), arguments.GetValue(reader));
+                await new QuestionTraining(terminal, members, LabelledQuestion.Load(file)).RunAsync(path, cancellationToken);
+                return ExitCode.Ok;
+            }
+            catch (Exception fault) when (fault is CatalogException or ModelLoadException or TemplateException)
+            {
+                throw new EvalException(fault.Message);
+            }
+        }) : Faults.ReportAsync(async () =>
+        {
+            if (IsGiven(arguments, reader))
+                throw ToolException.Usage("--reader goes with --questions.");
             var scores = await corpus.ScoreAsync(arguments, Part.All, Consoles.Error, cancellationToken);
             var (model, plan) = Fit(scores, EvalTexts.HeldOut, arguments.GetValue(epochs), cancellationToken);
             var heldOut = scores.Table.Only(scores.Table.Numbers(fold => fold == EvalTexts.HeldOut));
@@ -44,6 +72,8 @@ internal static class TrainVerb
         }));
         return command;
     }
+
+    private static bool IsGiven(ParseResult arguments, Option option) => arguments.GetResult(option) is { Implicit: false };
 
     /// <summary>With progress on standard error.</summary>
     internal static (GateModel Model, TrainingPlan Plan) Fit(Corpus.Scores scores, int heldOut, int epochs, CancellationToken cancellationToken) =>

@@ -132,6 +132,16 @@ public sealed class ConfigTuningTaskTests : IDisposable
     }
 
     [Fact]
+    public async Task A_gate_that_reads_questions_is_not_replaced_by_one_that_texts_speak_for()
+    {
+        var seen = Sightings.Of(_mesh) with { GateReader = "base" };
+        var idea = new Finding("idea", Task.Kind, "Somebody's.", new SetGate(new string('a', 64)), null, 0, 0);
+        Assert.Empty(await AnalyseAsync(seen));
+        Assert.Contains("what a question says", (await Task.ValidateAsync(idea, seen, _mesh, default)).Reason);
+        Assert.Equal(0, _mesh.Calls);
+    }
+
+    [Fact]
     public async Task Where_texts_have_no_scores_none_is_asked_for_and_it_is_said()
     {
         var seen = Sightings.Of(_mesh) with { Settings = Sightings.Of(_mesh).Settings with { Mix = MixMode.Geometric } };

@@ -1,0 +1,50 @@
+using Mesh.Ensemble;
+using Mesh.Inference.Tokenizer;
+using Mesh.Templates;
+using Microsoft.Extensions.Options;
+using Router.Api.Embeddings;
+using Router.Api.Errors;
+using Router.Api.Governance.Routing;
+using Router.Api.Hosting;
+using Router.Api.Text;
+
+namespace Router.Api.Generation;
+
+/// <summary>Has the reader of a session's gate read the question, where the gate chooses by that. An answer never fails for it: it goes on without.</summary>
+internal sealed partial class GateReader(IEmbedder embedder, TokenizerSource tokenizers, IOptions<RouterOptions> limits, TimeProvider time, ILogger<GateReader> log)
+{
+    /// <summary>Of a prompt that is no conversation, so many of the last tokens are the question.</summary>
+    private const int MostTokens = 1024;
+
+    /// <summary>The last thing that the user said, or the end of a text.</summary>
+    public static string QuestionOf(IReadOnlyList<ChatTurn>? turns, int[] prompt, ModelTokenizer tokenizer) =>
+        turns?.LastOrDefault(turn => turn.Role == "user")?.Content ?? tokenizer.Decode(prompt.AsSpan(Math.Max(0, prompt.Length - MostTokens)));
+
+    /// <summary>Gives the session what its gate makes of the question. Nothing is read where there is no choice.</summary>
+    public async ValueTask ReadAsync(MeshSession session, string question, CancellationToken cancellationToken)
+    {
+        if (session.Current is not { Options: { Gate: GateKind.Learned } options, GateModel: { Question.Reader: var name } gate }
+            || session.Peers.ToArray() is not { Length: > 1 } peers || peers[0].Tokenizer != gate.Tokenizer)
+            return;
+        if (Array.Find(peers, peer => peer.Id.Value == name) is not { } reader)
+        {
+            LogUnread(name, "It is not ready, or takes no part in this answer.");
+            return;
+        }
+        // The same request gets the same answer only if time decides nothing.
+        var limit = options.Deterministic ? options.TokenTimeout : limits.Value.QuestionTimeout;
+        using var deadline = new CancellationTokenSource(limit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        try
+        {
+            session.Follow(gate.Read(await embedder.LastStateAsync(reader, QuestionPrompt.Encode(tokenizers.Of(reader), question), either.Token)));
+        }
+        catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is OperationCanceledException or ApiException or TemplateException or ArgumentException)
+        {
+            LogUnread(name, deadline.IsCancellationRequested ? $"It took more than {limit.TotalSeconds:0.###} s." : fault.Message);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "The gate's reader {Reader} did not read a question, so the experts are chosen without it: {Reason}")]
+    private partial void LogUnread(string reader, string reason);
+}

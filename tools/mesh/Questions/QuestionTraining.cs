@@ -1,0 +1,75 @@
+using Mesh.Inference;
+using Mesh.Inference.Tokenizer;
+using Mesh.Tool.Governance;
+using Mesh.Tool.Verbs;
+using Mesh.Training.Questions;
+using Microsoft.Extensions.Logging.Abstractions;
+using Spectre.Console;
+
+namespace Mesh.Tool.Questions;
+
+/// <summary><c>mesh train gate --questions</c>: the reader reads every question, the map is fitted on its states, and a fifth of them tell how good it is.</summary>
+internal sealed class QuestionTraining(Terminal terminal, Members members, IReadOnlyList<LabelledQuestion> questions)
+{
+    private const int Folds = 5;
+
+    /// <exception cref="ToolException">An expert has too few questions.</exception>
+    /// <exception cref="ModelLoadException">The reader cannot run here.</exception>
+    public async Task RunAsync(string path, CancellationToken cancellationToken)
+    {
+        members.Check(questions);
+        if (questions.Select(q => q.Domain).Distinct().Except(members.Names).Order(StringComparer.Ordinal).ToArray() is [_, ..] others)
+            terminal.Say($"No expert is named after {string.Join(", ", others)}: these questions go to the reader, {members.Reader.Id}.");
+        // Expert by expert and domain by domain, so that a fifth of each is held out.
+        var ordered = questions.OrderBy(q => members.NumberOf(q.Domain)).ThenBy(q => q.Domain, StringComparer.Ordinal).ToArray();
+        var columns = new ProgressColumn[] { new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new RemainingTimeColumn() };
+        var fit = await terminal.Error.Progress().Columns(columns).StartAsync(async progress =>
+        {
+            var read = await ReadAsync(ordered, progress.AddTask($"{members.Reader.Id} reads {ordered.Length} questions", maxValue: ordered.Length), cancellationToken);
+            var fitting = progress.AddTask("the map is fitted", maxValue: QuestionTrainer.Fits);
+            // A mesh has the tokenizer of its first expert.
+            using var tokenizer = ModelTokenizer.Load(members.Experts[0].ModelPath);
+            return QuestionTrainer.Run(read, members.Names, members.Reader.Id.Value, tokenizer.Fingerprint, () => fitting.Increment(1), cancellationToken);
+        });
+        Print(ordered, [.. ordered.Where((_, i) => IsHeldOut(i)).Zip(fit.Verdicts)]);
+        var right = fit.Verdicts.Count(v => v.IsRight);
+        var line = FormattableString.Invariant(
+            $"{ordered.Length} questions with penalty {fit.Penalty}; of {fit.Verdicts.Count} that were held out first, {right} went to the right expert");
+        fit.Model.Save(path, line);
+        terminal.Print($"Trained on {line}.");
+        terminal.Print($"Written: {path}");
+    }
+
+    private static bool IsHeldOut(int number) => number % Folds == 0;
+
+    private async Task<List<ReadQuestion>> ReadAsync(LabelledQuestion[] ordered, ProgressTask progress, CancellationToken cancellationToken)
+    {
+        using var tokenizer = ModelTokenizer.Load(members.Reader.ModelPath, members.Reader.ChatTemplate);
+        await using var reader = await LlamaExpert.LoadAsync(members.Reader, new(), NullLogger.Instance, cancellationToken: cancellationToken);
+        if (reader.Card.EmbeddingsOnly || reader.Card.Ranks)
+            throw ToolException.Usage($"'{reader.Expert}' only embeds or ranks texts: it cannot be the reader.");
+        var read = new List<ReadQuestion>();
+        foreach (var (domain, question) in ordered)
+        {
+            var tokens = QuestionPrompt.Encode(tokenizer, question);
+            if (tokens.Length > reader.Card.ContextLength)
+                throw ToolException.Usage($"A question has {tokens.Length} tokens, and the context of '{reader.Expert}' holds {reader.Card.ContextLength}.");
+            read.Add(new(members.NumberOf(domain), await reader.LastStateAsync(tokens, cancellationToken), IsHeldOut(read.Count)));
+            progress.Increment(1);
+        }
+        return read;
+    }
+
+    private void Print(LabelledQuestion[] all, (LabelledQuestion Question, QuestionVerdict Verdict)[] heldOut)
+    {
+        var table = Consoles.Table("domain", ["expert", "questions", "held out", "right expert", "one expert alone"]);
+        foreach (var (domain, count) in all.CountBy(q => q.Domain))
+        {
+            var verdicts = heldOut.Where(q => q.Question.Domain == domain).Select(q => q.Verdict).ToArray();
+            table.AddRow(Plain.Markup(domain), members.Names[members.NumberOf(domain)], $"{count}", $"{verdicts.Length}", Share(v => v.IsRight), Share(v => v.IsSure));
+
+            string Share(Func<QuestionVerdict, bool> holds) => verdicts.Length == 0 ? "-" : FormattableString.Invariant($"{100.0 * verdicts.Count(holds) / verdicts.Length:f1} %");
+        }
+        terminal.Out.Write(table);
+    }
+}
