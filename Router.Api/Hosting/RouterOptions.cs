@@ -17,7 +17,7 @@ public sealed record RouterOptions
     public TimeSpan QueueTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>How long an answer waits for the gate's reader to read the question. Then the experts are chosen without it. Above zero to one minute.</summary>
-    public TimeSpan QuestionTimeout { get; init; } = TimeSpan.FromSeconds(3);
+    public TimeSpan QuestionTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// Share of the places, and while users are there of the tokens, that the mesh's own work (<c>mesh.background</c> of a request) takes at most; one place at least. 0.001 to 0.9.

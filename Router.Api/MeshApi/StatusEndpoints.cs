@@ -26,7 +26,8 @@ internal static class StatusEndpoints
             new MeshStatus(
                 pool.Peers.Length > 0 ? "ready" : "waiting", pool.Peers.Length, experts.List().Count, queue.Running, queue.Waiting,
                 limits.Value.MaxConcurrent, limits.Value.MaxQueued, clock.UptimeSeconds, experts.TokenizerFingerprint, View(routing.Current.Control.Options, routing.Current.Control.Gate is not null),
-                View(governance.Value.Enabled || node.IsGoverned, node, routing, meter, pool), routing.Current.Control.Gate?.Question?.Reader),
+                View(governance.Value.Enabled || node.IsGoverned, node, routing, meter, pool),
+                routing.GateFor(routing.Current.Control, experts.TokenizerFingerprint)?.Question?.Reader),
             MeshJson.Default.MeshStatus);
 
     private static GovernanceView View(bool isEnabled, IMeshNode node, RoutingSource routing, CanaryMeter meter, IExpertPool pool)
