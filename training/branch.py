@@ -13,7 +13,7 @@ from model import Model
 from problem import Problem
 
 SEED = 1
-RATE = 1.4e-3
+RATE = 5e-4
 WARM_UP = 20
 REPORTS = 20
 
@@ -25,11 +25,11 @@ class Recipe(NamedTuple):
 
 
 SHIPPED = {
-    'arithmetic': Recipe(arithmetic.examples, 2000, layers=26),
-    'lexicon': Recipe(lexicon.examples, 2000),
-    'unix': Recipe(unix.examples, 1500),
-    'geography': Recipe(geography.examples, 1000),
-    'chemistry': Recipe(chemistry.examples, 700),
+    'arithmetic': Recipe(arithmetic.examples, 1500, layers=26),
+    'lexicon': Recipe(lexicon.examples, 1700),
+    'unix': Recipe(unix.examples, 1300),
+    'geography': Recipe(geography.examples, 700),
+    'chemistry': Recipe(chemistry.examples, 500),
 }
 
 

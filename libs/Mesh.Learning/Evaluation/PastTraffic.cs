@@ -1,4 +1,5 @@
 using Mesh.Learning.Choices;
+using Mesh.Learning.Comparison;
 using Mesh.Learning.Lessons;
 using Mesh.Learning.Regression;
 
@@ -19,7 +20,6 @@ public static class PastTraffic
     public const int MostJudged = 2000;
 
     private const int Blocks = 20;
-    private const double Z = 1.96;
 
     /// <summary>What people said of the answers as they were. Null, here and below, where nothing can be said.</summary>
     /// <param name="lessons">Oldest first.</param>
@@ -69,8 +69,7 @@ public static class PastTraffic
         if (sum == 0)
             return null;
         var (share, n) = (liked / sum, sum * sum / squares);
-        var centre = (share + Z * Z / (2 * n)) / (1 + Z * Z / n);
-        var half = Z * Math.Sqrt(Math.Max(0, share * (1 - share)) / n + Z * Z / (4 * n * n)) / (1 + Z * Z / n);
+        var (centre, half) = Interval.OfShare(share, n);
         var covered = Math.Min(1, sum / count);
         return new(share, covered * Math.Max(0, centre - half), 1 - covered * Math.Max(0, 1 - centre - half), n, sum / count);
     }

@@ -4,6 +4,23 @@ namespace Mesh.Learning.Tests.Comparison;
 
 public sealed class IntervalTests
 {
+    /// <summary>An example of Newcombe (1998), "Two-sided confidence intervals for the single proportion".</summary>
+    [Fact]
+    public void A_share_has_Wilsons_interval()
+    {
+        var interval = Interval.OfShare(81.0 / 263, 263);
+        Assert.Equal(0.2553, interval.Low, 4);
+        Assert.Equal(0.3662, interval.High, 4);
+    }
+
+    [Fact]
+    public void Pairs_that_always_agree_still_leave_doubt()
+    {
+        Assert.Equal(new(0, 1.96 / 62), Interval.OfPairs(0, 0, 60));
+        Assert.True(Interval.OfPairs(12, 2, 60).Low > 0);
+        Assert.True(Interval.OfPairs(7, 2, 60).Low < 0);
+    }
+
     /// <summary>Five ones and five zeros have a standard error of 1/6, and Student's quantile for 9 degrees is 2.262.</summary>
     [Theory]
     [InlineData(5)]

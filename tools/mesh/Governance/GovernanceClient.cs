@@ -52,8 +52,9 @@ internal sealed class GovernanceClient : IDisposable
     /// <summary>Hands a signed act in. An act is known by its hash, so that the same one can be handed in again.</summary>
     public async Task<JsonElement> PostNoteAsync(string path, string note, CancellationToken cancellationToken) => Json((await SendAsync(HttpMethod.Post, path, () => Note(note), default, cancellationToken))!);
 
-    public async Task<JsonElement> PostAsync(string path, string json, CancellationToken cancellationToken) =>
-        Json((await SendAsync(HttpMethod.Post, path, () => new StringContent(json, Encoding.UTF8, "application/json"), default, cancellationToken))!);
+    /// <param name="more">How much longer than usual the answer may take.</param>
+    public async Task<JsonElement> PostAsync(string path, string json, CancellationToken cancellationToken, TimeSpan more = default) =>
+        Json((await SendAsync(HttpMethod.Post, path, () => new StringContent(json, Encoding.UTF8, "application/json"), more, cancellationToken))!);
 
     public async Task<JsonElement> PutAsync(string path, byte[] bytes, CancellationToken cancellationToken) =>
         Json((await SendAsync(HttpMethod.Put, path, () => new ByteArrayContent(bytes) { Headers = { ContentType = new("application/octet-stream") } }, default, cancellationToken))!);

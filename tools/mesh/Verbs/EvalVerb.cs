@@ -12,9 +12,9 @@ namespace Mesh.Tool.Verbs;
 /// <summary><c>mesh eval</c>: perplexity per domain of every expert and of every way to mix them. The table goes to standard output, progress to standard error.</summary>
 internal static class EvalVerb
 {
-    public static Command Create()
+    public static Command Create(Terminal terminal)
     {
-        var command = new Command("eval", "Perplexity per domain, and on texts that change domain, of every expert and every way to mix them.");
+        var command = new Command("eval", "Perplexity per domain, and on texts that change domain, of every expert and every way to mix them.") { AnswersVerb.Create(terminal) };
         var corpus = new Corpus(command);
         var gate = new Option<string>("--gate") { Description = "Gate file of `mesh train gate`; left out when it is not there.", DefaultValueFactory = _ => Path.Combine("models", "gate.json") };
         var part = new Option<Part>("--part") { Description = "Which texts: those the gate file was not trained on, or all: then each fifth is measured with a gate fitted on the other four.", DefaultValueFactory = _ => Part.HeldOut };

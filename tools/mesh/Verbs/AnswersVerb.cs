@@ -1,0 +1,99 @@
+using System.CommandLine;
+using Mesh.Contracts.Settings;
+using Mesh.Tool.Answers;
+using Mesh.Tool.Governance;
+using Mesh.Tool.Learning;
+using Spectre.Console;
+
+namespace Mesh.Tool.Verbs;
+
+/// <summary><c>mesh eval answers</c>: a running mesh beside its experts, on questions that a program can check.</summary>
+internal static class AnswersVerb
+{
+    private const int MostAtOnce = 64, MostPasses = 32;
+
+    public static Command Create(Terminal terminal)
+    {
+        var questions = new Option<string>("--questions")
+        {
+            Description = "A .jsonl file, {\"domain\", \"question\", \"accept\"} a line. A reply is right if it holds a text of \"accept\" as a whole word.",
+            DefaultValueFactory = _ => Path.Combine("bench", "answers", "kept-back.jsonl"),
+        };
+        var experts = new Option<string?>("--experts") { Description = "The experts that also answer alone, separated by ','; 'none' for the mesh only. Default: all that are ready." };
+        var baseName = new Option<string?>("--base") { Description = "The expert that the others branched from. Default: the one called base, if there is one." };
+        var passes = new Option<int?>("--passes") { Description = "Tries that the base and the best expert get for a question. Default: as many passes as the mesh took." };
+        var tokens = new Option<int>("--tokens") { Description = "Most tokens of an answer.", DefaultValueFactory = _ => 224 };
+        var atOnce = new Option<int>("--parallel") { Description = "Questions at a time. With 1 the speed is what one person sees.", DefaultValueFactory = _ => 8 };
+        Corpus.AtLeast(tokens, 1);
+        var verb = new Verb(
+            "answers", "Asks a running mesh questions that can be checked: the mesh, each expert alone, and the base with as many passes as the mesh.",
+            "mesh eval answers\nmesh eval answers --questions mine.jsonl --experts base,unix --json") { questions, experts, baseName, passes, tokens, atOnce };
+        var mesh = new MeshOptions(verb, terminal);
+        verb.Does(terminal, async (arguments, cancellationToken) =>
+        {
+            if (arguments.GetValue(atOnce) is < 1 or > MostAtOnce)
+                throw ToolException.Usage($"--parallel must be 1 to {MostAtOnce}.");
+            if (arguments.GetValue(passes) is < 1 or > MostPasses)
+                throw ToolException.Usage($"--passes must be 1 to {MostPasses}.");
+            var asked = Questions(arguments.GetValue(questions)!);
+            using var router = mesh.Open(arguments);
+            router.Service = "router";
+            var (alone, root) = await ExpertsAsync(router, arguments.GetValue(experts), arguments.GetValue(baseName), cancellationToken);
+            var results = await terminal.Error.Progress().StartAsync(async progress =>
+            {
+                var contest = new Contest(asked, new Asker(router, arguments.GetValue(tokens)).AskAsync, arguments.GetValue(atOnce), progress);
+                var start = terminal.Clock.GetTimestamp();
+                var mixed = await contest.AloneAsync("mesh", cancellationToken);
+                var took = terminal.Clock.GetElapsedTime(start);
+                var (others, rivals) = await OthersAsync(contest, alone, root, arguments.GetValue(passes) ?? Contest.PassesOf(mixed.Replies), cancellationToken);
+                return new Results(asked, mixed, others, rivals, took);
+            });
+            if (mesh.IsJson(arguments))
+                terminal.Print(results.AsJson());
+            else
+                results.Show(terminal, arguments.GetValue(atOnce));
+            return ExitCode.Ok;
+        });
+        return verb;
+    }
+
+    /// <returns>All that answered, and those of them that the mesh is compared with: the base and the best expert.</returns>
+    private static async Task<(List<Contender>, List<Contender>)> OthersAsync(Contest contest, string[] experts, string? root, int passes, CancellationToken cancellationToken)
+    {
+        List<Contender> others = [], rivals = [];
+        foreach (var expert in experts)
+            others.Add(await contest.AloneAsync(expert, cancellationToken));
+        foreach (var rival in others.Where(one => one.Name == root).Union(others.OrderByDescending(one => one.RightCount).Take(1)).ToArray())
+        {
+            var more = passes > 1 ? await contest.BestOfAsync(rival, passes, cancellationToken) : [];
+            others.AddRange(more);
+            rivals.AddRange([rival, .. more]);
+        }
+        return (others, rivals);
+    }
+
+    private static CheckedQuestion[] Questions(string path)
+    {
+        try
+        {
+            return CheckedQuestion.Load(GivenPath.Here.Resolve(path)) is { Length: > 0 } questions ? questions : throw ToolException.Usage($"'{path}' has no question.");
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException or ArgumentException)
+        {
+            throw ToolException.Usage($"--questions: {fault.Message}");
+        }
+    }
+
+    private static async Task<(string[] Alone, string? Base)> ExpertsAsync(GovernanceClient router, string? named, string? root, CancellationToken cancellationToken)
+    {
+        var all = (await router.GetAsync("mesh/experts", AnswerJson.Default.ExpertsAnswer, cancellationToken)).Experts;
+        if (all.FirstOrDefault(expert => expert.State == "loading") is { } loading)
+            throw new ToolException(ExitCode.Refused, $"The expert {loading.Id} is still loading. Wait until `mesh experts` says that all are ready.");
+        string[] ready = [.. all.Where(expert => expert.State == "ready").Select(expert => expert.Id)];
+        var alone = named is null ? ready : named == "none" ? [] : named.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        alone = [.. root is null ? alone.Distinct() : alone.Union([root])];
+        return alone.Except(ready).FirstOrDefault() is { } unknown
+            ? throw ToolException.Usage($"No expert '{unknown}' is ready. Ready are: {string.Join(", ", ready)}.")
+            : (alone, root ?? "base");
+    }
+}
