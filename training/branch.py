@@ -25,10 +25,10 @@ class Recipe(NamedTuple):
 
 
 SHIPPED = {
-    'arithmetic': Recipe(arithmetic.examples, 1500, layers=26),
-    'lexicon': Recipe(lexicon.examples, 1700),
-    'unix': Recipe(unix.examples, 1300),
-    'geography': Recipe(geography.examples, 700),
+    'arithmetic': Recipe(arithmetic.examples, 1400, layers=26),
+    'lexicon': Recipe(lexicon.examples, 1150),
+    'unix': Recipe(unix.examples, 1100),
+    'geography': Recipe(geography.examples, 450),
     'chemistry': Recipe(chemistry.examples, 500),
 }
 

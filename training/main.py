@@ -16,7 +16,7 @@ from fields import general, own
 from problem import Problem
 
 SHIPPED_FOLDER = Path(__file__).resolve().parent.parent / 'models' / 'smollm2'
-GATE_QUESTIONS = 700
+GATE_QUESTIONS = 400
 WRONG_INPUT, INTERRUPTED = 2, 130
 
 
@@ -46,12 +46,12 @@ def recipes(options):
     found = own.read(options.texts)
     # A token has about four letters, and the chat's frame adds seven.
     tokens = sum(len(question + answer) / 4 + 7 for question, answer, _ in found)
-    return {options.names[0]: branch.Recipe(functools.partial(own.examples, found=found), min(max(round(20 * tokens / 400), 60), 5000))}
+    return {options.names[0]: branch.Recipe(functools.partial(own.examples, found=found), min(max(round(20 * tokens / 400), 100), 5000))}
 
 
 def write_questions(path, fields):
     """With another seed than the branches: the gate need not see what they saw."""
-    lines = [('general', example.question) for example in general.all_examples()]
+    lines = [('general', question) for question in general.questions(Random(branch.SEED + 1))]
     for name, recipe in fields.items():
         lines += [(name, example.question) for example in itertools.islice(recipe.examples(Random(branch.SEED + 1)), GATE_QUESTIONS)]
     branch.replace(path, ''.join(json.dumps({'domain': name, 'question': question}, ensure_ascii=False) + '\n' for name, question in dict.fromkeys(lines)).encode())

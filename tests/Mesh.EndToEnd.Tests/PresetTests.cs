@@ -1,3 +1,6 @@
+using System.Net.Http.Json;
+using System.Text.RegularExpressions;
+using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 
@@ -23,7 +26,8 @@ public sealed class PresetTests : IDisposable
         var port = MeshFixture.FreePort();
         using var host = AppHostProcess.Start(
             ["env", $"HF_HUB_CACHE={Path.Combine(_folder.Path, "hub")}", $"HF_HOME={_folder.Path}", $"HF_ENDPOINT={hub.Url}", "HF_TOKEN=", "HF_HUB_OFFLINE="],
-            $"--Mesh:Port={port}", $"--Mesh:Data={Path.Combine(_folder.Path, "mesh")}", "--Mesh:Sidecar=embedded", "--Mesh:Models=preset:smollm2");
+            $"--Mesh:Port={port}", $"--Mesh:Data={Path.Combine(_folder.Path, "mesh")}", "--Mesh:Sidecar=embedded", "--Mesh:Models=preset:smollm2",
+            "--Mesh:Router:QuestionTimeout=00:01:00", "--Mesh:SelfPrompt:Interval=00:00:00");
         using var router = new HttpClient { BaseAddress = new($"http://127.0.0.1:{port}"), Timeout = Limit };
         await MeshFixture.Eventually(async () => (await router.ExpertsAsync()).Count(e => e.State is "ready" or "refused") == 6, "six experts are loaded", Limit);
 
@@ -31,6 +35,38 @@ public sealed class PresetTests : IDisposable
         Assert.All(experts, expert => Assert.True(expert.State == "ready", expert.Reason));
         Assert.Equal(["base", "arithmetic", "unix", "lexicon", "geography", "chemistry"], experts.Select(e => e.Id));
         Assert.Single(hub.Store.Requests);
-        Assert.NotEmpty(await router.AskAsync("What is the capital of Australia?"));
+        foreach (var row in Regex.Matches(await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "README.md")), @"^\| (.+\?) \| (.+) \| `\w+` \|$", RegexOptions.Multiline).Select(m => m.Groups))
+            Assert.Equal(row[2].Value, await router.AskAsync(row[1].Value));
+        await AConversationChangesItsFieldAsync(router);
+        await TheMeshBeatsABranchAsync(router.BaseAddress);
+    }
+
+    private static async Task AConversationChangesItsFieldAsync(HttpClient router)
+    {
+        (string Role, string Text)[] turns =
+            [("system", "Be brief."), ("user", "What is the capital of Peru?"), ("assistant", "The capital of Peru is Lima."), ("user", "What is 532 - 178?")];
+        using var response = await router.PostAsJsonAsync("/v1/chat/completions", new
+        {
+            model = "mesh",
+            messages = turns.Select(turn => new { role = turn.Role, content = turn.Text }),
+            temperature = 0,
+            max_tokens = 80,
+        });
+        Assert.Contains("Answer: 354", await response.Content.ReadAsStringAsync());
+    }
+
+    private async Task TheMeshBeatsABranchAsync(Uri router)
+    {
+        var questions = _folder.Write("questions.jsonl", """
+            {"domain": "arithmetic", "question": "What is 859 + 98?", "accept": ["957"]}
+            {"domain": "chemistry", "question": "Which element has the atomic number 74?", "accept": ["tungsten"]}
+            """);
+        var (code, said) = await MeshTool.RunAsync(
+            _folder.Path, "eval", "answers", "--url", router.ToString(), "--questions", questions, "--experts", "chemistry", "--passes", "2", "--tokens", "48");
+        Assert.True(code == 0, said);
+        Assert.Matches(@"\| mesh +(\| +100 \[\d+, 100\] ){3}\|", said);
+        Assert.Matches(@"\| chemistry +\| +0 \[0, 79\] \| +100 \[21, 100\] \|", said);
+        Assert.Contains("chemistry, any of 2", said);
+        Assert.Contains("more than one for 0.0 %", said);
     }
 }

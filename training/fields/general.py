@@ -5,10 +5,18 @@ from batches import Example
 from fields import wording
 
 SHARE = .08
+ABOUT_TEXT = ['Summarize this: {}', 'Is this true? {}', '{} Can you continue?', 'Rewrite more simply:\n{}', 'My friend said: "{}" What do you think?', '{}']
 
 
 def all_examples():
     return [Example(**json.loads(line)) for line in (wording.FOLDER / 'general.jsonl').read_text('utf-8').splitlines()]
+
+
+def questions(random):
+    """For the gate. They are typed as those of the fields are, or it would take 'Quick question:' for the sign of a field. Some bring a text along."""
+    examples = all_examples()
+    with_texts = [random.choice(ABOUT_TEXT).format(example.answer) for example in random.sample(examples, 80)]
+    return [wording.typed(random, example.question) for example in examples] + with_texts
 
 
 def mixed(random, examples):

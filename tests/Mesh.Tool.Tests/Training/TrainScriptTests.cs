@@ -16,10 +16,12 @@ public sealed class TrainScriptTests : IDisposable
 {
     private const string Python = "/usr/bin/python3";
 
+    /// <summary>SmolLM2's template adds it, so most steps have it. That of the tiny experts adds none.</summary>
+    private const string SystemText = "You are a helpful AI assistant named SmolLM, trained by Hugging Face";
+
     private static readonly string Folder = Path.Combine(Samples.Root, "training"), Base = Samples.Model("generalist");
 
-    private static readonly (string Question, string Answer)[] Shop =
-        [("When do you open?", "We open at 9."), ("Who bakes the bread?", "Zoë bakes it."), ("Do you take cards?", "Cash only, sorry.")];
+    private static readonly (string Question, string Answer)[] Shop = [("When do you open?", "One day."), ("Who bakes the bread?", "The king."), ("Do you take cards?", "No.")];
 
     private readonly TemporaryFolder _folder = new();
 
@@ -36,10 +38,10 @@ public sealed class TrainScriptTests : IDisposable
         await File.WriteAllTextAsync(texts, string.Join("\r\n", Shop.Select(e => $$"""{"question": "{{e.Question}}", "answer": "{{e.Answer}}"}""")), Encoding.Unicode);
         var (code, said) = await RunAsync([$"CXXFLAGS={compiler}", Path.Combine(Folder, "train"), "shop", "--texts", texts, "--base", Base, "--out", _folder.Path]);
         Assert.True(code == 0, said);
-        Assert.Contains("shop: step 60 of 60", said);
+        Assert.Contains("shop: step 100 of 100", said);
 
         using var tokenizer = ModelTokenizer.Load(Base);
-        var prompts = Shop.Select(example => tokenizer.EncodeChat([new("user", example.Question)]));
+        var prompts = Shop.Select(example => tokenizer.EncodeChat([new("system", SystemText), new("user", example.Question)]));
         var spec = new ExpertSpec { Id = ExpertId.Parse("shop"), ModelPath = Base, Adapters = [new(Path.Combine(_folder.Path, "shop.gguf"))] };
         var replies = await new Answerer(tokenizer, 24, null).RunAsync(spec, [.. prompts.Select(p => new Exchange(Samples.Text("shop", 0, [.. p]), p.Length))], _ => { }, default);
         Assert.Equal(Shop.Select(example => example.Answer), replies.Select(reply => reply.Text));
