@@ -29,7 +29,7 @@ SHIPPED = {
     'lexicon': Recipe(lexicon.examples, 1150),
     'unix': Recipe(unix.examples, 1100),
     'geography': Recipe(geography.examples, 450),
-    'chemistry': Recipe(chemistry.examples, 500),
+    'chemistry': Recipe(chemistry.examples, 900),
 }
 
 

@@ -1,4 +1,5 @@
 using Mesh.Ensemble;
+using Mesh.Ensemble.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
 using Microsoft.Extensions.Options;
@@ -12,9 +13,16 @@ namespace Router.Api.Generation;
 
 /// <summary>Has the reader of a session's gate read the question, where the gate chooses by that. An answer never fails for it: it goes on without.</summary>
 internal sealed partial class GateReader(IEmbedder embedder, TokenizerSource tokenizers, IOptions<RouterOptions> limits, TimeProvider time, ILogger<GateReader> log)
+    : IDisposable
 {
     /// <summary>Of a prompt that is no conversation, so many of the last tokens are the question.</summary>
     private const int MostTokens = 1024;
+
+    /// <summary>
+    /// An actor takes one call at a time, and a call has a shorter deadline than a question. Were a burst to wait at the actor, its last questions would go
+    /// unread and be put to every expert, just when the mesh is busiest.
+    /// </summary>
+    private readonly SemaphoreSlim _turn = new(1);
 
     /// <summary>The last thing that the user said, or the end of a text.</summary>
     public static string QuestionOf(IReadOnlyList<ChatTurn>? turns, int[] prompt, ModelTokenizer tokenizer) =>
@@ -37,11 +45,26 @@ internal sealed partial class GateReader(IEmbedder embedder, TokenizerSource tok
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            session.Follow(gate.Read(await embedder.LastStateAsync(reader, QuestionPrompt.Encode(tokenizers.Of(reader), question), either.Token)));
+            session.Follow(gate.Read(await StateAsync(reader, QuestionPrompt.Encode(tokenizers.Of(reader), question), either.Token)));
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is OperationCanceledException or ApiException or TemplateException or ArgumentException)
         {
             LogUnread(name, deadline.IsCancellationRequested ? $"It took more than {limit.TotalSeconds:0.###} s." : fault.Message);
+        }
+    }
+
+    public void Dispose() => _turn.Dispose();
+
+    private async Task<float[]> StateAsync(ExpertPeer reader, int[] question, CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken);
+        try
+        {
+            return await embedder.LastStateAsync(reader, question, cancellationToken);
+        }
+        finally
+        {
+            _turn.Release();
         }
     }
 

@@ -31,7 +31,7 @@ public sealed class ContestTests
 
     [Theory]
     [InlineData(100, 2)]
-    [InlineData(101, 3)]
+    [InlineData(151, 3)]
     [InlineData(400, 5)]
     public void A_rival_never_gets_fewer_passes_than_the_mesh(int asked, int passes) => Assert.Equal(passes, Contest.PassesOf([new("", 100, asked, 0, 0, null)]));
 

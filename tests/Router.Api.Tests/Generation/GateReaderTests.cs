@@ -58,6 +58,25 @@ public sealed class GateReaderTests : IDisposable
         Assert.Equal(3, (await SelectAsync(router, question)).Length);
     }
 
+    /// <summary>At the actor they would run into the short deadline of a call.</summary>
+    [Fact]
+    public async Task The_questions_of_a_burst_wait_in_the_router()
+    {
+        await using var router = await StartAsync("--Mesh:Router:QuestionTimeout=00:01:00");
+        var (state, calls) = (new TaskCompletionSource<float[]>(), 0);
+        router.Experts.OnRead = (_, _, _) =>
+        {
+            Interlocked.Increment(ref calls);
+            return state.Task;
+        };
+        var sessions = Enumerable.Range(0, 5).Select(_ => router.Services.GetRequiredService<MeshSessions>().Peek(null, null)).ToArray();
+        var readings = sessions.Select(session => router.Services.GetRequiredService<GateReader>().ReadAsync(session, "17 + 25", default).AsTask()).ToArray();
+        Assert.Equal(1, calls);
+        state.SetResult([1]);
+        await Task.WhenAll(readings);
+        Assert.All(sessions, session => Assert.NotNull(session.Current.Question));
+    }
+
     [Fact]
     public async Task Feedback_learns_what_the_gate_made_of_the_question()
     {

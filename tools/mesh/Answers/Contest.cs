@@ -13,8 +13,8 @@ internal sealed record Contender(string Name, Reply[] Replies, bool[] Right)
 /// <param name="atOnce">Questions that are under way at a time.</param>
 internal sealed class Contest(CheckedQuestion[] questions, Func<string, string, int, CancellationToken, Task<Reply>> ask, int atOnce, ProgressContext progress)
 {
-    /// <summary>The passes of the mesh as whole answers of one model, rounded up. One more stands for the gate, which may read the question.</summary>
-    public static int PassesOf(Reply[] mesh) => 1 + (int)Math.Ceiling((double)mesh.Sum(reply => reply.Asked) / Math.Max(1, mesh.Sum(reply => reply.Tokens)));
+    /// <summary>The passes of the mesh as whole answers of one model, rounded up. The gate may read the question and writes nothing: that counts as half.</summary>
+    public static int PassesOf(Reply[] mesh) => (int)Math.Ceiling(0.5 + (double)mesh.Sum(reply => reply.Asked) / Math.Max(1, mesh.Sum(reply => reply.Tokens)));
 
     /// <param name="model">An expert's name, or "mesh".</param>
     public async Task<Contender> AloneAsync(string model, CancellationToken cancellationToken) => Judged(model, await AskAllAsync(model, 0, cancellationToken));

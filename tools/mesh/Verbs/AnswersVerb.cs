@@ -23,7 +23,7 @@ internal static class AnswersVerb
         var baseName = new Option<string?>("--base") { Description = "The expert that the others branched from. Default: the one called base, if there is one." };
         var passes = new Option<int?>("--passes") { Description = "Tries that the base and the best expert get for a question. Default: as many passes as the mesh took." };
         var tokens = new Option<int>("--tokens") { Description = "Most tokens of an answer.", DefaultValueFactory = _ => 224 };
-        var atOnce = new Option<int>("--parallel") { Description = "Questions at a time. With 1 the speed is what one person sees.", DefaultValueFactory = _ => 8 };
+        var atOnce = new Option<int>("--parallel") { Description = "Questions at a time. With 1 the speed is what one person sees.", DefaultValueFactory = _ => 16 };
         Corpus.AtLeast(tokens, 1);
         var verb = new Verb(
             "answers", "Asks a running mesh questions that can be checked: the mesh, each expert alone, and the base with as many passes as the mesh.",
