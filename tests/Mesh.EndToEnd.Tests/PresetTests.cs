@@ -35,7 +35,9 @@ public sealed class PresetTests : IDisposable
         Assert.All(experts, expert => Assert.True(expert.State == "ready", expert.Reason));
         Assert.Equal(["base", "arithmetic", "unix", "lexicon", "geography", "chemistry"], experts.Select(e => e.Id));
         Assert.Single(hub.Store.Requests);
-        foreach (var row in Regex.Matches(await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "README.md")), @"^\| (.+\?) \| (.+) \| `\w+` \|$", RegexOptions.Multiline).Select(m => m.Groups))
+        var promised = Regex.Matches(await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "README.md")), @"^\| (.+\?) \| (.+) \| `\w+` \|$", RegexOptions.Multiline);
+        Assert.NotEmpty(promised);
+        foreach (var row in promised.Select(match => match.Groups))
             Assert.Equal(row[2].Value, await router.AskAsync(row[1].Value));
         await AConversationChangesItsFieldAsync(router);
         await TheMeshBeatsABranchAsync(router.BaseAddress);

@@ -18,7 +18,10 @@ internal sealed class Results(CheckedQuestion[] questions, Contender mesh, IRead
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
     private readonly (string Name, int[] Numbers)[] _columns =
-        [.. Enumerable.Range(0, questions.Length).GroupBy(i => questions[i].Domain).Select(domain => (domain.Key, domain.ToArray())), (All, [.. Enumerable.Range(0, questions.Length)])];
+    [
+        .. Enumerable.Range(0, questions.Length).GroupBy(i => questions[i].Domain).Select(domain => (domain.Key, domain.ToArray())),
+        (All, [.. Enumerable.Range(0, questions.Length)]),
+    ];
 
     private int Tokens => Math.Max(1, mesh.Replies.Sum(reply => reply.Tokens));
 

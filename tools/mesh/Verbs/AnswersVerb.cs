@@ -19,7 +19,7 @@ internal static class AnswersVerb
             Description = "A .jsonl file, {\"domain\", \"question\", \"accept\"} a line. A reply is right if it holds a text of \"accept\" as a whole word.",
             DefaultValueFactory = _ => Path.Combine("bench", "answers", "kept-back.jsonl"),
         };
-        var experts = new Option<string?>("--experts") { Description = "The experts that also answer alone, separated by ','; 'none' for the mesh only. Default: all that are ready." };
+        var experts = new Option<string?>("--experts") { Description = "Those that also answer alone, separated by ',', or 'none'. Default: all that are ready." };
         var baseName = new Option<string?>("--base") { Description = "The expert that the others branched from. Default: the one called base, if there is one." };
         var passes = new Option<int?>("--passes") { Description = "Tries that the base and the best expert get for a question. Default: as many passes as the mesh took." };
         var tokens = new Option<int>("--tokens") { Description = "Most tokens of an answer.", DefaultValueFactory = _ => 224 };
