@@ -20,7 +20,7 @@ REPORTS = 20
 
 class Recipe(NamedTuple):
     examples: Callable  # From a Random to examples without end.
-    steps: int  # Of about 500 tokens. A count and not a time, so that every machine makes the same adapter.
+    steps: int  # Of about 500 tokens. A count and not a time, so that a slow machine trains as well as a fast one.
     layers: int = 21  # The last ones. Each takes 346 kB in the adapter's file.
 
 
