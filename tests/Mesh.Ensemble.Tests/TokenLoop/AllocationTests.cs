@@ -16,11 +16,7 @@ public sealed class AllocationCollection;
 public sealed class AllocationTests
 {
     private const int Window = 150;
-#if DEBUG
-    private const int MostBytes = 128;  // the compiler makes state machines classes here
-#else
     private const int MostBytes = 32;
-#endif
 
     [Theory, InlineData(false, 0), InlineData(true, 0), InlineData(true, 1), InlineData(true, 0, true), InlineData(true, 0, false, true)]
     public async Task A_token_allocates_next_to_nothing_once_warm(bool asynchronous, double priors, bool takesBack = false, bool isRead = false)
