@@ -5,13 +5,10 @@ namespace Architecture.Tests;
 
 /// <summary>A program that is published for another system takes that one's libraries with it, not those of the machine that builds it.</summary>
 [Trait("Category", "Long")]
-public sealed class PublishTests : IDisposable
+public sealed class PublishTests(PublishTests.Artifacts artifacts) : IClassFixture<PublishTests.Artifacts>
 {
     private const int X64 = 0x8664, Arm64 = 0xAA64;   // as Windows numbers processors
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
-    private readonly string _folder = Directory.CreateTempSubdirectory("mesh-publish-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
     [InlineData("win-x64", X64, ".dll"), InlineData("osx-arm64", Arm64, ".dylib"), InlineData("linux-arm64", Arm64, ".so")]
@@ -28,9 +25,10 @@ public sealed class PublishTests : IDisposable
 
     private async Task<string[]> PublishAsync(string project, string system)
     {
-        var output = Path.Combine(_folder, "publish", system, Path.GetFileName(project));
+        var output = Path.Combine(artifacts.Folder, "publish", system, Path.GetFileName(project));
         using var limit = new CancellationTokenSource(Limit);
-        using var dotnet = Process.Start(new ProcessStartInfo("dotnet", ["publish", Path.Combine(Repository.Root, project), "-r", system, "--no-self-contained", "--artifacts-path", _folder, "-o", output, "-nodeReuse:false"])
+        string[] options = ["-r", system, "--no-self-contained", "--artifacts-path", artifacts.Folder, "-o", output, "-nodeReuse:false", "-p:RunAnalyzers=false"];
+        using var dotnet = Process.Start(new ProcessStartInfo("dotnet", ["publish", Path.Combine(Repository.Root, project), .. options])
         {
             RedirectStandardOutput = true,
         })!;
@@ -63,5 +61,13 @@ public sealed class PublishTests : IDisposable
             if (BinaryPrimitives.ReadInt32BigEndian(head[at..]) == Arm)
                 return true;
         return false;
+    }
+
+    /// <summary>One folder for all systems, so that what is the same on each is compiled once.</summary>
+    public sealed class Artifacts : IDisposable
+    {
+        public string Folder { get; } = Directory.CreateTempSubdirectory("mesh-publish-").FullName;
+
+        public void Dispose() => Directory.Delete(Folder, recursive: true);
     }
 }

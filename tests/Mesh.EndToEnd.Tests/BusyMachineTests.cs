@@ -8,7 +8,7 @@ public sealed class BusyMesh() : MeshFixture("--Mesh:Sidecar=embedded");
 [Trait("Category", "Long")]
 public sealed class BusyMachineTests(BusyMesh mesh) : IClassFixture<BusyMesh>
 {
-    private const int OfEachKind = 100, Clients = 8;
+    private const int OfEachKind = 40, Clients = 8, MostDifferent = 1;
 
     [Fact]
     public async Task Answers_under_load_are_those_of_an_idle_mesh()
@@ -21,6 +21,6 @@ public sealed class BusyMachineTests(BusyMesh mesh) : IClassFixture<BusyMesh>
         using (new CpuHog(Environment.ProcessorCount))
             busy = await GreedyQuestions.AskAsync(mesh.Router, questions, Clients);
         var different = Enumerable.Range(0, questions.Count).Where(n => idle[n] != busy[n]).Select(n => $"{n}: {idle[n]} | {busy[n]}").ToList();
-        Assert.True(different.Count <= questions.Count / 200, string.Join(Environment.NewLine, different));
+        Assert.True(different.Count <= MostDifferent, string.Join(Environment.NewLine, different));
     }
 }

@@ -50,7 +50,7 @@ public sealed class PackageTests : IDisposable
     }
 
     private Task<string> PackAsync(string version, params string[] more) =>
-        RunAsync(PackLimit, "dotnet", ["pack", Path.Combine(Source, "tools", "mesh"), "-o", Feed(version), $"-p:Version={version}", "-nodeReuse:false", .. more]);
+        RunAsync(PackLimit, "dotnet", ["pack", Path.Combine(Source, "tools", "mesh"), "-o", Feed(version), $"-p:Version={version}", "-nodeReuse:false", "-p:RunAnalyzers=false", .. more]);
 
     /// <summary>One life of the mesh.</summary>
     /// <param name="mesh">The command.</param>

@@ -6,7 +6,8 @@ namespace Router.Api.Tests.Console;
 /// <summary>Headless Chromium, once for the tests of a class; absent where the machine has none.</summary>
 public sealed class Browser : IAsyncLifetime
 {
-    private static readonly string[] Places = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
+    // The headless shell is Chromium without its own windows and services, and needs half the processor time.
+    private static readonly string[] Places = ["/usr/bin/chromium-headless-shell", "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
     private static readonly string[] Flags =
         ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
 
@@ -29,7 +30,7 @@ public sealed class Browser : IAsyncLifetime
     /// <summary>A fresh page whose errors fail the test that reads <paramref name="errors"/>.</summary>
     public async Task<IPage> OpenAsync(Uri address, ConcurrentQueue<string> errors, ColorScheme scheme = ColorScheme.Light, int width = 1366, int height = 657)
     {
-        Skip.If(_browser is null, "No Chromium here: install the package chromium, or set CHROMIUM to one.");
+        Skip.If(_browser is null, "No Chromium here: install the package chromium-headless-shell, or set CHROMIUM to one.");
         var context = await _browser.NewContextAsync(new()
         {
             ColorScheme = scheme, ViewportSize = new() { Width = width, Height = height }, HasTouch = width < 600, Permissions = ["clipboard-read", "clipboard-write"],
