@@ -27,6 +27,7 @@ internal sealed class TokenLoopSimulation
     private readonly HashSet<string> _disowned = [];
     private readonly bool _finds, _takesBack;
     private readonly int _hold;
+    private bool _leftItsThread;
 
     /// <param name="finds">Now and then an expert is disowned.</param>
     public TokenLoopSimulation(int seed, bool finds = false)
@@ -82,6 +83,7 @@ internal sealed class TokenLoopSimulation
             // What was cancelled ends in its own time.
             await Task.Delay(TimeSpan.FromMinutes(5), _time);
         });
+        Assert.False(_leftItsThread, "It was cancelled on another thread, which races with virtual time.");
         foreach (var expert in _experts)
         {
             Assert.Empty(expert.Violations);
@@ -93,6 +95,8 @@ internal sealed class TokenLoopSimulation
     {
         var loop = new EnsembleTokenLoop(_pool, _options, _time, NullLogger<EnsembleTokenLoop>.Instance);
         using var cancellation = new CancellationTokenSource();
+        var thread = Environment.CurrentManagedThreadId;
+        cancellation.Token.Register(() => _leftItsThread = Environment.CurrentManagedThreadId != thread);
         if (_random.Next(8) == 0)
             _ = CancelAsync(cancellation, TimeSpan.FromMilliseconds(_random.Next(3000)));
         var leaveAfter = _random.Next(8) == 0 ? _random.Next(_maxTokens) : int.MaxValue;
@@ -165,7 +169,7 @@ internal sealed class TokenLoopSimulation
         await Task.Delay(after, _time);
         try
         {
-            await cancellation.CancelAsync();
+            cancellation.Cancel();   // CancelAsync would run the callbacks on the thread pool
         }
         catch (ObjectDisposedException)
         {
