@@ -13,11 +13,14 @@ internal sealed class PendingEmbeddings(TimeSpan turn, TimeProvider time)
     private static readonly TimeSpan Kept = TimeSpan.FromMinutes(1);
     private readonly Dictionary<string, (Task<byte[]> Vectors, long StartedAt)> _pending = [];
 
-    /// <summary>The vectors; empty while they are not done.</summary>
+    /// <summary>The vectors; empty while they are not done, or the expert loads.</summary>
     /// <exception cref="ArgumentException">The texts are malformed or beyond the bounds.</exception>
-    /// <exception cref="InvalidOperationException">The expert is not loaded, or too much is pending.</exception>
+    /// <exception cref="InvalidOperationException">The expert is refused or unloaded, or too much is pending.</exception>
     public async Task<byte[]> RunAsync(HostedExpert expert, byte[] texts)
     {
+        await expert.SettleAsync(turn);
+        if (!expert.Loading.IsCompleted)
+            return [];
         foreach (var stale in _pending.Where(p => p.Value.Vectors.IsCompleted && time.GetElapsedTime(p.Value.StartedAt) > Kept).Select(p => p.Key).ToArray())
             _pending.Remove(stale);
         var key = Convert.ToHexString(SHA256.HashData(texts));

@@ -1,12 +1,14 @@
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
+using Microsoft.Extensions.Options;
 using Router.Api.Errors;
 using Router.Api.Experts;
 
 namespace Router.Api.Embeddings;
 
 /// <summary>The expert itself embeds, through its actor: the router needs no model. Texts go in bounded batches; a long one is asked for until it is done.</summary>
-internal sealed class ActorEmbedder(IExpertActors actors, TimeProvider time) : IEmbedder
+internal sealed class ActorEmbedder(IExpertActors actors, IOptions<EnsembleOptions> options, TimeProvider time) : IEmbedder
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
@@ -40,12 +42,11 @@ internal sealed class ActorEmbedder(IExpertActors actors, TimeProvider time) : I
     private async Task<float[][]> EmbedAsync(ExpertId expert, IReadOnlyList<ReadOnlyMemory<int>> batch, bool isLastState, CancellationToken cancellationToken)
     {
         var texts = EmbeddingCodec.Write(batch, isLastState);
-        while (true)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            if (await actors.EmbedAsync(expert, texts, cancellationToken) is { Length: > 0 } vectors)
-                return EmbeddingCodec.ReadVectors(vectors, batch.Count);
-        }
+        // An answer can go on without the last state, so it does not wait for an actor that fails.
+        var grace = isLastState ? TimeSpan.Zero : options.Value.NoExpertGrace;
+        var vectors = await PatientCall.AskAsync(
+            async () => await actors.EmbedAsync(expert, texts, cancellationToken) is { Length: > 0 } done ? done : null, grace, time, cancellationToken);
+        return EmbeddingCodec.ReadVectors(vectors, batch.Count);
     }
 
     private static IEnumerable<IReadOnlyList<ReadOnlyMemory<int>>> Batches(IReadOnlyList<int[]> texts)

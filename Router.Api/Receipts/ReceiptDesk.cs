@@ -16,14 +16,17 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
     /// <summary>An answer waits so long for the ledger; then its receipt goes without.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
+    /// <summary>Before that it waits so long for the hashes of the models; then its receipt goes without them.</summary>
+    private static readonly TimeSpan ModelPatience = TimeSpan.FromSeconds(10);
+
     /// <summary>Null where people do not govern: nobody could check it. Null also for an answer of more texts than a statement takes.</summary>
     public async Task<AnswerReceipt?> MakeAsync(Completion completion, CancellationToken cancellationToken)
     {
         if (node.Configuration is not { } configuration || completion.TextHashes.Count > AnswerStatement.MostTexts)
             return null;
+        var parts = await PartsAsync(completion, cancellationToken);
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var parts = await PartsAsync(completion, either.Token);
         var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, completion.Label!.Label, [.. completion.TextHashes], parts);
         if (node.Sign(SignedAct.TextOf(act))?.ToString() is not { } note)
             return null;
@@ -50,9 +53,14 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
 
     private async Task<string?> ModelAsync(ExpertId expert, CancellationToken cancellationToken)
     {
+        if (actors is null)
+            return null;
+        using var deadline = new CancellationTokenSource(ModelPatience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            return actors is not null && await actors.IdentifyAsync(expert, cancellationToken) is { Length: > 0 } identity ? identity : null;
+            return await PatientCall.AskAsync(
+                async () => await actors.IdentifyAsync(expert, either.Token) is { Length: > 0 } identity ? identity : null, ModelPatience, time, either.Token);
         }
         catch (Exception fault) when (fault is ExpertUnreachableException or OperationCanceledException)
         {

@@ -1,5 +1,8 @@
+using System.Net.Http.Json;
+using System.Text.Json;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
+using Mesh.Governance.Acts;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Mesh.EndToEnd.Tests;
@@ -44,6 +47,33 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshContr
     }
 
     [SkippableFact]
+    public async Task Embeddings_and_receipts_are_whole_while_experts_move_to_a_worker_that_is_back()
+    {
+        await UpAsync("worker-1");
+        Skip.If(Fixture.ControlPlane.Count > 0, "daprd's placement hashes: with some ports all six have one home.");
+        await Fixture.App.ResourceCommands.ExecuteCommandAsync("worker-1", KnownResourceCommands.StopCommand);
+        try
+        {
+            await Fixture.App.ResourceNotifications.WaitForResourceAsync("worker-1", KnownResourceStates.Finished).WaitAsync(Recovery);
+            await MeshFixture.Eventually(
+                async () => (await Router.ExpertsAsync()).All(e => e is { State: "ready", Worker: "worker-2" }), "worker-2 has all experts", Recovery);
+        }
+        finally
+        {
+            await Fixture.App.ResourceCommands.ExecuteCommandAsync("worker-1", KnownResourceCommands.StartCommand);
+        }
+        await Task.WhenAll(UntilMovedAsync(EmbedsAsync), UntilMovedAsync(HasItsHashInAReceiptAsync));
+        await AnswersAgainAsync();
+
+        Task UntilMovedAsync(Func<string, Task> check) => MeshFixture.Eventually(async () =>
+        {
+            var experts = await Router.ExpertsAsync();
+            await Task.WhenAll(experts.Select(e => check(e.Id)));
+            return experts.Any(e => e.Worker == "worker-1");
+        }, "worker-1 has an expert again", Recovery);
+    }
+
+    [SkippableFact]
     public async Task A_crash_is_shown_in_the_state_and_in_the_log_of_the_resource()
     {
         await UpAsync("worker-2");
@@ -76,5 +106,20 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshContr
         Assert.True(last == "[DONE]" || last!.Contains("shutting_down"), last);
         await ReplacedAsync("router", told);
         await AnswersAgainAsync();
+    }
+
+    private async Task EmbedsAsync(string expert)
+    {
+        using var response = await Router.PostAsJsonAsync("/v1/embeddings", new { model = expert, input = "And God said" });
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+    }
+
+    private async Task HasItsHashInAReceiptAsync(string expert)
+    {
+        using var response = await Router.PostAsJsonAsync("/v1/completions", new { model = expert, prompt = Verse, max_tokens = 1, mesh = new { receipt = true } });
+        var body = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, body);
+        var note = JsonElement.Parse(body).GetProperty("mesh").GetProperty("receipt").GetProperty("note").GetString()!;
+        Assert.NotNull(Assert.Single(SignedAct.Parse<AnswerStatement>(note).Act.Experts).Model);
     }
 }
