@@ -1,4 +1,7 @@
+using Mesh.Contracts.Catalog;
+using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Testing;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -13,6 +16,19 @@ public sealed class ChatTests(Browser browser) : ConsoleTest(browser)
         await Button(page, "Define river.").ClickAsync();
         await Expect(page.Locator(".answer")).ToContainTextAsync("Hello there, dear friend.");
         await Expect(page.Locator("#welcome")).ToBeHiddenAsync();
+    }
+
+    [SkippableFact]
+    public async Task The_branches_of_the_preset_have_examples_of_their_own()
+    {
+        foreach (var expert in ModelCatalog.Read(Path.Combine(Checkout.Root, "models", "smollm2", "experts.json"), Checkout.Root))
+            Router.Experts.Put(expert.Id.Value, ExpertState.Ready);
+        var page = await OpenAsync();
+        var example = Button(page, "What is the capital of Australia?");
+        await Expect(example).ToBeVisibleAsync();
+        await Expect(Button(page, "Define river.")).ToBeHiddenAsync();
+        await example.ClickAsync();
+        await Expect(page.Locator(".turn").First).ToContainTextAsync("What is the capital of Australia?");
     }
 
     [SkippableFact]

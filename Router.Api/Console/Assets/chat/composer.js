@@ -1,8 +1,11 @@
 // The question box: Enter asks, Escape stops.
 
+import { expertOf } from "../experts/experts.js";
 import { $, announce } from "../page/dom.js";
 import { clear, fail } from "./failure.js";
 import { answerAgain, ask, isRunning, on, startNew, stop } from "./session.js";
+
+const branches = ["arithmetic", "unix", "lexicon", "geography", "chemistry"];   // of preset:smollm2
 
 export function startComposer() {
   $("ask").addEventListener("submit", event => { event.preventDefault(); submit(); });
@@ -14,6 +17,7 @@ export function startComposer() {
     button.addEventListener("click", () => { startNew(); $("question").focus(); });
   for (const example of document.querySelectorAll("#welcome button"))
     example.addEventListener("click", () => { $("question").value = example.textContent; submit(); $("question").focus(); });
+  document.addEventListener("experts", showExamples);
   document.addEventListener("keydown", event => {
     if (event.key !== "Escape" || event.defaultPrevented || document.querySelector("dialog[open], :popover-open")) return;
     if (isRunning()) stop();
@@ -28,6 +32,13 @@ export function startComposer() {
   });
   on("unkept", () => fail("The browser has no room to keep this conversation: it ends with the page."));
   $("question").focus();
+}
+
+/** The branches answer the tiny experts' questions badly. */
+function showExamples() {
+  const hasBranches = branches.every(expertOf);
+  $("tiny-examples").hidden = hasBranches;
+  $("branch-examples").hidden = !hasBranches;
 }
 
 function submit() {
