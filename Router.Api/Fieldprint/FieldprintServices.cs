@@ -10,6 +10,7 @@ internal static class FieldprintServices
         services.AddOptions<FieldprintOptions>().BindConfiguration(FieldprintOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         services.AddSingleton<AuditMeter>().AddSingleton<AuditBook>().AddSingleton<AuditReporter>();
         services.AddHostedService(provider => provider.GetRequiredService<AuditReporter>());
+        services.AddSingleton<AnswerParts>();
         services.AddSingleton<ReceiptDesk>();
     }
 

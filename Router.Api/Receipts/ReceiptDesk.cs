@@ -1,9 +1,7 @@
 using System.Text.Json;
-using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Receipts;
-using Router.Api.Experts;
 using Router.Api.Fieldprint;
 using Router.Api.Generation;
 using Router.Api.Governance.Forwarding;
@@ -11,20 +9,17 @@ using Router.Api.Governance.Forwarding;
 namespace Router.Api.Receipts;
 
 /// <summary>Makes receipts: the router signs what an answer was made of, and the ledger takes it in.</summary>
-internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshApps apps, TimeProvider time, IExpertActors? actors = null)
+internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshApps apps, AnswerParts answerParts, TimeProvider time)
 {
     /// <summary>An answer waits so long for the ledger; then its receipt goes without.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-
-    /// <summary>Before that it waits so long for the hashes of the models; then its receipt goes without them.</summary>
-    private static readonly TimeSpan ModelPatience = TimeSpan.FromSeconds(10);
 
     /// <summary>Null where people do not govern: nobody could check it. Null also for an answer of more texts than a statement takes.</summary>
     public async Task<AnswerReceipt?> MakeAsync(Completion completion, CancellationToken cancellationToken)
     {
         if (node.Configuration is not { } configuration || completion.TextHashes.Count > AnswerStatement.MostTexts)
             return null;
-        var parts = await PartsAsync(completion, cancellationToken);
+        var parts = await answerParts.OfAsync(completion.Weights, cancellationToken);
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, completion.Label!.Label, [.. completion.TextHashes], parts);
@@ -41,30 +36,6 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or OperationCanceledException or JsonException or InvalidOperationException)
         {
             return new(AnswerReceipt.Newest, note);
-        }
-    }
-
-    private async Task<AnswerPart[]> PartsAsync(Completion completion, CancellationToken cancellationToken)
-    {
-        var sum = completion.Weights.Values.Sum();
-        var experts = completion.Weights.Where(w => w.Value > 0).OrderByDescending(w => w.Value).Take(AnswerStatement.MostExperts);
-        return await Task.WhenAll(experts.Select(async e => new AnswerPart(e.Key, (int)Math.Round(10_000 * e.Value / sum), await ModelAsync(e.Key, cancellationToken))));
-    }
-
-    private async Task<string?> ModelAsync(ExpertId expert, CancellationToken cancellationToken)
-    {
-        if (actors is null)
-            return null;
-        using var deadline = new CancellationTokenSource(ModelPatience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        try
-        {
-            return await PatientCall.AskAsync(
-                async () => await actors.IdentifyAsync(expert, either.Token) is { Length: > 0 } identity ? identity : null, ModelPatience, time, either.Token);
-        }
-        catch (Exception fault) when (fault is ExpertUnreachableException or OperationCanceledException)
-        {
-            return null;
         }
     }
 
