@@ -66,12 +66,12 @@ internal sealed class JudgeActivity(GovernanceLedger ledger, MeshNodes nodes, Tr
     public override async Task<Look> RunAsync(WorkflowActivityContext context, Trial input)
     {
         var state = ledger.State;
-        if (state.Find(input.Proposal) is not { Status: ProposalStatus.Deploying, Tried: { } tried })
+        if (state.Find(input.Proposal) is not { Status: ProposalStatus.Deploying, Tried: { } tried } proposal)
             return new(Verdict.Fail, "It is not tried any more: a halt took it back.");
         var policy = state.Configuration!.Policy;
         var isOver = time.GetUtcNow().ToUnixTimeMilliseconds() - tried > policy.CanarySeconds * 1000;
         var reports = new RouterReports(await nodes.CanariesAsync(input.Proposal, CancellationToken.None), input.Seen ?? []);
-        var judgement = reports.Judge(policy.CanarySessions, isOver);
+        var judgement = reports.Judge(policy.CanarySessions, isOver, TierTable.MayBeSlower(proposal.Act.Operation));
         trials.Saw(input.Proposal, reports.Sum, judgement);
         if (judgement.Verdict == Verdict.Wait)
             probing.Begin(input.Proposal);

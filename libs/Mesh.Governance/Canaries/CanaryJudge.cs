@@ -34,13 +34,14 @@ public static class CanaryJudge
 
     /// <param name="sessions">Least sessions on either side that gave an answer.</param>
     /// <param name="isLast">Whether there is no more time: then too little is a fail.</param>
-    public static Judgement Judge(CanaryReport? report, int sessions, bool isLast)
+    /// <param name="mayBeSlower">The time of tokens is told, but fails nothing.</param>
+    public static Judgement Judge(CanaryReport? report, int sessions, bool isLast, bool mayBeSlower = false)
     {
         if (report?.Refusal is { } refusal)
             return new(Verdict.Fail, refusal.Length <= MostRefusal ? refusal : refusal[..MostRefusal]);
         var (control, candidate) = (report?.Control ?? ArmReport.Empty, report?.Candidate ?? ArmReport.Empty);
         // A candidate that breaks is not kept until enough of it is broken.
-        if (Worse(control, candidate, Math.Min(sessions, LeastForMeans)) is { } fault)
+        if (Worse(control, candidate, Math.Min(sessions, LeastForMeans), mayBeSlower) is { } fault)
             return new(Verdict.Fail, fault);
         // Sessions without a token of their own say nothing of the answers, however many they are.
         if (control.Own.Count >= sessions && candidate.Own.Count >= sessions)
@@ -50,11 +51,11 @@ public static class CanaryJudge
     }
 
     /// <param name="least">Sessions that a mean is judged by.</param>
-    private static string? Worse(ArmReport control, ArmReport candidate, int least)
+    private static string? Worse(ArmReport control, ArmReport candidate, int least, bool mayBeSlower)
     {
         if (Rise(control.Errors, control.Sessions, candidate.Errors, candidate.Sessions) is > ErrorMargin and var errors)
             return Text($"error rate: {candidate.Errors} of {candidate.Sessions} sessions failed, {control.Errors} of {control.Sessions} of the control; at least {100 * errors:0.0} points more");
-        if (Slower(control, candidate) is { } latency)
+        if (!mayBeSlower && Slower(control, candidate) is { } latency)
             return latency;
         return Lower("log-probability of its own tokens", control.Own, candidate.Own, LogMargin, "nats", least)
             ?? Lower("log-probability of the prompts' tokens", control.Prompt, candidate.Prompt, LogMargin, "nats", least)

@@ -25,12 +25,13 @@ public sealed class RouterReports(IReadOnlyList<RouterReport> routers, IReadOnly
 
     /// <param name="sessions">Least sessions on either side that gave an answer.</param>
     /// <param name="isLast">Whether there is no more time: then a router that is silent is a fail.</param>
-    public Judgement Judge(int sessions, bool isLast)
+    /// <param name="mayBeSlower">The time of tokens is told, but fails nothing.</param>
+    public Judgement Judge(int sessions, bool isLast, bool mayBeSlower = false)
     {
         if (Sightings.Select(Broken).FirstOrDefault(f => f is not null) is { } fault)
             return new(Verdict.Fail, fault);
         string[] silent = [.. routers.Where(r => r.Report is null).Select(r => r.Router)];
-        var judgement = CanaryJudge.Judge(Sum, sessions, isLast && silent.Length == 0);
+        var judgement = CanaryJudge.Judge(Sum, sessions, isLast && silent.Length == 0, mayBeSlower);
         if (silent.Length == 0 || judgement.Verdict == Verdict.Fail)
             return judgement;
         var missing = $"{string.Join(", ", silent)} {(silent.Length == 1 ? "does" : "do")} not say what the change did there";

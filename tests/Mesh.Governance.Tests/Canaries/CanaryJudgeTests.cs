@@ -1,4 +1,6 @@
 using Mesh.Governance.Canaries;
+using Mesh.Governance.Operations;
+using Mesh.Governance.Tiers;
 
 namespace Mesh.Governance.Tests.Canaries;
 
@@ -29,6 +31,19 @@ public sealed class CanaryJudgeTests
 
     [Fact]
     public void Too_little_traffic_in_its_time_fails() => Assert.StartsWith("The canary saw too little traffic", CanaryJudge.Judge(null, Sessions, isLast: true).Reason);
+
+    [Fact]
+    public void A_phase_may_be_slower_because_it_asks_more_experts_but_not_worse()
+    {
+        var slower = Arm(60, 0, 3.0, -1.0, -2.0);
+        Assert.Equal(Verdict.Pass, Of(new SetPhase(1), slower).Verdict);
+        Assert.StartsWith("p99 of a token", Of(new SetGate(), slower).Reason);
+        Assert.StartsWith("error rate", Of(new SetPhase(1), Arm(60, 20, 3.0, -1.0, -2.0)).Reason);
+        Assert.StartsWith("log-probability", Of(new SetPhase(1), Arm(60, 0, 3.0, -1.4, -2.0)).Reason);
+
+        static Judgement Of(Operation change, ArmReport candidate) =>
+            new RouterReports([new("router-1", new("p", Arm(60), candidate))], []).Judge(Sessions, isLast: false, TierTable.MayBeSlower(change));
+    }
 
     [Theory]
     [InlineData("error rate", 20, 1.0, -1.0, -2.0)]
