@@ -64,8 +64,8 @@ public static class TierTable
         Of(operation).HasCanary && operation is not (SetPhase(0) or SetLearning(LearningMethod.Off) or IgnoreFeedback or SetPool(_, null));
 
     /// <summary>
-    /// Whether its canary lets it take more time a token. A phase decides whether one expert answers or several, and several are slower: a mesh could
-    /// else never leave phase 0.
+    /// Whether its canary lets it take more time a token. A phase decides whether one expert answers or several, and several are slower.
+    /// Otherwise a mesh could never leave phase 0.
     /// </summary>
     public static bool MayBeSlower(Operation operation) => operation is SetPhase;
 
