@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Mesh.Contracts.Settings;
 
 namespace Expert.Worker.Experts;
 
@@ -18,23 +19,23 @@ public sealed class WorkerOptions
     /// Longest turn of the actor's Step: what a step that arrives during a long one waits for. Dapr cancels actor calls older than 2 s whenever a host
     /// comes or goes.
     /// </summary>
-    [Range(typeof(TimeSpan), "00:00:00.010", "00:00:01.900")]
+    [TimeRange("00:00:00.010", "00:00:01.900")]
     public TimeSpan StepTurn { get; set; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long a turn waits for the rest of its batch once the first step is done.</summary>
-    [Range(typeof(TimeSpan), "00:00:00", "00:00:01")]
+    [TimeRange("00:00:00", "00:00:01")]
     public TimeSpan StepLinger { get; set; } = TimeSpan.FromMilliseconds(5);
 
     /// <summary>How long a ticket opens streams.</summary>
-    [Range(typeof(TimeSpan), "00:00:01", "00:10:00")]
+    [TimeRange("00:00:01", "00:10:00")]
     public TimeSpan TicketLifetime { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a stopping worker waits for the steps that run.</summary>
-    [Range(typeof(TimeSpan), "00:00:00", "00:05:00")]
+    [TimeRange("00:00:00", "00:05:00")]
     public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(8);
 
     /// <summary>An expert that no actor and no stream has asked for this long is unloaded: its actor lives on another worker now.</summary>
-    [Range(typeof(TimeSpan), "00:00:10", "1.00:00:00")]
+    [TimeRange("00:00:10", "1.00:00:00")]
     public TimeSpan OrphanTimeout { get; set; } = TimeSpan.FromMinutes(5);
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Mesh.Contracts.Settings;
 
 namespace Governance.Workflows.Hosting;
 
@@ -16,23 +17,23 @@ internal sealed class ServiceOptions
     public string PubSub { get; set; } = "pubsub";
 
     /// <summary>How long an answer waits for its entry to be committed before it says <c>quorum_unavailable</c>.</summary>
-    [Range(typeof(TimeSpan), "00:00:00.100", "00:05:00")]
+    [TimeRange("00:00:00.100", "00:05:00")]
     public TimeSpan CommitPatience { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long one call of a node may take.</summary>
-    [Range(typeof(TimeSpan), "00:00:00.050", "00:01:00")]
+    [TimeRange("00:00:00.050", "00:01:00")]
     public TimeSpan NodePatience { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How long one call of the state store may take.</summary>
-    [Range(typeof(TimeSpan), "00:00:00.050", "00:01:00")]
+    [TimeRange("00:00:00.050", "00:01:00")]
     public TimeSpan StorePatience { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a proposal waits for a vote before those who may give one are reminded.</summary>
-    [Range(typeof(TimeSpan), "00:00:01", "30.00:00:00")]
+    [TimeRange("00:00:01", "30.00:00:00")]
     public TimeSpan Reminder { get; set; } = TimeSpan.FromHours(4);
 
     /// <summary>How often a canary is judged.</summary>
-    [Range(typeof(TimeSpan), "00:00:00.200", "01:00:00")]
+    [TimeRange("00:00:00.200", "01:00:00")]
     public TimeSpan CanaryLook { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Requests of its own that governance sends through the router while a change is tried, so that a mesh without traffic can judge one; 0 leaves it to the users'.</summary>
@@ -43,10 +44,10 @@ internal sealed class ServiceOptions
     public string ApiKeyFile { get; set; } = "";
 
     /// <summary>How often governance starts a round of learning in phase 3, if the mesh has two members or more; 0 leaves that to people.</summary>
-    [Range(typeof(TimeSpan), "00:00:00", "30.00:00:00")]
+    [TimeRange("00:00:00", "30.00:00:00")]
     public TimeSpan RoundInterval { get; set; } = TimeSpan.FromDays(1);
 
     /// <summary>How long a step that is due may stay undone before its workflow is woken, then begun again.</summary>
-    [Range(typeof(TimeSpan), "00:00:01", "01:00:00")]
+    [TimeRange("00:00:01", "01:00:00")]
     public TimeSpan StuckAfter { get; set; } = TimeSpan.FromSeconds(15);
 }

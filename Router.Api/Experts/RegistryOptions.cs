@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Mesh.Contracts.Settings;
 
 namespace Router.Api.Experts;
 
@@ -35,18 +36,18 @@ public sealed class RegistryOptions
     public string StateStore { get; set; } = "statestore";
 
     /// <summary>How often a ready expert is asked how it is. A broken stream is noticed at once.</summary>
-    [Range(typeof(TimeSpan), "00:00:00.050", "00:01:00")]
+    [TimeRange("00:00:00.050", "00:01:00")]
     public TimeSpan WatchInterval { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long one call of an actor may take; a call to an expert without a host can block in the sidecar.</summary>
-    [Range(typeof(TimeSpan), "00:00:00.500", "00:01:00")]
+    [TimeRange("00:00:00.500", "00:01:00")]
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
     /// <summary>Longest pause between two attempts to reach an expert. The second attempt comes at once, the third after an eightieth of it.</summary>
-    [Range(typeof(TimeSpan), "00:00:00.100", "00:01:00")]
+    [TimeRange("00:00:00.100", "00:01:00")]
     public TimeSpan MaxRetryDelay { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How long experts that are ready wait for one before them in the catalogue to become ready and set the tokenizer.</summary>
-    [Range(typeof(TimeSpan), "00:00:00", "00:10:00")]
+    [TimeRange("00:00:00", "00:10:00")]
     public TimeSpan TokenizerGrace { get; set; } = TimeSpan.FromSeconds(10);
 }

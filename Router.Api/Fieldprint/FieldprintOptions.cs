@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Mesh.Contracts.Settings;
 
 namespace Router.Api.Fieldprint;
 
@@ -16,13 +17,13 @@ internal sealed class FieldprintOptions
     public int FirstAudits { get; set; } = 50;
 
     /// <summary>How often the ledger is told of signed sessions and of audits, where there are any; of a breach it is told at once.</summary>
-    [Range(typeof(TimeSpan), "00:00:01", "1.00:00:00")]
+    [TimeRange("00:00:01", "1.00:00:00")]
     public TimeSpan ReportInterval { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>File that <c>mesh fieldprint calibrate</c> wrote; without one, of larger models than the embedded ones only gross lies are found.</summary>
     public string LimitsFile { get; set; } = "";
 
     /// <summary>How long the equal model that an audit needed stays loaded for the next one.</summary>
-    [Range(typeof(TimeSpan), "00:00:00", "01:00:00")]
+    [TimeRange("00:00:00", "01:00:00")]
     public TimeSpan KeepEqual { get; set; } = TimeSpan.FromMinutes(1);
 }

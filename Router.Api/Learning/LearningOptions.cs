@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Mesh.Contracts.Settings;
 using Mesh.Learning;
 
 namespace Router.Api.Learning;
@@ -17,7 +18,7 @@ internal sealed class LearningOptions
     public string Member { get; set; } = "local";
 
     /// <summary>How long an answer can be rated. Its decision, about 2 KB, stays in the state store for that time.</summary>
-    [Range(typeof(TimeSpan), "00:01:00", "90.00:00:00")]
+    [TimeRange("00:01:00", "90.00:00:00")]
     public TimeSpan FeedbackWindow { get; set; } = TimeSpan.FromDays(1);
 
     /// <summary>Most decisions that a router stores in an hour. Feedback on further answers counts only at that router, and not for long.</summary>
@@ -25,10 +26,10 @@ internal sealed class LearningOptions
     public int DecisionsPerHour { get; set; } = 10_000;
 
     /// <summary>How often the router looks for feedback that other routers took.</summary>
-    [Range(typeof(TimeSpan), "00:00:00.100", "01:00:00")]
+    [TimeRange("00:00:00.100", "01:00:00")]
     public TimeSpan RefreshInterval { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long an answer waits for the swarm or the memories. Then the gate decides alone.</summary>
-    [Range(typeof(TimeSpan), "00:00:00.001", "00:01:00")]
+    [TimeRange("00:00:00.001", "00:01:00")]
     public TimeSpan AdviceTimeout { get; set; } = TimeSpan.FromMilliseconds(500);
 }

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Mesh.Contracts.Settings;
 
 namespace SelfPrompt.Agent.Hosting;
 
@@ -11,7 +12,7 @@ public sealed class SelfPromptOptions
     public bool Enabled { get; set; }
 
     /// <summary>Time between two runs of its own; zero: only by hand.</summary>
-    [Range(typeof(TimeSpan), "00:00:00", "30.00:00:00")]
+    [TimeRange("00:00:00", "30.00:00:00")]
     public TimeSpan Interval { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>The router, which passes governance's API on.</summary>
@@ -45,11 +46,11 @@ public sealed class SelfPromptOptions
     public string ApiKeyFile { get; set; } = "";
 
     /// <summary>How long people have for a proposal.</summary>
-    [Range(typeof(TimeSpan), "00:01:00", "90.00:00:00")]
+    [TimeRange("00:01:00", "90.00:00:00")]
     public TimeSpan ReviewTime { get; set; } = TimeSpan.FromDays(1);
 
     /// <summary>How often it looks what became of a proposal.</summary>
-    [Range(typeof(TimeSpan), "00:00:00.200", "01:00:00")]
+    [TimeRange("00:00:00.200", "01:00:00")]
     public TimeSpan Look { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Findings that one run may try away from traffic before it gives up.</summary>

@@ -23,6 +23,10 @@ public sealed partial class SourceTests
             .Where(f => Project.LayerOf(Relative(f)) is "libs" or "services")
             .Where(f => Clock().IsMatch(File.ReadAllText(f))).Select(Relative));
 
+    [Fact]
+    public void No_range_has_limits_that_are_parsed_at_first_use_which_two_threads_cannot_do_at_once() =>
+        Assert.Empty(Sources().Where(f => RangeOfAType().IsMatch(File.ReadAllText(f))).Select(Relative));
+
     private static IEnumerable<string> Sources() => Repository.Projects
         .Select(p => Path.GetDirectoryName(Path.Combine(Repository.Root, p.Path))!)
         .SelectMany(folder => Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories))
@@ -36,6 +40,9 @@ public sealed partial class SourceTests
 
     [GeneratedRegex(@"\bDateTime(Offset)?\.(Utc)?Now\b")]
     private static partial Regex Clock();
+
+    [GeneratedRegex(@"\bRange(Attribute)?\(typeof\(")]
+    private static partial Regex RangeOfAType();
 
     [GeneratedRegex(@"(^|/)(bin|obj|node_modules)/")]
     private static partial Regex BuildOutput();

@@ -54,7 +54,7 @@ internal sealed partial record OptionClass(string Name, string Default, string T
     }
 
     [GeneratedRegex("""
-        (?:    /// <summary>(?<text>(?:(?!</summary>)[\s\S])*)</summary>\n)?(?:    \[(?!Range).*\]\n)*(?:    \[Range\((?:typeof\(TimeSpan\), )?(?<range>.*)\)\]\n)?    public (?<type>[\w<>?]+) (?<name>\w+) \{ get; (?:set|init); \}(?: = (?<default>.*);)?
+        (?:    /// <summary>(?<text>(?:(?!</summary>)[\s\S])*)</summary>\n)?(?:    \[(?!(?:Time)?Range).*\]\n)*(?:    \[(?:Time)?Range\((?<range>.*)\)\]\n)?    public (?<type>[\w<>?]+) (?<name>\w+) \{ get; (?:set|init); \}(?: = (?<default>.*);)?
         """)]
     private static partial Regex Property();
 
