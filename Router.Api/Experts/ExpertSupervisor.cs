@@ -172,6 +172,7 @@ internal sealed partial class ExpertSupervisor(
         IExpertConnection connection, ExpertStatus connected, CancellationToken cancellationToken)
     {
         var pause = options.WatchInterval;
+        long? movingSince = null;
         while (true)
         {
             using (var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken))
@@ -189,9 +190,11 @@ internal sealed partial class ExpertSupervisor(
                 if (now.State == ExpertState.Unknown)
                     now = await actors.ConfigureAsync(spec, cancellationToken);
                 var isHere = now.StreamUrl == connected.StreamUrl;
+                movingSince = isHere ? null : movingSince ?? time.GetTimestamp();
                 if (isHere && now.State == ExpertState.Ready && now.Model == connected.Model)
                     _status = now;
-                else if (isHere || !connection.OutlivesSidecar || now.Model is { } card && card.TokenizerFingerprint != connected.Model!.TokenizerFingerprint)
+                else if (isHere || !Bridges(connection, now.State, movingSince!.Value)
+                    || now.Model is { } card && card.TokenizerFingerprint != connected.Model!.TokenizerFingerprint)
                     return (null, isHere ? now.Reason ?? $"Its actor says {now.State}." : $"It is on {now.Worker} now.");
                 else if (now.State == ExpertState.Ready)
                     return ((now, await transport.ConnectAsync(now, cancellationToken)), "");
@@ -207,6 +210,13 @@ internal sealed partial class ExpertSupervisor(
             }
         }
     }
+
+    /// <summary>
+    /// Whether the connection is kept while the actor is elsewhere. A stream goes on at the old place. Actor calls go to the new one at once.
+    /// It answers none while it loads, and a download can make that long.
+    /// </summary>
+    private bool Bridges(IExpertConnection connection, ExpertState there, long movingSince) =>
+        connection.OutlivesSidecar || there == ExpertState.Ready || (there == ExpertState.Loading && time.GetElapsedTime(movingSince) < options.MoveGrace);
 
     private async Task RejectQuietlyAsync(string reason, CancellationToken cancellationToken)
     {

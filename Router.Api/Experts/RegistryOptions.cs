@@ -47,6 +47,10 @@ public sealed class RegistryOptions
     [TimeRange("00:00:00.100", "00:01:00")]
     public TimeSpan MaxRetryDelay { get; set; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>Over actor calls: how long an expert that moves to another worker counts as ready while it loads there. Requests that name it wait meanwhile.</summary>
+    [TimeRange("00:00:00", "00:10:00")]
+    public TimeSpan MoveGrace { get; set; } = TimeSpan.FromSeconds(20);
+
     /// <summary>How long experts that are ready wait for one before them in the catalogue to become ready and set the tokenizer.</summary>
     [TimeRange("00:00:00", "00:10:00")]
     public TimeSpan TokenizerGrace { get; set; } = TimeSpan.FromSeconds(10);

@@ -100,6 +100,43 @@ public sealed class ExpertRegistryTests
     }
 
     [Fact]
+    public async Task Behind_the_actor_an_expert_that_moves_stays_ready_while_it_loads()
+    {
+        var loading = new TaskCompletionSource();
+        await using var first = await WorkerHost.StartAsync(new InstantLoader(), "--Mesh:Worker:Name=first");
+        await using var second = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loading.Task }, "--Mesh:Worker:Name=second");
+        await using var host = await RegistryHost.StartAsync(first, Models("unix"), transport: TransportKind.Actor, moveGrace: TimeSpan.FromMinutes(10));
+        await host.HasPeersAsync("unix");
+        var old = host.Registry.Peers;
+        host.Actors.Worker = second;
+        await EventuallyAsync(() => second.Experts.Find(ExpertId.Parse("unix")) is { State: ExpertState.Loading });
+        // The second question shows that the first answer was taken in.
+        var asked = host.Actors.Descriptions;
+        await EventuallyAsync(() => host.Actors.Descriptions >= asked + 2);
+        Assert.Equal(ExpertState.Ready, host.Status("unix").State);
+        Assert.Equal(StepStatus.Loading, (await StepAsync(host, "unix")).Status);
+        loading.SetResult();
+        await host.Registry.WaitForChangeAsync(old, default).WaitAsync(TimeSpan.FromMinutes(1));
+        await EventuallyAsync(() => host.Status("unix").Worker == "second");
+        Assert.Equal(StepStatus.Ok, (await StepAsync(host, "unix")).Status);
+    }
+
+    [Fact]
+    public async Task Behind_the_actor_an_expert_that_loads_for_long_at_its_new_place_is_not_ready_until_it_is_done()
+    {
+        var loading = new TaskCompletionSource();
+        await using var first = await WorkerHost.StartAsync(new InstantLoader(), "--Mesh:Worker:Name=first");
+        await using var second = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loading.Task }, "--Mesh:Worker:Name=second");
+        await using var host = await RegistryHost.StartAsync(first, Models("unix"), transport: TransportKind.Actor, moveGrace: TimeSpan.FromMilliseconds(50));
+        await host.HasPeersAsync("unix");
+        host.Actors.Worker = second;
+        await host.ReachesAsync("unix", ExpertState.Loading);
+        await host.HasPeersAsync();
+        loading.SetResult();
+        await host.HasPeersAsync("unix");
+    }
+
+    [Fact]
     public async Task A_stream_that_works_outlives_the_sidecar()
     {
         await using var worker = await WorkerHost.StartAsync(new InstantLoader());

@@ -18,7 +18,7 @@ internal sealed class RegistryHost : IAsyncDisposable
 
     public static async Task<RegistryHost> StartAsync(
         WorkerHost worker, string models, MemoryStore? store = null, TransportKind transport = TransportKind.Direct, TimeSpan? grace = null,
-        TimeSpan? callTimeout = null)
+        TimeSpan? callTimeout = null, TimeSpan? moveGrace = null)
     {
         var options = Options.Create(new RegistryOptions
         {
@@ -29,6 +29,8 @@ internal sealed class RegistryHost : IAsyncDisposable
         });
         if (callTimeout is { } limit)
             options.Value.CallTimeout = limit;
+        if (moveGrace is { } move)
+            options.Value.MoveGrace = move;
         var actors = new MovingActors { Worker = worker };
         var metrics = new ExpertMetrics();
         IExpertTransport way = transport == TransportKind.Direct
@@ -79,14 +81,23 @@ internal sealed class RegistryHost : IAsyncDisposable
 /// <summary>Actors that live on the worker that is set, as placement would have them.</summary>
 internal sealed class MovingActors : IExpertActors
 {
+    private int _descriptions;
+
     public required WorkerHost Worker { get; set; }
+
+    /// <summary>How often an actor was asked how it is.</summary>
+    public int Descriptions => Volatile.Read(ref _descriptions);
 
     /// <summary>What the worker loads for a specification.</summary>
     public Func<ExpertSpec, ExpertSpec> Loads { get; set; } = spec => spec;
 
     public Task<ExpertStatus> ConfigureAsync(ExpertSpec spec, CancellationToken cancellationToken) => Worker.ConfigureAsync(Loads(spec), cancellationToken);
 
-    public Task<ExpertStatus> DescribeAsync(ExpertId expert, CancellationToken cancellationToken) => Worker.DescribeAsync(expert, cancellationToken);
+    public Task<ExpertStatus> DescribeAsync(ExpertId expert, CancellationToken cancellationToken)
+    {
+        Interlocked.Increment(ref _descriptions);
+        return Worker.DescribeAsync(expert, cancellationToken);
+    }
 
     public Task<StreamAdmission> AdmitAsync(ExpertId expert, CancellationToken cancellationToken) => Worker.AdmitAsync(expert, cancellationToken);
 
