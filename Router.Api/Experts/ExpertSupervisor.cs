@@ -193,7 +193,7 @@ internal sealed partial class ExpertSupervisor(
                 movingSince = isHere ? null : movingSince ?? time.GetTimestamp();
                 if (isHere && now.State == ExpertState.Ready && now.Model == connected.Model)
                     _status = now;
-                else if (isHere || !Bridges(connection, now.State, movingSince!.Value)
+                else if (isHere || !IsKeptDuringMove(connection, now.State, movingSince!.Value)
                     || now.Model is { } card && card.TokenizerFingerprint != connected.Model!.TokenizerFingerprint)
                     return (null, isHere ? now.Reason ?? $"Its actor says {now.State}." : $"It is on {now.Worker} now.");
                 else if (now.State == ExpertState.Ready)
@@ -212,10 +212,10 @@ internal sealed partial class ExpertSupervisor(
     }
 
     /// <summary>
-    /// Whether the connection is kept while the actor is elsewhere. A stream goes on at the old place. Actor calls go to the new one at once.
-    /// It answers none while it loads, and a download can make that long.
+    /// A stream goes on at the old worker. Actor calls go to the new worker at once, and it answers no step while it loads.
+    /// A download can take long, so that wait has a limit.
     /// </summary>
-    private bool Bridges(IExpertConnection connection, ExpertState there, long movingSince) =>
+    private bool IsKeptDuringMove(IExpertConnection connection, ExpertState there, long movingSince) =>
         connection.OutlivesSidecar || there == ExpertState.Ready || (there == ExpertState.Loading && time.GetElapsedTime(movingSince) < options.MoveGrace);
 
     private async Task RejectQuietlyAsync(string reason, CancellationToken cancellationToken)

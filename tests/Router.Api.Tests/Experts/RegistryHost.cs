@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -52,6 +53,16 @@ internal sealed class RegistryHost : IAsyncDisposable
 
     public Task HasPeersAsync(params string[] names) => EventuallyAsync(
         () => Registry.Peers.Select(p => p.Id.Value).SequenceEqual(names), () => $"peers are {string.Join(' ', names)}; now {string.Join(' ', Registry.Peers.Select(p => p.Id))}");
+
+    public async Task<StepReply> StepAsync(string expert)
+    {
+        var request = new StepRequest();
+        request.Reset(SessionId.New(), 1, 0);
+        request.Append([40, 41]);
+        var reply = new StepReply();
+        await Registry.Peers.Single(p => p.Id.Value == expert).Channel.StepAsync(request, reply, default).AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+        return reply;
+    }
 
     public async ValueTask DisposeAsync()
     {
