@@ -89,7 +89,7 @@ internal static class MeshApplication
         RouterAddress.Write(mesh.Data, $"http://127.0.0.1:{mesh.Port}");
         SidecarTokens.Make(builder);
         ProcessTags.TagResources(builder, mesh.Data);
-        builder.Services.AddEventingSubscriber<DashboardLast>();
+        builder.Services.AddEventingSubscriber<StartOrder>();
         builder.Services.AddSingleton<Screen>().AddSingleton<WrongSettings>().AddHostedService<OrderlyEnd>();
         // Aspire's own starts return when the resources run: what watches them begins before.
         foreach (var watcher in new[] { typeof(Restarts), typeof(ResourceLines), typeof(Progress) })

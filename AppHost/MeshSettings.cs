@@ -9,6 +9,10 @@ internal sealed class MeshSettings
 {
     private const int DefaultPort = 8080, DefaultGatewayPort = 8443;
     private const string ModelKey = "Mesh__SelfPrompt__ApiKey", GateKey = "Mesh__GateFile";
+    /// <summary>How often telemetry goes to the dashboard. Aspire's own interval of a second takes a tenth of a core from an idle mesh.</summary>
+    private static readonly (string Name, string Milliseconds)[] Exports =
+        [("OTEL_METRIC_EXPORT_INTERVAL", "60000"), ("OTEL_BSP_SCHEDULE_DELAY", "5000"), ("OTEL_BLRP_SCHEDULE_DELAY", "5000")];
+
     private readonly Dictionary<string, string> _values;
     private readonly bool _namesGate;
 
@@ -110,6 +114,8 @@ internal sealed class MeshSettings
             context.EnvironmentVariables[name] = value;
         foreach (var (name, path) in HubSettings.FullPaths(Environment.GetEnvironmentVariable))
             context.EnvironmentVariables[name] = path;
+        foreach (var (name, milliseconds) in Exports)
+            context.EnvironmentVariables[name] = Environment.GetEnvironmentVariable(name) ?? milliseconds;
         context.EnvironmentVariables["Mesh__Instance"] = context.Resource.Name;
         context.EnvironmentVariables.TryAdd("Mesh__Inference__CoresFile", Path.Combine(Data, "cores"));
         context.EnvironmentVariables.TryAdd("Mesh__Inference__AnchorsFolder", Path.Combine(Data, "anchors"));

@@ -84,6 +84,7 @@ public static class RouterApi
         app.UseCors();   // answers preflights, which carry no key
         app.UseMiddleware<Authentication>();
         app.Use(app.Services.GetRequiredService<RateLimits>().InvokeAsync);
+        app.UseMiddleware<LoadingWait>();
         app.MapMeshDocument();
         app.MapChat();
         app.MapCompletions();

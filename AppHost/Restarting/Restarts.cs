@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using AppHost.Starting;
 using AppHost.Stopping;
+using AppHost.Terminal;
 using Mesh.Contracts.Settings;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -59,7 +59,7 @@ internal sealed class Restarts(
                 return;
             if (!it.Started)
                 (it.Started, it.Asked, it.WasHealthy, it.Since) = (true, false, false, time.GetTimestamp());
-            if (now.Properties.FirstOrDefault(p => p.Name == "executable.pid")?.Value is int pid and > 0 && pid != it.Pid)
+            if (now.ProcessId() is { } pid && pid != it.Pid)
                 (it.Pid, it.Ended) = (pid, EndAsync(update.Resource.Name, it, pid));
             it.WasHealthy |= now.HealthStatus is HealthStatus.Healthy && update.Resource.HasAnnotationOfType<HealthCheckAnnotation>();
         }
@@ -76,8 +76,7 @@ internal sealed class Restarts(
     {
         try
         {
-            using var process = Process.GetProcessById(pid);
-            await process.WaitForExitAsync(life.ApplicationStopping);
+            await ProcessEnd.WaitAsync(pid, life.ApplicationStopping);
         }
         catch (ArgumentException)
         {

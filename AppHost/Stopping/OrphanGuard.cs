@@ -4,7 +4,7 @@ namespace AppHost.Stopping;
 
 /// <summary>
 /// Leaves no orphan however AppHost ends, even killed together with its process group: a shell in a session of its own waits at a pipe whose other end dies with this
-/// process, and then kills whatever carries the mark. Aspire's own monitors do that too where they live, within 15 s; elsewhere than on Linux they are alone.
+/// process, and then kills whatever carries the mark. That is for Linux. Elsewhere Aspire's own monitors do it, within 15 s; each is a process of 17 MB.
 /// </summary>
 internal static class OrphanGuard
 {
@@ -37,5 +37,6 @@ internal static class OrphanGuard
         var start = new ProcessStartInfo("/bin/sh", ["-c", InItsOwnSession, "mesh-guard", Script, ProcessTags.Own]) { RedirectStandardInput = true };
         ProcessTags.Untag(start);
         _shell = Process.Start(start);
+        Environment.SetEnvironmentVariable("DCP_DISABLE_MONITOR_PROCESS", "1");
     }
 }

@@ -7,7 +7,7 @@ namespace Expert.Worker.Experts;
 
 /// <summary>
 /// The experts of this process. Actors say what shall be here; loading and unloading happen behind their backs, so that turns stay short.
-/// Models are loaded one after the other, so that the speed that is measured then is one the expert can keep; those on standby have been measured.
+/// Models are loaded one after the other, so that the first is ready soon; those on standby wait for none.
 /// </summary>
 internal sealed partial class ExpertHost(
     IExpertLoader loader, HubModels hub, MachineTunnels machines, ModelRoots roots, MemoryBudget budget, IOptions<WorkerOptions> options, TimeProvider time, ILogger<ExpertHost> logger)
@@ -16,7 +16,11 @@ internal sealed partial class ExpertHost(
     private readonly Lock _gate = new();
     private readonly Dictionary<ExpertId, HostedExpert> _experts = [];
     private readonly SemaphoreSlim _loads = new(1);
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _draining;
+
+    /// <summary>Completes when the next loading or unloading has ended.</summary>
+    public Task Changed => Volatile.Read(ref _changed).Task;
 
     public HostedExpert? Find(ExpertId id)
     {
@@ -153,7 +157,7 @@ internal sealed partial class ExpertHost(
                 await ConnectAsync(expert, machine);
                 return;
             }
-            var (spec, bytes) = roots.Resolve(expert.Spec, HubModels.IsNamed(expert.Spec) ? await FetchAsync(expert) : null);
+            var (spec, bytes) = roots.Resolve(expert.Spec, await FetchAsync(expert, expert.Spec.ModelPath), await FetchAsync(expert, expert.Spec.DraftModelPath));
             if (loader.IsPrepared(spec))
             {
                 await OpenAsync(expert, spec, bytes);
@@ -179,6 +183,10 @@ internal sealed partial class ExpertHost(
             expert.Refuse(fault.Message);
             LogRefused(id, fault.Message, fault is ExpertRefusedException ? null : fault);
         }
+        finally
+        {
+            OnChanged();
+        }
     }
 
     /// <summary>Its machine may go and come back: then it is waited for again.</summary>
@@ -196,10 +204,13 @@ internal sealed partial class ExpertHost(
         }, null);
     }
 
-    private async Task<string> FetchAsync(HostedExpert expert)
+    /// <returns>Null for what is no name of the hub.</returns>
+    private async Task<string?> FetchAsync(HostedExpert expert, string? model)
     {
+        if (model is null || !ModelName.IsOfHub(model))
+            return null;
         expert.Fetches("Its model is being looked for.");
-        var path = await hub.FetchAsync(expert);
+        var path = await hub.FetchAsync(expert, model);
         expert.Fetched();
         return path;
     }
@@ -219,7 +230,7 @@ internal sealed partial class ExpertHost(
             throw;
         }
         expert.Loaded(backend);
-        LogLoaded(id, backend.Card.TokensPerSecond, backend.Card.MemoryBytes >> 20, time.GetElapsedTime(started).TotalMilliseconds);
+        LogLoaded(id, backend.Card.MemoryBytes >> 20, time.GetElapsedTime(started).TotalMilliseconds);
     }
 
     private async Task UnloadAsync(HostedExpert expert)
@@ -235,10 +246,13 @@ internal sealed partial class ExpertHost(
         }
         if (Find(expert.Spec.Id) is null)
             budget.Free(expert.Spec.Id);
+        OnChanged();
     }
 
-    [LoggerMessage(LogLevel.Information, "Expert {Expert} is loaded: {TokensPerSecond:0.0} tokens/s, {MiB} MiB, in {Milliseconds:0} ms")]
-    private partial void LogLoaded(ExpertId expert, float tokensPerSecond, long miB, double milliseconds);
+    private void OnChanged() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+
+    [LoggerMessage(LogLevel.Information, "Expert {Expert} is loaded: {MiB} MiB, in {Milliseconds:0} ms")]
+    private partial void LogLoaded(ExpertId expert, long miB, double milliseconds);
 
     [LoggerMessage(LogLevel.Information, "Expert {Expert} is ready on the machine {Machine}")]
     private partial void LogReached(ExpertId expert, string machine);

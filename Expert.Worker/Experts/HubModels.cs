@@ -23,15 +23,16 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
     public string? Find(ExpertSpec spec) => new ModelCache(Settings()).Find(HubName.Parse(spec.ModelPath))?.Path;
 
     /// <summary>Tries on while there is no network.</summary>
+    /// <param name="name">Of another model than its own.</param>
     /// <returns>The path.</returns>
     /// <exception cref="ExpertRefusedException">It cannot be had.</exception>
-    public async Task<string> FetchAsync(HostedExpert expert)
+    public async Task<string> FetchAsync(HostedExpert expert, string? name = null)
     {
         for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
         {
             try
             {
-                return await PullAsync(expert);
+                return await PullAsync(expert, name ?? expert.Spec.ModelPath);
             }
             catch (HubException fault) when (fault.Fault is HubFault.Unreachable or HubFault.CutOff)
             {
@@ -46,12 +47,12 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
         }
     }
 
-    private async Task<string> PullAsync(HostedExpert expert)
+    private async Task<string> PullAsync(HostedExpert expert, string name)
     {
         // Made anew each time: by then there may be a token.
         using var hub = new ModelHub(Settings(), time);
         var progress = new Watching(expert, new(people, isTerminal: false, time));
-        return (await hub.PullAsync(HubName.Parse(expert.Spec.ModelPath), progress, expert.Stopping)).Path;
+        return (await hub.PullAsync(HubName.Parse(name), progress, expert.Stopping)).Path;
     }
 
     private HubSettings Settings() => HubSettings.From(variable => configuration[variable]);

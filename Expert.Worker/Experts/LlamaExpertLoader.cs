@@ -11,9 +11,6 @@ namespace Expert.Worker.Experts;
 /// <summary>Loads GGUF models with llama.cpp. Section <c>Mesh:Inference</c>, and <c>Mesh:Phases</c> where batches may wait; experts share the cores by need unless it says otherwise.</summary>
 internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 {
-    /// <summary>Above this a model's speed is measured only when it is needed: trying it takes all cores for seconds.</summary>
-    private const long BigModel = 1 << 30;
-
     private readonly ILoggerFactory _loggers;
     private readonly InferenceOptions _options;
     private readonly PhaseLoop? _phases;
@@ -38,15 +35,14 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
     public async Task<long> PrepareAsync(ExpertSpec spec, long mostBytes, CancellationToken cancellationToken)
     {
-        if (spec.GpuLayers != 0 || spec.Adapters.Count > 0)
+        if (spec.GpuLayers != 0 || spec.Adapters.Count > 0 || spec.DraftModelPath is not null)
             return 0;
         Forget(spec);
         var stamp = FileStamp.Of(spec.ModelPath);
         var model = await LlamaModel.LoadAsync(spec, OptionsFor(mostBytes), LoggerOf(spec), null, cancellationToken);
         try
         {
-            if (model.Bytes < BigModel)
-                await TryAsync(model, cancellationToken);
+            await TryAsync(model, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
             _prepared[spec.Id] = new(model, stamp);
             return model.Bytes;
@@ -69,7 +65,7 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
     public void Dispose() => _phases?.Dispose();
 
-    /// <summary>Measures its speed and, in a process that has hosted nothing yet, has the code of a step compiled.</summary>
+    /// <summary>Shows that it runs and, in a process that has hosted nothing yet, has the code of a step compiled.</summary>
     private async Task TryAsync(LlamaModel model, CancellationToken cancellationToken)
     {
         await using var expert = await model.OpenAsync(LoggerOf(model.Spec), isTrial: true, cancellationToken);

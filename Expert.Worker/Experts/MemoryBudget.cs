@@ -1,3 +1,4 @@
+using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 
 namespace Expert.Worker.Experts;
@@ -81,8 +82,9 @@ internal sealed class MemoryBudget(long limit)
 /// <summary>What experts on one file share.</summary>
 internal sealed record Weights(string File, int GpuLayers, long Bytes)
 {
-    /// <param name="all">Bytes of all its files, adapters too.</param>
-    public static Weights Of(ExpertSpec spec, long all) => new(spec.ModelPath, spec.GpuLayers, all - spec.Adapters.Sum(a => new FileInfo(a.Path).Length));
+    /// <param name="all">Bytes of all its files, adapters and draft model too.</param>
+    public static Weights Of(ExpertSpec spec, long all) => new(spec.ModelPath, spec.GpuLayers,
+        all - spec.Adapters.Select(a => a.Path).Concat(spec.DraftModelPath is { } draft ? SplitFile.All(draft) : []).Sum(path => new FileInfo(path).Length));
 }
 
 /// <summary>The expert cannot run here; the message says why, to people.</summary>

@@ -22,7 +22,7 @@ internal sealed class ModelIdentities(ModelRoots roots)
         var facts = new StringBuilder(LlamaExpert.Library);
         foreach (var part in SplitFile.All(card.ModelPath))
             facts.Append(' ').Append(await HashAsync(part));
-        foreach (var adapter in roots.Resolve(expert.Spec, card.ModelPath).Spec.Adapters)
+        foreach (var adapter in roots.Resolve(expert.Spec with { DraftModelPath = null }, card.ModelPath).Spec.Adapters)
             facts.Append(CultureInfo.InvariantCulture, $" {adapter.Scale:r} {await HashAsync(adapter.Path)}");
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts.ToString())));
     }

@@ -25,23 +25,27 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
         var specs = ModelCatalog.Read(models, baseDirectory);
         // People's own files need a place that an update of the mesh leaves alone.
         string[] own = configuration[PathSettings.Data] is { Length: > 0 } data ? [Path.GetFullPath(Path.Combine(data, "models"), baseDirectory)] : [];
-        return new([.. ModelCatalog.Roots(specs), .. own], [.. specs.Where(s => !HubModels.IsNamed(s)).SelectMany(s => SplitFile.All(s.ModelPath))]);
+        return new([.. ModelCatalog.Roots(specs), .. own], [.. specs.SelectMany(s => new[] { s.ModelPath, s.DraftModelPath }).OfType<string>().Where(p => !ModelName.IsOfHub(p)).SelectMany(p => SplitFile.All(p))]);
     }
 
     /// <summary>The specification with every path resolved, and the size of its files in bytes.</summary>
     /// <param name="fetched">Where the model lies that the specification names: in the cache of downloaded models, which need not be a root.</param>
+    /// <param name="fetchedDraft">Likewise of its draft model.</param>
     /// <exception cref="ExpertRefusedException">A path is relative, outside the roots or not a file that can be read, or an adapter is not the one that was named.</exception>
-    public (ExpertSpec Spec, long Bytes) Resolve(ExpertSpec spec, string? fetched = null)
+    public (ExpertSpec Spec, long Bytes) Resolve(ExpertSpec spec, string? fetched = null, string? fetchedDraft = null)
     {
-        var model = fetched ?? spec.ModelPath;
+        var (model, parts) = ResolveModel(spec.ModelPath, fetched);
+        var (draft, draftParts) = spec.DraftModelPath is { } named ? ResolveModel(named, fetchedDraft) : (null, []);
+        var resolved = spec with { ModelPath = model, DraftModelPath = draft, Adapters = [.. spec.Adapters.Select(a => a with { Path = Pinned(a, Resolve(a.Path)) })] };
+        return (resolved, resolved.Adapters.Select(a => a.Path).Concat(parts).Concat(draftParts).Sum(p => new FileInfo(p).Length));
+    }
+
+    private (string Path, string[] Parts) ResolveModel(string named, string? fetched)
+    {
+        var model = fetched ?? named;
         string[] parts = [.. SplitFile.All(model).Select(part => fetched is null ? Resolve(part) : RealPath(part))];
-        var resolved = spec with
-        {
-            // The other parts are found by the name of the first, which the file that a link leads to does not have.
-            ModelPath = parts.Length == 1 ? parts[0] : Path.Combine(RealPath(Path.GetDirectoryName(model)!), Path.GetFileName(model)),
-            Adapters = [.. spec.Adapters.Select(a => a with { Path = Pinned(a, Resolve(a.Path)) })],
-        };
-        return (resolved, resolved.Adapters.Select(a => a.Path).Concat(parts).Sum(p => new FileInfo(p).Length));
+        // The other parts are found by the name of the first, which the file that a link leads to does not have.
+        return (parts.Length == 1 ? parts[0] : Path.Combine(RealPath(Path.GetDirectoryName(model)!), Path.GetFileName(model)), parts);
     }
 
     private static string Pinned(AdapterSpec adapter, string real)

@@ -15,17 +15,25 @@ internal sealed partial class Standby(
     /// <summary>The first pause lets experts come up whose actors are placed here from the start.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
+    /// <summary>For files that another worker downloads, or that people replace.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMinutes(1);
+
     private readonly HashSet<ExpertId> _skipped = [];
+    private readonly Dictionary<ExpertId, long> _kept = [];
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (!options.Value.Standby || Catalogue() is not { Count: > 0 } catalogue)
+        if (options.Value is not { Standby: true, HostsExperts: true } || Catalogue() is not { Count: > 0 } catalogue)
             return;
-        using var timer = new PeriodicTimer(Pause, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        while (true)
+        {
+            await Task.Delay(Pause, time, stoppingToken);
+            var changed = host.Changed;
             foreach (var spec in catalogue)
                 if (!_skipped.Contains(spec.Id) && host.Find(spec.Id) is null && host.IsAtRest)
                     await PrepareAsync(spec, stoppingToken);
+            await changed.WaitAsync(PollInterval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     private async Task PrepareAsync(ExpertSpec wanted, CancellationToken cancellationToken)
@@ -40,12 +48,19 @@ internal sealed partial class Standby(
             // Memory that it does not get now it may get when others have left.
             if (loader.IsPrepared(spec) || bytes > budget.Unused)
                 return;
+            _kept.Remove(spec.Id);
+            if (_kept.Values.Sum() + bytes > options.Value.StandbyBytes)
+            {
+                _skipped.Add(spec.Id);
+                LogNotPrepared(spec.Id, "It does not fit into Mesh:Worker:StandbyBytes.");
+                return;
+            }
             var started = time.GetTimestamp();
             var kept = await loader.PrepareAsync(spec, budget.Unused, cancellationToken);
             if (kept == 0)
                 _skipped.Add(spec.Id);
             else if (budget.TryKeep(spec.Id, kept, () => loader.Forget(spec), Weights.Of(spec, bytes)))
-                LogReady(spec.Id, kept >> 20, time.GetElapsedTime(started).TotalMilliseconds);
+                LogReady(spec.Id, (_kept[spec.Id] = kept) >> 20, time.GetElapsedTime(started).TotalMilliseconds);
             else
                 loader.Forget(spec);
         }

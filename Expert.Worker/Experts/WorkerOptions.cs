@@ -39,8 +39,15 @@ public sealed class WorkerOptions
     public TimeSpan OrphanTimeout { get; set; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Whether the weights of the catalogue's other experts (<c>Mesh:Models</c>) are kept in memory as well, as far as the memory budget goes, so that an expert
-    /// whose worker dies is back at once. Weights are mapped from their files, so workers of one machine share them. Not for experts with adapters or on a GPU.
+    /// Whether the catalogue's other experts (<c>Mesh:Models</c>) are kept in memory as well, up to <see cref="StandbyBytes"/>, so that an expert whose worker
+    /// dies is back at once. Not for experts with adapters or on a GPU.
     /// </summary>
     public bool Standby { get; set; } = true;
+
+    /// <summary>Bytes of model files that are kept on standby together. Most weights are private memory once they are loaded, so each is a second copy on its machine.</summary>
+    [Range(0, long.MaxValue)]
+    public long StandbyBytes { get; set; } = 64L << 20;
+
+    /// <summary>Whether experts are placed on this worker. AppHost turns it off for its second worker where several experts share one large file.</summary>
+    public bool HostsExperts { get; set; } = true;
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net;
+using Mesh.Contracts.Streams;
 
 namespace Expert.Worker.Gateway;
 
@@ -7,7 +8,7 @@ namespace Expert.Worker.Gateway;
 internal static class Relay
 {
     private const int BufferBytes = 64 << 10;
-    private static readonly string[] Handed = ["Content-Type", "x-mesh-lamport", Mesh.Contracts.Streams.StreamContract.HeadsHeader];
+    private static readonly string[] Handed = ["Content-Type", "x-mesh-lamport", StreamContract.HeadsHeader, StreamContract.IdleBeatsHeader];
 
     /// <param name="path">At the machine.</param>
     /// <exception cref="HttpRequestException">The machine is not reached.</exception>

@@ -39,7 +39,7 @@ internal sealed class StreamListener
             kestrel.AddServerHeader = false;
             kestrel.Limits.Http2.InitialStreamWindowSize = 1 << 20;
             kestrel.Limits.Http2.InitialConnectionWindowSize = 4 << 20;
-            kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
+            kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromMinutes(2);
             kestrel.Limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
             // A stream rests between completions; who reads too slowly is found out by what piles up.
             kestrel.Limits.MinResponseDataRate = null;

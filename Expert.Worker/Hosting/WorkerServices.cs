@@ -30,7 +30,8 @@ internal static partial class WorkerServices
         builder.Services.AddSingleton<SidecarHttp>();
         builder.Services.AddActors(options =>
         {
-            options.Actors.RegisterActor<ExpertActor>();
+            if (builder.Configuration.GetValue($"{WorkerOptions.Section}:{nameof(WorkerOptions.HostsExperts)}", true))
+                options.Actors.RegisterActor<ExpertActor>();
             if (IsGateway(builder))
                 options.Actors.RegisterActor<ExpertActor>(ExpertActorContract.MachineActorType);
             // Routers ask for their experts all the time; only an expert that nobody wants may go.

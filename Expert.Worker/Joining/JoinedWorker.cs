@@ -139,7 +139,7 @@ public static class JoinedWorker
                     { State: ExpertState.Ready } when experts.RejectionOf(expert) is { } reason => $"The mesh does not take {status.Id}: {reason}",
                     { State: ExpertState.Ready } when expert.HasStreams => $"{status.Id} answers in the mesh '{mesh}'. Ctrl+C leaves it.",
                     { State: ExpertState.Ready } when asked.Contains(status.Id) => $"{status.Id} is waiting for the mesh.",
-                    { State: ExpertState.Ready, Model: { } card } => card.TokensPerSecond > 0 ? $"{status.Id} is loaded: {card.TokensPerSecond:0} tokens/s." : $"{status.Id} is loaded.",
+                    { State: ExpertState.Ready } => $"{status.Id} is loaded.",
                     _ => null,
                 };
                 if (now is not null && told.GetValueOrDefault(status.Id) != now)

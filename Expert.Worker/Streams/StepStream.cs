@@ -24,13 +24,15 @@ internal sealed class StepStream
     private readonly TimeProvider _time;
     private readonly Action<StepSlot> _completed;
     private readonly SessionHeads? _heads;
+    private readonly int _idleBeats;
     private int _finishing;   // steps that are done and not answered yet: they run no more, and the stream does not end before them
     private bool _ending;
 
     /// <param name="signer">Signs what is answered, where the router wants that.</param>
-    public StepStream(HostedExpert expert, TimeProvider time, IMeshNode? signer = null)
+    /// <param name="idleBeats">See <see cref="StreamContract.IdleBeatsHeader"/>.</param>
+    public StepStream(HostedExpert expert, TimeProvider time, IMeshNode? signer = null, int idleBeats = 1)
     {
-        (_expert, _time, _completed) = (expert, time, Finish);
+        (_expert, _time, _completed, _idleBeats) = (expert, time, Finish, idleBeats);
         _heads = signer is null ? null : new(expert.Spec.Id, signer, _sender);
     }
 
@@ -40,12 +42,15 @@ internal sealed class StepStream
     {
         string? fault = null;
         var sending = _sender.RunAsync(output, cancellationToken);
-        using var heart = _time.CreateTimer(static stream => ((StepStream)stream!).Beat(), this, StreamContract.Heartbeat, StreamContract.Heartbeat);
+        using var heart = new HeartbeatTimer(_time, _idleBeats, IsBusy, _ => Beat());
         try
         {
             var reader = new FrameReader(input);
             while (await reader.ReadAsync(cancellationToken))
+            {
+                heart.OnStep();
                 Take(reader);
+            }
         }
         catch (StreamProtocolException broken)
         {
@@ -58,6 +63,12 @@ internal sealed class StepStream
             await sending;
         }
         return fault;
+    }
+
+    private bool IsBusy()
+    {
+        lock (_gate)
+            return _running.Count > 0;
     }
 
     private void Beat()

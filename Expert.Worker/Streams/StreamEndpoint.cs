@@ -48,7 +48,8 @@ internal static partial class StreamEndpoint
                 await machine.StreamAsync(context, end.Token);
                 return Results.Empty;
             }
-            var fault = await new StepStream(expert, time, signs ? node : null).RunAsync(context.Request.Body, context.Response.Body, end.Token);
+            var idleBeats = int.TryParse(context.Request.Headers[StreamContract.IdleBeatsHeader], out var beats) ? beats : 1;
+            var fault = await new StepStream(expert, time, signs ? node : null, idleBeats).RunAsync(context.Request.Body, context.Response.Body, end.Token);
             if (fault is not null)
                 LogBroken(logger, id, router, fault);
         }

@@ -8,16 +8,22 @@ internal sealed partial class HaltCatchUp(GovernanceLedger ledger, IMeshNode nod
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
+    /// <summary>While nothing is halted there is nothing to catch up with, until the node changes.</summary>
+    private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(30);
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(Period, time);
         await ledger.Opened.WaitAsync(stoppingToken);
         do
         {
+            var revision = node.Revision;
             try
             {
                 await ledger.RefreshAsync(stoppingToken);
                 await halts.CatchUpAsync(node.Acts, ledger.View, stoppingToken);
+                if (!node.IsHalted && !ledger.State.IsHalted)
+                    await WaitForChangeAsync(revision, stoppingToken);
             }
             catch (Exception fault) when (!stoppingToken.IsCancellationRequested)
             {
@@ -25,6 +31,13 @@ internal sealed partial class HaltCatchUp(GovernanceLedger ledger, IMeshNode nod
             }
         }
         while (await timer.WaitForNextTickAsync(stoppingToken));
+    }
+
+    private async Task WaitForChangeAsync(long revision, CancellationToken cancellationToken)
+    {
+        using var limit = new CancellationTokenSource(IdlePeriod, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        await ((Task)node.WaitForChangeAsync(revision, either.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     [LoggerMessage(LogLevel.Warning, "Halts cannot be compared with the ledger, it is tried on: {Fault}")]

@@ -27,12 +27,16 @@ internal sealed partial class Cosigning(
 
     /// <summary>What the others get at least, once a majority has cosigned.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(100);
+    /// <summary>Nodes get their leases from memory. So the store needs the same head with newer cosignatures only now and then, and an idle mesh leaves the disk alone.</summary>
+    private static readonly TimeSpan RenewInterval = TimeSpan.FromMinutes(1);
+
     private readonly ConcurrentDictionary<string, WitnessView> _witnesses = [];
 
     /// <summary>Who signed more than the store has, or another history, and how much.</summary>
     private readonly ConcurrentDictionary<string, long> _ahead = [];
     private readonly HashSet<string> _told = [];
     private bool _hasQuorum = true;
+    private long _renewed;
 
     /// <summary>The newest head that a majority cosigned.</summary>
     public SignedCheckpoint? Committed { get; private set; }
@@ -95,7 +99,9 @@ internal sealed partial class Cosigning(
             LogQuorum(_hasQuorum = isQuorum, policy.Cosigned(cosigned).Count, policy.Quorum, witnesses.Count);
         if (isQuorum)
         {
-            Committed = await committed.AdvanceAsync(cosigned, policy, cancellationToken);
+            var renews = time.GetElapsedTime(_renewed) >= RenewInterval;
+            Committed = await committed.AdvanceAsync(cosigned, policy, cancellationToken, renews);
+            _renewed = renews ? started : _renewed;
             ledger.OnCommitted(Committed.Checkpoint.Size);
         }
     }

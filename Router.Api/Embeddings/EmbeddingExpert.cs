@@ -17,7 +17,7 @@ internal static class EmbeddingExpert
     {
         var peers = sessions.Peek(only, null).Embedders.ToList();
         return peers.FirstOrDefault(p => p.Id == (only ?? Generalist)) ?? (only is null ? peers.OrderBy(p => p.Writes).FirstOrDefault() : null)
-            ?? throw ApiErrors.NoExperts("No expert is ready.");
+            ?? throw ApiErrors.NoExperts("No expert is ready.", new(only));
     }
 
     /// <exception cref="ApiException">A text is empty or does not fit its context.</exception>

@@ -43,8 +43,8 @@ internal static class ApiErrors
         Invalid(parameter, $"This model's maximum context length is {limit} tokens. However, your prompt has {tokens} tokens. Please reduce its length.",
             "context_length_exceeded");
 
-    public static ApiException NoExperts(string message) =>
-        new(StatusCodes.Status503ServiceUnavailable, message, ServerError, code: NoneReady) { RetryAfter = TimeSpan.FromSeconds(5) };
+    public static ApiException NoExperts(string message, MissingModel? lacks = null) =>
+        new(StatusCodes.Status503ServiceUnavailable, message, ServerError, code: NoneReady) { RetryAfter = TimeSpan.FromSeconds(5), Lacks = lacks };
 
     public static ApiException NoStore(string reason) =>
         new(StatusCodes.Status503ServiceUnavailable, $"Nothing was changed. {reason}", ServerError, code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };

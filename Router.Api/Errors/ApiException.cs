@@ -1,3 +1,5 @@
+using Mesh.Contracts.Experts;
+
 namespace Router.Api.Errors;
 
 /// <summary>A request that is answered with an OpenAI error object instead of a result.</summary>
@@ -15,6 +17,12 @@ public sealed class ApiException(int status, string message, string type, string
     /// <summary>It is the mesh's own work that was refused, and no user.</summary>
     public bool IsBackground { get; init; }
 
+    /// <summary>Set where the request lacks nothing but a model that is ready.</summary>
+    public MissingModel? Lacks { get; init; }
+
     /// <summary>When it is worth trying again; sent as <c>Retry-After</c> in whole seconds.</summary>
     public TimeSpan? RetryAfter { get; init; }
 }
+
+/// <param name="Expert">Null for the mixture.</param>
+public sealed record MissingModel(ExpertId? Expert);

@@ -42,6 +42,8 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
 
     public Task<string> Closed => _closed.Task;
 
+    public Task Used => _pending.Used;
+
     public bool OutlivesSidecar => false;
 
     public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)

@@ -9,6 +9,9 @@ namespace Router.Api.Experts;
 /// <summary>One duplex HTTP/2 stream to the worker that hosts the expert: steps of all sessions out, answers in, in any order.</summary>
 internal sealed partial class DirectExpertChannel : IExpertConnection
 {
+    /// <summary>What one missed sign of life of an idle stream counts at most, so that the third ends it.</summary>
+    private const int MaxMissed = StreamContract.MostSilent / 3 + 1;
+
     private readonly PendingReplies _pending;
     private readonly FrameSender _sender = new();
     private readonly StepReply _scratch = new();
@@ -26,7 +29,8 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly SessionRecords? _records;
-    private Task _receiving = Task.CompletedTask, _listening = Task.CompletedTask;
+    private Task _receiving = Task.CompletedTask;
+    private HeartbeatTimer? _heartbeats;
     private int _silent;
 
     private DirectExpertChannel(ExpertId expert, ExpertMetrics metrics, TimeProvider time, ILogger logger, SessionRecords? records)
@@ -40,6 +44,8 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
 
     public Task<string> Closed => _closed.Task;
 
+    public Task Used => _pending.Used;
+
     public bool OutlivesSidecar => true;
 
     /// <summary>Heartbeats since its worker's last frame.</summary>
@@ -47,17 +53,18 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
 
     /// <param name="records">For an expert whose answers are checked.</param>
     /// <param name="tls">For a worker on another machine.</param>
+    /// <param name="idleBeats">See <see cref="StreamContract.IdleBeatsHeader"/>.</param>
     /// <exception cref="ExpertUnreachableException">The worker cannot be reached or does not admit this router.</exception>
     public static async Task<DirectExpertChannel> OpenAsync(
         ExpertId expert, StreamAdmission admission, TimeSpan timeout, ExpertMetrics metrics, TimeProvider time, ILogger logger, CancellationToken cancellationToken,
-        SessionRecords? records = null, SslClientAuthenticationOptions? tls = null)
+        SessionRecords? records = null, SslClientAuthenticationOptions? tls = null, int idleBeats = 1)
     {
         var channel = new DirectExpertChannel(expert, metrics, time, logger, records);
         if (tls is not null)
             channel._handler.SslOptions = tls;
         try
         {
-            await channel.OpenAsync(admission, timeout, cancellationToken);
+            await channel.OpenAsync(admission, timeout, idleBeats, cancellationToken);
             metrics.OnConnected(expert);
             return channel;
         }
@@ -83,6 +90,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         {
             return ValueTask.FromException(unreachable);
         }
+        _heartbeats?.OnStep();
         var answered = step.WaitAsync(cancellationToken);
         var bytes = _records?.Ask(_sender, request) ?? _sender.Send(request);
         if (bytes == 0)
@@ -109,12 +117,12 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     {
         Close("The router has closed the stream.");
         await _receiving;
-        await _listening;
+        _heartbeats?.Dispose();
         _client.Dispose();
         _stop.Dispose();
     }
 
-    private async Task OpenAsync(StreamAdmission admission, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task OpenAsync(StreamAdmission admission, TimeSpan timeout, int idleBeats, CancellationToken cancellationToken)
     {
         var body = new SendingContent(this);
         var request = new HttpRequestMessage(HttpMethod.Post, admission.StreamUrl)
@@ -124,6 +132,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
             Content = body,
         };
         request.Headers.Authorization = new(StreamContract.TicketScheme, admission.Ticket);
+        request.Headers.Add(StreamContract.IdleBeatsHeader, $"{idleBeats}");
         if (_records is not null)
             request.Headers.Add(StreamContract.HeadsHeader, "1");
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stop.Token);
@@ -133,7 +142,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         {
             _records?.AreSigned = response.Headers.Contains(StreamContract.HeadsHeader);
             _receiving = ReceiveAsync(response);
-            _listening = ListenAsync();
+            _heartbeats = new(_time, idleBeats, () => !_pending.IsEmpty, CountSilence);
             return;
         }
         using (response)
@@ -164,19 +173,10 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     /// Notices a worker that stands still without closing its connection. Beats are counted, not time: where this process stood still itself, the timer
     /// fires once and the frames that came meanwhile are read.
     /// </summary>
-    private async Task ListenAsync()
+    private void CountSilence(int beats)
     {
-        using var timer = new PeriodicTimer(StreamContract.Heartbeat, _time);
-        try
-        {
-            while (await timer.WaitForNextTickAsync(_stop.Token))
-                if (Interlocked.Increment(ref _silent) > StreamContract.MostSilent)
-                    Close($"Its worker has given no sign of life for {StreamContract.MostSilent} heartbeats.");
-        }
-        catch (OperationCanceledException)
-        {
-            // The stream has ended.
-        }
+        if (Interlocked.Add(ref _silent, Math.Min(beats, MaxMissed)) > StreamContract.MostSilent)
+            Close($"Its worker has given no sign of life for {StreamContract.MostSilent} heartbeats.");
     }
 
     private bool Take(FrameReader frame, ref string reason)

@@ -10,14 +10,15 @@ namespace Router.Api.Experts;
 /// <summary>All experts of this mesh: those of the catalogue (<c>Mesh:Models</c>) and those registered at run time, each kept by its supervisor.</summary>
 internal sealed partial class ExpertRegistry(
     IExpertActors actors, IExpertTransport transport, ISpecStore store, IOptions<RegistryOptions> options, IHostEnvironment environment,
-    TimeProvider time, ILoggerFactory loggers) : BackgroundService, IExpertDirectory, IExpertPool
+    TimeProvider time, ILoggerFactory loggers, IdlePace? pace = null) : BackgroundService, IExpertDirectory, IExpertPool
 {
     private static readonly TimeSpan StoreGrace = TimeSpan.FromSeconds(10);
     private readonly ILogger _logger = loggers.CreateLogger<ExpertRegistry>();
     private readonly TokenizerElection _tokenizer = new(options.Value.TokenizerGrace, time);
+    private readonly IdlePace _pace = pace ?? new();
     private readonly SemaphoreSlim _changes = new(1);
     private readonly Lock _gate = new();
-    private ImmutableArray<ExpertSupervisor> _experts = [];
+    private ImmutableArray<ExpertSupervisor> _experts = [], _first = [];
     private ImmutableHashSet<ExpertId> _offline = [];
     private ExpertLayers _layers = new();
     private PoolSnapshot _pool = new([]);
@@ -38,6 +39,10 @@ internal sealed partial class ExpertRegistry(
         lock (_gate)
             return _offline.Contains(id);
     }
+
+    public bool IsLoading(ExpertId? id) => Current().Any(e => (id is null || e.Spec.Id == id) && e.IsLoading && !IsOffline(e.Spec.Id));
+
+    public bool IsStarting => _first.Any(e => e is { WasReady: false, IsLoading: true } && Current().Contains(e));
 
     public string? ModelPathOf(ExpertId id) => SpecOf(id)?.ModelPath;
 
@@ -135,7 +140,7 @@ internal sealed partial class ExpertRegistry(
             _tokenizer.Set(tokenizer.Fingerprint, tokenizer.OrdinaryTokens, Path.GetFullPath(file, environment.ContentRootPath), "Mesh:Tokenizer");
         }
         _layers = _layers with { Catalogue = options.Value.Models.Length > 0 ? ModelCatalog.Read(options.Value.Models, environment.ContentRootPath) : [] };
-        _experts = [.. _layers.Wanted.Select(Supervise)];
+        _first = _experts = [.. _layers.Wanted.Select(Supervise)];
         return base.StartAsync(cancellationToken);
     }
 
@@ -232,7 +237,7 @@ internal sealed partial class ExpertRegistry(
     }
 
     private ExpertSupervisor Supervise(ExpertSpec spec) =>
-        new(spec, IsOwn(spec), actors, transport, RejectsAsync, _tokenizer.Of, options.Value, time, loggers.CreateLogger<ExpertSupervisor>(), Rebuild);
+        new(spec, IsOwn(spec), actors, transport, RejectsAsync, _tokenizer.Of, options.Value, _pace, time, loggers.CreateLogger<ExpertSupervisor>(), Rebuild);
 
     private bool IsOwn(ExpertSpec spec) =>
         MachineModel.MachineOf(spec.ModelPath) is null ? options.Value.OwnWorkers : _layers.Joined.Any(j => j.Spec.Id == spec.Id && j.IsOwn);
@@ -254,7 +259,7 @@ internal sealed partial class ExpertRegistry(
         PoolSnapshot old;
         lock (_gate)
         {
-            old = _pool;
+            (old, _pace.Experts) = (_pool, _experts.Length);
             ImmutableArray<ExpertPeer> peers =
                 [.. _experts.Where(e => !_offline.Contains(e.Spec.Id)).Select(e => e.Peer).OfType<ExpertPeer>()];
             if (peers.AsSpan().SequenceEqual(old.Peers.AsSpan()))

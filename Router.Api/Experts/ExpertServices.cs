@@ -15,7 +15,7 @@ internal static class ExpertServices
         services.AddOptions<RegistryOptions>().BindConfiguration(RegistryOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         services.TryAddSingleton(TimeProvider.System);
         services.AddDaprClient();
-        services.AddSingleton<ExpertMetrics>();
+        services.AddSingleton<ExpertMetrics>().AddSingleton<IdlePace>();
         services.TryAddSingleton<ISpecStore, DaprSpecStore>();
         services.TryAddSingleton<IExpertActors, DaprExpertActors>();
         services.TryAddSingleton<IEmbedder, ActorEmbedder>();

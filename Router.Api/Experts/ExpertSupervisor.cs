@@ -11,7 +11,7 @@ namespace Router.Api.Experts;
 internal sealed partial class ExpertSupervisor(
     ExpertSpec spec, bool isOwn, IExpertActors actors, IExpertTransport transport,
     Func<ExpertId, ModelCard, CancellationToken, Task<string?>> rejects, Func<ModelCard, string> tokenizerOf,
-    RegistryOptions options, TimeProvider time, ILogger<ExpertSupervisor> logger, Action changed)
+    RegistryOptions options, IdlePace pace, TimeProvider time, ILogger<ExpertSupervisor> logger, Action changed)
 {
     /// <summary>A connection that lasted this long was a sound one: its loss is followed up at once.</summary>
     private static readonly TimeSpan Sound = TimeSpan.FromMilliseconds(250);
@@ -19,6 +19,10 @@ internal sealed partial class ExpertSupervisor(
     /// <summary>Between questions to an expert that loads; each is answered when it is loaded, or after a quarter of a second.</summary>
     private static readonly TimeSpan LoadingPause = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>Workers and sidecars start beside the router: for so long an expert that nobody hosts yet counts as loading.</summary>
+    private static readonly TimeSpan StartGrace = TimeSpan.FromSeconds(20);
+
+    private readonly long _made = time.GetTimestamp();
     private readonly Backoff _backoff = new(options.MaxRetryDelay, time);
     private readonly CancellationTokenSource _stop = new();
     private readonly ExpertStanding _standing = new() { IsOwn = isOwn };
@@ -30,6 +34,16 @@ internal sealed partial class ExpertSupervisor(
     public ExpertSpec Spec => spec;
 
     public ExpertStatus Status => _status;
+
+    public bool WasReady => Volatile.Read(ref _wasReady);
+
+    /// <summary>It will soon be ready. A download, or a machine that is away, may take any time and does not count.</summary>
+    public bool IsLoading => MachineModel.MachineOf(spec.ModelPath) is null && _status switch
+    {
+        { State: ExpertState.Loading, Reason: null } => true,
+        { State: ExpertState.Unreachable or ExpertState.Unknown } => !WasReady && time.GetElapsedTime(_made) < StartGrace,
+        _ => false,
+    };
 
     /// <summary>Set while it is ready and connected.</summary>
     public ExpertPeer? Peer
@@ -132,7 +146,7 @@ internal sealed partial class ExpertSupervisor(
                 if (old is not null)
                     finishing = Task.WhenAll(finishing, FinishAsync(old));
                 _wasReady = true;
-                LogReady(spec.Id, status.Worker, status.Model!.TokensPerSecond);
+                LogReady(spec.Id, status.Worker);
                 var (next, lost) = await WatchAsync(connection, status, cancellationToken);
                 if (next is null)
                 {
@@ -177,6 +191,8 @@ internal sealed partial class ExpertSupervisor(
         {
             using (var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken))
             {
+                if (movingSince is null && _status.ActiveSessions == 0 && pace.Rest(options.WatchInterval, connection.OutlivesSidecar) is { Ticks: > 0 } rest)
+                    await Task.WhenAny(connection.Closed, connection.Used, Task.Delay(rest, time, wait.Token));
                 await Task.WhenAny(connection.Closed, Task.Delay(pause, time, wait.Token));
                 await wait.CancelAsync();
             }
@@ -250,8 +266,8 @@ internal sealed partial class ExpertSupervisor(
         changed();
     }
 
-    [LoggerMessage(LogLevel.Information, "Expert {Expert} is ready on {Worker}: {TokensPerSecond:0.0} tokens/s")]
-    private partial void LogReady(ExpertId expert, string? worker, float tokensPerSecond);
+    [LoggerMessage(LogLevel.Information, "Expert {Expert} is ready on {Worker}")]
+    private partial void LogReady(ExpertId expert, string? worker);
 
     [LoggerMessage(LogLevel.Information, "Expert {Expert} moves from {From} to {To}")]
     private partial void LogMoved(ExpertId expert, string? from, string? to);

@@ -13,13 +13,14 @@ namespace Router.Api.Experts;
 /// <summary><see cref="TransportKind.Direct"/>: the actor says where the expert lives and signs the ticket.</summary>
 internal sealed class DirectTransport(
     IExpertActors actors, ExpertMetrics metrics, IOptions<RegistryOptions> options, TimeProvider time, ILogger<DirectExpertChannel> logger, AuditOffice? audits = null,
-    NodeCertificate? certificate = null) : IExpertTransport
+    NodeCertificate? certificate = null, IdlePace? pace = null) : IExpertTransport
 {
     public async Task<IExpertConnection> ConnectAsync(ExpertStatus status, CancellationToken cancellationToken)
     {
         var admission = await actors.AdmitAsync(status.Id, cancellationToken);
         var tls = admission.StreamUrl.StartsWith(Uri.UriSchemeHttps + ":", StringComparison.Ordinal) && certificate is not null ? await DialAsync(status.Id, certificate, cancellationToken) : null;
-        return await DirectExpertChannel.OpenAsync(status.Id, admission, options.Value.CallTimeout, metrics, time, logger, cancellationToken, audits?.RecordsOf(status.Id), tls);
+        return await DirectExpertChannel.OpenAsync(
+            status.Id, admission, options.Value.CallTimeout, metrics, time, logger, cancellationToken, audits?.RecordsOf(status.Id), tls, pace?.IdleBeats ?? 1);
     }
 
     private static async Task<SslClientAuthenticationOptions> DialAsync(ExpertId expert, NodeCertificate certificate, CancellationToken cancellationToken)

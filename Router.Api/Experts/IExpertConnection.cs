@@ -8,6 +8,9 @@ public interface IExpertConnection : IExpertChannel, IAsyncDisposable
     /// <summary>Completes with the reason when the connection is of no more use. Never faults.</summary>
     Task<string> Closed { get; }
 
+    /// <summary>Completes when a step is under way: at once, or with the next one.</summary>
+    Task Used { get; }
+
     /// <summary>True when steps go another way than the actor's calls, so that a lost sidecar does not end them.</summary>
     bool OutlivesSidecar { get; }
 

@@ -11,6 +11,12 @@ public interface IExpertDirectory
     /// <summary>True when people took the expert out of the pool; it stays loaded and registered.</summary>
     bool IsOffline(ExpertId id);
 
+    /// <summary>Whether the expert is being loaded and will soon be ready; for null, whether any is.</summary>
+    bool IsLoading(ExpertId? id) => false;
+
+    /// <summary>Experts of the catalogue are still being loaded for the first time, so the mixture is not whole yet.</summary>
+    bool IsStarting => false;
+
     /// <summary>The path of its model as it was registered, before any link in it was followed; null when no such expert is known.</summary>
     string? ModelPathOf(ExpertId id);
 

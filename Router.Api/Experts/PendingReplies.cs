@@ -13,7 +13,27 @@ internal sealed class PendingReplies(ExpertId expert, ExpertMetrics metrics)
     private readonly Lock _gate = new();
     private readonly Dictionary<SessionId, PendingReply> _waiting = [];
     private readonly Stack<PendingReply> _free = [];
+    private TaskCompletionSource? _next;
     private string? _closed;
+
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (_gate)
+                return _waiting.Count == 0;
+        }
+    }
+
+    /// <inheritdoc cref="IExpertConnection.Used"/>
+    public Task Used
+    {
+        get
+        {
+            lock (_gate)
+                return _waiting.Count > 0 ? Task.CompletedTask : (_next ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+    }
 
     public string? Closed => Volatile.Read(ref _closed);
 
@@ -33,6 +53,8 @@ internal sealed class PendingReplies(ExpertId expert, ExpertMetrics metrics)
             if (encode)
                 StepCodec.Write(request, step.Encoded ??= new(256));
             _waiting.Add(request.Session, step);
+            _next?.SetResult();
+            _next = null;
             return step;
         }
     }

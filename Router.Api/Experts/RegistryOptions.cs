@@ -35,7 +35,7 @@ public sealed class RegistryOptions
     [Required]
     public string StateStore { get; set; } = "statestore";
 
-    /// <summary>How often a ready expert is asked how it is. A broken stream is noticed at once.</summary>
+    /// <summary>How often an expert in use is asked how it is; idle experts take turns. A broken stream is noticed at once.</summary>
     [TimeRange("00:00:00.050", "00:01:00")]
     public TimeSpan WatchInterval { get; set; } = TimeSpan.FromSeconds(1);
 

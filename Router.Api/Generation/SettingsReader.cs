@@ -88,7 +88,7 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
     public ExpertId? Resolve(string model)
     {
         if (model == MixtureName)
-            return null;
+            return experts.IsStarting ? throw ApiErrors.NoExperts("The experts are still being loaded. GET /mesh/experts says how far they are.", new(null)) : null;
         if (!ExpertId.TryParse(model, out var id) || experts.List().FirstOrDefault(e => e.Id == id) is not { } status)
             throw ApiErrors.ModelNotFound(model.Length <= 64 ? model : model[..64] + "...");
         if (experts.IsOffline(id))
@@ -97,7 +97,7 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
             throw ApiErrors.NoExperts($"The expert '{id}' was quarantined or removed by people, or is only being tried.");
         return status.State == ExpertState.Ready
             ? id
-            : throw ApiErrors.NoExperts($"The expert '{id}' is {status.State.ToString().ToLowerInvariant()}{(status.Reason is { } why ? $": {why}" : ".")}");
+            : throw ApiErrors.NoExperts($"The expert '{id}' is {status.State.ToString().ToLowerInvariant()}{(status.Reason is { } why ? $": {why}" : ".")}", new(id));
     }
 
     /// <summary>Fields that a client must not believe to have had an effect; those that only describe the request are read past.</summary>

@@ -16,6 +16,9 @@ public sealed record RouterOptions
     /// <summary>Longest wait for a turn before 429.</summary>
     public TimeSpan QueueTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>How long a request waits for a model that is being loaded, before 503. Zero to one hour.</summary>
+    public TimeSpan LoadTimeout { get; init; } = TimeSpan.FromMinutes(5);
+
     /// <summary>How long an answer waits for the gate's reader to read the question. Then the experts are chosen without it. Above zero to one minute.</summary>
     public TimeSpan QuestionTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -76,6 +79,7 @@ internal sealed class ValidateRouterOptions : IValidateOptions<RouterOptions>
         Check(options.MaxConcurrent >= 1, nameof(options.MaxConcurrent), "1 or more");
         Check(options.MaxQueued >= 0, nameof(options.MaxQueued), "0 or more");
         Check(options.QueueTimeout > TimeSpan.Zero && options.QueueTimeout <= TimeSpan.FromHours(1), nameof(options.QueueTimeout), "above zero to one hour");
+        Check(options.LoadTimeout >= TimeSpan.Zero && options.LoadTimeout <= TimeSpan.FromHours(1), nameof(options.LoadTimeout), "zero to one hour");
         Check(options.QuestionTimeout > TimeSpan.Zero && options.QuestionTimeout <= TimeSpan.FromMinutes(1), nameof(options.QuestionTimeout), "above zero to one minute");
         Check(options.BackgroundShare is >= 0.001 and <= 0.9, nameof(options.BackgroundShare), "0.001 to 0.9");
         Check(options.ObservationWindow >= TimeSpan.FromMinutes(1) && options.ObservationWindow <= TimeSpan.FromDays(1), nameof(options.ObservationWindow), "one minute to one day");

@@ -14,6 +14,8 @@ internal sealed class AnswerObserver(ObservationWindow window, Completion comple
     private readonly Guidance? _guidance = choice.Index == 0 ? completion.Session.Guidance : null;   // feedback names a completion, and is taken to mean its first answer
     private bool _isFirst = true;
 
+    public bool WantsPromptScores => completion.Session.WantsPromptScores;
+
     public void OnPrompt(double sum, int tokens) => completion.Session.OnPrompt(sum, tokens);
 
     public void OnFirstScore(ExpertId expert, double score) => _guidance?.OnFirstScore(expert, score);

@@ -16,25 +16,33 @@ internal sealed class RateLimits : IDisposable
 
     private readonly IOptions<RouterOptions> _options;
     private readonly IMeshNode _node;
-    private readonly PartitionedRateLimiter<HttpContext> _limiter;
+
+    /// <summary>Made with the first request that has a limit: its timer wakes the router ten times a second.</summary>
+    private readonly Lazy<PartitionedRateLimiter<HttpContext>> _limiter;
 
     public RateLimits(IOptions<RouterOptions> options, IMeshNode node)
     {
         (_options, _node) = (options, node);
-        _limiter = PartitionedRateLimiter.Create<HttpContext, (string Caller, int PerMinute)>(context =>
-            IsLimited(context.Request.Path) && PerMinute(context) is > 0 and var perMinute
+        _limiter = new(() => PartitionedRateLimiter.Create<HttpContext, (string Caller, int PerMinute)>(context =>
+            PerMinute(context) is > 0 and var perMinute
                 // Another limit is another partition: it holds from the next request on, and counts anew.
                 ? RateLimitPartition.GetSlidingWindowLimiter(
                     (Caller(context), perMinute), _ => new() { PermitLimit = perMinute, Window = Window, SegmentsPerWindow = 12, QueueLimit = 0 })
-                : RateLimitPartition.GetNoLimiter(("", 0)));
+                : RateLimitPartition.GetNoLimiter(("", 0))));
     }
 
-    public void Dispose() => _limiter.Dispose();
+    public void Dispose()
+    {
+        if (_limiter.IsValueCreated)
+            _limiter.Value.Dispose();
+    }
 
     /// <summary>Answers one too many with 429.</summary>
-    public async Task InvokeAsync(HttpContext context, RequestDelegate next)
+    public Task InvokeAsync(HttpContext context, RequestDelegate next) => IsLimited(context.Request.Path) && PerMinute(context) > 0 ? LimitAsync(context, next) : next(context);
+
+    private async Task LimitAsync(HttpContext context, RequestDelegate next)
     {
-        using var lease = _limiter.AttemptAcquire(context);
+        using var lease = _limiter.Value.AttemptAcquire(context);
         if (lease.IsAcquired)
             await next(context);
         else

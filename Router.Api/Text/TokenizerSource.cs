@@ -83,7 +83,7 @@ internal sealed partial class TokenizerSource(IExpertDirectory experts, ILogger<
         lock (_loading)
         {
             if (experts.TokenizerFingerprint is not { } fingerprint || experts.TokenizerModelPath is not { } path)
-                throw ApiErrors.NoExperts("No expert is ready yet. GET /mesh/experts says why.");
+                throw ApiErrors.NoExperts("No expert is ready yet. GET /mesh/experts says why.", new(null));
             if (_current is { } loaded && loaded.Fingerprint == fingerprint)
                 return loaded;
             // The old one, if any, may be in use; its handle closes with the last user.

@@ -68,8 +68,9 @@ public sealed record EnsembleOptions
     [Setting("Refresh interval", "An expert that was not chosen is asked once in this many tokens, so that its evidence stays fresh; 0 never.")]
     public int RefreshInterval { get; init; } = 16;
 
+    /// <remarks>Drafts are made only where they promise to pay. Without over-selection they do not change the text.</remarks>
     [Setting("Speculation", "Most draft tokens that are checked in one round; 0 drafts none.", Most = StepLimits.Drafts)]
-    public int Speculation { get; init; }
+    public int Speculation { get; init; } = StepLimits.Drafts;
 
     /// <remarks>Null: a prompt beyond the context window is an error and a full window ends the text. Else the newest half of the window stays too.</remarks>
     [Setting(

@@ -41,12 +41,10 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         {
             var vocabulary = Vocabulary.llama_vocab_n_tokens(model.Weights.Vocabulary);
             for (var i = 0; i < _lanes.Length; i++)
-                _lanes[i] = new(model.Weights, spec, plan, options, plan.Lanes == 1 ? spec.Id.Value : $"{spec.Id}/{i}", logger);
+                _lanes[i] = new(model.Weights, spec, plan, options, plan.Lanes == 1 ? spec.Id.Value : $"{spec.Id}/{i}", logger, model.Draft);
             _embedder = new(
                 model.Weights, plan.Embeddings, plan.ContextLength, plan.Threads, new(plan.Threads, !plan.SharesCores, CoreTable.Open(options.CoresFile, logger).Join()));
-            var speed = model.Speed ??= plan.Embeddings.IsEncoder
-                ? SpeedTest.Run(_embedder, vocabulary, plan.ContextLength)
-                : SpeedTest.Run(_lanes[0].Context, vocabulary, plan.ContextLength);
+            var speed = model.Speed ??= plan.Embeddings.IsEncoder ? WarmUp.Run(_embedder) : WarmUp.Run(_lanes[0].Context);
             Card = new()
             {
                 Name = plan.Facts.Name,
@@ -58,18 +56,21 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
                 VocabularySize = vocabulary,
                 ContextLength = plan.ContextLength,
                 Parameters = model.Weights.Parameters,
-                MemoryBytes = plan.MemoryBytes,
+                MemoryBytes = plan.MemoryBytes + (model.Draft?.Plan.MemoryBytes ?? 0),
                 TokensPerSecond = speed.Generated,
                 PromptTokensPerSecond = speed.Prompt,
                 Threads = Math.Max(plan.Lanes, plan.Threads),
                 Description = spec.Description,
                 EmbeddingsOnly = plan.Embeddings.IsEncoder,
                 Ranks = plan.Embeddings.Pooling == Gguf.Pooling.Rank,
+                KeepsContinuation = model.Draft is null,
+                IsRecurrent = model.Weights.IsRecurrent,
+                DraftCost = model.Draft is { } draft ? (float)draft.Bytes / model.Bytes : 0,
             };
             var anchors = AnchorFolder.Open(model, logger);
             foreach (var lane in _lanes)
             {
-                lane.Context.Speed.Speed = speed;
+                lane.Context.Speed.Guess(speed);
                 lane.Start(model.Weights, spec, plan, joins ? options : options with { Phases = null }, anchors, logger);
             }
         }
@@ -82,7 +83,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
 
     public ExpertId Expert { get; }
 
-    /// <summary>What was loaded and how fast it ran then.</summary>
+    /// <summary>What was loaded, and a first guess of its speed.</summary>
     public ModelCard Card { get; }
 
     /// <summary>How fast it has been lately, and with how many threads.</summary>

@@ -94,6 +94,22 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertPool, IEmbedder
         });
     }
 
+    /// <summary>Whether requests wait for experts that are being loaded, as with the real registry.</summary>
+    public bool IsAwaited { get; init; }
+
+    /// <summary>Completes when a request has begun to wait.</summary>
+    public TaskCompletionSource Awaited { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private int _askedForLoading;
+
+    public bool IsLoading(ExpertId? id)
+    {
+        // The first question comes before the endpoint.
+        if (Interlocked.Increment(ref _askedForLoading) > 1)
+            Awaited.TrySetResult();
+        return IsAwaited && _known.Values.Any(e => e.State == ExpertState.Loading && (id is null || e.Id == id));
+    }
+
     public void Progress(string name, float progress) => Set(_known[ExpertId.Parse(name)] with { Progress = progress });
 
     public void Align(string name, Alignment? alignment) => Set(_known[ExpertId.Parse(name)] with { Alignment = alignment });

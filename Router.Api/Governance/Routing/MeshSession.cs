@@ -65,6 +65,8 @@ internal sealed class MeshSession(
         Renew(routing.Current, pool.Peers);
     }
 
+    public bool WantsPromptScores => meter is not null;
+
     public void OnPrompt(double sum, int tokens) => meter?.OnPrompt(sum, tokens);
 
     public void OnRound(TimeSpan elapsed, int tokens) => meter?.OnRound(elapsed, tokens);

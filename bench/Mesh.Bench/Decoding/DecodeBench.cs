@@ -41,7 +41,7 @@ internal static class DecodeBench
         var own = new ExpertSpec { Id = ExpertId.Parse("own-threads"), ModelPath = path };
         await mesh.AddAsync(one);
         await mesh.AddAsync(own);
-        var options = new EnsembleOptions { K = 1 };
+        var options = new EnsembleOptions { K = 1, Speculation = 0 };
         var (pinned, free) = (mesh.Loop(options, one.Id), mesh.Loop(options, own.Id));
         using var bare = new BareLoop(path, threads: 1);
         var results = new List<(double Bare, double Pinned, double Free, double Eight)>();

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Mesh.Bench.Hosting;
 using Mesh.Bench.Running;
 
 namespace Mesh.Bench.Peer;
@@ -10,108 +9,121 @@ internal static class PeerBench
     public const string Variable = "MESH_PEER";
 
     public const string Help = """
-        Starts AppHost and llama-server with the same model and their defaults, and asks them in turns: tokens a second of 1, 4, 8 and 16 sessions, time to the first token
-        of prompts of 30, 500 and 4,000 tokens, one session again after 50 others, and memory. Each figure is the median of the rounds; ratios are those of the medians.
-        rounds: 1 to 50, 3 unless given. model: GGUF files; SmolLM2-135M from ../shared unless given, as it is (Q4_1) and made into Q4_0 and Q8_0 by llama-quantize.
+        Starts the mesh and llama-server in turns, each with its defaults and alone on the machine, and measures what a user sees: the start, the first answer, warm answers, a known
+        system text, rewriting, eight at once, memory and idle load. It also starts the mesh by plain `dotnet run`, and llama-server with its n-gram drafting. Each figure is the median
+        of the rounds, with the lowest and the highest.
+        rounds: 1 to 50, 3 unless given. model: GGUF files, or llama-1b, llama-8b, qwen-0.6b, qwen-4b for random weights of that size; SmolLM2-135M, llama-1b and llama-8b unless given.
         --gpu: all layers on the GPU on both sides; build with -p:MeshGpu=cuda for it, and give a llama-server that finds the GPU too.
-        MESH_PEER is the command that starts llama-server, where it is not in the path. Aims: 0.95 of its speed with one session, also after others; as fast with eight;
-        the first token as soon; 1.2 times its memory.
+        MESH_PEER is the command that starts llama-server, where it is not in the path. Aims: the column "must reach".
         """;
 
-    private static readonly int[] Sessions = [1, 4, 8, 16], Prompts = [30, 500, 4000];
-    private const int Tokens = 96, Conversations = 50, WarmUps = 5;
+    private const string Mesh = "mesh", Peer = "llama-server", PlainRun = "plain `dotnet run`", Drafting = "llama-server drafts n-grams";
+
+    private static readonly string[] Shapes = ["llama-1b", "llama-8b", "qwen-0.6b", "qwen-4b"];
+    private static readonly string[] Run = ["dotnet", "run", "--project", "AppHost"];
+
+    private static readonly Row[] Rows =
+    [
+        new(UserRound.Known, "1.3 times", (ours, theirs) => ours <= 1.3 * theirs),
+        new(UserRound.Warm, "0.9", (ours, theirs) => ours >= 0.9 * theirs),
+        new(UserRound.Cold, "0.6", (ours, theirs) => ours >= 0.6 * theirs),
+        new(UserRound.Cold, Ours: PlainRun),
+        new(UserRound.Eight, "0.9", (ours, theirs) => ours >= 0.9 * theirs),
+        new(UserRound.Rewrite, "1.3", (ours, theirs) => ours >= 1.3 * theirs),
+        new(UserRound.Rewrite, Theirs: Drafting),
+        new(UserRound.Code, "1.3", (ours, theirs) => ours >= 1.3 * theirs),
+        new(UserRound.Code, Theirs: Drafting),
+        new(UserRound.Start, "8 s more", (ours, theirs) => ours <= theirs + 8),
+        new(UserRound.Start, Ours: PlainRun),
+        new(UserRound.Memory, "1.1 times and 500 MB", (ours, theirs) => ours <= 1.1 * theirs + 500),
+        new(UserRound.Idle, "3", (ours, _) => ours <= 3),
+    ];
 
     private static string Command => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } command ? command : "llama-server";
+
+    private sealed record Row(string Figure, string? Bound = null, Func<double, double, bool>? IsMet = null, string Ours = Mesh, string Theirs = Peer);
 
     public static async Task<int> RunAsync(string[] arguments)
     {
         var gpu = arguments.Contains("--gpu");
         arguments = [.. arguments.Where(a => a != "--gpu")];
         var rounds = arguments.Number(0, "rounds", 1, 50, 3);
-        using var quantized = new Quantized();
-        var usual = Arguments.File(Models.Both[^1]);
-        string[] models = arguments.Length > 1
-            ? [.. arguments[1..].Select(Arguments.File)]
-            : [usual, await quantized.MakeAsync(Command, usual, "Q4_0"), await quantized.MakeAsync(Command, usual, "Q8_0")];
+        var models = new List<string>();
+        foreach (var name in arguments.Length > 1 ? arguments[1..] : [Models.Both[^1], .. Shapes[..2]])
+            models.Add(Shapes.Contains(name) ? await FullSize.MakeAsync(name) : Arguments.File(name));
         if (gpu)
             await PeerGpu.CheckAsync(Command);
-        Console.WriteLine("| model | | mesh | llama-server | ratio |\n| --- | --- | --- | --- | --- |");
+        await BuildAsync("Release");
+        await BuildAsync("Debug");
         foreach (var model in models)
-            await MeasureAsync(model, rounds, gpu);
-        Aim.Print();
+            Print(model, rounds, await MeasureAsync(model, rounds, gpu));
         return 0;
     }
 
-    private static async Task MeasureAsync(string model, int rounds, bool gpu)
+    /// <summary>The compiler's server would stay and take memory, so there is none.</summary>
+    private static async Task BuildAsync(string configuration)
     {
-        var name = Path.GetFileName(model);
-        Progress.Say($"{name}: starting both");
-        var catalogue = Path.GetTempFileName() + ".json";
+        Progress.Say($"building {configuration}");
+        using var build = Server.Start(["dotnet", "build", "AppHost", "-c", configuration, "-v", "q", "--disable-build-servers"], []);
+        var output = await build.StandardOutput.ReadToEndAsync();
+        await build.WaitForExitAsync();
+        if (build.ExitCode != 0)
+            throw new BenchException($"AppHost does not build: {output}");
+    }
+
+    private static async Task<ILookup<(string Side, string Figure), double>> MeasureAsync(string model, int rounds, bool gpu)
+    {
+        var figures = new List<(string Side, string Figure, double Value)>();
+        var isTrained = Path.GetDirectoryName(model) != FullSize.Folder;
+        var catalogue = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():N}.json");
         await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts = new[] { new { path = model, gpuLayers = gpu ? -1 : 0 } } }));
         try
         {
-            await using var mesh = await LiveMesh.StartAsync("embedded", $"--Mesh:Models={catalogue}", "--Mesh:SelfPrompt:Enabled=false");
-            await LiveMesh.EventuallyAsync(async () => (await mesh.ExpertsAsync()).All(LiveMesh.IsReady), "the expert is ready");
-            await using var peer = await PeerServer.StartAsync(Command, model, gpu);
-            var card = (await mesh.ExpertsAsync())[0].GetProperty("model");
-            var vocabulary = card.GetProperty("vocabulary_size").GetInt32();
-            var prompts = Prompts.Where(length => length + Tokens < card.GetProperty("context_length").GetInt32()).ToArray();
-            var (ours, theirs) = (new Dictionary<string, List<double>>(), new Dictionary<string, List<double>>());
-            using var client = new HttpClient { BaseAddress = mesh.Router.BaseAddress, Timeout = TimeSpan.FromMinutes(10) };
-            // The mesh compiles its code while it answers for the first time.
-            foreach (var server in new[] { client, peer.Client })
-                for (var n = 0; n < WarmUps; n++)
-                    await new TextLoad(server, vocabulary, -n).TokensPerSecondAsync(4, Tokens);
-            for (var round = 0; round < rounds; round++)
-                foreach (var (server, into) in new[] { (client, ours), (peer.Client, theirs) })
-                {
-                    Progress.Say($"{name}: round {round + 1} of {rounds}, {(into == ours ? "mesh" : "llama-server")}");
-                    await RoundAsync(new(server, vocabulary, round), prompts, into);
-                }
-            foreach (var (what, values) in ours)
-                Row(name, what, values.Median(), theirs[what].Median());
-            Row(name, $"MB of {(gpu ? "main " : "")}memory, the worker with the expert alone", Workers(mesh).Max() / 1e6, peer.Memory / 1e6);
+            for (var round = 1; round <= rounds; round++)
+            {
+                Progress.Say($"{Path.GetFileName(model)}: round {round} of {rounds}");
+                await TurnAsync(Mesh, _ => [.. Run, "-c", "Release", "--no-build"], user => user.UseAsync(isTrained));
+                await TurnAsync(Peer, port => PeerServer.CommandOf(Command, model, port, gpu), user => user.UseAsync(isTrained));
+                if (isTrained)
+                    await TurnAsync(Drafting, port => [.. PeerServer.CommandOf(Command, model, port, gpu), "--spec-default"], user => user.RewriteAsync());
+                await TurnAsync(PlainRun, _ => Run, _ => Task.CompletedTask);
+            }
+            return figures.ToLookup(f => (f.Side, f.Figure), f => f.Value);
         }
         finally
         {
             File.Delete(catalogue);
         }
-    }
 
-    private static async Task RoundAsync(TextLoad load, int[] prompts, Dictionary<string, List<double>> into)
-    {
-        await load.TokensPerSecondAsync(1, 16);   // after it nothing is done for the first time
-        foreach (var sessions in Sessions)
-            Add($"tokens/s, {sessions} session{(sessions > 1 ? "s" : "")}", await load.TokensPerSecondAsync(sessions, Tokens));
-        foreach (var prompt in prompts)
-            Add($"ms to the first token, {prompt:N0} tokens", await load.FirstTokenAsync(prompt));
-        for (var n = 0; n < Conversations; n += 10)
-            await load.TokensPerSecondAsync(10, 16);
-        Add($"tokens/s, 1 session after {Conversations} others", await load.TokensPerSecondAsync(1, Tokens));
-
-        void Add(string what, double value) => (into.TryGetValue(what, out var values) ? values : into[what] = []).Add(value);
-    }
-
-    private static IEnumerable<double> Workers(LiveMesh mesh)
-    {
-        foreach (var worker in LiveMesh.Nodes.Where(n => n.StartsWith("worker", StringComparison.Ordinal)))
+        async Task TurnAsync(string side, Func<int, string[]> command, Func<UserRound, Task> use)
         {
-            using var process = mesh.ProcessOf(worker);
-            yield return PeerServer.MemoryOf(process);
+            // Both find the file in the system's cache.
+            await using (var file = File.OpenRead(model))
+                await file.CopyToAsync(Stream.Null);
+            await using var server = new Server(command, catalogue);
+            var user = new UserRound(server, new FileInfo(model).Length, (figure, value) => figures.Add((side, figure, value)));
+            await user.StartAsync();
+            await use(user);
         }
     }
 
-    private static void Row(string model, string what, double ours, double theirs)
+    private static void Print(string model, int rounds, ILookup<(string Side, string Figure), double> figures)
     {
-        var ratio = ours / theirs;
-        Console.WriteLine($"| {model} | {what} | {ours:0} | {theirs:0} | {ratio:0.00} |");
-        if (what.StartsWith("tokens/s, 1 ", StringComparison.Ordinal))
-            Aim.AtLeast($"{model}: {what}", 0.95, ratio);
-        else if (what.StartsWith("tokens/s, 8 ", StringComparison.Ordinal))
-            Aim.AtLeast($"{model}: {what}", 1, ratio);
-        else if (what.StartsWith("ms ", StringComparison.Ordinal))
-            Aim.AtMost($"{model}: {what}", 1, ratio);
-        else if (what.StartsWith("MB ", StringComparison.Ordinal))
-            Aim.AtMost($"{model}: {what}", 1.2, ratio);
+        Console.WriteLine($"| {Path.GetFileName(model)}, {rounds} round{(rounds > 1 ? "s" : "")} | mesh | llama-server | ratio | must reach |\n| --- | --- | --- | --- | --- |");
+        foreach (var row in Rows.Where(row => figures.Contains((row.Ours, row.Figure))))
+        {
+            var (ours, theirs) = (figures[(row.Ours, row.Figure)].ToArray(), figures[(row.Theirs, row.Figure)].ToArray());
+            var name = string.Join("; ", new[] { row.Figure, row.Ours, row.Theirs }.Except([Mesh, Peer]));
+            var ratio = row.Figure == UserRound.Idle ? "" : $"{ours.Median() / theirs.Median():0.00}";
+            var verdict = row.IsMet is null ? "" : $"{row.Bound}: {(row.IsMet(ours.Median(), theirs.Median()) ? "met" : "**missed**")}";
+            Console.WriteLine($"| {name} | {Spread(ours)} | {Spread(theirs)} | {ratio} | {verdict} |");
+        }
+        Console.WriteLine();
+    }
+
+    private static string Spread(double[] values)
+    {
+        var format = values.Median() < 50 ? "0.0" : "0";
+        return values.Median().ToString(format) + (values.Length > 1 ? $" ({values.Min().ToString(format)} to {values.Max().ToString(format)})" : "");
     }
 }

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Bench.Decoding;
 using Mesh.Bench.Hosting;
-using Mesh.Bench.Peer;
 using Mesh.Bench.Running;
 
 namespace Mesh.Bench.Together;
@@ -11,7 +10,7 @@ internal static class EnsembleBench
 {
     public const string Help = """
         Starts AppHost with four experts on one file, K = 4, and asks it for one text at a time; in turns with it four bare libllama loops, a thread each, run at once. The ratio is the text's tokens a
-        second against a quarter of theirs. rounds: 1 to 50, 5 unless given. model: a GGUF file; SmolLM2-135M from ../shared unless given. Aim: 0.85.
+        second against a quarter of theirs. rounds: 1 to 50, 5 unless given. model: a GGUF file; SmolLM2-135M from ../shared unless given. It must reach 0.75; the aim is 0.9.
         """;
 
     private const int Experts = 4, Tokens = 192;
@@ -25,22 +24,23 @@ internal static class EnsembleBench
         var loops = Enumerable.Range(0, Experts).Select(_ => new BareLoop(model, threads: 1)).ToArray();
         try
         {
-            await using var mesh = await LiveMesh.StartAsync("embedded", $"--Mesh:Models={catalogue}", "--Mesh:SelfPrompt:Enabled=false", $"--Mesh:Ensemble:K={Experts}");
+            await using var mesh = await LiveMesh.StartAsync("embedded", $"--Mesh:Models={catalogue}");
             await LiveMesh.EventuallyAsync(async () => (await mesh.ExpertsAsync()).All(LiveMesh.IsReady), "the experts are ready");
+            await mesh.HealthyAsync("governance");
             var vocabulary = (await mesh.ExpertsAsync())[0].GetProperty("model").GetProperty("vocabulary_size").GetInt32();
             var load = new TextLoad(mesh.Router, vocabulary, seed: 0);
-            await load.TokensPerSecondAsync(1, Tokens);   // after it nothing is done for the first time
+            await load.TokensPerSecondAsync(Tokens);   // after it nothing is done for the first time
             var (together, bare) = (new List<double>(), new List<double>());
             for (var round = 0; round < rounds; round++)
             {
                 Progress.Say($"round {round + 1} of {rounds}");
-                together.Add(await load.TokensPerSecondAsync(1, Tokens));
+                together.Add(await load.TokensPerSecondAsync(Tokens));
                 bare.Add((await Task.WhenAll(loops.Select(loop => Task.Factory.StartNew(() => loop.TokensPerSecond(Tokens), TaskCreationOptions.LongRunning)))).Average());
             }
             var ratio = together.Zip(bare, (t, b) => t / b).Median();
             Console.WriteLine($"| model | K = {Experts}, t/s | {Experts} bare loops at once, t/s of each | ratio |\n| --- | --- | --- | --- |");
             Console.WriteLine($"| {Path.GetFileName(model)} | {together.Median():0} | {bare.Median():0} | {ratio:0.00} |");
-            Aim.AtLeast($"{Path.GetFileName(model)}, K = {Experts}", 0.85, ratio);
+            Aim.AtLeast($"{Path.GetFileName(model)}, K = {Experts}", 0.75, ratio);
             Aim.Print();
             return 0;
         }

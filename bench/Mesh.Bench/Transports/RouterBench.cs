@@ -32,7 +32,7 @@ internal static class RouterBench
     public static async Task<int> RunAsync(string[] arguments)
     {
         var rounds = arguments.Number(0, "rounds", 1, 100, 9);
-        var options = new EnsembleOptions { K = 4 };
+        var options = new EnsembleOptions { K = 4, Speculation = 0 };
         var inProcess = new EnsembleTokenLoop(
             new FixedPool([.. Experts.Select((spec, i) => new InstantExpert(spec.Id, i)).Select(expert => new Ensemble.Experts.ExpertPeer(expert.Card, expert) { Standing = new() { IsOwn = true } })]),
             options, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);

@@ -13,6 +13,7 @@ internal sealed record AppPresence(ActorConfiguration Actors, IReadOnlyList<Subs
 internal sealed class AppInstance(AppOptions options) : IDisposable
 {
     private AppPresence? _presence;
+    private TaskCompletionSource _down = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Straight to the app: no proxies, redirects or cookies; connections kept.</summary>
     private readonly HttpMessageInvoker _http = new(Handler());
@@ -26,6 +27,9 @@ internal sealed class AppInstance(AppOptions options) : IDisposable
     /// <summary>Null while it does not answer; set by <see cref="AppMonitor"/>, unset also by calls that are refused.</summary>
     public AppPresence? Presence => Volatile.Read(ref _presence);
 
+    /// <summary>Completes when it is next marked down.</summary>
+    public Task Down => Volatile.Read(ref _down).Task;
+
     public bool IsUp => Presence is not null;
 
     public ActorConfiguration Actors => Presence?.Actors ?? ActorConfiguration.None;
@@ -33,7 +37,11 @@ internal sealed class AppInstance(AppOptions options) : IDisposable
     public void MarkUp(AppPresence presence) => Volatile.Write(ref _presence, presence);
 
     /// <summary>It is gone, unless it came back since <paramref name="seen"/>.</summary>
-    public void MarkDown(AppPresence? seen) => Interlocked.CompareExchange(ref _presence, null, seen);
+    public void MarkDown(AppPresence? seen)
+    {
+        if (Interlocked.CompareExchange(ref _presence, null, seen) == seen)
+            Interlocked.Exchange(ref _down, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
 
     /// <summary>Sends to the app with its token; a refused connection marks it down at once.</summary>
     public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)

@@ -8,11 +8,12 @@ namespace Dapr.Sidecar.Hosting;
 /// <summary>
 /// Watches every app: asks it for its actors and subscriptions when it comes up, and notices when it is gone. A refused connection means that the process has
 /// ended; an app that only is slow stays, because its actors may still run and none may have two owners. A new connection means that it may be a new process:
-/// it is asked again.
+/// it is asked again. An app that is up is not polled: the end of its connection is the event.
 /// </summary>
 internal sealed partial class AppMonitor(AppRegistry apps, TimeProvider time, ILogger<AppMonitor> logger) : BackgroundService
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
     /// <summary>Raised after an app came up or went down.</summary>
@@ -27,7 +28,7 @@ internal sealed partial class AppMonitor(AppRegistry apps, TimeProvider time, IL
         AppPresence? told = null;
         while (!stop.IsCancellationRequested)
         {
-            var seen = app.Presence;
+            var (down, seen, isKnown) = (app.Down, app.Presence, false);
             try
             {
                 using (await line.GetAsync(app, "/healthz", Limit, stop)) { }
@@ -36,6 +37,7 @@ internal sealed partial class AppMonitor(AppRegistry apps, TimeProvider time, IL
                     app.MarkUp(await AskAsync(app, line, stop));
                     line.IsNew = false;
                 }
+                isKnown = true;
             }
             catch (HttpRequestException fault) when (fault.HttpRequestError == HttpRequestError.ConnectionError)
             {
@@ -51,7 +53,19 @@ internal sealed partial class AppMonitor(AppRegistry apps, TimeProvider time, IL
                 told = app.Presence;
             }
             await Task.Delay(Pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (isKnown)
+                await WaitForLossAsync(line, down, stop);
         }
+    }
+
+    private async Task WaitForLossAsync(Line line, Task down, CancellationToken stop)
+    {
+        using var limit = new CancellationTokenSource(KeepAlive, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stop);
+        var closed = line.WaitForCloseAsync(either.Token);
+        await Task.WhenAny(closed, down);
+        await either.CancelAsync();
+        await closed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void Tell(AppInstance app, AppPresence? before)
@@ -89,6 +103,7 @@ internal sealed partial class AppMonitor(AppRegistry apps, TimeProvider time, IL
     private sealed class Line : IDisposable
     {
         private readonly HttpMessageInvoker _http;
+        private Socket? _socket;
 
         public Line()
         {
@@ -100,7 +115,7 @@ internal sealed partial class AppMonitor(AppRegistry apps, TimeProvider time, IL
                 try
                 {
                     await socket.ConnectAsync(context.DnsEndPoint, token);
-                    IsNew = true;
+                    (_socket, IsNew) = (socket, true);
                     return new NetworkStream(socket, ownsSocket: true);
                 }
                 catch
@@ -125,6 +140,9 @@ internal sealed partial class AppMonitor(AppRegistry apps, TimeProvider time, IL
             await response.Content.LoadIntoBufferAsync(end.Token);
             return response;
         }
+
+        /// <summary>Between two requests the app sends nothing, so the socket becomes readable only when it is closed.</summary>
+        public async Task WaitForCloseAsync(CancellationToken stop) => await _socket!.ReceiveAsync(new byte[1], SocketFlags.Peek, stop);
 
         public void Dispose() => _http.Dispose();
     }

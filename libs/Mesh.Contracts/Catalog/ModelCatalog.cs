@@ -69,7 +69,7 @@ public static class ModelCatalog
     /// <summary>The folders under which models may lie when <c>Mesh:ModelRoots</c> does not say otherwise: those that hold the catalogue's files.</summary>
     public static IReadOnlyList<string> Roots(IEnumerable<ExpertSpec> specs) =>
     [
-        .. specs.SelectMany(s => s.Adapters.Select(a => a.Path).Prepend(s.ModelPath)).Where(p => !ModelName.IsOfHub(p))
+        .. specs.SelectMany(s => s.Adapters.Select(a => a.Path).Prepend(s.ModelPath).Append(s.DraftModelPath ?? s.ModelPath)).Where(p => !ModelName.IsOfHub(p))
             .Select(p => Path.GetDirectoryName(p)!).Distinct(),
     ];
 
@@ -86,7 +86,7 @@ public static class ModelCatalog
             text = TextFile.Read(file);
             var folder = Path.GetDirectoryName(file)!;
             var entries = JsonSerializer.Deserialize<CatalogueFile>(text, Json)?.Experts ?? [];
-            if (entries.Count == 0 || entries.Any(e => e.Path.Length == 0 || (e.Adapters ?? []).Any(a => string.IsNullOrEmpty(a.Path))))
+            if (entries.Count == 0 || entries.Any(e => e.Path.Length == 0 || e.Draft is "" || (e.Adapters ?? []).Any(a => string.IsNullOrEmpty(a.Path))))
             {
                 faults.Add($"The catalogue '{file}' lists no expert, or one with an empty path.");
                 return;
@@ -95,6 +95,7 @@ public static class ModelCatalog
             {
                 Id = e.Name ?? ExpertId.FromText(ModelName.ExpertOf(e.Path)),
                 ModelPath = ModelName.IsOfHub(e.Path) ? e.Path : Path.GetFullPath(e.Path, folder),
+                DraftModelPath = e.Draft is null || ModelName.IsOfHub(e.Draft) ? e.Draft : Path.GetFullPath(e.Draft, folder),
                 Adapters = [.. (e.Adapters ?? []).Select(a => a with { Path = Path.GetFullPath(a.Path, folder) })],
                 Threads = e.Threads,
                 GpuLayers = e.GpuLayers,
@@ -135,6 +136,7 @@ public static class ModelCatalog
     {
         public ExpertId? Name { get; init; }
         public required string Path { get; init; }
+        public string? Draft { get; init; }
         public IReadOnlyList<AdapterSpec>? Adapters { get; init; }
         public int? Threads { get; init; }
         public int GpuLayers { get; init; }

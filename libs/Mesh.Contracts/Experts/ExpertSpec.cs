@@ -32,10 +32,14 @@ public sealed record ExpertSpec
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ChatTemplate { get; init; }
 
+    /// <summary>A smaller model of the same family that drafts tokens for this one to check. A path or a name, as <see cref="ModelPath"/>; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DraftModelPath { get; init; }
+
     /// <summary>Adapters are compared one by one, so that a specification equals its copy from the wire.</summary>
     public bool Equals(ExpertSpec? other) =>
-        other is not null && (Id, ModelPath, Threads, GpuLayers, ContextLength, Description, ChatTemplate) ==
-        (other.Id, other.ModelPath, other.Threads, other.GpuLayers, other.ContextLength, other.Description, other.ChatTemplate) && Adapters.SequenceEqual(other.Adapters);
+        other is not null && (Id, ModelPath, Threads, GpuLayers, ContextLength, Description, ChatTemplate, DraftModelPath) ==
+        (other.Id, other.ModelPath, other.Threads, other.GpuLayers, other.ContextLength, other.Description, other.ChatTemplate, other.DraftModelPath) && Adapters.SequenceEqual(other.Adapters);
 
     public override int GetHashCode() => HashCode.Combine(Id, ModelPath, Threads, GpuLayers, ContextLength, Description, Adapters.Count);
 }

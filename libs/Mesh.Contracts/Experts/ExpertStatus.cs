@@ -87,10 +87,10 @@ public sealed record ModelCard
     /// <summary>Bytes of weights and K/V cache.</summary>
     public required long MemoryBytes { get; init; }
 
-    /// <summary>Single-session decode speed measured at load, tokens per second.</summary>
+    /// <summary>Single-session decode speed in tokens per second, guessed from one decode at load. <see cref="ExpertStatus.Speed"/> has what is measured since.</summary>
     public required float TokensPerSecond { get; init; }
 
-    /// <summary>Prompt speed measured at load, tokens per second.</summary>
+    /// <summary>Prompt speed in tokens per second, guessed likewise.</summary>
     public required float PromptTokensPerSecond { get; init; }
 
     public int Threads { get; init; }
@@ -103,6 +103,18 @@ public sealed record ModelCard
     /// <summary>A reranker: its vector of a query and a document together begins with how relevant the document is.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Ranks { get; init; }
+
+    /// <summary>It has recurrent layers and cannot take back a token: a rejected draft would make it read the whole text again.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRecurrent { get; init; }
+
+    /// <summary>It keeps what it computed for a continuation. Sent back as drafts in a step without scores, those tokens cost no second decode.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KeepsContinuation { get; init; }
+
+    /// <summary>What a token of its draft model costs, as a share of one of its own: the ratio of their sizes, below 1. It is 0 without a draft model.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public float DraftCost { get; init; }
 }
 
 /// <summary>Leave to open a direct stream: granted by the actor, checked by the worker that hosts it.</summary>

@@ -36,6 +36,14 @@ public static class StreamContract
     /// <summary>So many heartbeats without a frame, and the expert is dead to its router.</summary>
     public const int MostSilent = 10;
 
+    /// <summary>
+    /// Header of a request for a stream, 1 to <see cref="MaxIdleBeats"/>: while no step is under way, one sign of life in so many heartbeats is enough. Without it, every
+    /// heartbeat has one.
+    /// </summary>
+    public const string IdleBeatsHeader = "x-mesh-idle-beats";
+
+    public const int MaxIdleBeats = 300;
+
     /// <summary>Length and kind.</summary>
     public const int HeaderBytes = 5;
 

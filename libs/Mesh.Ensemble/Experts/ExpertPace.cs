@@ -4,15 +4,32 @@ namespace Mesh.Ensemble.Experts;
 
 /// <summary>
 /// How long an expert takes, learned from its answers: the way there and back, one decode, and one more token of a prompt. Shared by all sessions.
-/// Begins with what the expert measured at load.
+/// Begins with what the expert guessed at load.
 /// </summary>
 public sealed class ExpertPace(ModelCard card)
 {
-    private const int Prompt = 32;
+    private const int Prompt = 8;
+
+    /// <summary>For so many steps after a plain one its time still holds, so that what a step with drafts takes beyond it is the drafts' cost.</summary>
+    private const int Fresh = 16;
+
+    /// <summary>The upper bound lets drafts that are nearly certain go on, and with them the measuring.</summary>
+    private const double MinVerification = 0.02, MaxVerification = 0.85;
     private readonly Lock _gate = new();
     private Average _way = new(0.001);
     private Average _decode = new(card.TokensPerSecond > 0 ? 1 / card.TokensPerSecond : 0.1);
     private Average _promptToken = new(card.PromptTokensPerSecond > 0 ? 1 / card.PromptTokensPerSecond : 0.01);
+    private double _verification = 0.5, _usualWay = -1;
+    private int _sincePlain = Fresh;
+
+    /// <summary>What it costs to verify one more draft token, as a share of one decode: near 0 on a GPU, over a half with some weights on a CPU.</summary>
+    public double Verification => Volatile.Read(ref _verification);
+
+    /// <summary>Seconds on the way as a rule. It follows a short way at once and a long one slowly, so that a pause of this process does not look like distance.</summary>
+    public double UsualWay => Math.Max(0, Volatile.Read(ref _usualWay));
+
+    /// <summary>What one more token of a continuation costs, as a share of one decode.</summary>
+    public double Drafting { get; } = card.DraftCost is > 0 and < 1 ? card.DraftCost : 1;
 
     /// <summary>Seconds of one round that are spent on the way, and on one decode.</summary>
     public (double Way, double Decode) Parts
@@ -35,24 +52,38 @@ public sealed class ExpertPace(ModelCard card)
 
     /// <summary>A step was answered.</summary>
     /// <param name="compute">What the expert says it spent; never believed beyond <paramref name="elapsed"/>.</param>
-    public void Record(int tokens, int continuation, TimeSpan elapsed, TimeSpan compute)
+    /// <param name="drafts">Of the <paramref name="tokens"/>.</param>
+    /// <param name="wasAlone">No other session had a step at this expert.</param>
+    public void Record(int tokens, int continuation, TimeSpan elapsed, TimeSpan compute, int drafts = 0, bool wasAlone = true)
     {
         var total = Math.Max(0, elapsed.TotalSeconds);
         var work = Math.Clamp(compute.TotalSeconds, 0, total);
         lock (_gate)
         {
-            _way.Add(total - work);
-            if (tokens > Prompt)
-                _promptToken.Add(Math.Max(0, work - Math.Max(1, continuation) * _decode.Value) / (tokens - 1));
+            var way = total - work;
+            _way.Add(way);
+            _usualWay = _usualWay < 0 ? way : way < _usualWay ? (_usualWay + way) / 2 : _usualWay + (Math.Min(way, 4 * _usualWay + 0.001) - _usualWay) / 8;
+            var decodes = 1 + Math.Max(0, continuation - 1) * Drafting;
+            if (tokens - drafts > Prompt)
+                _promptToken.Add(Math.Max(work / 2, work - decodes * _decode.Value) / (tokens - 1));
+            else if (drafts > 0 && wasAlone && _sincePlain++ < Fresh && _decode.Value > 0)
+            {
+                // A long draft says more than a short one.
+                var measured = Math.Clamp((work / _decode.Value - decodes) / (tokens - 1), 0, 1);
+                _verification = Math.Clamp(_verification + (measured - _verification) * drafts / (drafts + 32.0), MinVerification, MaxVerification);
+            }
             else
-                _decode.Add(Math.Max(0, work - (tokens - 1) * _promptToken.Value) / Math.Max(1, continuation));
+            {
+                _decode.Add(work / (decodes + (tokens - 1) * _verification));
+                _sincePlain = tokens == 1 && wasAlone ? 0 : Fresh;
+            }
         }
     }
 
-    /// <summary>The first few values count more: what was assumed before is soon forgotten.</summary>
+    /// <summary>The first few values count more, and the first takes the place of the guess.</summary>
     private struct Average(double value)
     {
-        private int _count = 1;
+        private int _count;
         public double Value = value;
 
         public void Add(double value) => Value += (value - Value) * Math.Max(0.1, 1.0 / ++_count);

@@ -26,6 +26,9 @@ public interface IExpertPool
 {
     ImmutableArray<ExpertPeer> Peers { get; }
 
+    /// <summary>Whether the expert is being loaded and will soon be in the pool; for null, whether any is.</summary>
+    bool IsLoading(ExpertId? id) => false;
+
     /// <summary>Completes when <see cref="Peers"/> is no longer <paramref name="seen"/>.</summary>
     Task WaitForChangeAsync(ImmutableArray<ExpertPeer> seen, CancellationToken cancellationToken);
 }

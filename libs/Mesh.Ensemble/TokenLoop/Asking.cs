@@ -1,33 +1,61 @@
+using Mesh.Contracts.Steps;
+
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>Writes the questions: what an expert lacks of the text, the drafts that a voter shall verify, and until when the answer is in time.</summary>
 internal sealed class Asking(
-    SessionRouting routing, Roster roster, Round round, SessionText text, Evidence evidence, Drafting drafting, TokenChoice choice)
+    SessionRouting routing, Roster roster, Round round, SessionText text, Evidence evidence, Drafting drafting, TokenChoice choice, int maxTokens)
 {
     private uint _turn;
+
+    /// <summary>One expert alone has all the weight whatever its scores are, and each score costs it a row of logits.</summary>
+    private bool IsScored => roster.Lanes.Count > 1 || (round.Number == 1 && evidence.IsPromptWatched);
+
+    /// <summary>Tokens that the text may still get after the next one.</summary>
+    public int Room => Math.Min(text.Window - text.Count, maxTokens - text.Answered - 1);
+
+    /// <summary>Of a lane's request, the tokens that its expert must decode, and how many of them are drafts.</summary>
+    public (int Tokens, int Drafts) WorkOf(StepRequest request) => drafting.AreComputed ? (1, 0) : (request.TokenCount, request.Drafts);
 
     /// <param name="extends">The round lasts until this question's own deadline, if that is later.</param>
     public void Ask(Lane lane, long now, bool extends)
     {
         lane.Settle();
         var request = lane.Request;
-        var from = Math.Min(lane.Held, text.Count - 1);
+        var from = FirstPositionFor(lane);
         request.Reset(roster.Session, ++_turn, from);
         request.Append(text.Tokens[from..]);
         if (lane.IsVoter)
         {
             request.Append(drafting.Draft);
             request.Drafts = drafting.Count;
-            request.Continuation = Math.Min(drafting.ContinuationOf(lane.Pace), Math.Max(0, text.Window - text.Count - drafting.Count));
+            // The first token waits for no continuation.
+            request.Continuation = round.Number == 1 ? 0 : Math.Min(drafting.ContinuationOf(lane), Math.Max(0, Room - drafting.Count));
             // Whoever knows the noise can shape its distribution to win draws.
             if (routing.Options.CoupledDrafts && lane.Peer.Standing.IsOwn)
                 choice.ShareNoise(request);
         }
-        request.Scores = evidence.Wanted(lane, request.TokenCount, request.Drafts);
+        request.Scores = IsScored ? evidence.Wanted(lane, request.TokenCount, request.Drafts) : 0;
         var expected = lane.Pace.Expected(request.TokenCount, request.Continuation).Ticks;
         var patience = Math.Max(routing.Options.MinimumDeadline.Ticks, (long)(expected * routing.Options.DeadlineFactor));
         if (extends)
             round.Extend(now + patience);
         roster.Ask(lane, round.Number, now, extends ? now + patience : round.Deadline, now + Math.Max(routing.Options.TokenTimeout.Ticks, 2 * patience));
+    }
+
+    /// <summary>
+    /// What the expert lacks. After a round with drafts that is also every token whose score has not counted yet, and the token before them: an expert keeps the logits of
+    /// its last token only.
+    /// </summary>
+    private int FirstPositionFor(Lane lane)
+    {
+        var (from, last) = (Math.Min(lane.Held, text.Count - 1), lane.Request);
+        if (!lane.WasAsked || last.Drafts == 0 || !IsScored)
+            return from;
+        var unscored = text.Count - evidence.Wanted(lane, int.MaxValue, drafts: 0);
+        if (unscored > from)
+            return from;
+        from = Math.Max(unscored, Math.Min(from, last.Position));
+        return from > 0 && from < last.Position + last.TokenCount ? from - 1 : from;
     }
 }

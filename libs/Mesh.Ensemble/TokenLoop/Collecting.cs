@@ -67,7 +67,8 @@ internal sealed partial class Collecting(
         }
         if (reply.Status == StepStatus.Ok)
         {
-            lane.Pace.Record(request.TokenCount, reply.ContinuationCount, elapsed, TimeSpan.FromMicroseconds(reply.ComputeMicroseconds));
+            var (tokens, drafts) = asking.WorkOf(request);
+            lane.Pace.Record(tokens, reply.ContinuationCount, elapsed, TimeSpan.FromMicroseconds(reply.ComputeMicroseconds), drafts, lane.Peer.Load.Outstanding == 0);
             lane.Answer(round.Number);
             // The prompt's scores wait for the end of the first round, when its mixture is known.
             if (round.Number > 1)

@@ -1,99 +1,159 @@
 using Mesh.Contracts.Steps;
-using Mesh.Ensemble.Experts;
 
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>
-/// Guesses the next tokens for one round: what the experts that foresaw the newest token add to it, else what followed the same
-/// three tokens earlier in the text, else what is left of the last draft behind the token that did not fit. A bad guess costs time, never quality: a
-/// draft counts only where it is the very token that is drawn.
+/// Guesses the next tokens for one round: what the experts that predicted the newest token add to it, else by <see cref="PromptLookup"/>. A bad guess costs time,
+/// never quality: a draft counts only where it is the very token that is drawn.
 /// </summary>
-internal sealed class Drafting
+/// <param name="isPaced">The generation gives way to others between two tokens, so it drafts none.</param>
+internal sealed class Drafting(SessionRouting routing, SessionText text, bool isPaced)
 {
-    private const int LookupTokens = 3, ProbeInterval = 32;
+    private const int ProbeInterval = 32, SureLookup = 3;
+
+    /// <summary>Continuations that would not pay even at this acceptance are not probed.</summary>
+    private const double BestAcceptance = 0.9;
+
+    /// <summary>One more token of continuation must promise this many times the tokens a second: it also delays those before it.</summary>
+    private const double MinGain = 1.01;
+
+    /// <summary>Seconds that a step to an expert on this machine takes at most.</summary>
+    private const double LocalWay = 0.003;
+
     private readonly int[] _draft = new int[StepLimits.Drafts];
     private readonly int[] _rest = new int[StepLimits.Drafts];
     private readonly List<Lane> _agreeing = [];
-    private int _most, _restCount, _lookupLength, _sinceProbe;
-    private double _acceptance = 0.7;
+    private readonly PromptLookup _lookup = new();
+    private int _restCount, _sinceProbe, _voters = 1;
+    private bool _wantsContinuations, _isOwn;
 
-    /// <param name="most">Longest draft, 0 turns drafting off.</param>
-    public Drafting(int most) => _most = _lookupLength = most;
+    /// <summary>Of continuations: where an expert goes on with its own text, and where it must guess what a mixture or a larger model draws.</summary>
+    private double _ownAcceptance = 0.99, _acceptance = 0.7;
 
     public ReadOnlySpan<int> Draft => _draft.AsSpan(0, Count);
 
     public int Count { get; private set; }
 
-    public bool IsOn => _most > 0;
+    public bool IsOn => !isPaced && routing.Options.Speculation > 0;
+
+    /// <summary>The draft comes from experts, so it tells the others what these think. One by lookup tells nothing that the text does not.</summary>
+    public bool IsOfExperts { get; private set; }
+
+    /// <summary>The round's drafts are the continuation of one expert alone, which has their distributions already.</summary>
+    public bool AreComputed => IsOfExperts && _isOwn;
 
     /// <summary>
-    /// How many tokens of continuation an expert shall add: as many as promise the most tokens per second, given what a decode of its own costs against a
+    /// How many tokens of continuation an expert shall add: as many as promise the most tokens per second, given what drafting and verifying cost against a
     /// round over the network, and how many drafts were accepted so far. 0 where it does not pay, but for a probe now and then.
     /// </summary>
-    public int ContinuationOf(ExpertPace pace)
-    {
-        if (_most == 0)
-            return 0;
-        var (way, decode) = pace.Parts;
-        var (best, bestRate, tokens, chance) = (1, 0.0, 0.0, 1.0);
-        // The first token of a continuation is the one that is drawn next: it costs nothing and drafts nothing.
-        for (var length = 1; length <= Math.Min(_most + 1, StepLimits.Drafts); length++)
-        {
-            tokens += chance;
-            chance *= _acceptance;
-            var rate = tokens / (way + length * decode + 1e-6);
-            if (rate > bestRate)
-                (best, bestRate) = (length, rate);
-        }
-        return best > 1 ? best : _sinceProbe >= ProbeInterval ? 2 : 0;
-    }
+    public int ContinuationOf(Lane lane) =>
+        !_wantsContinuations ? 0
+        : BestLength(lane, _isOwn ? _ownAcceptance : _acceptance) is > 1 and var best ? best
+        : _sinceProbe >= ProbeInterval && BestLength(lane, _isOwn ? 1 : BestAcceptance) > 1 ? 2 : 0;
 
-    /// <param name="continuable">Whether the continuations in the lanes begin where the last token was drawn.</param>
-    /// <param name="most">As the constructor's, for this round and the next ones.</param>
-    /// <param name="room">Most tokens that the text may still get.</param>
-    public void Guess(List<Lane> lanes, SessionText text, bool continuable, int most, int room)
+    /// <param name="voters">Of the round that begins.</param>
+    /// <param name="continuable">Whether the last round's drafts were all accepted, so that continuations behind them begin at the newest token.</param>
+    /// <param name="room">Most draft tokens that this round can use.</param>
+    public void Guess(List<Lane> lanes, List<Lane> voters, bool continuable, int room)
     {
-        if (most != _most)
-            _most = _lookupLength = most;
         _sinceProbe = _sinceProbe >= ProbeInterval ? 0 : _sinceProbe + 1;
+        _voters = Math.Max(1, voters.Count);
+        var (cost, isPossible, hasUntrusted) = (0.0, IsOn, false);
+        foreach (var lane in voters)
+        {
+            cost = Math.Max(cost, CostOf(lane));
+            isPossible &= !lane.Peer.Card.IsRecurrent;
+            hasUntrusted |= !lane.Peer.Standing.IsOwn;
+        }
+        // An untrusted expert that has seen the others' draft counts for less, and that would change the text.
+        _wantsContinuations = isPossible && (!hasUntrusted || lanes.Count == 1 || routing.Options.OverSelection > 0);
+
+        _isOwn = lanes is [{ Peer.Card.KeepsContinuation: true }];
+
         Count = 0;
-        var limit = Math.Min(_most, room);
-        if (limit > 0 && !(continuable && FromContinuation(lanes, text.Last, limit)))
-            FromText(text.Tokens, Math.Min(_lookupLength, room));
+        var limit = isPossible ? Math.Min(routing.Options.Speculation, room) : 0;
+        IsOfExperts = limit > 0 && _wantsContinuations && FromContinuation(lanes, continuable, limit);
+        if (limit > 0 && (!IsOfExperts || _isOwn))
+            Look(limit, cost);
         _restCount = 0;
     }
 
-    /// <summary>So many of the drafts were accepted.</summary>
-    public void OnVerified(int accepted)
+    /// <summary>The round has ended with so many tokens, of which so many were drafts.</summary>
+    public void OnVerified(int drawn, int accepted)
     {
-        if (Count == 0)
-            return;
-        for (var i = 0; i < accepted; i++)
-            Learn(true);
-        if (accepted == Count)
-        {
-            _lookupLength = Math.Min(_lookupLength + 2, _most);
-            return;
-        }
-        Learn(false);
-        _lookupLength = Math.Clamp(accepted + 1, 1, _most);
-        _restCount = Count - accepted - 1;
-        _draft.AsSpan(accepted + 1, _restCount).CopyTo(_rest);
+        _lookup.Learn(text.Tokens[^drawn..]);
+        var isRejected = accepted < Math.Min(drawn, Count);
+        if (IsOfExperts)
+            for (var i = 0; i < accepted + (isRejected ? 1 : 0); i++)
+                Learn(i < accepted);
+        if (isRejected)
+            _draft.AsSpan(accepted + 1, _restCount = Count - accepted - 1).CopyTo(_rest);
     }
 
-    private void Learn(bool right) => _acceptance += 0.05 * ((right ? 1 : 0) - _acceptance);
+    /// <summary>
+    /// An expert's own continuation only saves round trips, while a lookup saves decodes. So where the lookup is promising, it takes over.
+    /// </summary>
+    private void Look(int limit, double cost)
+    {
+        var found = _lookup.Guess(text.Tokens, _rest.AsSpan(0, _restCount), limit, cost);
+        if (found.Length >= SureLookup || found.Length > Count)
+            _wantsContinuations &= !_isOwn;
+        if (found.Length <= Count || !found.StartsWith(Draft))
+            return;
+        found.CopyTo(_draft);
+        (Count, IsOfExperts) = (found.Length, false);
+    }
+
+    /// <summary>Seconds of a round that drafts could save, and of a decode. A short way is mostly the time that the other voters take the cores, which drafts only add to.</summary>
+    private (double Way, double Decode) PartsOf(Lane lane) =>
+        (Math.Max(lane.Pace.UsualWay / _voters, lane.Pace.UsualWay - (_voters - 1) * LocalWay), lane.Pace.Parts.Decode);
+
+    /// <summary>Of one more draft token, as a share of a round without drafts. Sessions at one expert share its decodes, so a draft weighs more the more there are.</summary>
+    private double CostOf(Lane lane)
+    {
+        var (way, decode) = PartsOf(lane);
+        var alone = lane.Pace.Verification * decode / (way + decode + 1e-9);
+        return alone / (alone + (1 - alone) / (1 + lane.Peer.Load.Outstanding));
+    }
+
+    private int BestLength(Lane lane, double acceptance)
+    {
+        var (way, decode) = PartsOf(lane);
+        var cost = _isOwn ? decode / (way + decode + 1e-9) : CostOf(lane) * (1 + lane.Pace.Drafting / lane.Pace.Verification);
+        var (best, bestRate, tokens, chance) = (1, 0.0, 0.0, 1.0);
+        // The first token of a continuation is the one that is drawn next: it costs nothing and drafts nothing.
+        for (var length = 1; length <= Math.Min(routing.Options.Speculation + 1, StepLimits.Drafts); length++)
+        {
+            tokens += chance;
+            // An expert continues behind the last draft, so a rejection wastes the next continuation too.
+            var wasted = lane.Peer.Card.DraftCost > 0 ? 0 : (1 - chance) * length * cost;
+            chance *= acceptance;
+            var rate = tokens / (1 + (length - 1) * cost + wasted);
+            if (rate > bestRate * MinGain)
+                (best, bestRate) = (length, rate);
+        }
+        return best;
+    }
+
+    private void Learn(bool right)
+    {
+        ref var acceptance = ref _isOwn ? ref _ownAcceptance : ref _acceptance;
+        acceptance += 0.05 * ((right ? 1 : 0) - acceptance);
+    }
 
     /// <summary>Token by token what most of the weight foresees, among the experts that have foreseen everything before it.</summary>
-    private bool FromContinuation(List<Lane> lanes, int last, int limit)
+    private bool FromContinuation(List<Lane> lanes, bool continuable, int limit)
     {
         _agreeing.Clear();
         var any = false;
         foreach (var lane in lanes)
         {
-            if (!lane.HasAnswered || lane.Reply.ContinuationCount <= 1)
+            // A draft model goes on from the first draft that its expert rejects.
+            var hasDraftModel = lane.Peer.Card.DraftCost > 0;
+            if (!lane.HasAnswered || lane.Reply.ContinuationCount <= 1 || !(continuable || hasDraftModel))
                 continue;
-            any = true;
-            if (lane.Reply.Continuation[0] == last)
+            any |= !hasDraftModel;
+            if (lane.Reply.Continuation[0] == text.Last)
                 _agreeing.Add(lane);
         }
         if (any)
@@ -125,20 +185,5 @@ internal sealed class Drafting
                 (best, bestWeight) = (lane.Reply.Continuation[place], weight);
         }
         return best;
-    }
-
-    private void FromText(ReadOnlySpan<int> tokens, int limit)
-    {
-        var found = tokens.Length > LookupTokens ? tokens[..^1].LastIndexOf(tokens[^LookupTokens..]) : -1;
-        if (found >= 0)
-            Take(tokens[(found + LookupTokens)..], limit);
-        else
-            Take(_rest.AsSpan(0, _restCount), limit);
-    }
-
-    private void Take(ReadOnlySpan<int> tokens, int limit)
-    {
-        Count = Math.Min(tokens.Length, limit);
-        tokens[..Count].CopyTo(_draft);
     }
 }

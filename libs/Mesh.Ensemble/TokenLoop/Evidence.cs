@@ -12,6 +12,9 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
     private double[] _sums = [];
     private int[] _counts = [];
 
+    /// <inheritdoc cref="IGenerationObserver.WantsPromptScores"/>
+    public bool IsPromptWatched => observer is { WantsPromptScores: true };
+
     /// <summary>How many of the last <paramref name="tokens"/> appended tokens a lane shall be asked to score.</summary>
     public int Wanted(Lane lane, int tokens, int drafts)
     {
@@ -102,7 +105,7 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
 
     /// <summary>The newest token was drawn: remembers what the experts had given to it. It counts when they next answer, as what one's own experts say does.</summary>
     /// <param name="place">Of their distributions, the one that it was drawn from.</param>
-    /// <param name="wasShown">They had seen it, as a draft, before they answered: nothing bound them.</param>
+    /// <param name="wasShown">They had seen it, as a draft of experts, before they answered: nothing bound them.</param>
     public void OnDrawn(List<Lane> lanes, int place, bool wasShown)
     {
         // One that answers alone is the mixture: there is nobody to foresee the text better than.

@@ -43,9 +43,9 @@ internal sealed class Generation : IDisposable
         _round = new(_routing);
         var evidence = new Evidence(_routing, _text, request.Observer);
         _selection = new(_routing, _text);
-        _drafting = new(_routing.Options.Speculation);
+        _drafting = new(_routing, _text, isPaced: request.Pace is not null);
         _choice = new(loop.Lanes, request, _routing, _text, evidence);
-        _asking = new(_routing, _roster, _round, _text, evidence, _drafting, _choice);
+        _asking = new(_routing, _roster, _round, _text, evidence, _drafting, _choice, request.MaxTokens);
         _collecting = new(_routing, _roster, _round, evidence, new(_routing, _round, evidence), _selection, _asking, _signal, loop.Logger);
         _outbox = new(request.Hold);
         _rollBack = new(loop, request, _routing, _text, _roster, evidence, _choice, _outbox);
@@ -70,9 +70,10 @@ internal sealed class Generation : IDisposable
             if (_roster.Lanes.Count > 0)
                 break;
             _roster.Watch();
-            if (Now - since >= _routing.Options.NoExpertGrace.Ticks)
+            var end = since + _routing.Options.NoExpertGrace.Ticks;
+            if (Now >= end && !WaitsForLoading(since))
                 throw NoExpert();
-            Wake(Math.Min(since + _routing.Options.NoExpertGrace.Ticks, Now + RoutingInterval.Ticks));
+            Wake(Math.Min(Now < end ? end : long.MaxValue, Now + RoutingInterval.Ticks));
             await _signal.WaitAsync();
         }
         foreach (var lane in _roster.Lanes)
@@ -163,11 +164,8 @@ internal sealed class Generation : IDisposable
         foreach (var lane in lanes)
             lane.Settle();
         _selection.Select(lanes, isFirst: _round.Number == 1);
-        if (_round.Number > 1)
-        {
-            var room = Math.Min(_text.Window - _text.Count, _request.MaxTokens - _text.Answered - 1);
-            _drafting.Guess(lanes, _text, _continuable, _routing.Options.Speculation, room);
-        }
+        var room = _round.Number == 1 ? 0 : Math.Min(_selection.Room(lanes), _asking.Room);
+        _drafting.Guess(lanes, _selection.Voters, _continuable, room);
         foreach (var lane in lanes)
             lane.BeginRound(_round.Number);
     }
@@ -219,7 +217,7 @@ internal sealed class Generation : IDisposable
             // Nobody has answered, so no token is under way: others may be allowed by now.
             _routing.Follow(_text, _roster.Lanes);
             // An attempt that began in time may still show that somebody is back. Later ones are not waited for, or there might always be one.
-            if (now >= end && _collecting.OldestAttempt >= end)
+            if (now >= end && _collecting.OldestAttempt >= end && !WaitsForLoading(_noneSince.Value))
                 throw NoExpert();
             wake = Math.Min(wake, now < end ? Math.Min(end, now + RoutingInterval.Ticks) : now + RoutingInterval.Ticks);
         }
@@ -233,7 +231,7 @@ internal sealed class Generation : IDisposable
         Events.Clear();
         var now = Now;
         var elapsed = TimeSpan.FromTicks(now - _round.BegunAt);
-        _continuable = _choice.Run(_roster, _drafting, Events, elapsed);
+        _continuable = _choice.Run(_roster, _selection, _drafting, Events, elapsed);
         _isAsked = false;
         foreach (var token in Events)
             _outbox.Add(token);
@@ -247,6 +245,9 @@ internal sealed class Generation : IDisposable
             _request.Observer?.OnVote(lane.Peer.Id, lane.Weight, lane.HasAnswered ? lane.Step.Elapsed : null, Events.Count);
         }
     }
+
+    /// <summary>A large model takes longer to load on another worker than the grace lasts.</summary>
+    private bool WaitsForLoading(long since) => Now - since < _routing.Options.TokenTimeout.Ticks && _loop.Pool.IsLoading(_request.Only);
 
     private void Wake(long at) => _timer.Change(
         at == long.MaxValue ? Timeout.InfiniteTimeSpan : TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerMillisecond, at - Now)), Timeout.InfiniteTimeSpan);

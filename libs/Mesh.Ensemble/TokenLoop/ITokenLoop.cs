@@ -89,6 +89,9 @@ public sealed record OwnPrompt(ReadOnlyMemory<int> Tokens, IReadOnlyList<int> En
 /// <summary>Is told how one generation goes, by the token loop itself: what it does must be quick and must not throw.</summary>
 public interface IGenerationObserver
 {
+    /// <summary>It needs <see cref="OnPrompt"/> also where one expert answers alone, which is not asked for scores otherwise.</summary>
+    bool WantsPromptScores => false;
+
     /// <summary>The mixture's log-probabilities of those of the prompt's tokens that the experts were asked for.</summary>
     void OnPrompt(double sum, int tokens);
 

@@ -24,6 +24,8 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
     public void Select(List<Lane> lanes, bool isFirst)
     {
         Rank(lanes);
+        Voters.Clear();
+        Others.Clear();
         if (routing.Gate.AskedShare is { } share)
         {
             SelectFew(share);
@@ -54,6 +56,40 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
         Refresh(lanes);
     }
 
+    /// <summary>
+    /// For how many tokens after the next one this round's choice can hold. It is 0 while an expert catches up, which is counted in rounds. With over-selection time
+    /// decides who votes anyway, so there is no limit.
+    /// </summary>
+    public int Room(List<Lane> lanes)
+    {
+        if (routing.Options.OverSelection > 0)
+            return int.MaxValue;
+        if (Others.Count > 0 || lanes.Exists(static lane => lane.State == LaneState.Asked))
+            return 0;
+        return Refreshes(lanes) ? Math.Max(0, routing.Options.RefreshInterval - _sinceRefresh - 1) : int.MaxValue;
+    }
+
+    /// <summary>A draft was accepted. True: the same experts would be asked for the next token, so the round goes on.</summary>
+    public bool GoesOn(List<Lane> lanes)
+    {
+        if (routing.Options.OverSelection > 0 || lanes.Count == 1)
+            return true;
+        Rank(lanes);
+        var share = routing.Gate.AskedShare;
+        var (places, same) = (routing.Options.K, 0);
+        foreach (var lane in share is null ? _ranked : _shortlist.Of(_ranked, share.Value, standsIn: false))
+        {
+            if (lane.Admission != Admission.Listed || places-- <= 0)
+                continue;
+            if (!Voters.Contains(lane))
+                return false;
+            same++;
+        }
+        if (same == Voters.Count && share is null)
+            _sinceRefresh++;
+        return same == Voters.Count;
+    }
+
     /// <summary>Who takes over in a round whose voters have all failed; null where the gate does not know whom to ask.</summary>
     public List<Lane>? StandIns() => routing.Gate.AskedShare is { } share ? _shortlist.Of(_ranked, share, standsIn: true) : null;
 
@@ -76,12 +112,12 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
     {
         foreach (var lane in lanes)
             lane.Place(routing.Gate.Score(lane.Number) + (lane.IsVoter ? routing.Options.Hysteresis : 0), routing.PriorOf(lane.Peer));
-        Voters.Clear();
-        Others.Clear();
         _ranked.Clear();
         _ranked.AddRange(lanes);
         _ranked.Sort(ByRank);
     }
+
+    private bool Refreshes(List<Lane> lanes) => routing.Gate.AskedShare is null && routing.Options.RefreshInterval > 0 && Voters.Count < lanes.Count;
 
     /// <summary>Now and then one that was not chosen is asked all the same, the longest unasked first.</summary>
     private void Refresh(List<Lane> lanes)

@@ -7,8 +7,8 @@ using Mesh.Ensemble.Sampling;
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>
-/// From the answers of a round to its tokens. A draft is accepted where it is the very token that is drawn; where it is not, the round ends. So the text is,
-/// token by token, the one that plain steps would have made of the same answers.
+/// From the answers of a round to its tokens. A draft is accepted where it is the very token that is drawn; where it is not, the round ends. It also ends
+/// where other experts would be asked. So the text is, token by token, the one that plain steps would have made.
 /// </summary>
 internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, SessionRouting routing, SessionText text, Evidence evidence) : IDisposable
 {
@@ -29,7 +29,7 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
         (step.DraftTemperature, step.DraftKey) = (Math.Min(request.Sampling.Temperature, StepLimits.Temperature), Key(text.Epoch));
 
     /// <summary>Adds the round's tokens to the text and to <paramref name="events"/>. True when continuations begin at the last of them.</summary>
-    public bool Run(Roster roster, Drafting drafting, List<TokenEvent> events, TimeSpan elapsed)
+    public bool Run(Roster roster, Selection selection, Drafting drafting, List<TokenEvent> events, TimeSpan elapsed)
     {
         var drafts = drafting.Draft;
         var (lanes, mixture) = (roster.Lanes, _mixture ??= buffers.RentMixture(roster.VocabularySize));
@@ -46,17 +46,17 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
             var trace = request.Trace ? TraceWriter.Write(lanes, token, place, place == 0 ? elapsed : TimeSpan.Zero, mode, routing.Snapshot) : null;
             var logProbability = mixture.LogProbability(token);
             var finish = Add(token, logProbability);
-            evidence.OnDrawn(lanes, place, wasShown: accepted);
+            evidence.OnDrawn(lanes, place, wasShown: accepted && drafting.IsOfExperts);
             var top = request.TopLogProbabilities > 0 ? TraceWriter.Top(mixture, request.TopLogProbabilities) : null;
             events.Add(new(token, logProbability, finish, top, trace));
-            if (accepted && finish == FinishReason.None)
+            if (accepted && finish == FinishReason.None && selection.GoesOn(lanes))
                 continue;
             var right = accepted ? place + 1 : place;
-            drafting.OnVerified(right);
+            drafting.OnVerified(place + 1, right);
             EnsembleMetrics.OnRound(elapsed, events.Count);
             if (drafts.Length > 0)
                 EnsembleMetrics.OnDrafts(right, drafts.Length - right);
-            return right == drafts.Length;
+            return place == drafts.Length;
         }
     }
 

@@ -155,6 +155,7 @@ public static class ConfigurationCheck
     private static void CheckExpert(Faults faults, ExpertSpec spec)
     {
         faults.Unless(IsPath(spec.ModelPath) || IsHubFile(spec.ModelPath), $"The model of '{spec.Id}' is an absolute path, or hf:OWNER/REPO/FILE.gguf.");
+        faults.Unless(spec.DraftModelPath is not { } draft || IsPath(draft) || IsHubFile(draft), $"The draft model of '{spec.Id}' is an absolute path, or hf:OWNER/REPO/FILE.gguf.");
         faults.Unless(spec.Threads is null or (>= 1 and <= 1024), $"The threads of '{spec.Id}' are 1 to 1024.");
         faults.Unless(spec.GpuLayers is >= -1 and <= 10_000, $"The GPU layers of '{spec.Id}' are -1 (all) or more.");
         faults.Unless(spec.ContextLength is null or (>= 1 and <= 16_777_216), $"The context length of '{spec.Id}' is 1 or more.");

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Steps;
 using Mesh.Inference.Decoding;
 using Mesh.Inference.Native;
 
@@ -20,7 +21,7 @@ internal sealed class AnchorTable(AnchorFolder folder, DecodeContext context, Se
     /// <summary>Whether a new session must wait for what its prompt begins with.</summary>
     public bool Waits(StepWork work, ReadOnlySpan<int> prompt)
     {
-        work.Anchor ??= Load(prompt);
+        work.Anchor ??= Load(work.Request, prompt);
         return work.Anchor is { IsWorthWaiting: true };
     }
 
@@ -95,9 +96,9 @@ internal sealed class AnchorTable(AnchorFolder folder, DecodeContext context, Se
         }
     }
 
-    private AnchorLoad? Load(ReadOnlySpan<int> prompt)
+    private AnchorLoad? Load(StepRequest request, ReadOnlySpan<int> prompt)
     {
-        if (folder.Longest(prompt) is not ({ } anchor, var length) || length < sequences.Known(prompt) + AnchorFolder.LeastTokens)
+        if (folder.Longest(prompt) is not ({ } anchor, var length) || length < sequences.Known(request) + AnchorFolder.LeastTokens)
             return null;
         if (_loads.Find(l => l.Anchor == anchor) is { } known)
             return known;

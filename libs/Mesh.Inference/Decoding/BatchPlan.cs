@@ -44,7 +44,7 @@ internal sealed class BatchPlan
         }
         if (_alone)
         {
-            Add(running[0], Batch.Capacity);
+            Add(running[0], TokensOfPlainStep(running[0]));
             return;
         }
         foreach (var work in running)
@@ -59,6 +59,10 @@ internal sealed class BatchPlan
             room -= work.BatchCount;
         }
     }
+
+    /// <summary>The shape of a batch changes how sums are rounded. So drafts are decoded one by one here, as they would be without speculation.</summary>
+    private static int TokensOfPlainStep(StepWork work) =>
+        work.RepeatsFirst && work.Next == work.Request.Position ? 1 : Math.Max(1, work.End - work.Request.Drafts - work.Next);
 
     private int RoomForPrompts()
     {

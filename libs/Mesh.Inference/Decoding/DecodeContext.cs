@@ -14,7 +14,7 @@ namespace Mesh.Inference.Decoding;
 /// </summary>
 internal sealed partial class DecodeContext : IDisposable
 {
-    private const int FirstCells = 2048, CellStep = 1024, FirstSequences = 4;
+    private const int FirstCells = 2048, CellStep = 1024, FirstSequences = 4, FirstSharing = 16;
 
     private readonly ModelHandle _model;
     private readonly ModelPlan _plan;
@@ -31,13 +31,13 @@ internal sealed partial class DecodeContext : IDisposable
     private readonly bool _holdsModel;
     private bool _isLargest;
 
-    public DecodeContext(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, AbortFlag abort, ILogger logger)
+    public DecodeContext(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, AbortFlag abort, ILogger logger, CoreTable.Place? place = null)
     {
         (_model, _plan, _abort, _logger) = (model, plan, abort, logger);
         (_parameters, _leastRoom) = (Parameters(plan, options, abort), options.CacheBytes / 2);
-        _choice = new(plan.Threads, !plan.SharesCores, CoreTable.Open(options.CoresFile, logger).Join());
-        // A state takes memory for each sequence, used or not; cells of one cache for all do not.
-        Sequences = plan.StateBytes > 0 || plan.IsExact ? Math.Min(FirstSequences, plan.Sequences) : plan.Sequences;
+        _choice = new(plan.Threads, !plan.SharesCores, Place = place ?? CoreTable.Open(options.CoresFile, logger).Join());
+        // A state takes memory for each sequence, used or not; cells of one cache for all do not. But every decode checks all pairs of sequences.
+        Sequences = Math.Min(plan.StateBytes > 0 || plan.IsExact ? FirstSequences : FirstSharing, plan.Sequences);
         Cells = plan.IsExact ? Sequences * plan.ContextLength : Math.Min(Math.Max(FirstCells, (int)_parameters.BatchTokens), plan.CellsPerLane);
         // Adapters are freed last, and they are part of the model.
         model.DangerousAddRef(ref _holdsModel);
@@ -65,6 +65,9 @@ internal sealed partial class DecodeContext : IDisposable
 
     /// <summary>Bytes for what finished sessions leave: what the cache may still grow by, half of its budget at least.</summary>
     public long Room => Math.Max(_leastRoom, (_plan.CellsPerLane - Cells) * _plan.CellBytes + (_plan.Sequences - Sequences) * _plan.StateBytes);
+
+    /// <summary>Where it tells the machine's other loops that it computes.</summary>
+    public CoreTable.Place Place { get; }
 
     public SpeedMeter Speed { get; } = new();
 
@@ -113,6 +116,13 @@ internal sealed partial class DecodeContext : IDisposable
         if (result == DecodeResult.Ok && works == 1)
             Speed.Learn(batch.Count, took);
         return result;
+    }
+
+    /// <summary>For the warm-up: other processes start meanwhile, and threads that wait for each other on busy cores take seconds for one token.</summary>
+    public DecodeResult DecodeOnOneThread(BatchBuffer batch)
+    {
+        _last.UseThreads(1);
+        return _last.Decode(batch.Native);
     }
 
     /// <summary>Makes room for so many tokens in one cache for all.</summary>

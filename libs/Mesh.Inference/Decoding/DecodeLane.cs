@@ -16,12 +16,24 @@ internal sealed class DecodeLane : IDisposable
 
     private readonly AbortFlag _abort = new();
     private readonly DecodeContext _context;
+    private readonly DraftModel? _draft;
     private DecodeLoop? _loop;
     private Action? _leave;
 
     /// <param name="name">Its own among the phases.</param>
-    public DecodeLane(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, string name, ILogger logger) =>
+    public DecodeLane(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, string name, ILogger logger, LlamaModel? draft = null)
+    {
         (Name, _context) = (name, new(model, spec, plan, options, _abort, logger));
+        try
+        {
+            _draft = draft is null ? null : new(draft, Native.Vocabulary.llama_vocab_n_tokens(model.Vocabulary), _context.Place, logger);
+        }
+        catch
+        {
+            _context.Dispose();
+            throw;
+        }
+    }
 
     public string Name { get; }
 
@@ -35,7 +47,7 @@ internal sealed class DecodeLane : IDisposable
         var sequences = new SequenceTable(_context, plan.Sequences, plan.ContextLength, vocabulary, options, share: !plan.IsExact, canCut: !model.IsRecurrent);
         var anchors = folder is null ? null : new AnchorTable(folder, _context, sequences, _abort, vocabulary, options.Time);
         var batches = new BatchPlan(new(_context.BatchTokens), options, plan.IsExact, plan.MostOutputs, _context.Speed);
-        _loop = new(_context, _abort, sequences, anchors, batches, new(_context, vocabulary), plan.ContextLength, Window(plan, options), Join(plan, options), spec.Id.Value, logger);
+        _loop = new(_context, _abort, sequences, anchors, batches, new(_context, vocabulary, model, _draft), plan.ContextLength, Window(plan, options), Join(plan, options), spec.Id.Value, logger);
         _loop.Start();
     }
 
@@ -59,6 +71,7 @@ internal sealed class DecodeLane : IDisposable
     {
         _leave?.Invoke();
         _loop?.Dispose();
+        _draft?.Dispose();
         _context.Dispose();
     }
 }

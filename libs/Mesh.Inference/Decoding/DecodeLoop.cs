@@ -187,11 +187,21 @@ internal sealed partial class DecodeLoop : IDisposable
             case StepStatus.Ok:
                 _running.Add(work);
                 _window?.Arrive(work.Sequence!.Id, work.Enqueued);
+                if (work.Next == work.End)
+                    AnswerFromCache(work);
                 return true;
             case var refusal:
                 work.Complete(refusal.Value);
                 return true;
         }
+    }
+
+    /// <summary>The last continuation has computed all that the newest running step asks for.</summary>
+    private void AnswerFromCache(StepWork work)
+    {
+        _answer.BeginContinuation(work);
+        if (work.Continuing == 0)
+            Finish(_running.Count - 1, StepStatus.Ok, keep: true);
     }
 
     private void DropCancelled(List<StepWork> works)
@@ -262,7 +272,6 @@ internal sealed partial class DecodeLoop : IDisposable
             switch (_answer.Collect(work, _batch))
             {
                 case StepProgress.Done:
-                    _sequences.Cut(work.Sequence!, work.End);
                     Finish(i, StepStatus.Ok, keep: true);
                     break;
                 case StepProgress.BadRow:

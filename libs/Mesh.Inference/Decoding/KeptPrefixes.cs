@@ -1,3 +1,4 @@
+using Mesh.Contracts.Steps;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Decoding;
@@ -20,7 +21,7 @@ internal sealed class KeptPrefixes(bool canCut) : IDisposable
             Drop(kept => sequence.Tokens.StartsWith(kept.Tokens));
         try
         {
-            var kept = new Kept([.. sequence.Tokens], context.Save(sequence.Id));
+            var kept = new Kept([.. sequence.Tokens], [.. sequence.Scores], context.Save(sequence.Id));
             _entries.Add(kept);
             _bytes += (long)kept.State.Length;
         }
@@ -37,14 +38,14 @@ internal sealed class KeptPrefixes(bool canCut) : IDisposable
             Remove(0);
     }
 
-    /// <summary>The one that has the most in common with a prompt, and how many tokens.</summary>
-    public (Kept? Kept, int Length) Longest(ReadOnlySpan<int> prompt)
+    /// <summary>The one that saves a prompt the most decodes.</summary>
+    public (Kept? Kept, PromptMatch Match) Best(StepRequest prompt)
     {
-        var (best, length) = ((Kept?)null, 0);
+        var (best, match) = ((Kept?)null, default(PromptMatch));
         foreach (var kept in _entries)
-            if (kept.Tokens.AsSpan().CommonPrefixLength(prompt) is var common && common > length && (canCut || common == kept.Tokens.Length))
-                (best, length) = (kept, common);
-        return (best, length);
+            if (PromptMatch.Of(prompt, kept.Tokens, kept.Scores) is var its && its.Saved > match.Saved && (canCut || its.Saved == kept.Tokens.Length))
+                (best, match) = (kept, its);
+        return (best, match);
     }
 
     /// <summary>Puts it into an empty sequence, whole.</summary>
@@ -53,7 +54,7 @@ internal sealed class KeptPrefixes(bool canCut) : IDisposable
     {
         if (!context.Restore(sequence.Id, kept.State))
             return false;
-        sequence.Fill(kept.Tokens);
+        sequence.Fill(kept.Tokens, kept.Scores);
         _entries.Remove(kept);
         _entries.Add(kept);
         return true;
@@ -75,5 +76,5 @@ internal sealed class KeptPrefixes(bool canCut) : IDisposable
         _entries.RemoveAt(index);
     }
 
-    internal sealed record Kept(int[] Tokens, NativeBlock State);
+    internal sealed record Kept(int[] Tokens, float[] Scores, NativeBlock State);
 }

@@ -6,7 +6,10 @@ namespace Mesh.Inference.Decoding;
 internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
 {
     private readonly int[] _tokens = new int[capacity];
+    private readonly float[] _scores = new float[capacity];
     private float[]? _row;
+    private SparseDistribution[]? _ahead;
+    private int _aheadFrom, _aheadCount;
 
     public int Id { get; } = id;
 
@@ -34,6 +37,9 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
 
     public ReadOnlySpan<int> Tokens => _tokens.AsSpan(0, Length);
 
+    /// <summary>The natural log-probability of each token after those before it; NaN where that was not computed.</summary>
+    public ReadOnlySpan<float> Scores => _scores.AsSpan(0, Length);
+
     public ReadOnlySpan<float> Row => _row;
 
     /// <summary>No token fits any more.</summary>
@@ -41,20 +47,37 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
 
     public int CommonPrefix(ReadOnlySpan<int> tokens) => Tokens.CommonPrefixLength(tokens);
 
-    public void Append(int token) => _tokens[Length++] = token;
+    public void Append(int token, float score = float.NaN)
+    {
+        (_tokens[Length], _scores[Length]) = (token, score);
+        Length++;
+    }
 
     public void Truncate(int length)
     {
         Length = Math.Min(Length, length);
+        _aheadCount = Math.Clamp(Length - _aheadFrom, 0, _aheadCount);
         if (RowPosition >= Length)
             RowPosition = -1;
     }
 
-    public void Fill(ReadOnlySpan<int> tokens)
+    /// <param name="scores">One for each token, or none.</param>
+    public void Fill(ReadOnlySpan<int> tokens, ReadOnlySpan<float> scores = default)
     {
         tokens.CopyTo(_tokens);
-        (Length, RowPosition) = (tokens.Length, -1);
+        _scores.AsSpan(0, tokens.Length).Fill(float.NaN);
+        scores.CopyTo(_scores);
+        (Length, RowPosition, _aheadCount) = (tokens.Length, -1, 0);
     }
+
+    /// <summary>The distribution after the token at a position, if the last continuation computed it.</summary>
+    public SparseDistribution? Ahead(int position) => position >= _aheadFrom && position < _aheadFrom + _aheadCount ? _ahead![position - _aheadFrom] : null;
+
+    /// <summary>A continuation begins behind the last token.</summary>
+    public void BeginAhead() => (_aheadFrom, _aheadCount) = (Length, 0);
+
+    /// <summary>The place for the distribution after the continuation's next token.</summary>
+    public SparseDistribution AddAhead() => (_ahead ??= [.. Enumerable.Range(0, StepLimits.Drafts).Select(_ => new SparseDistribution())])[_aheadCount++];
 
     public void KeepRow(ReadOnlySpan<float> row, int position, float logSumExp)
     {

@@ -35,6 +35,9 @@ internal sealed class SequenceTable : IDisposable
     /// <summary>Sessions that have not ended. May be read from any thread.</summary>
     public int Active => Volatile.Read(ref _active);
 
+    /// <summary>Whether a session may use a part of what another one has computed.</summary>
+    public bool SharesPrefixes => _kept is not null && _canCut;
+
     /// <summary>Told of every sequence whose session has ended or was dropped.</summary>
     public Action<Sequence>? Ended { get; set; }
 
@@ -50,18 +53,18 @@ internal sealed class SequenceTable : IDisposable
     public Sequence? Look(SessionId session) => _sessions.GetValueOrDefault(session);
 
     /// <summary>
-    /// A sequence for a new session, filled with as much of <paramref name="prompt"/> as is known here, at most <paramref name="mostShared"/> tokens; null when every sequence is in use.
+    /// A sequence for a new session, filled with as much of its <paramref name="prompt"/> as is known here; null when every sequence is in use.
     /// </summary>
-    public Sequence? Allocate(SessionId session, ReadOnlySpan<int> prompt, int mostShared)
+    public Sequence? Allocate(StepRequest prompt)
     {
         if (_sessions.Count == _sequences.Length)
             DropAbandoned();
-        var sequence = _kept is null ? Free() : Begin(prompt[..mostShared], _kept);
+        var sequence = _kept is null ? Free() : Begin(prompt, _kept);
         if (sequence is null)
             return null;
-        sequence.Session = session;
+        sequence.Session = prompt.Session;
         Touch(sequence);
-        _sessions.Add(session, sequence);
+        _sessions.Add(prompt.Session, sequence);
         Volatile.Write(ref _active, _sessions.Count);
         return sequence;
     }
@@ -89,7 +92,7 @@ internal sealed class SequenceTable : IDisposable
     }
 
     /// <summary>How many tokens a prompt begins with are known here.</summary>
-    public int Known(ReadOnlySpan<int> prompt) => Math.Max(LongestPrefix(prompt).Length, _kept?.Longest(prompt).Length ?? 0);
+    public int Known(StepRequest prompt) => Math.Max(Best(prompt).Match.Saved, _kept?.Best(prompt).Match.Saved ?? 0);
 
     /// <summary>An empty sequence that no session has, and cells for so many tokens if there are any; null when every sequence is in use.</summary>
     public Sequence? Spare(int tokens)
@@ -154,10 +157,10 @@ internal sealed class SequenceTable : IDisposable
     }
 
     /// <summary>An empty sequence, or one that begins like the prompt.</summary>
-    private Sequence? Begin(ReadOnlySpan<int> prompt, KeptPrefixes all)
+    private Sequence? Begin(StepRequest prompt, KeptPrefixes all)
     {
-        var (source, shared) = LongestPrefix(prompt);
-        if (all.Longest(prompt).Length > shared)
+        var (source, (shared, saved)) = Best(prompt);
+        if (all.Best(prompt).Match.Saved > saved)
             source = null;
         PutAside(all, except: source);
         if (source is not null && IsFinished(source))
@@ -173,13 +176,13 @@ internal sealed class SequenceTable : IDisposable
         if (source is not null)
         {
             _context.Share(source.Id, sequence.Id, shared);
-            sequence.Fill(source.Tokens[..shared]);
+            sequence.Fill(source.Tokens[..shared], source.Scores[..shared]);
             return sequence;
         }
-        Reserve(all.Longest(prompt).Kept?.Tokens.Length ?? 0);
+        Reserve(all.Best(prompt).Kept?.Tokens.Length ?? 0);
         // Looked up anew: what was put aside, or a larger cache, may have taken its place.
-        if (all.Longest(prompt) is ({ } kept, var length) && all.Restore(kept, _context, sequence))
-            Cut(sequence, length);
+        if (all.Best(prompt) is ({ } kept, var match) && all.Restore(kept, _context, sequence))
+            Cut(sequence, match.Common);
         return sequence;
     }
 
@@ -219,12 +222,12 @@ internal sealed class SequenceTable : IDisposable
         static long Key(Sequence s) => s.Length == 0 ? -1 : s.LastUse;
     }
 
-    private (Sequence? Source, int Length) LongestPrefix(ReadOnlySpan<int> prompt)
+    private (Sequence? Source, PromptMatch Match) Best(StepRequest prompt)
     {
-        var (source, length) = ((Sequence?)null, 0);
+        var (source, match) = ((Sequence?)null, default(PromptMatch));
         foreach (var sequence in _sequences)
-            if (sequence.CommonPrefix(prompt) is var common && common > length && (_canCut || (common == sequence.Length && IsFinished(sequence))))
-                (source, length) = (sequence, common);
-        return (source, length);
+            if (PromptMatch.Of(prompt, sequence.Tokens, sequence.Scores) is var its && its.Saved > match.Saved && (_canCut || (its.Saved == sequence.Length && IsFinished(sequence))))
+                (source, match) = (sequence, its);
+        return (source, match);
     }
 }

@@ -6,6 +6,9 @@ namespace Mesh.Inference.Decoding;
 /// <summary>Decides what a step needs: which sequence, from which position on it must be decoded, and which rows are wanted.</summary>
 internal sealed class StepAdmission(SequenceTable sequences, AnchorTable? anchors, int contextLength)
 {
+    /// <summary>A new prompt is scored this many tokens further back than it needs, for the next one behind the same system text, which may be shorter.</summary>
+    private const int ScoreMargin = 32;
+
     /// <summary>Ok: <paramref name="work"/> is planned and its sequence busy. Null: an earlier step of the session is still under way, or what its prompt begins with comes from disk. Else the refusal.</summary>
     public StepStatus? Admit(StepWork work, bool acceptNewSessions)
     {
@@ -25,29 +28,59 @@ internal sealed class StepAdmission(SequenceTable sequences, AnchorTable? anchor
             var known = request.Tokens[..Math.Max(0, firstRow)];
             if (anchors?.Waits(work, known) is true)
                 return null;
-            sequence = sequences.Allocate(request.Session, request.Tokens, known.Length);
+            sequence = sequences.Allocate(request);
             if (sequence is null)
                 return StepStatus.Busy;
             anchors?.Learn(work, request.Tokens);
         }
         if (sequence is null || sequence.Length < request.Position)
             return NeedFrom(reply, sequence?.Length ?? 0);
-        if (request.Scores == request.TokenCount && request.Position > 0 && sequence.RowPosition == request.Position - 1)
-            reply.AddScore(MathF.Min(0f, sequence.Row[request.Tokens[0]] - sequence.RowLogSumExp));
-        var held = sequence.Tokens[request.Position..].CommonPrefixLength(request.Tokens);
-        (work.FirstRow, work.End) = (Math.Max(request.Position, firstRow), end);
-        work.Next = Math.Min(request.Position + held, work.FirstRow);
+        Plan(work, sequence);
         sequences.Cut(sequence, work.Next);
         if (sequence.Length < work.Next)
         {
             // A recurrent state cannot be cut in the middle and was dropped whole.
             if (request.Position > 0)
                 return NeedFrom(reply, 0);
-            work.Next = 0;
+            (work.Next, work.NextScore) = (0, float.NaN);
         }
         work.Sequence = sequence;
         sequence.IsBusy = true;
         return StepStatus.Ok;
+    }
+
+    /// <summary>Answers the scores and distributions that the sequence knows, and says from where on it must be decoded.</summary>
+    private void Plan(StepWork work, Sequence sequence)
+    {
+        var (request, reply) = (work.Request, work.Reply);
+        var (start, end) = (request.Position, request.Position + request.TokenCount);
+        var held = start + sequence.Tokens[start..].CommonPrefixLength(request.Tokens);
+        // Drafts were decoded one by one. Where rounding must not depend on them, the step gets the batch that it would have had without.
+        if (start > 0 && request.Scores > 0 && !sequences.SharesPrefixes)
+            held = Math.Min(held, start + 1);
+        var first = start > 0 && sequence.RowPosition == start - 1 ? MathF.Min(0f, sequence.Row[request.Tokens[0]] - sequence.RowLogSumExp)
+            : start < held ? sequence.Scores[start] : float.NaN;
+
+        var unscored = end - request.Scores;
+        if (unscored == start)
+        {
+            unscored++;
+            if (!float.IsNaN(first))
+                reply.AddScore(first);
+        }
+        while (unscored < held && !float.IsNaN(sequence.Scores[unscored]))
+            reply.AddScore(sequence.Scores[unscored++]);
+
+        var firstRow = Math.Min(unscored, end - request.Drafts) - 1;
+        for (; request.Scores == 0 && firstRow < held && sequence.Ahead(firstRow) is { } known; firstRow++)
+            reply.AddDistribution().CopyFrom(known);
+        if (start == 0 && request.Scores > 0 && sequences.SharesPrefixes)
+            // A cached prefix that lacks scores gets all that a later prompt can ask for, so that it is read again only once.
+            firstRow = Math.Min(firstRow, Math.Max(0, unscored < held ? held - request.Scores - 1 : Math.Max(held, firstRow - ScoreMargin)));
+
+        (work.FirstRow, work.FirstScore, work.End, work.Next) = (firstRow, unscored, end, Math.Min(held, firstRow));
+        work.NextScore = work.Next == start ? first : work.Next < held ? sequence.Scores[work.Next] : float.NaN;
+        work.RepeatsFirst = start > 0 && held == start + 1;
     }
 
     private static StepStatus NeedFrom(StepReply reply, int position)

@@ -1,5 +1,3 @@
-using System.Numerics.Tensors;
-using Mesh.Contracts.Steps;
 using Mesh.Inference.Native;
 using Mesh.Inference.Sparse;
 
@@ -13,10 +11,10 @@ internal enum StepProgress
 }
 
 /// <summary>Reads a decoded batch into the replies: exact scores, sparse distributions, the continuation.</summary>
-internal sealed class StepAnswer(DecodeContext context, int vocabulary)
+internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHandle model, DraftModel? draftModel)
 {
     private readonly TopTokens _top = new();
-    private readonly SparseDistribution _drafted = new();
+    private readonly DraftChoice _choice = new();
 
     public StepProgress Collect(StepWork work, BatchBuffer batch)
     {
@@ -24,7 +22,8 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary)
         for (var i = 0; i < work.BatchCount; i++)
         {
             var position = work.Next++;
-            sequence.Append(position < work.End ? request.Tokens[position - request.Position] : work.Continued);
+            sequence.Append(position < work.End ? request.Tokens[position - request.Position] : work.Continued, work.NextScore);
+            work.NextScore = float.NaN;
             if (!batch.HasOutput(work.BatchStart + i))
                 continue;
             var row = context.Logits(work.BatchStart + i, vocabulary);
@@ -37,54 +36,55 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary)
             var logSumExp = RowReduction.LogSumExp(row, out var max);
             if (!float.IsFinite(logSumExp))
                 return StepProgress.BadRow;
-            if (position + 1 < work.End && position + 1 >= work.End - request.Scores)
-                reply.AddScore(MathF.Min(0f, row[request.Tokens[position + 1 - request.Position]] - logSumExp));
+            if (position + 1 < work.End)
+            {
+                work.NextScore = MathF.Min(0f, row[request.Tokens[position + 1 - request.Position]] - logSumExp);
+                if (position + 1 >= work.FirstScore)
+                    reply.AddScore(work.NextScore);
+            }
             if (position < work.End - 1 - request.Drafts)
                 continue;
             var distribution = reply.AddDistribution();
-            var best = _top.Extract(row, max, logSumExp, distribution);
+            _top.Extract(row, max, logSumExp, distribution);
             if (position < work.End - 1)
                 continue;
             sequence.KeepRow(row, position, logSumExp);
-            work.Continuing = request.Continuation;
-            if (work.Continuing > 0)
-                Continue(work, request.DraftTemperature > 0f ? Draw(request, distribution, position + 1) : best);
+            BeginContinuation(work);
         }
         return work.Next >= work.End && work.Continuing == 0 ? StepProgress.Done : StepProgress.More;
     }
 
+    /// <summary>Once the reply has all its distributions.</summary>
+    public void BeginContinuation(StepWork work)
+    {
+        if (work.Request.Continuation == 0)
+            return;
+        if (draftModel is not null)
+        {
+            draftModel.Continue(work);
+            return;
+        }
+        work.Continuing = work.Request.Continuation;
+        work.Sequence!.BeginAhead();
+        Continue(work, DraftChoice.Of(work.Request, work.Reply.Distributions[^1], work.End));
+    }
+
     private bool Continue(StepWork work, ReadOnlySpan<float> row, int position)
     {
-        if (work.Request.DraftTemperature > 0f)
-        {
-            var logSumExp = RowReduction.LogSumExp(row, out var max);
-            if (!float.IsFinite(logSumExp))
-                return false;
-            _drafted.Clear();
-            _top.Extract(row, max, logSumExp, _drafted);
-            Continue(work, Draw(work.Request, _drafted, position));
-            return true;
-        }
-        var best = TensorPrimitives.IndexOfMax(row);
-        if (!float.IsFinite(row[best]))
+        if (_choice.Of(work.Request, row, position, work.Sequence!.AddAhead()) is not { } token)
             return false;
-        Continue(work, best);
+        Continue(work, token);
         return true;
     }
 
-    private static int Draw(StepRequest request, SparseDistribution distribution, int position)
+    /// <summary>The last token of a continuation is answered but not decoded; nor is one that would leave the sequence's room. It ends before an end token.</summary>
+    private void Continue(StepWork work, int token)
     {
-        var race = new TokenRace(request.DraftKey, position);
-        var logs = distribution.LogProbabilities;
-        var best = TensorPrimitives.Max(logs);
-        for (var i = 0; i < logs.Length; i++)
-            race.Enter(distribution.Ids[i], Math.Exp((logs[i] - best) / request.DraftTemperature));
-        return race.Winner;
-    }
-
-    /// <summary>The last token of a continuation is answered but not decoded; nor is one that would leave the sequence's room.</summary>
-    private static void Continue(StepWork work, int token)
-    {
+        if (Vocabulary.llama_vocab_is_eog(model.Vocabulary, token) != 0)
+        {
+            work.Continuing = 0;
+            return;
+        }
         work.Reply.AddContinuation(token);
         work.Continued = token;
         work.Continuing = work.Sequence!.IsFull ? 0 : work.Continuing - 1;

@@ -33,6 +33,15 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
     /// <summary>Next position to decode, first whose row is wanted, and the position behind the last token.</summary>
     public int Next, FirstRow, End;
 
+    /// <summary>The first position whose score the reply still lacks.</summary>
+    public int FirstScore;
+
+    /// <summary>The score of the token at <see cref="Next"/>; NaN where it is not known.</summary>
+    public float NextScore;
+
+    /// <summary>Its first token was decoded before, and is sent again for its logits.</summary>
+    public bool RepeatsFirst;
+
     /// <summary>Tokens of the continuation still to add, and the newest of them.</summary>
     public int Continuing, Continued;
 

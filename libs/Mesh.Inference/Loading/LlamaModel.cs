@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Mesh.Inference;
 
 /// <summary>
-/// A model's weights in memory, of which a process has one copy for each file, and what takes time to find out about them: the first expert opened on it measures how fast it runs, those after it
+/// A model's weights in memory, of which a process has one copy for each file, and what takes time to find out about them: the first expert opened on it shows that it runs, those after it
 /// take milliseconds. Without an open expert it holds no K/V cache, and weights that are mapped from the file are shared with every process that maps it too.
 /// Dispose it after the experts that were opened on it.
 /// </summary>
@@ -28,6 +28,7 @@ public sealed class LlamaModel : IDisposable
             TokenizerFingerprint = Tokenizer.TokenizerFingerprint.Compute(plan.File);
             OrdinaryTokens = Tokenizer.TokenizerFingerprint.OfOrdinaryTokens(plan.File);
             PromptFormat = Tokenizer.TokenizerFingerprint.OfPrompts(plan.File, TokenizerFingerprint, spec.ChatTemplate);
+            Draft = LoadDraft(logger, progress);
         }
         catch
         {
@@ -53,6 +54,9 @@ public sealed class LlamaModel : IDisposable
 
     internal string? PromptFormat { get; }
 
+    /// <summary>See <see cref="ExpertSpec.DraftModelPath"/>.</summary>
+    internal LlamaModel? Draft { get; }
+
     /// <summary>Null until an expert has been opened.</summary>
     internal Speed? Speed { get; set; }
 
@@ -71,8 +75,10 @@ public sealed class LlamaModel : IDisposable
 
     public void Dispose()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) == 0)
-            _weights.Dispose();
+        if (Interlocked.Exchange(ref _disposed, 1) != 0)
+            return;
+        Draft?.Dispose();
+        _weights.Dispose();
     }
 
     internal static LlamaModel Load(ExpertSpec spec, InferenceOptions options, ILogger logger, IProgress<float>? progress, CancellationToken cancellationToken)
@@ -95,4 +101,22 @@ public sealed class LlamaModel : IDisposable
 
     internal static Task<T> OnThreadOfItsOwn<T>(Func<T> work, CancellationToken cancellationToken) =>
         Task.Factory.StartNew(work, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    /// <exception cref="ModelLoadException">It cannot draft for this model; the message says why.</exception>
+    private LlamaModel? LoadDraft(ILogger logger, Func<float, bool> progress)
+    {
+        if (Spec.DraftModelPath is not { } path)
+            return null;
+        var spec = Spec with { ModelPath = path, DraftModelPath = null, Adapters = [], ChatTemplate = null, ContextLength = Plan.ContextLength };
+        var options = Options with { Threads = Plan.Lanes > 1 ? 1 : Options.Threads, Neighbours = int.MaxValue };
+        var plan = ModelPlan.Make(spec, options);
+        var fault = Tokenizer.TokenizerFingerprint.OfOrdinaryTokens(plan.File) != OrdinaryTokens ? "it has other tokens; name a model of the same family"
+            : plan.File.Length >= Bytes ? "it is no smaller than the model"
+            : plan.Embeddings.IsEncoder || Plan.Embeddings.IsEncoder ? "an encoder writes no text"
+            : plan.StateBytes > 0 || Plan.StateBytes > 0 ? "a model with recurrent layers cannot take back a draft"
+            : null;
+        return fault is null
+            ? new(spec, plan, options, logger, _ => progress(1))
+            : throw new ModelLoadException($"'{Path.GetFileName(path)}' cannot be the draft model of '{Path.GetFileName(Spec.ModelPath)}': {fault}.");
+    }
 }

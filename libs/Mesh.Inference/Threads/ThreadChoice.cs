@@ -11,8 +11,13 @@ internal sealed class ThreadChoice(int most, bool isFixed, CoreTable.Place place
     /// <summary>A few tokens and a prompt are different work: what is best for one need not be for the other.</summary>
     private const int FewTokens = 4;
 
+    /// <summary>A decode whose process got less than this share of its threads' time was kept from the cores.</summary>
+    private const double FairShare = 0.8;
+
     private readonly ThreadTrial _few = new(), _many = new();
     private float _others;
+    private int _threads;
+    private TimeSpan _usedBefore;
 
     /// <summary>A decode begins.</summary>
     /// <returns>Its threads, and how long it may take with them; zero is no limit.</returns>
@@ -26,6 +31,7 @@ internal sealed class ThreadChoice(int most, bool isFixed, CoreTable.Place place
         _others = others >= _others ? others : (others + _others) / 2;
         var trial = TrialOf(tokens);
         var threads = trial.Choose(Math.Max(1, most / (1 + (int)MathF.Round(_others))), tokens);
+        (_threads, _usedBefore) = (threads, Environment.CpuUsage.TotalTime);
         return (threads, threads > 1 ? trial.LimitOf(tokens) : TimeSpan.Zero);
     }
 
@@ -38,7 +44,7 @@ internal sealed class ThreadChoice(int most, bool isFixed, CoreTable.Place place
         if (isLate)
             TrialOf(tokens).Fail();
         else
-            TrialOf(tokens).Learn(tokens, took.TotalSeconds);
+            TrialOf(tokens).Learn(tokens, took.TotalSeconds, wasCrowded: Environment.CpuUsage.TotalTime - _usedBefore < took * _threads * FairShare);
     }
 
     private ThreadTrial TrialOf(int tokens) => tokens < FewTokens ? _few : _many;

@@ -4,6 +4,7 @@ namespace Mesh.Inference.Threads;
 
 /// <summary>
 /// Tries now and then whether half or twice the threads do better, and keeps what does. With all of them a decode is slower where another program wants a core, or where two threads share one.
+/// One thread is tried in place of two only while they are kept from their cores: else it is never faster, and the trial is time lost.
 /// </summary>
 internal sealed class ThreadTrial
 {
@@ -18,11 +19,11 @@ internal sealed class ThreadTrial
     private const int LongestPause = 512; // decodes
     private static readonly TimeSpan LeastPatience = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Seconds of a decode by class: with the threads of now, 0 where unknown, and with any.</summary>
+    /// <summary>Seconds of a decode by class, as of the class's smallest batch: with the threads of now, 0 where unknown. And the last one's own, with any.</summary>
     private readonly double[] _means = new double[Classes], _last = new double[Classes];
 
     private int _share, _level, _tried, _left, _slow, _single, _pause = Decodes;
-    private double _budget = Often, _spent, _ratio;
+    private double _budget = Often, _spent, _ratio, _crowded;
     private bool _more;
 
     /// <param name="share">The most threads that are due.</param>
@@ -57,11 +58,15 @@ internal sealed class ThreadTrial
         _pause = Math.Min(2 * _pause, LongestPause);
     }
 
-    public void Learn(int tokens, double seconds)
+    /// <param name="wasCrowded">Its threads did not have their cores all the time.</param>
+    public void Learn(int tokens, double seconds, bool wasCrowded = true)
     {
         var known = ClassOf(tokens);
         _last[known] = seconds;
         _spent += seconds;
+        _crowded += ((wasCrowded ? 1 : 0) - _crowded) * 2 * Weight;
+        if (known > 1)
+            seconds *= (double)(1 << known) / tokens;
         if (_single > 0)
         {
             _single--;
@@ -83,7 +88,7 @@ internal sealed class ThreadTrial
     private void Begin()
     {
         _spent = 0;
-        var (canMore, canLess) = (_level > 0, _share >> _level > 1);
+        var (canMore, canLess) = (_level > 0, _share >> _level > (_crowded > 0.5 ? 1 : 3));
         _tried = canMore && (_more || !canLess) ? _level - 1 : _level + 1;
         (_left, _ratio) = (canMore || canLess ? Decodes : 0, 0);
     }

@@ -37,7 +37,7 @@ public sealed class PriorSimulation
         _changing = ExpertId.Parse(scenario.Change switch { ExpertChange.Improves => $"e{Experts - 1}", ExpertChange.Joins => $"e{Experts}", _ => "e0" });
         var model = scenario.Gate == GateKind.Learned
             ? _domains.Train([.. _pool.Peers.Select(p => p.Id.Value)], [.. Enumerable.Range(0, Experts).Select(i => scenario.Domains == 2 ? i / 4 : i % 4)], new(seed)) : null;
-        var options = new EnsembleOptions { K = K, Gate = scenario.Gate, RefreshInterval = mechanism.Refresh };
+        var options = new EnsembleOptions { K = K, Gate = scenario.Gate, RefreshInterval = mechanism.Refresh, Speculation = 0 };
         var priors = mechanism.Create is { } create ? new[] { create(_time, seed) } : [];
         _loop = new(
             _pool, options, _time, NullLogger<EnsembleTokenLoop>.Instance, mechanism.AtStart ? priors : null, model, mechanism.AtStart ? null : priors);

@@ -10,6 +10,9 @@ namespace Mesh.Workflows.Watching;
 internal sealed partial class WorkflowRestarts(
     DaprWorkflowClient workflows, MeshWorkflowOptions options, TimeProvider time, ILogger<WorkflowRestarts> logger, IRequiredWorkflows? required = null)
 {
+    /// <summary>While nothing must run it asks this many times more rarely. Whoever needs a workflow starts it; this only finds those that were lost.</summary>
+    private const int IdlePeriods = 5;
+
     /// <summary>For one workflow: daprd 1.16 has calls that never return, and there are others to look after.</summary>
     private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(40);
 
@@ -25,7 +28,11 @@ internal sealed partial class WorkflowRestarts(
             return;
         using var timer = new PeriodicTimer(options.RestartPeriod, time);
         do
+        {
             await LookAsync(required, cancellationToken);
+            if (options.RestartPeriod * (_standings.Count + _failing.Count == 0 ? IdlePeriods : 1) is var period && period != timer.Period)
+                timer.Period = period;
+        }
         while (await timer.WaitForNextTickAsync(cancellationToken));
     }
 

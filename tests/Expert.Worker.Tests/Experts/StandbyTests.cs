@@ -1,7 +1,9 @@
 using Mesh.Testing;
 using Expert.Worker.Experts;
+using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Expert.Worker.Tests.Experts;
@@ -54,6 +56,23 @@ public sealed class StandbyTests
         await loader.PrepareAsync(spec, 1 << 30, default);
         File.SetLastWriteTimeUtc(path, DateTime.UtcNow.AddMinutes(1));
         Assert.False(loader.IsPrepared(spec));
+    }
+
+    [Fact]
+    public async Task Only_so_many_bytes_are_kept_on_standby()
+    {
+        // The large one comes first, so it has been passed over when the small one is ready.
+        using var folder = new TemporaryFolder();
+        var (large, small) = (Path.Combine(folder.Path, "large.gguf"), Path.Combine(folder.Path, "small.gguf"));
+        File.Copy(Unix.ModelPath, small);
+        File.WriteAllBytes(large, [.. File.ReadAllBytes(small), .. new byte[4096]]);
+        await using var worker = await WorkerApp.StartAsync(null, $"--Mesh:Models={folder.Path}", $"--Mesh:Worker:StandbyBytes={new FileInfo(small).Length}");
+        var loader = worker.Services.GetRequiredService<IExpertLoader>();
+        var specs = ModelCatalog.Read(folder.Path, folder.Path).Select(spec => worker.Services.GetRequiredService<ModelRoots>().Resolve(spec).Spec).ToArray();
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (!loader.IsPrepared(specs[1]))
+            await Task.Delay(20, limit.Token);
+        Assert.False(loader.IsPrepared(specs[0]));
     }
 
     [Fact]

@@ -32,6 +32,16 @@ public sealed class ModelCatalogTests : IDisposable
     }
 
     [Fact]
+    public void A_draft_model_is_a_path_beside_the_catalogue_or_a_name_of_the_hub()
+    {
+        var path = Path.Combine(_folder, "catalogue.json");
+        File.WriteAllText(path, """{ "experts": [ { "path": "a.gguf", "draft": "small/a.gguf" }, { "path": "b.gguf", "draft": "hf:ada/tiny" } ] }""");
+        var specs = ModelCatalog.Read(path, _folder);
+        Assert.Equal([Path.Combine(_folder, "small", "a.gguf"), "hf:ada/tiny"], specs.Select(s => s.DraftModelPath));
+        Assert.Equal([_folder, Path.Combine(_folder, "small")], ModelCatalog.Roots(specs));
+    }
+
+    [Fact]
     public void A_catalogue_can_name_models_of_the_hub()
     {
         var path = Path.Combine(_folder, "catalogue.json");

@@ -12,7 +12,7 @@ namespace Mesh.Ensemble.Tests.Routing;
 public sealed class LiveRoutingTests
 {
     private const int Vocabulary = 24;
-    private static readonly EnsembleOptions Base = new() { K = 3, Gate = GateKind.Evidence, RefreshInterval = 4 };
+    private static readonly EnsembleOptions Base = new() { K = 3, Gate = GateKind.Evidence, RefreshInterval = 4, Speculation = 0 };
 
     private readonly ToyExpert[] _experts = [.. Enumerable.Range(0, 5).Select(i => new ToyExpert(ExpertId.Parse($"e{i}"), new(Vocabulary, i + 1)))];
 

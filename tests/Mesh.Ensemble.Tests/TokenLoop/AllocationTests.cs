@@ -65,7 +65,8 @@ public sealed class AllocationTests
         public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
         {
             reply.Reset(request.Session, request.Turn);
-            reply.AddDistribution().CopyFrom(_distribution);
+            for (var i = 0; i <= request.Drafts; i++)
+                reply.AddDistribution().CopyFrom(_distribution);
             for (var i = 0; i < request.Scores; i++)
                 reply.AddScore(-2);
             if (!_asynchronous)

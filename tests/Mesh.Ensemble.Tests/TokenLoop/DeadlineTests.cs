@@ -51,7 +51,7 @@ public sealed class DeadlineTests : DelayedExperts
         Add("a", Always(20));
         Add("b", Always(21));
         Add("c", step => TimeSpan.FromMilliseconds(step == 0 ? 20 : 90));
-        Run(new() { K = 2, OverSelection = 1, Gate = GateKind.Uniform });
+        Run(new() { K = 2, OverSelection = 1, Gate = GateKind.Uniform, Speculation = 0 });
         Assert.All(_events.Zip(_events.Skip(1), (x, y) => (y.At - x.At).TotalMilliseconds), gap => Assert.InRange(gap, 20, 22));
     }
 

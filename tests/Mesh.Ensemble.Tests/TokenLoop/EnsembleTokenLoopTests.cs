@@ -175,7 +175,7 @@ public sealed class EnsembleTokenLoopTests
     {
         var request = new GenerationRequest { Prompt = new[] { 7, 8 }, EndTokens = NoEnd, MaxTokens = 200, Trace = true, Sampling = new() { Temperature = 0 } };
         ToyExpert[] plain = [Expert("a", 1), Expert("b", 2)], fast = [Expert("a", 1), Expert("b", 2)];
-        var first = await Run(Loop(SimulatedPool.Of(plain)), request);
+        var first = await Run(Loop(SimulatedPool.Of(plain), new() { Speculation = 0 }), request);
         var second = await Run(Loop(SimulatedPool.Of(fast), new() { Speculation = 6 }), request);
         Assert.Equal(first.Select(e => e.Token), second.Select(e => e.Token));
         Assert.Contains(second, e => e.Trace!.Mode == "speculative");

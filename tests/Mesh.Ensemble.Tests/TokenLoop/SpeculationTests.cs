@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Simulation.Experts;
@@ -85,6 +86,36 @@ public sealed class SpeculationTests
         Assert.Equal(texts[0], texts[1]);
         Assert.Equal(texts[0], texts[2]);
         Assert.True(steps[0] > steps[1] && (temperature == 0 || steps[1] > steps[2]), string.Join(", ", steps));
+    }
+
+    [Theory, InlineData(true, 16), InlineData(true, 3), InlineData(false, 16)]
+    public async Task Drafts_change_no_token_where_only_some_experts_vote_whether_they_are_trusted_or_not(bool isOwn, int refresh)
+    {
+        var (texts, steps) = (new List<string>(), new List<int>());
+        foreach (var speculation in new[] { 0, new EnsembleOptions().Speculation })
+        {
+            ToyExpert[] experts = [.. Enumerable.Range(1, 5).Select(n => new ToyExpert(ExpertId.Parse($"e{n}"), new(Vocabulary, n)))];
+            var pool = new SimulatedPool(experts.Select(e => new ExpertPeer(e.Card, e) { Standing = new() { IsOwn = isOwn } }));
+            var loop = new EnsembleTokenLoop(pool, Options with { K = 2, RefreshInterval = refresh, Speculation = speculation }, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
+            var text = new List<int>();
+            for (var seed = 0; seed < 20; seed++)
+                await foreach (var e in loop.RunAsync(new() { Prompt = Prompt, EndTokens = new HashSet<int>(), MaxTokens = 100, Sampling = new() { Seed = seed } }))
+                    text.Add(e.Token);
+            texts.Add(string.Join(' ', text));
+            steps.Add(experts.Sum(e => e.Steps));
+        }
+        Assert.Equal(texts[0], texts[1]);
+        Assert.True(steps[1] < steps[0] || refresh < 4, string.Join(", ", steps));
+    }
+
+    [Fact]
+    public async Task A_recurrent_expert_gets_no_drafts()
+    {
+        var expert = Experts()[0];
+        var pool = new SimulatedPool(new ExpertPeer(expert.Card with { IsRecurrent = true }, expert));
+        var loop = new EnsembleTokenLoop(pool, Options, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
+        Assert.Equal(50, await loop.RunAsync(new() { Prompt = Prompt, EndTokens = new HashSet<int>(), MaxTokens = 50, Sampling = new() { Temperature = 0 } }).CountAsync());
+        Assert.Equal(50, expert.Steps);
     }
 
     [Fact]

@@ -108,7 +108,9 @@ public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture
 
         Sequence Begin(SessionId session, int[] prompt)
         {
-            var sequence = table.Allocate(session, prompt, prompt.Length - 1)!;
+            var request = new StepRequest { Session = session };
+            request.Append(prompt);
+            var sequence = table.Allocate(request)!;
             if (sequence.Length > 0)
                 return sequence;
             batch.Clear();

@@ -130,18 +130,21 @@ public abstract class StepContract(ArithmeticFixture fixture)
     {
         const float Temperature = 0.8f;
         var session = new Session(_expert);
-        var drafted = (await session.StepAsync(0, Text, continuation: 6, draws: (Temperature, 99))).Continuation.ToArray();
-        Assert.Equal(6, drafted.Length);
+        // A continuation ends before an end token, so not every noise gives a whole one.
+        var key = 99UL;
+        while ((await session.StepAsync(0, Text, continuation: 6, draws: (Temperature, key))).ContinuationCount < 6)
+            Assert.True(++key < 200, "No noise gives six tokens.");
+        var drafted = session.Reply.Continuation.ToArray();
         var plain = new Session(_expert);
         for (var i = 0; i < drafted.Length; i++)
         {
             var reply = await plain.StepAsync(i == 0 ? 0 : Text.Length + i - 1, i == 0 ? Text : [drafted[i - 1]]);
-            var race = new TokenRace(99, Text.Length + i);
+            var race = new TokenRace(key, Text.Length + i);
             for (var n = 0; n < reply.Distributions[0].Count; n++)
                 race.Enter(reply.Distributions[0].Ids[n], Math.Exp(reply.Distributions[0].LogProbabilities[n] / Temperature));
             Assert.Equal(race.Winner, drafted[i]);
         }
-        Assert.NotEqual(drafted, (await new Session(_expert).StepAsync(0, Text, continuation: 6, draws: (Temperature, 100))).Continuation.ToArray());
+        Assert.NotEqual(drafted, (await new Session(_expert).StepAsync(0, Text, continuation: 6, draws: (Temperature, key + 1))).Continuation.ToArray());
         Assert.Equal(_bare.Greedy(Text, 6), (await new Session(_expert).StepAsync(0, Text, continuation: 6, draws: (0.001f, 99))).Continuation.ToArray());
     }
 

@@ -21,6 +21,16 @@ public sealed class ThreadTrialTests
     }
 
     [Fact]
+    public void One_thread_is_not_tried_while_two_have_their_cores()
+    {
+        for (var n = 0; n < 2000; n++)
+        {
+            Assert.Equal(2, _trial.Choose(2, 1));
+            _trial.Learn(1, 0.01, wasCrowded: false);
+        }
+    }
+
+    [Fact]
     public void Trials_of_long_prompts_are_rare()
     {
         var (long1, total) = (0, 0);

@@ -28,8 +28,8 @@ public sealed class PlantedFaultTests
     {
         var scenario = Scenario.Find(name)!;
         scenario = scenario with { Plan = scenario.Plan with { Planted = planted } };
-        var failed = Enumerable.Range(0, 500).Select(seed => MeshRun.Of(scenario, seed)).First(run => run.Fault is not null);
-        Assert.True(failed.Fault!.Contains(fault, StringComparison.Ordinal), failed.Fault);
+        // One planted fault can break several rules, and a run ends at the first.
+        var failed = Enumerable.Range(0, 500).Select(seed => MeshRun.Of(scenario, seed)).First(run => run.Fault?.Contains(fault, StringComparison.Ordinal) is true);
         Assert.StartsWith($"Scenario {name}, seed {failed.Seed},", failed.Fault);
         Assert.Equal(failed.Fault, MeshRun.Of(scenario, failed.Seed).Fault);
     }

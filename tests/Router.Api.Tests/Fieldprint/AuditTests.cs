@@ -28,6 +28,8 @@ public sealed class AuditTests
     {
         using var folder = new TemporaryFolder();
         var copy = Path.Combine(folder.Path, "code.gguf");
+        // An expert that answers alone is asked for no scores.
+        string[] others = lie == "certain scores" ? [$"--Mesh:Models={Checkout.Model("code")};{Checkout.Model("unix")}"] : [];
         await using var mesh = await AuditedMesh.StartAsync(lie switch
         {
             "another model" => new FalseLoader(Checkout.Model("generalist")),
@@ -37,7 +39,7 @@ public sealed class AuditTests
             "another temperature" => new FalseLoader(lie: reply => Change(reply, (log, _) => log * 0.8f)),
             "a pushed token" => new FalseLoader(lie: reply => Change(reply, (log, isBest) => isBest ? log - 1 : log)),
             _ => new FalseLoader(lie: Claim),
-        });
+        }, null, others);
         await mesh.AskAsync(1);
         var audits = await mesh.AuditsAsync(sessions: 1);
         Assert.Equal("breach", audits.GetProperty("verdict").GetString());

@@ -11,23 +11,32 @@ public sealed class RealModelTests
     private const int AnswerTokens = 16;
     private const string Question = "Define river, and then tell me at some length what the word has meant to those who lived beside one.";
 
-    /// <summary>The evidence gate asks for the scores of the newest tokens of a prompt, which are decoded for that though they are in the cache.</summary>
-    [Theory, InlineData(GateKind.Uniform), InlineData(GateKind.Evidence)]
-    public async Task The_second_turn_of_a_chat_decodes_only_what_is_new(GateKind gate)
+    /// <summary>The evidence gate asks for the scores of the newest tokens of a prompt. They come from the cache, and one expert alone is asked for none.</summary>
+    [Theory, InlineData(GateKind.Uniform, 3), InlineData(GateKind.Evidence, 3), InlineData(GateKind.Evidence, 1)]
+    public async Task The_second_turn_of_a_chat_decodes_only_what_is_new(GateKind gate, int experts)
     {
-        // All vote on every token, so that each has decoded the whole first turn.
-        await using var router = await RouterHost.StartRealAsync(Models, new InferenceOptions(), new EnsembleOptions { K = 3, Gate = gate });
-        var scored = gate == GateKind.Uniform ? 0 : new EvidenceGate(new EnsembleOptions().EvidenceDecay, new EnsembleOptions().EvidenceWeight).Memory;
+        // All vote on every token, so that each has decoded the whole first turn. The small cache is one that sessions share, as with larger models.
+        await using var router = await RouterHost.StartRealAsync(
+            Models[..experts], new InferenceOptions { CacheBytes = 16 << 20, Threads = 1 }, new EnsembleOptions { K = 3, Gate = gate, Speculation = 0 });
         var first = string.Concat(Enumerable.Repeat(Question + " ", 8));
         var answer = await AskAsync(router, User(first));
         (string, string)[] chat = [User(first), ("assistant", answer), User("And what is a lake?")];
         var (firstTokens, nextTokens) = (await TokenizeAsync(router, User(first)), await TokenizeAsync(router, chat));
         var known = firstTokens.AsSpan().CommonPrefixLength(nextTokens);
-        Assert.True(known > 2 * scored, "The first turn is too short to tell.");
+        Assert.True(known > 2 * new EvidenceGate(new EnsembleOptions().EvidenceDecay, new EnsembleOptions().EvidenceWeight).Memory, "The first turn is too short to tell.");
         var before = Decoded(router);
         await AskAsync(router, chat);
         foreach (var (expert, decoded) in Decoded(router))
-            Assert.InRange(decoded - before[expert], 1, nextTokens.Length - known + scored + AnswerTokens);
+            Assert.InRange(decoded - before[expert], 1, nextTokens.Length - known + AnswerTokens);
+    }
+
+    /// <summary>Also the log-probabilities are the same to the last digit, so no score was lost behind a rejected draft.</summary>
+    [Theory, InlineData(1, 1), InlineData(3, 3), InlineData(3, 2)]
+    public async Task Speculation_changes_no_token(int experts, int k)
+    {
+        await using var router = await RouterHost.StartRealAsync(Models[^experts..], new InferenceOptions(), new EnsembleOptions { K = k, MinimumDeadline = TimeSpan.FromMinutes(5) });
+        for (var seed = 0; seed < 8; seed++)
+            Assert.Equal(await TokensAsync(router, $"{Question} {Question}", seed, new { speculation = 0 }), await TokensAsync(router, $"{Question} {Question}", seed));
     }
 
     [Theory, InlineData("17 + 25 = "), InlineData("17 + 25 =")]
@@ -82,11 +91,11 @@ public sealed class RealModelTests
     private static async Task<int[]> TokenizeAsync(RouterHost router, params (string, string)[] turns) =>
         [.. (await router.AskAsync("/v1/tokenize", new { messages = Messages(turns) })).GetProperty("tokens").EnumerateArray().Select(t => t.GetInt32())];
 
-    private static async Task<string> TokensAsync(RouterHost router, string question, int seed)
+    private static async Task<string> TokensAsync(RouterHost router, string question, int seed, object? mesh = null)
     {
         var answer = await router.AskAsync("/v1/chat/completions", new
         {
-            model = "mesh", temperature = 1, seed, max_tokens = 40, logprobs = true, messages = Messages(User(question)),
+            model = "mesh", temperature = 1, seed, max_tokens = 40, logprobs = true, mesh, messages = Messages(User(question)),
         });
         return string.Join(' ', answer.GetProperty("choices")[0].GetProperty("logprobs").GetProperty("content").EnumerateArray()
             .Select(t => t.GetProperty("token").GetString() + t.GetProperty("logprob").GetRawText()));

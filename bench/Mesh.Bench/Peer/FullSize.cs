@@ -1,0 +1,27 @@
+using Mesh.Bench.Running;
+
+namespace Mesh.Bench.Peer;
+
+/// <summary>Models of a real size with random weights, made by ../shared/families/full-size and kept in artifacts/.</summary>
+internal static class FullSize
+{
+    public static string Folder { get; } = Path.Combine(Models.Root, "artifacts", "models");
+
+    /// <param name="shape">Such as llama-1b.</param>
+    /// <exception cref="BenchException">The script is missing or fails.</exception>
+    public static async Task<string> MakeAsync(string shape)
+    {
+        var model = Path.Combine(Folder, shape + ".gguf");
+        if (File.Exists(model))
+            return model;
+        Progress.Say($"making {shape}");
+        Directory.CreateDirectory(Folder);
+        using var process = Server.Start([Arguments.File(Path.Combine(Models.Shared, "families", "full-size")), shape, model + ".new"], []);
+        var errors = await process.StandardError.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        if (process.ExitCode != 0)
+            throw new BenchException($"full-size made no {shape}: {errors.Split('\n').LastOrDefault(line => line.Length > 0)}");
+        File.Move(model + ".new", model);
+        return model;
+    }
+}

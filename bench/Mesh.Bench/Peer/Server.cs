@@ -1,0 +1,141 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Globalization;
+using System.Net;
+using System.Net.Http.Json;
+using System.Net.Sockets;
+using System.Text.Json;
+using Mesh.Bench.Running;
+
+namespace Mesh.Bench.Peer;
+
+/// <summary>An OpenAI-compatible server as a user starts it, with all the processes that it brings. It must be alone on the machine.</summary>
+internal sealed class Server : IAsyncDisposable
+{
+    private const string Mark = "MESH_BENCH_RUN";
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15), PollInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("mesh-bench-");
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly HttpClient _client;
+    private readonly Process _process;
+
+    /// <param name="command">Of the port to listen on.</param>
+    /// <param name="models">For the mesh's <c>Mesh__Models</c>.</param>
+    /// <exception cref="BenchException">There is no such program.</exception>
+    public Server(Func<int, string[]> command, string models)
+    {
+        var port = FreePort();
+        _client = new() { BaseAddress = new($"http://127.0.0.1:{port}"), Timeout = Limit };
+        _process = Start(command(port), new()
+        {
+            [Mark] = _data.FullName,
+            ["Mesh__Data"] = Path.Combine(_data.FullName, "mesh"),
+            ["Mesh__Port"] = $"{port}",
+            ["Mesh__Models"] = models,
+            ["Mesh__Sidecar"] = "embedded",
+        });
+        _process.BeginOutputReadLine();
+        _process.BeginErrorReadLine();
+    }
+
+    /// <summary>Seconds from its start to its first token.</summary>
+    /// <exception cref="BenchException">It ends, or does not answer.</exception>
+    public async Task<double> FirstAnswerAsync()
+    {
+        while (true)
+        {
+            try
+            {
+                await AskAsync("Hi", 1);
+                return _clock.Elapsed.TotalSeconds;
+            }
+            catch (HttpRequestException fault)
+            {
+                if (_process.HasExited || _clock.Elapsed > Limit)
+                    throw new BenchException($"'{_process.StartInfo.FileName} {string.Join(' ', _process.StartInfo.ArgumentList)}' does not answer: {fault.Message} Try it by hand.");
+                await Task.Delay(PollInterval);
+            }
+        }
+    }
+
+    /// <summary>Seconds for a greedy answer of exactly so many tokens, its prompt included.</summary>
+    public async Task<double> AskAsync(string text, int tokens, string? system = null)
+    {
+        object[] messages = [.. system is null ? [] : new[] { new { role = "system", content = system } }, new { role = "user", content = text }];
+        var clock = Stopwatch.StartNew();
+        using var response = await _client.PostAsJsonAsync("/v1/chat/completions", new { temperature = 0, max_tokens = tokens, ignore_eos = true, messages });
+        var answer = await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
+        var made = answer.GetProperty("usage").GetProperty("completion_tokens").GetInt32();
+        return made == tokens ? clock.Elapsed.TotalSeconds : throw new BenchException($"{_client.BaseAddress} made {made} tokens instead of {tokens}.");
+    }
+
+    /// <summary>Private megabytes (Pss_Anon) and processor seconds of all its processes. Only Linux tells; elsewhere they are NaN.</summary>
+    public (double Megabytes, double Seconds) Use()
+    {
+        var (megabytes, seconds) = OperatingSystem.IsLinux() ? (0.0, 0.0) : (double.NaN, double.NaN);
+        foreach (var pid in Processes())
+            try
+            {
+                using var process = Process.GetProcessById(pid);
+                var line = File.ReadLines($"/proc/{pid}/smaps_rollup").First(l => l.StartsWith("Pss_Anon:", StringComparison.Ordinal));
+                megabytes += double.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) / 1024;
+                seconds += process.TotalProcessorTime.TotalSeconds;
+            }
+            catch (Exception fault) when (fault is IOException or ArgumentException or InvalidOperationException)
+            {
+                // It ended meanwhile.
+            }
+        return (megabytes, seconds);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _client.Dispose();
+        _process.Kill(entireProcessTree: true);
+        await _process.WaitForExitAsync();
+        _process.Dispose();
+        // What AppHost started ends a moment after it.
+        for (var clock = Stopwatch.StartNew(); Processes().Any() && clock.Elapsed < TimeSpan.FromMinutes(1);)
+            await Task.Delay(PollInterval);
+        _data.Delete(recursive: true);
+    }
+
+    /// <exception cref="BenchException">There is no such program.</exception>
+    public static Process Start(string[] command, Dictionary<string, string> variables)
+    {
+        var start = new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = Models.Root, RedirectStandardError = true, RedirectStandardOutput = true };
+        foreach (var (name, value) in variables)
+            start.Environment[name] = value;
+        try
+        {
+            return Process.Start(start)!;
+        }
+        catch (Win32Exception fault)
+        {
+            throw new BenchException($"'{command[0]}' cannot be started: {fault.Message} For llama-server, install llama.cpp or set {PeerBench.Variable} to the command that starts it.");
+        }
+    }
+
+    private IEnumerable<int> Processes() => !OperatingSystem.IsLinux() ? [] : Directory.EnumerateDirectories("/proc")
+        .Select(folder => int.TryParse(Path.GetFileName(folder), out var pid) ? pid : 0).Where(pid => pid > 0 && IsMarked(pid));
+
+    private bool IsMarked(int pid)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/{pid}/environ").Contains($"{Mark}={_data.FullName}", StringComparison.Ordinal);
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    private static int FreePort()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        return ((IPEndPoint)listener.LocalEndpoint).Port;
+    }
+}

@@ -1,0 +1,68 @@
+using System.Diagnostics;
+using Mesh.Bench.Running;
+
+namespace Mesh.Bench.Peer;
+
+/// <summary>What one user sees of a server, from its start until it is idle again. Each figure goes to its row.</summary>
+/// <param name="modelBytes">Larger models get shorter answers.</param>
+internal sealed class UserRound(Server server, long modelBytes, Action<string, double> add)
+{
+    public const string Start = "from the start to an answer, s", Cold = "tokens/s, first answer after the start", Warm = "tokens/s, warm",
+        Known = "first token behind a known system text, ms", Rewrite = "tokens/s, rewriting a given text", Code = "tokens/s, asked to rewrite code",
+        Eight = "tokens/s, eight at once", Memory = "private memory of all processes, MB", Idle = "idle, % of a core";
+
+    private const string Text = "The old mill stands at the bend of the river, a short walk from the village. It was built of grey stone more than two hundred years ago, and for "
+        + "most of that time it ground the corn of every farm in the valley. The wheel stopped in the year of the great flood. For a long time nobody went there but children "
+        + "and swallows. Then a teacher from the town bought the ruin, mended the roof and cleared the channel. Today the wheel turns again on Sundays, and visitors can buy "
+        + "a bag of flour at the door. The money pays for the next repair, because there is always a next repair.";
+
+    private static readonly string Rules = string.Join(' ', Enumerable.Range(0, 150).Select(n => $"rule{n}"));
+    private static readonly string[] Edits = ["Correct the spelling in this text.", "Repeat this text exactly.", "Fix the commas in this text. Keep everything else as it is."];
+    private static readonly string[] Fields = ["weight", "price", "volume", "length"], Names = ["result", "amount", "value"];
+    private static readonly string Functions = string.Concat(Fields.Select(n => $"def {n}_of(items):\n    total = 0\n    for item in items:\n        total = total + item.{n}\n    return total\n\n"));
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
+
+    private readonly int _tokens = (int)Math.Clamp(4e10 / modelBytes, 12, 96);
+
+    public async Task StartAsync()
+    {
+        add(Start, await server.FirstAnswerAsync());
+        add(Cold, _tokens / await server.AskAsync("Write about the sea.", _tokens));
+    }
+
+    /// <summary>After <see cref="StartAsync"/>.</summary>
+    /// <param name="isTrained">Random weights rewrite nothing.</param>
+    public async Task UseAsync(bool isTrained)
+    {
+        await Task.Delay(Pause);
+        add(Warm, _tokens / await MedianAsync(5, n => server.AskAsync($"Write about day {n}.", _tokens)));
+        await server.AskAsync("Begin.", 1, Rules);
+        add(Known, 1000 * await MedianAsync(5, n => server.AskAsync($"Write about night {n}.", 1, Rules)));
+        if (isTrained)
+            await RewriteAsync();
+        var clock = Stopwatch.StartNew();
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(n => server.AskAsync($"Write about town {n}.", _tokens)));
+        add(Eight, 8 * _tokens / clock.Elapsed.TotalSeconds);
+
+        await Task.Delay(Pause);
+        var before = server.Use().Seconds;
+        await Task.Delay(Pause);
+        var (megabytes, seconds) = server.Use();
+        add(Memory, megabytes);
+        add(Idle, 100 * (seconds - before) / Pause.TotalSeconds);
+    }
+
+    public async Task RewriteAsync()
+    {
+        add(Rewrite, 128 / await MedianAsync(Edits.Length, n => server.AskAsync($"{Edits[n]}\n\n{Text}", 128)));
+        add(Code, 160 / await MedianAsync(Names.Length, n => server.AskAsync($"Repeat this code, with the name {Names[n]} in place of total.\n\n{Functions}", 160)));
+    }
+
+    private static async Task<double> MedianAsync(int count, Func<int, Task<double>> measure)
+    {
+        var values = new List<double>();
+        for (var n = 0; n < count; n++)
+            values.Add(await measure(n));
+        return values.Median();
+    }
+}

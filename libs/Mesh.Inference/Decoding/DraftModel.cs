@@ -1,0 +1,101 @@
+using System.Runtime.InteropServices;
+using Mesh.Contracts.Steps;
+using Mesh.Inference.Loading;
+using Mesh.Inference.Native;
+using Mesh.Inference.Threads;
+using Microsoft.Extensions.Logging;
+
+namespace Mesh.Inference.Decoding;
+
+/// <summary>
+/// A small relative of an expert's model that writes its continuations (Leviathan, Kalman and Matias, ICML 2023). It runs on the lane's own thread, between two decodes, and has
+/// a sequence for each of the lane's. Whatever goes wrong here only makes a continuation shorter.
+/// </summary>
+internal sealed class DraftModel : IDisposable
+{
+    /// <summary>Of a long prompt it reads so many tokens with each step, because the lane's other sessions wait meanwhile.</summary>
+    private const int CatchUpTokens = 128;
+
+    private readonly DecodeContext _context;
+    private readonly BatchBuffer _batch;
+    private readonly DraftChoice _choice = new();
+    private readonly SparseDistribution _listed = new();
+    private readonly List<int>[] _held;
+    private readonly List<int> _text = [];
+    private readonly int _vocabulary, _targetVocabulary, _contextLength;
+
+    /// <param name="place">The lane's: both models take turns on the same cores.</param>
+    public DraftModel(LlamaModel model, int targetVocabulary, CoreTable.Place place, ILogger logger)
+    {
+        _context = new(model.Weights, model.Spec, model.Plan, model.Options, new(), logger, place);
+        _batch = new(Math.Min(CatchUpTokens, _context.BatchTokens));
+        _held = [.. Enumerable.Range(0, model.Plan.Sequences).Select(_ => new List<int>())];
+        (_vocabulary, _targetVocabulary, _contextLength) = (Vocabulary.llama_vocab_n_tokens(model.Weights.Vocabulary), targetVocabulary, model.Plan.ContextLength);
+    }
+
+    /// <summary>
+    /// Adds the continuation to a reply that has its distributions. It begins with the expert's own choice, at the first draft that the expert would not have chosen or else
+    /// behind the last. So it is of use also after a draft was rejected.
+    /// </summary>
+    public void Continue(StepWork work)
+    {
+        var (request, reply) = (work.Request, work.Reply);
+        var tokens = work.Sequence!.Tokens;
+        var (position, place) = (work.End - request.Drafts, 0);
+        var token = DraftChoice.Of(request, reply.Distributions[0], position);
+        while (place < request.Drafts && token == tokens[position])
+            token = DraftChoice.Of(request, reply.Distributions[++place], ++position);
+        reply.AddContinuation(token);
+
+        _text.Clear();
+        _text.AddRange(tokens[..position]);
+        _text.Add(token);
+        var sequence = work.Sequence.Id % _held.Length;
+        while (reply.ContinuationCount < request.Continuation && _text.Count <= _contextLength && Read(sequence)
+            && _choice.Of(request, _context.Logits(_batch.Count - 1, Math.Min(_vocabulary, _targetVocabulary)), _text.Count, _listed) is { } next)
+        {
+            reply.AddContinuation(next);
+            _text.Add(next);
+        }
+    }
+
+    public void Dispose()
+    {
+        _context.Dispose();
+        _batch.Dispose();
+    }
+
+    /// <summary>Decodes what the sequence lacks of the text. True: the logits after the text are there.</summary>
+    private bool Read(int sequence)
+    {
+        while (sequence >= _context.Sequences)
+            if (!_context.GrowSequences())
+                return false;
+        var held = _held[sequence];
+        var from = Math.Min(CollectionsMarshal.AsSpan(held).CommonPrefixLength(CollectionsMarshal.AsSpan(_text)), _text.Count - 1);
+        Cut(sequence, from);
+
+        var to = Math.Min(_text.Count, from + _batch.Capacity);
+        _batch.Clear();
+        // A padded vocabulary may be shorter than the expert's. A wrong token only makes a poor draft.
+        for (var position = from; position < to; position++)
+            _batch.Add(Math.Min(_text[position], _vocabulary - 1), position, _context.NumberOf(sequence), output: position == _text.Count - 1);
+        var result = _context.Decode(_batch, works: 1, sequence);
+        if (result == DecodeResult.Ok)
+        {
+            held.AddRange(CollectionsMarshal.AsSpan(_text)[from..to]);
+            return to == _text.Count;
+        }
+        Cut(sequence, from);
+        if (result == DecodeResult.NoRoom && !_context.Grow(_context.Cells + _batch.Count))
+            for (var other = 0; other < _context.Sequences; other++)
+                Cut(other, other == sequence ? from : 0);
+        return false;
+    }
+
+    private void Cut(int sequence, int length)
+    {
+        _context.Remove(sequence, length);
+        CollectionsMarshal.SetCount(_held[sequence], length);
+    }
+}

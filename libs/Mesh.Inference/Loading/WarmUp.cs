@@ -1,0 +1,44 @@
+using System.Diagnostics;
+using Mesh.Inference.Decoding;
+using Mesh.Inference.Native;
+
+namespace Mesh.Inference.Loading;
+
+/// <summary>Tokens per second of a prompt, and of one session that generates.</summary>
+internal readonly record struct Speed(float Prompt, float Generated);
+
+/// <summary>
+/// Decodes one token. That shows that the model runs, brings its weights into memory, and gives a first guess of its speed. The guess is low as a rule; real requests
+/// correct it.
+/// </summary>
+internal static class WarmUp
+{
+    /// <summary>A processor reads a prompt at least this many times as fast as it writes.</summary>
+    private const int PromptGain = 2;
+
+    /// <summary>Leaves the cache empty.</summary>
+    /// <exception cref="ModelLoadException">The model does not run.</exception>
+    public static Speed Run(DecodeContext context)
+    {
+        using var batch = new BatchBuffer(1);
+        batch.Add(token: 0, position: 0, sequence: 0, output: true);
+        var start = Stopwatch.GetTimestamp();
+        var result = context.DecodeOnOneThread(batch);
+        context.Remove(0, 0);
+        return result == DecodeResult.Ok ? Since(start) : throw new ModelLoadException($"The model loads but does not run: llama_decode answered {result}.");
+    }
+
+    /// <summary>Of an encoder, which only reads.</summary>
+    public static Speed Run(Embedder embedder)
+    {
+        var start = Stopwatch.GetTimestamp();
+        embedder.Embed([0]);
+        return Since(start);
+    }
+
+    private static Speed Since(long start)
+    {
+        var speed = (float)(1 / Stopwatch.GetElapsedTime(start).TotalSeconds);
+        return new(PromptGain * speed, speed);
+    }
+}

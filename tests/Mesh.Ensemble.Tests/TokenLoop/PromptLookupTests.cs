@@ -1,0 +1,48 @@
+using Mesh.Ensemble.TokenLoop;
+
+namespace Mesh.Ensemble.Tests.TokenLoop;
+
+public sealed class PromptLookupTests
+{
+    /// <summary>Of a draft token on a CPU.</summary>
+    private const double Cost = 0.55;
+
+    [Fact]
+    public void The_longest_match_wins_over_the_newest() =>
+        Assert.Equal([5, 6], new PromptLookup().Guess([1, 2, 3, 4, 5, 6, 9, 3, 4, 7, 8, 1, 2, 3, 4], [], limit: 2, cost: 0).ToArray());
+
+    [Fact]
+    public void A_match_at_the_end_repeats_itself() => Assert.Equal([1, 2, 1, 2, 1], new PromptLookup().Guess([7, 1, 2, 1, 2], [], limit: 5, cost: 0).ToArray());
+
+    [Fact]
+    public void A_copied_text_takes_far_less_than_a_round_a_token()
+    {
+        var random = new Random(1);
+        int[] text = [.. Enumerable.Range(0, 200).Select(_ => random.Next(1000))];
+        Assert.InRange(CostOf(text, text), 0, 0.65);
+    }
+
+    /// <summary>With so few different tokens there is nearly always a match, and it says nothing.</summary>
+    [Theory, InlineData(3), InlineData(8), InlineData(30)]
+    public void Text_that_cannot_be_looked_up_costs_at_most_three_percent_more(int vocabulary)
+    {
+        var random = new Random(vocabulary);
+        Assert.InRange(CostOf([0], [.. Enumerable.Range(0, 1000).Select(_ => random.Next(vocabulary))]), 0.9, 1.03);
+    }
+
+    /// <summary>Of one token of the answer, in rounds without drafts.</summary>
+    private static double CostOf(int[] prompt, int[] answer)
+    {
+        var (lookup, cost) = (new PromptLookup(), 0.0);
+        int[] text = [.. prompt, .. answer];
+        for (var count = prompt.Length; count < text.Length;)
+        {
+            var draft = lookup.Guess(text.AsSpan(0, count), [], Math.Min(16, text.Length - count - 1), Cost);
+            var drawn = draft.CommonPrefixLength(text.AsSpan(count)) + 1;
+            cost += 1 + Cost * draft.Length;
+            lookup.Learn(text.AsSpan(count, drawn));
+            count += drawn;
+        }
+        return cost / answer.Length;
+    }
+}
