@@ -138,7 +138,7 @@ internal static class MeshApplication
     {
         try
         {
-            await app.StartAsync(CancellationToken.None);
+            await app.StartAsync(CancellationToken.None).WaitAsync(stopping);
         }
         catch (DistributedApplicationException)
         {

@@ -27,7 +27,7 @@ internal sealed class StartOrder(
     public Task SubscribeAsync(IDistributedApplicationEventing eventing, DistributedApplicationExecutionContext executionContext, CancellationToken cancellationToken)
     {
         var quiet = new Lazy<Task>(WaitUntilQuietAsync);
-        eventing.Subscribe<BeforeResourceStartedEvent>((start, stop) => IsLater(start.Resource.Name) ? quiet.Value.WaitAsync(stop) : Task.CompletedTask);
+        eventing.Subscribe<BeforeResourceStartedEvent>((start, _) => IsLater(start.Resource.Name) ? quiet.Value : Task.CompletedTask);
         return Task.CompletedTask;
     }
 
@@ -46,9 +46,11 @@ internal sealed class StartOrder(
             for (var (before, used) = (TimeSpan.Zero, UsedBy(first)); used - before > Sample * QuietShare; (before, used) = (used, UsedBy(first)))
                 await Task.Delay(Sample, time, either.Token);
         }
-        catch (OperationCanceledException) when (!life.ApplicationStopping.IsCancellationRequested)
+        catch (OperationCanceledException)
         {
-            // The limit is over.
+            // AppHost ends without waiting for an interrupted start. Aspire would report a cancelled resource as one that failed, so it stays waiting until then.
+            if (life.ApplicationStopping.IsCancellationRequested)
+                await Task.Delay(Limit, time);
         }
     }
 
