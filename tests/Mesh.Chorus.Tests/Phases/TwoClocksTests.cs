@@ -101,7 +101,7 @@ public sealed class TwoClocksTests
             field.Join(toy.Expert.Value, counter);
             return new ExpertPeer(toy.Card, new Counted(over(toy, clock), counter));
         });
-        return new(new SimulatedPool(peers), new() { K = 4 }, clock, NullLogger<EnsembleTokenLoop>.Instance);
+        return new(new SimulatedPool(peers), new() { K = 4, Speculation = 0 }, clock, NullLogger<EnsembleTokenLoop>.Instance);
     }
 
     private sealed class Counted(IExpertChannel inner, CycleCounter counter) : IExpertChannel
