@@ -39,6 +39,8 @@ internal static class MeshApplication
         });
         // The end of AppHost is the end of everything it started.
         builder.Configuration["DcpPublisher:WaitForResourceCleanup"] = "true";
+        // The orchestrator runs docker or podman every 5 s, which takes 1 % of a core. The mesh starts no container, so it names one that is absent.
+        builder.Configuration["DcpPublisher:ContainerRuntime"] ??= Array.Find(["docker", "podman"], runtime => !IsInstalled(runtime));
         builder.Services.AddLogging(logging => logging
             .AddSimpleConsole(console => console.SingleLine = true)
             .AddFilter("Microsoft", LogLevel.Warning).AddFilter("Microsoft.AspNetCore.DataProtection", LogLevel.Error)
@@ -93,7 +95,7 @@ internal static class MeshApplication
         builder.Services.AddSingleton<Screen>().AddSingleton<WrongSettings>().AddHostedService<OrderlyEnd>();
         // Aspire's own starts return when the resources run: what watches them begins before.
         foreach (var watcher in new[] { typeof(Restarts), typeof(ResourceLines), typeof(Progress) })
-            builder.Services.Insert(0, ServiceDescriptor.Singleton(typeof(IHostedService), watcher));
+            builder.Services.AddSingleton(watcher).Insert(0, ServiceDescriptor.Singleton(typeof(IHostedService), services => services.GetRequiredService(watcher)));
 #pragma warning disable ASPIRECERTIFICATES001
         // On Windows the orchestrator finds certificates in the user's store alone, and on macOS it wants one that can be exported: there Aspire's own way stays.
         if (OperatingSystem.IsLinux())
@@ -132,6 +134,9 @@ internal static class MeshApplication
         screen.OnStopped();
         wrong.Throw();
     }
+
+    private static bool IsInstalled(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+        .Any(folder => File.Exists(Path.Combine(folder, OperatingSystem.IsWindows() ? program + ".exe" : program)));
 
     /// <summary>Ctrl-C also ends the programs that Aspire runs at its start. They can fail before the signal is handled here.</summary>
     private static async Task StartOrCancelAsync(DistributedApplication app, CancellationToken stopping)

@@ -13,7 +13,8 @@ namespace AppHost.Restarting;
 /// A sidecar may end by itself too: daprd gives up when placement restarts while its app is away.
 /// </summary>
 internal sealed class Restarts(
-    ResourceNotificationService notifications, ResourceCommandService commands, ResourceLoggerService logs, IHostApplicationLifetime life, TimeProvider time, DataFolder folder, WrongSettings wrong) : BackgroundService
+    ResourceNotificationService notifications, ResourceCommandService commands, ResourceLoggerService logs, IHostApplicationLifetime life, TimeProvider time,
+    DataFolder folder, WrongSettings wrong, ResourceLines lines) : BackgroundService
 {
     private static readonly TimeSpan SteadyAfter = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan NewsAfter = TimeSpan.FromSeconds(3);
@@ -106,9 +107,16 @@ internal sealed class Restarts(
         it.Crashes++;
         var how = ended.Snapshot.State?.Text == KnownResourceStates.FailedToStart ? "could not be started"
             : ended.Snapshot.ExitCode is { } code and >= 0 ? $"exited with code {code}" : "crashed or was killed"; // by a signal; which one, nobody here learns
-        logs.GetLogger(ended.ResourceId).LogWarning("[{How}; started again in {Pause:0.##} s]", how, pause.TotalSeconds);
+        Say(ended, LogLevel.Warning, FormattableString.Invariant($"{how}; started again in {pause.TotalSeconds:0.##} s"));
         await notifications.PublishUpdateAsync(ended.Resource, ended.ResourceId, s => s with { State = new(KnownResourceStates.Exited, KnownResourceStateStyles.Error) });
         _ = StartAgainAsync(ended, it, pause);
+    }
+
+    /// <summary>In the dashboard and in the terminal.</summary>
+    private void Say(ResourceEvent about, LogLevel level, string text)
+    {
+        logs.GetLogger(about.ResourceId).Log(level, default, $"[{text}]", null, static (line, _) => line);
+        lines.Say(about.Resource, $"[{text}]");
     }
 
     private async Task StartAgainAsync(ResourceEvent ended, Life it, TimeSpan pause)
@@ -126,7 +134,7 @@ internal sealed class Restarts(
                 var result = await commands.ExecuteCommandAsync(ended.ResourceId, KnownResourceCommands.StartCommand, life.ApplicationStopping);
                 if (result.Success)
                     return;
-                logs.GetLogger(ended.ResourceId).LogError("[could not be started again: {Message}]", result.Message);
+                Say(ended, LogLevel.Error, $"could not be started again: {result.Message}");
                 pause = BackOff(crash + refused - 1);
             }
         }

@@ -1,4 +1,4 @@
-using System.Text.RegularExpressions;
+using System.Collections.Concurrent;
 using Mesh.Contracts.Settings;
 using Microsoft.Extensions.Hosting;
 
@@ -8,53 +8,93 @@ namespace AppHost.Terminal;
 /// The services' own lines, each after the name of its resource, and what AppHost says of any resource. The lines of the sidecars are in the dashboard: Dapr and its etcd
 /// warn on every developer's machine.
 /// </summary>
-internal sealed partial class ResourceLines(DistributedApplicationModel model, ResourceNotificationService notifications, ResourceLoggerService logs, Screen screen, IHostApplicationLifetime life) : BackgroundService
+internal sealed class ResourceLines(
+    DistributedApplicationModel model, ResourceNotificationService notifications, IServiceProvider services, Screen screen, IHostApplicationLifetime life, TimeProvider time)
+    : BackgroundService
 {
+    /// <summary>
+    /// The files are read often for a while after a line or a change of state, and else seldom.
+    /// Windows and macOS report no change of a file that stays open, so a watcher cannot do it.
+    /// </summary>
+    private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(100), Seldom = TimeSpan.FromSeconds(1), Lively = TimeSpan.FromSeconds(5);
+
     private static readonly string[] Colours = ["36", "33", "32", "35", "34", "96", "93", "92"];
-    private static readonly string[] OfAspire = ["certificate authorit", "Successfully executed command"];
     private readonly bool _colour = !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("NO_COLOR") is null;
+    private readonly IResource[] _resources = model.Processes();
+    private readonly ConcurrentDictionary<string, IResource> _services = [];
+    private readonly OutputFiles _files = new(OutputFiles.FolderOf(services));
+    private readonly Lock _gate = new();
+    private long _newest = time.GetTimestamp();
+
+    /// <summary>Writes a line about a resource, after all that the resource has printed itself.</summary>
+    public void Say(IResource resource, string line)
+    {
+        ShowNew(discovers: true);
+        Write(resource, line);
+    }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var resources = model.Processes();
-        var width = resources.Max(r => r.Name.Length);
-        var followed = new HashSet<string>();
         try
         {
-            // Under which id Aspire keeps its lines a resource only knows when it is about to start.
-            await foreach (var update in notifications.WatchAsync(life.ApplicationStopping))
-                if (Array.IndexOf(resources, update.Resource) is >= 0 and var index && update.ResourceId != update.Resource.Name && followed.Add(update.ResourceId))
-                    _ = FollowAsync(update.Resource, update.ResourceId, Prefix(update.Resource.Name.PadRight(width), index));
+            await Task.WhenAll(WatchStatesAsync(), FollowAsync());
         }
         catch (OperationCanceledException)
         {
             // The application stops.
         }
+        lock (_gate)
+            _files.Dispose();
     }
 
-    private string Prefix(string name, int index) => _colour ? $"\e[{Colours[index % Colours.Length]}m{name} |\e[0m " : $"{name} | ";
-
-    private async Task FollowAsync(IResource resource, string id, string prefix)
+    private async Task WatchStatesAsync()
     {
-        try
+        var states = new Dictionary<string, (string?, int?)>();
+        // Under which id Aspire runs it a resource only knows when it is about to start.
+        await foreach (var update in notifications.WatchAsync(life.ApplicationStopping))
         {
-            await foreach (var batch in logs.WatchAsync(id).WithCancellation(life.ApplicationStopping))
-                foreach (var line in batch)
-                    if (Stamp().Match(line.Content) is var stamp && IsShown(resource, line.Content[stamp.Length..]))
-                        screen.Write(prefix + line.Content[stamp.Length..]);
-        }
-        catch (OperationCanceledException)
-        {
-            // The application stops.
+            // Every health check is an update too.
+            var state = (update.Snapshot.State?.Text, update.Snapshot.ProcessId());
+            if (update.Resource is not ProjectResource || states.GetValueOrDefault(update.ResourceId) == state)
+                continue;
+            states[update.ResourceId] = state;
+            _services[update.ResourceId] = update.Resource;
+            Volatile.Write(ref _newest, time.GetTimestamp());
         }
     }
 
-    /// <summary>In brackets speaks whoever runs the resource: <c>[sys]</c> the orchestrator, else AppHost.</summary>
-    private bool IsShown(IResource resource, string line) => !screen.IsStopping && (line.StartsWith('[')
-        ? !line.StartsWith("[sys]", StringComparison.Ordinal)
-        : resource is ProjectResource && !line.StartsWith(SettingException.LinePrefix, StringComparison.Ordinal) && !Array.Exists(OfAspire, text => line.Contains(text, StringComparison.Ordinal)));
+    private async Task FollowAsync()
+    {
+        while (true)
+        {
+            var isLively = time.GetElapsedTime(Volatile.Read(ref _newest)) < Lively;
+            ShowNew(discovers: isLively);
+            await Task.Delay(isLively ? Often : Seldom, time, life.ApplicationStopping);
+        }
+    }
 
-    // What Aspire puts before each line.
-    [GeneratedRegex(@"^\d{4}-\d\d-\d\dT[\d:.]+Z ")]
-    private static partial Regex Stamp();
+    private void ShowNew(bool discovers)
+    {
+        lock (_gate)
+        {
+            if (life.ApplicationStopping.IsCancellationRequested)
+                return;
+            if (discovers)
+                _files.Discover(_services.ContainsKey);
+            foreach (var (id, line) in _files.ReadNew())
+            {
+                Volatile.Write(ref _newest, time.GetTimestamp());
+                if (!line.StartsWith(SettingException.LinePrefix, StringComparison.Ordinal))
+                    Write(_services[id], line);
+            }
+        }
+    }
+
+    private void Write(IResource resource, string line)
+    {
+        if (screen.IsStopping || Array.IndexOf(_resources, resource) is not (>= 0 and var index))
+            return;
+        var name = resource.Name.PadRight(_resources.Max(r => r.Name.Length));
+        screen.Write(_colour ? $"\e[{Colours[index % Colours.Length]}m{name} |\e[0m {line}" : $"{name} | {line}");
+    }
 }

@@ -27,7 +27,8 @@ internal sealed partial class Cosigning(
 
     /// <summary>What the others get at least, once a majority has cosigned.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(100);
-    /// <summary>Nodes get their leases from memory. So the store needs the same head with newer cosignatures only now and then, and an idle mesh leaves the disk alone.</summary>
+
+    /// <summary>Nodes get their leases from memory. So the store needs the same head with newer cosignatures only now and then, and an idle mesh leaves it alone.</summary>
     private static readonly TimeSpan RenewInterval = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<string, WitnessView> _witnesses = [];
@@ -36,7 +37,7 @@ internal sealed partial class Cosigning(
     private readonly ConcurrentDictionary<string, long> _ahead = [];
     private readonly HashSet<string> _told = [];
     private bool _hasQuorum = true;
-    private long _renewed;
+    private long? _renewed;
 
     /// <summary>The newest head that a majority cosigned.</summary>
     public SignedCheckpoint? Committed { get; private set; }
@@ -99,12 +100,18 @@ internal sealed partial class Cosigning(
             LogQuorum(_hasQuorum = isQuorum, policy.Cosigned(cosigned).Count, policy.Quorum, witnesses.Count);
         if (isQuorum)
         {
-            var renews = time.GetElapsedTime(_renewed) >= RenewInterval;
-            Committed = await committed.AdvanceAsync(cosigned, policy, cancellationToken, renews);
-            _renewed = renews ? started : _renewed;
+            if (IsStored(cosigned))
+                Committed = cosigned;
+            else
+                (Committed, _renewed) = (await committed.AdvanceAsync(cosigned, policy, cancellationToken), started);
             ledger.OnCommitted(Committed.Checkpoint.Size);
         }
     }
+
+    /// <summary>Whether the store got this head lately, with the same signers.</summary>
+    private bool IsStored(SignedCheckpoint head) =>
+        _renewed is { } renewed && time.GetElapsedTime(renewed) < RenewInterval && Committed?.Checkpoint == head.Checkpoint
+        && Committed.Note.Signatures.Select(s => s.Name).ToHashSet().SetEquals(head.Note.Signatures.Select(s => s.Name));
 
     /// <summary>Says once, in the log and to whoever asks, that the store is not the one that the witnesses know.</summary>
     private void Explain(long size, IReadOnlyList<MeshNode> witnesses, WitnessPolicy policy)

@@ -11,11 +11,10 @@ public sealed class CommittedHead(ILedgerStore store, VerifierKey log)
     public async Task<SignedCheckpoint?> ReadAsync(CancellationToken stop) => Parse(await store.ReadAsync(LedgerKeys.Committed, stop));
 
     /// <summary>Keeps this head, unless a larger one is there. One of the same size takes its place: its cosignatures are newer.</summary>
-    /// <param name="renews">False: a stored head of the same tree and the same signers is not written again only for the time of its cosignatures.</param>
     /// <returns>The head that is kept.</returns>
     /// <exception cref="ArgumentException">The log did not sign it, or too few witnesses did.</exception>
     /// <exception cref="LedgerDamagedException">Another tree of that size is committed: the log is forked.</exception>
-    public async Task<SignedCheckpoint> AdvanceAsync(SignedCheckpoint head, WitnessPolicy policy, CancellationToken stop, bool renews = true)
+    public async Task<SignedCheckpoint> AdvanceAsync(SignedCheckpoint head, WitnessPolicy policy, CancellationToken stop)
     {
         if (!head.IsOf(log) || !policy.IsMet(head))
             throw new ArgumentException("A committed head is signed by its log and cosigned by a quorum.", nameof(head));
@@ -27,8 +26,6 @@ public sealed class CommittedHead(ILedgerStore store, VerifierKey log)
                 throw new LedgerDamagedException($"Two trees of {head.Checkpoint.Size} entries are cosigned: {kept.Checkpoint.Root} and {head.Checkpoint.Root}. The log is forked.");
             if (kept is not null && kept.Checkpoint.Size > head.Checkpoint.Size)
                 return kept;
-            if (!renews && kept?.Checkpoint == head.Checkpoint && SignersOf(kept).SetEquals(SignersOf(head)))
-                return head;
             var writes = new Dictionary<string, byte[]> { [LedgerKeys.Committed] = Encoding.UTF8.GetBytes(head.ToString()) };
             if (await store.CommitAsync(writes, LedgerKeys.Committed, stored?.ETag, stop))
                 return head;
@@ -49,8 +46,6 @@ public sealed class CommittedHead(ILedgerStore store, VerifierKey log)
         if (await store.ReadAsync(key, stop) is null)
             await store.CommitAsync(new Dictionary<string, byte[]> { [key] = Encoding.UTF8.GetBytes(head.ToString()) }, key, null, stop);   // another process may be first, with one as good
     }
-
-    private static HashSet<string> SignersOf(SignedCheckpoint head) => [.. head.Note.Signatures.Select(signature => signature.Name)];
 
     private static SignedCheckpoint? Parse(StoredValue? stored)
     {

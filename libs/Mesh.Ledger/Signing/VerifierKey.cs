@@ -19,8 +19,11 @@ public enum KeyKind : byte
 public sealed record VerifierKey
 {
     public const int MostNameCharacters = 128;
-    private const int HashBytes = 4;
+    private const int HashBytes = 4, MostRememberedBytes = 512;
     private readonly PublicKey _key;
+
+    /// <summary>The last valid signature. Every round of the lease checks the same checkpoint, and each cosignature several times.</summary>
+    private volatile Verified? _verified;
 
     /// <exception cref="FormatException">The name is empty, too long, or has a space, a plus sign or a control character; or these are not 32 bytes of a point.</exception>
     public VerifierKey(string name, KeyKind kind, ReadOnlySpan<byte> publicKey)
@@ -66,11 +69,22 @@ public sealed record VerifierKey
     public static bool IsName(string name) =>
         name.Length is > 0 and <= MostNameCharacters && !name.Any(c => char.IsWhiteSpace(c) || char.IsControl(c) || char.IsSurrogate(c) || c == '+');
 
-    public bool Verify(ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature) => SignatureAlgorithm.Ed25519.Verify(_key, message, signature);
+    public bool Verify(ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature)
+    {
+        if (_verified is { } known && message.SequenceEqual(known.Message) && signature.SequenceEqual(known.Signature))
+            return true;
+        if (!SignatureAlgorithm.Ed25519.Verify(_key, message, signature))
+            return false;
+        if (message.Length <= MostRememberedBytes)
+            _verified = new([.. message], [.. signature]);
+        return true;
+    }
 
     public bool Equals(VerifierKey? other) => other is not null && other.Text == Text;
 
     public override int GetHashCode() => Text.GetHashCode(StringComparison.Ordinal);
 
     public override string ToString() => Text;
+
+    private sealed record Verified(byte[] Message, byte[] Signature);
 }

@@ -21,6 +21,19 @@ public sealed class SignedNoteTests
     }
 
     [Fact]
+    public void A_valid_signature_vouches_for_no_other_message_or_signature()
+    {
+        var (key, signature) = (Ada.Verifier, Ada.Sign("yes"u8));
+        Assert.True(key.Verify("yes"u8, signature));
+        Assert.False(key.Verify("no"u8, signature));
+        signature[0] ^= 1;
+        Assert.False(key.Verify("yes"u8, signature));
+        Assert.False(key.Verify("yes"u8, signature));
+        signature[0] ^= 1;
+        Assert.True(key.Verify("yes"u8, signature));
+    }
+
+    [Fact]
     public void Two_people_sign_one_text()
     {
         var note = SignedNote.Parse(SignedNote.Sign("mesh\n", Ada).With(Ben).ToString());
