@@ -35,6 +35,8 @@ internal static class Program
         new("selfwork", "[rounds]", "users' time of a token alone and beside the mesh's own work", SelfWorkBench.Help, SelfWorkBench.RunAsync),
         new("chorus", "[part...] [model]", "what phases, windows and priors cost and bring, part by part", ChorusBench.Help, ChorusBench.RunAsync),
         new("peer", "[rounds] [model...] [--gpu]", "the mesh with one expert beside llama-server with the same model", PeerBench.Help, PeerBench.RunAsync),
+        new("speculation", "[rounds] [models...]", "the same answers with drafts and without", SpeculationBench.Help, SpeculationBench.RunAsync),
+        new("idle", "[experts...]", "processor time of a mesh that nobody asks", IdleBench.Help, IdleBench.RunAsync),
         new("ensemble", "[rounds] [model]", "four experts that answer together against what the cores can decode", EnsembleBench.Help, EnsembleBench.RunAsync),
         new("adapter", "[rounds]", "a model with a LoRA adapter against the model alone", AdapterBench.Help, AdapterBench.RunAsync),
         new("batch", "[model]", "llama_decode itself by sessions in the batch and by the context's settings", BatchBench.Help, args => Task.FromResult(BatchBench.Run(args))),

@@ -9,10 +9,11 @@ internal static class PeerBench
     public const string Variable = "MESH_PEER";
 
     public const string Help = """
-        Starts the mesh and llama-server in turns, each with its defaults and alone on the machine, and measures what a user sees: the start, the first answer, warm answers, a known
-        system text, rewriting, eight at once, memory and idle load. It also starts the mesh by plain `dotnet run`, and llama-server with its n-gram drafting. Each figure is the median
-        of the rounds, with the lowest and the highest.
-        rounds: 1 to 50, 3 unless given. model: GGUF files, or llama-1b, llama-8b, qwen-0.6b, qwen-4b for random weights of that size; SmolLM2-135M, llama-1b and llama-8b unless given.
+        Starts the mesh and llama-server in turns, each with its defaults and alone on the machine. It measures what a user sees: the start, the first answer,
+        warm answers, a known system text, rewriting, eight at once, memory and idle load. It also starts the mesh by plain `dotnet run`, and llama-server
+        with its n-gram drafting. Each figure is the median of the rounds, with the lowest and the highest.
+        rounds: 1 to 50, 3 unless given.
+        model: GGUF files, or llama-1b, llama-8b, qwen-0.6b, qwen-4b for random weights of that size; SmolLM2-135M, llama-1b and llama-8b unless given.
         --gpu: all layers on the GPU on both sides; build with -p:MeshGpu=cuda for it, and give a llama-server that finds the GPU too.
         MESH_PEER is the command that starts llama-server, where it is not in the path. Aims: the column "must reach".
         """;
@@ -53,22 +54,11 @@ internal static class PeerBench
             models.Add(Shapes.Contains(name) ? await FullSize.MakeAsync(name) : Arguments.File(name));
         if (gpu)
             await PeerGpu.CheckAsync(Command);
-        await BuildAsync("Release");
-        await BuildAsync("Debug");
+        await Server.BuildAsync("Release");
+        await Server.BuildAsync("Debug");
         foreach (var model in models)
             Print(model, rounds, await MeasureAsync(model, rounds, gpu));
         return 0;
-    }
-
-    /// <summary>The compiler's server would stay and take memory, so there is none.</summary>
-    private static async Task BuildAsync(string configuration)
-    {
-        Progress.Say($"building {configuration}");
-        using var build = Server.Start(["dotnet", "build", "AppHost", "-c", configuration, "-v", "q", "--disable-build-servers"], []);
-        var output = await build.StandardOutput.ReadToEndAsync();
-        await build.WaitForExitAsync();
-        if (build.ExitCode != 0)
-            throw new BenchException($"AppHost does not build: {output}");
     }
 
     private static async Task<ILookup<(string Side, string Figure), double>> MeasureAsync(string model, int rounds, bool gpu)
@@ -82,7 +72,7 @@ internal static class PeerBench
             for (var round = 1; round <= rounds; round++)
             {
                 Progress.Say($"{Path.GetFileName(model)}: round {round} of {rounds}");
-                await TurnAsync(Mesh, _ => [.. Run, "-c", "Release", "--no-build"], user => user.UseAsync(isTrained));
+                await TurnAsync(Mesh, Server.Mesh, user => user.UseAsync(isTrained));
                 await TurnAsync(Peer, port => PeerServer.CommandOf(Command, model, port, gpu), user => user.UseAsync(isTrained));
                 if (isTrained)
                     await TurnAsync(Drafting, port => [.. PeerServer.CommandOf(Command, model, port, gpu), "--spec-default"], user => user.RewriteAsync());

@@ -12,6 +12,9 @@ namespace Mesh.Bench.Peer;
 /// <summary>An OpenAI-compatible server as a user starts it, with all the processes that it brings. It must be alone on the machine.</summary>
 internal sealed class Server : IAsyncDisposable
 {
+    /// <summary>After the first answer, until governance, the agent and the dashboard have started.</summary>
+    public static readonly TimeSpan Settling = TimeSpan.FromSeconds(25);
+
     private const string Mark = "MESH_BENCH_RUN";
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15), PollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -39,6 +42,24 @@ internal sealed class Server : IAsyncDisposable
         _process.BeginErrorReadLine();
     }
 
+    /// <summary>The mesh as it was built by <see cref="BuildAsync"/> in Release.</summary>
+    public static string[] Mesh(int port) => ["dotnet", "run", "--project", "AppHost", "-c", "Release", "--no-build"];
+
+    /// <summary>Builds the mesh. The compiler's server would stay and take memory, so there is none.</summary>
+    /// <exception cref="BenchException">It does not build.</exception>
+    public static async Task BuildAsync(string configuration)
+    {
+        Progress.Say($"building {configuration}");
+        using var build = Start(["dotnet", "build", "AppHost", "-c", configuration, "-v", "q", "--disable-build-servers"], []);
+        var output = await build.StandardOutput.ReadToEndAsync();
+        await build.WaitForExitAsync();
+        if (build.ExitCode != 0)
+            throw new BenchException($"AppHost does not build: {output}");
+    }
+
+    /// <summary>How many of the mesh's experts are ready.</summary>
+    public async Task<int> ReadyExpertsAsync() => (await _client.GetFromJsonAsync<JsonElement>("/mesh/status")).GetProperty("experts_ready").GetInt32();
+
     /// <summary>Seconds from its start to its first token.</summary>
     /// <exception cref="BenchException">It ends, or does not answer.</exception>
     public async Task<double> FirstAnswerAsync()
@@ -60,11 +81,15 @@ internal sealed class Server : IAsyncDisposable
     }
 
     /// <summary>Seconds for a greedy answer of exactly so many tokens, its prompt included.</summary>
-    public async Task<double> AskAsync(string text, int tokens, string? system = null)
+    /// <param name="drafts">False turns the mesh's speculation off.</param>
+    public async Task<double> AskAsync(string text, int tokens, string? system = null, bool drafts = true)
     {
         object[] messages = [.. system is null ? [] : new[] { new { role = "system", content = system } }, new { role = "user", content = text }];
+        var request = new Dictionary<string, object> { ["temperature"] = 0, ["max_tokens"] = tokens, ["ignore_eos"] = true, ["messages"] = messages };
+        if (!drafts)
+            request["mesh"] = new { speculation = 0 };
         var clock = Stopwatch.StartNew();
-        using var response = await _client.PostAsJsonAsync("/v1/chat/completions", new { temperature = 0, max_tokens = tokens, ignore_eos = true, messages });
+        using var response = await _client.PostAsJsonAsync("/v1/chat/completions", request);
         var answer = await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
         var made = answer.GetProperty("usage").GetProperty("completion_tokens").GetInt32();
         return made == tokens ? clock.Elapsed.TotalSeconds : throw new BenchException($"{_client.BaseAddress} made {made} tokens instead of {tokens}.");
@@ -113,7 +138,8 @@ internal sealed class Server : IAsyncDisposable
         }
         catch (Win32Exception fault)
         {
-            throw new BenchException($"'{command[0]}' cannot be started: {fault.Message} For llama-server, install llama.cpp or set {PeerBench.Variable} to the command that starts it.");
+            throw new BenchException(
+                $"'{command[0]}' cannot be started: {fault.Message} For llama-server, install llama.cpp or set {PeerBench.Variable} to the command that starts it.");
         }
     }
 

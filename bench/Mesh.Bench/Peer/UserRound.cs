@@ -19,7 +19,8 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
     private static readonly string Rules = string.Join(' ', Enumerable.Range(0, 150).Select(n => $"rule{n}"));
     private static readonly string[] Edits = ["Correct the spelling in this text.", "Repeat this text exactly.", "Fix the commas in this text. Keep everything else as it is."];
     private static readonly string[] Fields = ["weight", "price", "volume", "length"], Names = ["result", "amount", "value"];
-    private static readonly string Functions = string.Concat(Fields.Select(n => $"def {n}_of(items):\n    total = 0\n    for item in items:\n        total = total + item.{n}\n    return total\n\n"));
+    private static readonly string Functions =
+        string.Concat(Fields.Select(n => $"def {n}_of(items):\n    total = 0\n    for item in items:\n        total = total + item.{n}\n    return total\n\n"));
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
 
     private readonly int _tokens = (int)Math.Clamp(4e10 / modelBytes, 12, 96);
@@ -34,7 +35,7 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
     /// <param name="isTrained">Random weights rewrite nothing.</param>
     public async Task UseAsync(bool isTrained)
     {
-        await Task.Delay(Pause);
+        await Task.Delay(Server.Settling);
         add(Warm, _tokens / await MedianAsync(5, n => server.AskAsync($"Write about day {n}.", _tokens)));
         await server.AskAsync("Begin.", 1, Rules);
         add(Known, 1000 * await MedianAsync(5, n => server.AskAsync($"Write about night {n}.", 1, Rules)));
@@ -54,9 +55,13 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
 
     public async Task RewriteAsync()
     {
-        add(Rewrite, 128 / await MedianAsync(Edits.Length, n => server.AskAsync($"{Edits[n]}\n\n{Text}", 128)));
-        add(Code, 160 / await MedianAsync(Names.Length, n => server.AskAsync($"Repeat this code, with the name {Names[n]} in place of total.\n\n{Functions}", 160)));
+        add(Rewrite, 128 / await MedianAsync(Edits.Length, n => server.AskAsync(TextPrompt(n), 128)));
+        add(Code, 160 / await MedianAsync(Names.Length, n => server.AskAsync(CodePrompt(n), 160)));
     }
+
+    public static string TextPrompt(int n) => $"{Edits[n % Edits.Length]}\n\n{Text}";
+
+    public static string CodePrompt(int n) => $"Repeat this code, with the name {Names[n % Names.Length]} in place of total.\n\n{Functions}";
 
     private static async Task<double> MedianAsync(int count, Func<int, Task<double>> measure)
     {
