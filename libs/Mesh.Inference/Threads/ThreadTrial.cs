@@ -26,6 +26,8 @@ internal sealed class ThreadTrial
     private double _budget = Often, _spent, _ratio, _crowded;
     private bool _more;
 
+    private bool IsCrowded => _crowded > 0.5;
+
     /// <param name="share">The most threads that are due.</param>
     public int Choose(int share, int tokens)
     {
@@ -64,6 +66,7 @@ internal sealed class ThreadTrial
         var known = ClassOf(tokens);
         _last[known] = seconds;
         _spent += seconds;
+        var wasFree = !IsCrowded;
         _crowded += ((wasCrowded ? 1 : 0) - _crowded) * 2 * Weight;
         if (known > 1)
             seconds *= (double)(1 << known) / tokens;
@@ -80,7 +83,8 @@ internal sealed class ThreadTrial
         }
         _pause = Math.Max(Decodes, _pause - 1);
         _slow = mean > 0 && seconds > Slow * mean ? _slow + 1 : 0;
-        if (_slow == Decodes)
+        // Where the cores are crowded from the first decode on, none is slower than the mean, yet each may take twenty times too long.
+        if (_slow == Decodes || (wasFree && IsCrowded))
             (_slow, _spent, _budget, _more) = (0, double.PositiveInfinity, Often, false);
         mean = mean == 0 ? seconds : mean + (seconds - mean) * Weight;
     }
@@ -88,7 +92,7 @@ internal sealed class ThreadTrial
     private void Begin()
     {
         _spent = 0;
-        var (canMore, canLess) = (_level > 0, _share >> _level > (_crowded > 0.5 ? 1 : 3));
+        var (canMore, canLess) = (_level > 0, _share >> _level > (IsCrowded ? 1 : 3));
         _tried = canMore && (_more || !canLess) ? _level - 1 : _level + 1;
         (_left, _ratio) = (canMore || canLess ? Decodes : 0, 0);
     }

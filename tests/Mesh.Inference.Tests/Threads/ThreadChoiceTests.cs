@@ -72,5 +72,6 @@ public sealed class ThreadChoiceTests : IDisposable
         return threads;
     }
 
-    private static void End(ThreadChoice choice) => choice.End(1, TimeSpan.FromMilliseconds(5), isLate: false);
+    /// <summary>It took no time, so it was not kept from its cores.</summary>
+    private static void End(ThreadChoice choice) => choice.End(1, TimeSpan.Zero, isLate: false);
 }

@@ -21,6 +21,10 @@ public sealed class ThreadTrialTests
     }
 
     [Fact]
+    public void One_computes_from_the_first_answer_on_where_another_program_had_a_core_before() =>
+        Assert.InRange(ShareWith(2, 40, _ => 1, (threads, _) => threads == 1 ? 0.015 : 0.24), 0.9, 1);
+
+    [Fact]
     public void One_thread_is_not_tried_while_two_have_their_cores()
     {
         for (var n = 0; n < 2000; n++)
