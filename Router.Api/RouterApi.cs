@@ -55,7 +55,7 @@ public static class RouterApi
         services.AddSingleton<RouterMeter>();
         services.AddSingleton<AnswerBuffers>();
         services.AddSingleton<RouterClock>();
-        services.AddSingleton<TokenizerSource>();
+        services.AddSingleton<TokenizerSource>().AddHostedService<TokenizerPreload>();
         services.AddSingleton<SettingsReader>();
         services.AddSingleton<CompletionFactory>();
         services.AddSingleton<PromptScorer>();

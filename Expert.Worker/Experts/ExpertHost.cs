@@ -219,6 +219,7 @@ internal sealed partial class ExpertHost(
     {
         var (id, started) = (spec.Id, time.GetTimestamp());
         var weights = Weights.Of(spec, bytes);
+        expert.ModelFile = spec.ModelPath;
         var backend = await loader.LoadAsync(spec, budget.Hold(id, bytes, weights), expert, expert.Stopping);
         try
         {

@@ -35,6 +35,9 @@ internal sealed class HostedExpert : IProgress<float>
     /// <summary>The loading and what follows from it; never faults.</summary>
     public Task Loading { get; set; } = Task.CompletedTask;
 
+    /// <summary>Where its model lies on this machine; null until that is known.</summary>
+    public string? ModelFile { get; set; }
+
     public bool IsRefused => _refusal is not null;
 
     /// <summary>Null until it is loaded.</summary>
@@ -73,6 +76,7 @@ internal sealed class HostedExpert : IProgress<float>
         State = State,
         Reason = _refusal ?? (_draining ? "Its worker is stopping." : _fetching),
         Progress = _backend is null ? Volatile.Read(ref _progress) : 1f,
+        LoadingPath = State == ExpertState.Loading && _fetching is null && Volatile.Read(ref _progress) > 0 ? ModelFile : null,
         Model = _backend?.Card,
         Speed = _backend?.Speed,
         Worker = worker,

@@ -25,7 +25,8 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
         var specs = ModelCatalog.Read(models, baseDirectory);
         // People's own files need a place that an update of the mesh leaves alone.
         string[] own = configuration[PathSettings.Data] is { Length: > 0 } data ? [Path.GetFullPath(Path.Combine(data, "models"), baseDirectory)] : [];
-        return new([.. ModelCatalog.Roots(specs), .. own], [.. specs.SelectMany(s => new[] { s.ModelPath, s.DraftModelPath }).OfType<string>().Where(p => !ModelName.IsOfHub(p)).SelectMany(p => SplitFile.All(p))]);
+        var files = specs.SelectMany(s => new[] { s.ModelPath, s.DraftModelPath }).OfType<string>().Where(p => !ModelName.IsOfHub(p));
+        return new([.. ModelCatalog.Roots(specs), .. own], [.. files.SelectMany(p => SplitFile.All(p))]);
     }
 
     /// <summary>The specification with every path resolved, and the size of its files in bytes.</summary>

@@ -30,6 +30,8 @@ internal sealed partial class ExpertRegistry(
 
     public string? TokenizerChatTemplate => _tokenizer.ChatTemplate;
 
+    public Task<TokenizerFile?> ExpectedTokenizer => _tokenizer.Expected;
+
     public ImmutableArray<ExpertPeer> Peers => Volatile.Read(ref _pool).Peers;
 
     public IReadOnlyList<ExpertStatus> List() => [.. Current().Select(e => e.Status)];
@@ -260,6 +262,8 @@ internal sealed partial class ExpertRegistry(
         lock (_gate)
         {
             (old, _pace.Experts) = (_pool, _experts.Length);
+            if (_experts is [{ LoadingPath: { } path } first, ..])
+                _tokenizer.Expect(new(path, first.Spec.ChatTemplate));
             ImmutableArray<ExpertPeer> peers =
                 [.. _experts.Where(e => !_offline.Contains(e.Spec.Id)).Select(e => e.Peer).OfType<ExpertPeer>()];
             if (peers.AsSpan().SequenceEqual(old.Peers.AsSpan()))

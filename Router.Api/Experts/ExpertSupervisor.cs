@@ -35,6 +35,9 @@ internal sealed partial class ExpertSupervisor(
 
     public ExpertStatus Status => _status;
 
+    /// <inheritdoc cref="ExpertStatus.LoadingPath"/>
+    public string? LoadingPath { get; private set; }
+
     public bool WasReady => Volatile.Read(ref _wasReady);
 
     /// <summary>It will soon be ready. A download, or a machine that is away, may take any time and does not count.</summary>
@@ -262,7 +265,9 @@ internal sealed partial class ExpertSupervisor(
 
     private void Publish(ExpertStatus status)
     {
-        _status = status;
+        LoadingPath = MachineModel.MachineOf(spec.ModelPath) is null ? status.LoadingPath : null;
+        // Those who ask for the experts are told no folder of this machine.
+        _status = status with { LoadingPath = null };
         changed();
     }
 

@@ -51,6 +51,12 @@ public interface IExpertDirectory
     /// <summary>The text of a chat template that takes the place of that file's own, if any.</summary>
     string? TokenizerChatTemplate => null;
 
+    /// <summary>Where the mesh's tokenizer most likely comes from, as soon as a worker reads the weights of that file; null where that is never told.</summary>
+    Task<TokenizerFile?> ExpectedTokenizer => Task.FromResult<TokenizerFile?>(null);
+
     /// <summary>Completes when at least one expert is ready, hence the tokenizer known.</summary>
     Task WaitUntilReadyAsync(CancellationToken cancellationToken);
 }
+
+/// <param name="ChatTemplate">In place of the file's own.</param>
+public sealed record TokenizerFile(string Path, string? ChatTemplate);

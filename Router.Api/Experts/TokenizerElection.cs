@@ -11,6 +11,7 @@ internal sealed class TokenizerElection(TimeSpan grace, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _elected = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<TokenizerFile?> _expected = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Tokenizer? _tokenizer;
 
     public string? Fingerprint => Volatile.Read(ref _tokenizer)?.Fingerprint;
@@ -21,6 +22,11 @@ internal sealed class TokenizerElection(TimeSpan grace, TimeProvider time)
 
     public Task Elected => _elected.Task;
 
+    /// <summary>The first file that was expected or elected.</summary>
+    public Task<TokenizerFile?> Expected => _expected.Task;
+
+    public void Expect(TokenizerFile file) => _expected.TrySetResult(file);
+
     /// <param name="chatTemplate">In place of the file's own.</param>
     public void Set(string fingerprint, string? ordinaryTokens, string modelPath, string named, string? chatTemplate = null)
     {
@@ -30,6 +36,7 @@ internal sealed class TokenizerElection(TimeSpan grace, TimeProvider time)
                 return;
             Volatile.Write(ref _tokenizer, new(fingerprint, ordinaryTokens, modelPath, named, chatTemplate));
         }
+        Expect(new(modelPath, chatTemplate));
         _elected.TrySetResult();
     }
 

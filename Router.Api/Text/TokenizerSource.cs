@@ -21,6 +21,7 @@ internal sealed partial class TokenizerSource(IExpertDirectory experts, ILogger<
     private readonly ConditionalWeakTable<ModelTokenizer, PieceIndex> _pieces = [];
     private readonly Dictionary<(string Path, string Fingerprint, string? ChatTemplate), ModelTokenizer> _own = [];
     private volatile ModelTokenizer? _current;
+    private (TokenizerFile? File, ModelTokenizer? Tokenizer) _preloaded;
 
     /// <exception cref="ApiException">503: no expert is ready yet, or its file cannot be read here.</exception>
     public ModelTokenizer Current
@@ -60,6 +61,27 @@ internal sealed partial class TokenizerSource(IExpertDirectory experts, ILogger<
         }
     }
 
+    /// <summary>Loads a tokenizer before anybody asks for it. It is used only if it turns out to be the mesh's.</summary>
+    public void Preload(TokenizerFile file)
+    {
+        lock (_loading)
+        {
+            if (_current is not null)
+                return;
+            try
+            {
+                var tokenizer = ModelTokenizer.Load(file.Path, file.ChatTemplate);
+                _preloaded = (file, tokenizer);
+                // Parses the chat template.
+                tokenizer.EncodeChat([new("user", "Hello")]);
+            }
+            catch (Exception fault) when (fault is ModelLoadException or TemplateException)
+            {
+                // The first request meets it again, and is told.
+            }
+        }
+    }
+
     /// <summary>The tokens of a tokenizer by their first byte, made once.</summary>
     public PieceIndex Pieces(ModelTokenizer tokenizer) => _pieces.GetValue(tokenizer, static t => new(t));
 
@@ -80,12 +102,16 @@ internal sealed partial class TokenizerSource(IExpertDirectory experts, ILogger<
 
     private ModelTokenizer Load()
     {
+        if (experts.TokenizerFingerprint is not { } fingerprint || experts.TokenizerModelPath is not { } path)
+            throw ApiErrors.NoExperts("No expert is ready yet. GET /mesh/experts says why.", new(null));
         lock (_loading)
         {
-            if (experts.TokenizerFingerprint is not { } fingerprint || experts.TokenizerModelPath is not { } path)
-                throw ApiErrors.NoExperts("No expert is ready yet. GET /mesh/experts says why.", new(null));
             if (_current is { } loaded && loaded.Fingerprint == fingerprint)
                 return loaded;
+            (var (file, preloaded), _preloaded) = (_preloaded, default);
+            if (file == new TokenizerFile(path, experts.TokenizerChatTemplate) && preloaded?.Fingerprint == fingerprint)
+                return _current = preloaded;
+            preloaded?.Dispose();
             // The old one, if any, may be in use; its handle closes with the last user.
             return _current = Read(path, fingerprint, experts.TokenizerChatTemplate, "The tokenizer of the mesh");
         }

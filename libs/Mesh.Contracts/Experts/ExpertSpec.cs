@@ -39,7 +39,8 @@ public sealed record ExpertSpec
     /// <summary>Adapters are compared one by one, so that a specification equals its copy from the wire.</summary>
     public bool Equals(ExpertSpec? other) =>
         other is not null && (Id, ModelPath, Threads, GpuLayers, ContextLength, Description, ChatTemplate, DraftModelPath) ==
-        (other.Id, other.ModelPath, other.Threads, other.GpuLayers, other.ContextLength, other.Description, other.ChatTemplate, other.DraftModelPath) && Adapters.SequenceEqual(other.Adapters);
+        (other.Id, other.ModelPath, other.Threads, other.GpuLayers, other.ContextLength, other.Description, other.ChatTemplate, other.DraftModelPath)
+        && Adapters.SequenceEqual(other.Adapters);
 
     public override int GetHashCode() => HashCode.Combine(Id, ModelPath, Threads, GpuLayers, ContextLength, Description, Adapters.Count);
 }

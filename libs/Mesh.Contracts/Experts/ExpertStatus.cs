@@ -30,6 +30,10 @@ public sealed record ExpertStatus
     /// <summary>Share of the model file that is downloaded, or then loaded, 0 to 1, while <see cref="ExpertState.Loading"/>.</summary>
     public float Progress { get; init; }
 
+    /// <summary>The model file while its weights are read. llama.cpp has accepted its vocabulary by then, so a router may read that without risk.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LoadingPath { get; init; }
+
     /// <summary>Set once the model is loaded.</summary>
     public ModelCard? Model { get; init; }
 

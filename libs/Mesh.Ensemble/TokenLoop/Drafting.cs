@@ -17,6 +17,9 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, bool is
     /// <summary>One more token of continuation must promise this many times the tokens a second: it also delays those before it.</summary>
     private const double MinGain = 1.01;
 
+    /// <summary>A lone expert that computes for less than these seconds delays no reader, so there any gain is taken.</summary>
+    private const double UnnoticedDelay = 0.1;
+
     /// <summary>Seconds that a step to an expert on this machine takes at most.</summary>
     private const double LocalWay = 0.003;
 
@@ -129,7 +132,7 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, bool is
             var wasted = lane.Peer.Card.DraftCost > 0 ? 0 : (1 - chance) * length * cost;
             chance *= acceptance;
             var rate = tokens / (1 + (length - 1) * cost + wasted);
-            if (rate > bestRate * MinGain)
+            if (rate > bestRate * (_isOwn && length * decode < UnnoticedDelay ? 1 : MinGain))
                 (best, bestRate) = (length, rate);
         }
         return best;

@@ -47,7 +47,8 @@ internal sealed class DecodeLane : IDisposable
         var sequences = new SequenceTable(_context, plan.Sequences, plan.ContextLength, vocabulary, options, share: !plan.IsExact, canCut: !model.IsRecurrent);
         var anchors = folder is null ? null : new AnchorTable(folder, _context, sequences, _abort, vocabulary, options.Time);
         var batches = new BatchPlan(new(_context.BatchTokens), options, plan.IsExact, plan.MostOutputs, _context.Speed);
-        _loop = new(_context, _abort, sequences, anchors, batches, new(_context, vocabulary, model, _draft), plan.ContextLength, Window(plan, options), Join(plan, options), spec.Id.Value, logger);
+        var answer = new StepAnswer(_context, vocabulary, model, _draft);
+        _loop = new(_context, _abort, sequences, anchors, batches, answer, plan.ContextLength, Window(plan, options), Join(plan, options), spec.Id.Value, logger);
         _loop.Start();
     }
 

@@ -6,8 +6,9 @@ using Microsoft.Extensions.Logging;
 namespace Mesh.Inference;
 
 /// <summary>
-/// A model's weights in memory, of which a process has one copy for each file, and what takes time to find out about them: the first expert opened on it shows that it runs, those after it
-/// take milliseconds. Without an open expert it holds no K/V cache, and weights that are mapped from the file are shared with every process that maps it too.
+/// A model's weights in memory, of which a process has one copy for each file, and what takes time to find out about them. The first expert opened on it shows
+/// that it runs; those after it take milliseconds. Without an open expert it holds no K/V cache. Weights that are mapped from the file are shared with every
+/// process that maps it too.
 /// Dispose it after the experts that were opened on it.
 /// </summary>
 public sealed class LlamaModel : IDisposable

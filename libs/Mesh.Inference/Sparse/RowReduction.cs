@@ -5,6 +5,7 @@ using System.Runtime.Intrinsics;
 namespace Mesh.Inference.Sparse;
 
 /// <summary>What one logits row says as a whole, in the widest SIMD of the processor: one pass for the maximum, one for the sum of exponentials.</summary>
+/// <remarks>Such vector code is not compiled ahead of time, and would run unoptimised for the first 30,000 tokens.</remarks>
 internal static class RowReduction
 {
     /// <summary>Below this e^x adds nothing to a sum that has a term of 1, and the exponent would underflow.</summary>
@@ -14,6 +15,7 @@ internal static class RowReduction
     private const float Ln2Low = -2.12194440e-4f;
 
     /// <summary>Natural log of the sum of exponentials of all logits; no finite number when any of them is NaN or +infinite, or none is finite.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static float LogSumExp(ReadOnlySpan<float> row, out float max)
     {
         if (!Vector512.IsHardwareAccelerated)
@@ -38,6 +40,7 @@ internal static class RowReduction
     }
 
     /// <summary>The same in halves, for processors without 512 bits.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     internal static float LogSumExp256(ReadOnlySpan<float> row, out float max)
     {
         var vectors = MemoryMarshal.Cast<float, Vector256<float>>(row);
@@ -79,6 +82,7 @@ internal static class RowReduction
     // e^x for x <= 0 to about 2 units in the last place (Cephes expf): 2^n from the exponent bits, the rest by a polynomial. The library's own widens to
     // double, at twice the time. A maximum may miss a NaN, but a NaN survives to the sum here.
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector512<float> Exp(Vector512<float> x)
     {
         x = Vector512.ConditionalSelect(Vector512.LessThan(x, Vector512.Create(Least)), Vector512.Create(Least), x);
@@ -93,6 +97,7 @@ internal static class RowReduction
         return p * Vector512.ShiftLeft(Vector512.ConvertToInt32Native(n) + Vector512.Create(127), 23).AsSingle();
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector256<float> Exp(Vector256<float> x)
     {
         x = Vector256.ConditionalSelect(Vector256.LessThan(x, Vector256.Create(Least)), Vector256.Create(Least), x);

@@ -1,5 +1,6 @@
 using System.Numerics;
 using System.Numerics.Tensors;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 using Mesh.Contracts.Steps;
@@ -51,6 +52,7 @@ internal sealed class TopTokens(float floor = TopTokens.Floor)
     }
 
     /// <summary>All tokens above a threshold that rises whenever the buffer is full, so that a flat row costs little more than a steep one.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private void Gather(ReadOnlySpan<float> row, float threshold)
     {
         _count = 0;

@@ -20,7 +20,7 @@ internal static class TokenizerFingerprint
 
     public static string Compute(GgufFile file)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var hash = new BufferedHash();
         Add(hash, file.Text("tokenizer.ggml.model") ?? "");
         Add(hash, file.Text("tokenizer.ggml.pre") ?? "");
         AddAll(hash, file.Strings("tokenizer.ggml.tokens"));
@@ -31,7 +31,7 @@ internal static class TokenizerFingerprint
             Add(hash, file.Number($"tokenizer.ggml.{id}")?.ToString() ?? "");
         foreach (var flag in Flags)
             Add(hash, file.Values.GetValueOrDefault($"tokenizer.ggml.{flag}")?.ToString() ?? "");
-        return Convert.ToHexStringLower(hash.GetHashAndReset());
+        return hash.Finish();
     }
 
     /// <summary>
@@ -40,20 +40,20 @@ internal static class TokenizerFingerprint
     /// </summary>
     public static string OfOrdinaryTokens(GgufFile file)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var hash = new BufferedHash();
         Add(hash, file.Text("tokenizer.ggml.model") ?? "");
         var tokens = file.Strings("tokenizer.ggml.tokens") ?? [];
         var types = file.Array("tokenizer.ggml.token_type") is { Size: 4 } array ? MemoryMarshal.Cast<byte, int>(array.Bytes) : default;
-        hash.AppendData(BitConverter.GetBytes(tokens.Count));
+        hash.Add(tokens.Count);
         for (var id = 0; id < tokens.Count; id++)
         {
             if (id < types.Length && types[id] is not (Normal or SingleByte))
                 continue;
-            hash.AppendData(BitConverter.GetBytes(id));
+            hash.Add(id);
             Add(hash, tokens[id]);
         }
         AddAll(hash, file.Strings("tokenizer.ggml.merges"));
-        return Convert.ToHexStringLower(hash.GetHashAndReset());
+        return hash.Finish();
     }
 
     /// <summary>Over what makes two models read a conversation as the same tokens; null without a chat template.</summary>
@@ -63,24 +63,62 @@ internal static class TokenizerFingerprint
     {
         if ((template ?? file.Text("tokenizer.chat_template")) is not { } text)
             return null;
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var hash = new BufferedHash();
         Add(hash, fingerprint);
         Add(hash, text);
-        return Convert.ToHexStringLower(hash.GetHashAndReset());
+        return hash.Finish();
     }
 
-    private static void AddAll(IncrementalHash hash, IReadOnlyList<string>? items)
+    private static void AddAll(BufferedHash hash, IReadOnlyList<string>? items)
     {
-        hash.AppendData(BitConverter.GetBytes(items?.Count ?? 0));
+        hash.Add(items?.Count ?? 0);
         foreach (var item in items ?? [])
             Add(hash, item);
     }
 
-    private static void Add(IncrementalHash hash, string text) => Add(hash, Encoding.UTF8.GetBytes(text));
+    private static void Add(BufferedHash hash, string text) =>
+        Add(hash, Encoding.UTF8.TryGetBytes(text, hash.Scratch, out var length) ? hash.Scratch.AsSpan(0, length) : Encoding.UTF8.GetBytes(text));
 
-    private static void Add(IncrementalHash hash, byte[] bytes)
+    private static void Add(BufferedHash hash, ReadOnlySpan<byte> bytes)
     {
-        hash.AppendData(BitConverter.GetBytes(bytes.Length));
-        hash.AppendData(bytes);
+        hash.Add(bytes.Length);
+        hash.Add(bytes);
+    }
+
+    /// <summary>A vocabulary has a million short pieces, and each call of the hash is a native one.</summary>
+    private sealed class BufferedHash : IDisposable
+    {
+        private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        private readonly byte[] _buffer = new byte[1 << 14];
+        private int _count;
+
+        public byte[] Scratch { get; } = new byte[256];
+
+        public void Add(int number) => Add(MemoryMarshal.AsBytes(new ReadOnlySpan<int>(in number)));
+
+        public void Add(ReadOnlySpan<byte> bytes)
+        {
+            if (bytes.TryCopyTo(_buffer.AsSpan(_count)))
+            {
+                _count += bytes.Length;
+                return;
+            }
+            Flush();
+            _hash.AppendData(bytes);
+        }
+
+        public string Finish()
+        {
+            Flush();
+            return Convert.ToHexStringLower(_hash.GetHashAndReset());
+        }
+
+        public void Dispose() => _hash.Dispose();
+
+        private void Flush()
+        {
+            _hash.AppendData(_buffer, 0, _count);
+            _count = 0;
+        }
     }
 }

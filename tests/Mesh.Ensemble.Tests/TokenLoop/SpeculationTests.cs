@@ -96,7 +96,8 @@ public sealed class SpeculationTests
         {
             ToyExpert[] experts = [.. Enumerable.Range(1, 5).Select(n => new ToyExpert(ExpertId.Parse($"e{n}"), new(Vocabulary, n)))];
             var pool = new SimulatedPool(experts.Select(e => new ExpertPeer(e.Card, e) { Standing = new() { IsOwn = isOwn } }));
-            var loop = new EnsembleTokenLoop(pool, Options with { K = 2, RefreshInterval = refresh, Speculation = speculation }, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
+            var options = Options with { K = 2, RefreshInterval = refresh, Speculation = speculation };
+            var loop = new EnsembleTokenLoop(pool, options, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
             var text = new List<int>();
             for (var seed = 0; seed < 20; seed++)
                 await foreach (var e in loop.RunAsync(new() { Prompt = Prompt, EndTokens = new HashSet<int>(), MaxTokens = 100, Sampling = new() { Seed = seed } }))

@@ -62,8 +62,11 @@ public sealed class DraftTests : IDisposable
     }
 
     [Fact]
-    public async Task A_draft_model_that_is_no_smaller_is_refused() =>
-        Assert.Contains("no smaller", (await Assert.ThrowsAsync<ModelLoadException>(() => Session.LoadAsync(Model, with: spec => spec with { DraftModelPath = _larger.Path }))).Message);
+    public async Task A_draft_model_that_is_no_smaller_is_refused()
+    {
+        var tooLarge = await Assert.ThrowsAsync<ModelLoadException>(() => Session.LoadAsync(Model, with: spec => spec with { DraftModelPath = _larger.Path }));
+        Assert.Contains("no smaller", tooLarge.Message);
+    }
 
     [SkippableFact]
     public async Task A_draft_model_of_another_family_is_refused()

@@ -37,6 +37,18 @@ public sealed class ExpertRegistryTests
     }
 
     [Fact]
+    public async Task The_tokenizer_is_expected_while_the_weights_are_read_and_no_path_is_listed()
+    {
+        var loaded = new TaskCompletionSource();
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader { Progress = 0.5f, LoadGate = _ => loaded.Task });
+        await using var host = await RegistryHost.StartAsync(worker, Models("unix"));
+        Assert.Equal(new(Checkout.Model("unix"), null), await host.Registry.ExpectedTokenizer.WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Null(host.Registry.TokenizerFingerprint);
+        Assert.All(host.Registry.List(), expert => Assert.Null(expert.LoadingPath));
+        loaded.SetResult();
+    }
+
+    [Fact]
     public async Task A_missing_file_is_refused_with_the_reason_and_the_others_are_ready()
     {
         await using var worker = await WorkerHost.StartAsync(new InstantLoader());

@@ -20,10 +20,14 @@ internal sealed class InstantLoader : IExpertLoader
     /// <summary>Of its experts, as lately measured.</summary>
     public ExpertSpeed? Speed { get; set; }
 
+    /// <summary>Of a load while it waits at its gate.</summary>
+    public float Progress { get; set; }
+
     public Func<ExpertId, Task> LoadGate { get; set; } = _ => Task.CompletedTask;
 
     public async Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken)
     {
+        progress.Report(Progress);
         await LoadGate(spec.Id).WaitAsync(cancellationToken);
         return new Backend(this, spec);
     }

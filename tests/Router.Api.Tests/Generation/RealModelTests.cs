@@ -12,12 +12,13 @@ public sealed class RealModelTests
     private const string Question = "Define river, and then tell me at some length what the word has meant to those who lived beside one.";
 
     /// <summary>The evidence gate asks for the scores of the newest tokens of a prompt. They come from the cache, and one expert alone is asked for none.</summary>
-    [Theory, InlineData(GateKind.Uniform, 3), InlineData(GateKind.Evidence, 3), InlineData(GateKind.Evidence, 1)]
+    [Theory, InlineData(GateKind.Uniform, 3), InlineData(GateKind.Evidence, 4), InlineData(GateKind.Evidence, 1)]
     public async Task The_second_turn_of_a_chat_decodes_only_what_is_new(GateKind gate, int experts)
     {
         // All vote on every token, so that each has decoded the whole first turn. The small cache is one that sessions share, as with larger models.
         await using var router = await RouterHost.StartRealAsync(
-            Models[..experts], new InferenceOptions { CacheBytes = 16 << 20, Threads = 1 }, new EnsembleOptions { K = 3, Gate = gate, Speculation = 0 });
+            [.. Models.Append("unix").Take(experts)], new InferenceOptions { CacheBytes = 16 << 20, Threads = 1 },
+            new EnsembleOptions { K = experts, Gate = gate, Speculation = 0 });
         var first = string.Concat(Enumerable.Repeat(Question + " ", 8));
         var answer = await AskAsync(router, User(first));
         (string, string)[] chat = [User(first), ("assistant", answer), User("And what is a lake?")];
