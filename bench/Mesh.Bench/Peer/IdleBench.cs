@@ -26,7 +26,7 @@ internal static class IdleBench
         {
             foreach (var count in counts)
             {
-                var experts = Enumerable.Range(0, count).Select(n => new { id = $"e{n}", path = Models.Arithmetic });
+                var experts = Enumerable.Range(0, count).Select(n => new { name = $"e{n}", path = Models.Arithmetic });
                 await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts }));
                 await MeasureAsync(catalogue, count);
             }

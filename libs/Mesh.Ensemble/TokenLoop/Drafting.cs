@@ -33,6 +33,9 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, bool is
     /// <summary>Of continuations: where an expert goes on with its own text, and where it must guess what a mixture or a larger model draws.</summary>
     private double _ownAcceptance = 0.99, _acceptance = 0.7;
 
+    /// <summary>How often a round goes on behind a right draft. It ends where other experts are chosen for the next token, and the later drafts are lost.</summary>
+    private double _goesOn = 1;
+
     public ReadOnlySpan<int> Draft => _draft.AsSpan(0, Count);
 
     public int Count { get; private set; }
@@ -86,6 +89,10 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, bool is
     {
         _lookup.Learn(text.Tokens[^drawn..]);
         var isRejected = accepted < Math.Min(drawn, Count);
+        for (var i = 0; i < accepted; i++)
+            _goesOn += 0.2 * ((i + 1 < drawn ? 1 : 0) - _goesOn);
+        // Without drafts nothing shows that the choice has become steady, so they are tried again in time.
+        _goesOn += 0.01 * (1 - _goesOn);
         if (IsOfExperts)
             for (var i = 0; i < accepted + (isRejected ? 1 : 0); i++)
                 Learn(i < accepted);
@@ -98,7 +105,7 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, bool is
     /// </summary>
     private void Look(int limit, double cost)
     {
-        var found = _lookup.Guess(text.Tokens, _rest.AsSpan(0, _restCount), limit, cost);
+        var found = _lookup.Guess(text.Tokens, _rest.AsSpan(0, _restCount), limit, cost, _goesOn);
         if (found.Length >= SureLookup || found.Length > Count)
             _wantsContinuations &= !_isOwn;
         if (found.Length <= Count || !found.StartsWith(Draft))

@@ -27,7 +27,8 @@ internal sealed class PromptLookup
     /// <param name="rest">What was left of the last draft behind the token that did not fit: the guess where nothing matches.</param>
     /// <param name="limit">Most tokens.</param>
     /// <param name="cost">Of one more draft token, as a share of a round without drafts.</param>
-    public ReadOnlySpan<int> Guess(ReadOnlySpan<int> text, ReadOnlySpan<int> rest, int limit, double cost)
+    /// <param name="goesOn">The chance that a round goes on behind a right draft, 0 to 1.</param>
+    public ReadOnlySpan<int> Guess(ReadOnlySpan<int> text, ReadOnlySpan<int> rest, int limit, double cost, double goesOn = 1)
     {
         (var next, _match) = Find(text);
         if (_match == 0)
@@ -40,7 +41,7 @@ internal sealed class PromptLookup
         var (length, bestRate, tokens, chance) = (0, MinGain, 1.0, 1.0);
         for (var i = 0; i < _count; i++)
         {
-            tokens += chance *= _chances[ClassOf(_match + i)];
+            tokens += chance *= goesOn * _chances[ClassOf(_match + i)];
             if (tokens / (1 + (i + 1) * cost) is var rate && rate > bestRate)
                 (length, bestRate) = (i + 1, rate);
         }

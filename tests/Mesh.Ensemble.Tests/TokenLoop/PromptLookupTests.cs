@@ -12,6 +12,14 @@ public sealed class PromptLookupTests
         Assert.Equal([5, 6], new PromptLookup().Guess([1, 2, 3, 4, 5, 6, 9, 3, 4, 7, 8, 1, 2, 3, 4], [], limit: 2, cost: 0).ToArray());
 
     [Fact]
+    public void Nothing_is_drafted_where_rounds_seldom_go_on_behind_a_draft()
+    {
+        int[] text = [.. Enumerable.Range(0, 60), .. Enumerable.Range(0, 40)];
+        Assert.NotEmpty(new PromptLookup().Guess(text, [], limit: 8, cost: 0.6).ToArray());
+        Assert.Empty(new PromptLookup().Guess(text, [], limit: 8, cost: 0.6, goesOn: 0.5).ToArray());
+    }
+
+    [Fact]
     public void A_match_at_the_end_repeats_itself() => Assert.Equal([1, 2, 1, 2, 1], new PromptLookup().Guess([7, 1, 2, 1, 2], [], limit: 5, cost: 0).ToArray());
 
     [Fact]
