@@ -20,6 +20,8 @@ internal static class IdleBench
     {
         int[] counts = arguments.Length > 0 ? [.. arguments.Select((_, i) => arguments.Number(i, "experts", 1, 1000, 1))] : [1, 280];
         await Server.BuildAsync("Release");
+        // The agent works on every full hour. That is no idle load, and would fall into some windows.
+        Environment.SetEnvironmentVariable("Mesh__SelfPrompt__Interval", "00:00:00");
         Console.WriteLine("| experts | idle, % of a core | private memory, MB |\n| --- | --- | --- |");
         var catalogue = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():N}.json");
         try

@@ -12,6 +12,9 @@ internal sealed class SequenceTable : IDisposable
     /// <summary>llama.cpp looks over cells in blocks of so many.</summary>
     private const int WorthClearing = 256;
 
+    /// <summary>An end of at most so many tokens is read again in one decode. Keeping it would copy all before it, while the new prompt waits.</summary>
+    private const int WorthKeeping = 16;
+
     private readonly DecodeContext _context;
     private readonly Sequence[] _sequences;
     private readonly Dictionary<SessionId, Sequence> _sessions = [];
@@ -166,7 +169,7 @@ internal sealed class SequenceTable : IDisposable
         if (source is not null && IsFinished(source))
         {
             // Nobody's any more: it is taken over.
-            if (shared < source.Length)
+            if (source.Length - shared > WorthKeeping)
                 all.Keep(_context, source, _context.Room);
             Cut(source, shared);
             return source;
