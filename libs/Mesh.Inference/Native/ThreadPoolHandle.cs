@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Mesh.Inference.Native;
 
-/// <summary>Worker threads of one context that sleep while there is nothing to compute, so that several models do not spin against each other.</summary>
+/// <summary>Worker threads of one context that soon sleep when there is nothing to compute, so that several models do not spin against each other.</summary>
 internal sealed unsafe partial class ThreadPoolHandle() : SafeHandle(0, ownsHandle: true)
 {
     private const int CpuDevice = 0;
@@ -21,7 +21,8 @@ internal sealed unsafe partial class ThreadPoolHandle() : SafeHandle(0, ownsHand
             return null;
         ThreadPoolParams parameters;
         ggml_threadpool_params_init(&parameters, threads);
-        parameters.Poll = 0;
+        // The least polling, 2 to 4 ms, bridges the pause between two decodes of an answer. Threads that slept in it cost a model of 135 M 5 % of its speed.
+        parameters.Poll = 1;
         var pool = new ThreadPoolHandle { _free = free };
         pool.SetHandle(create(&parameters));
         return pool.IsInvalid ? null : pool;
