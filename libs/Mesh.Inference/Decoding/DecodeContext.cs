@@ -22,6 +22,10 @@ internal sealed partial class DecodeContext : IDisposable
     private readonly AbortFlag _abort;
     private readonly ContextParams _parameters;
     private readonly ThreadPoolHandle? _pool;
+
+    /// <summary>For decodes that have all cores to themselves. Threads that sleep between two tokens cost a model of 135 M 5 % of its speed.</summary>
+    private readonly ThreadPoolHandle? _pollingPool;
+
     private readonly ThreadChoice _choice;
     private readonly nint[] _adapters;
     private readonly float[] _scales;
@@ -44,6 +48,9 @@ internal sealed partial class DecodeContext : IDisposable
         try
         {
             _pool = plan.Threads > 1 ? ThreadPoolHandle.TryCreate(model, plan.Threads) : null;
+            // A model and its draft model take turns on the same cores.
+            if (plan.SharesCores && place is null && spec.DraftModelPath is null)
+                _pollingPool = ThreadPoolHandle.TryCreate(model, plan.Threads, polls: true);
             _adapters = [.. spec.Adapters.Select(a => Adapter.Load(model, a.Path))];
             _scales = [.. spec.Adapters.Select(a => a.Scale)];
             _contexts.Add(_last = Create(Cells, Sequences));
@@ -108,6 +115,8 @@ internal sealed partial class DecodeContext : IDisposable
         if (_model.IsRecurrent)
             limit = TimeSpan.Zero;
         _last.UseThreads(Threads = threads);
+        if (_pollingPool is not null && _pool is not null)
+            _last.Attach(threads == _plan.Threads ? _pollingPool : _pool);
         _abort.EndAfter(limit);
         var begun = Stopwatch.GetTimestamp();
         var result = _last.Decode(batch.Native);
@@ -144,6 +153,7 @@ internal sealed partial class DecodeContext : IDisposable
         foreach (var context in _contexts)
             context.Dispose();
         _pool?.Dispose();
+        _pollingPool?.Dispose();
         foreach (var adapter in _adapters ?? [])
             Adapter.Free(_model, adapter);
         if (_holdsModel)

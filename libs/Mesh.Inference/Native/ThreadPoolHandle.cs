@@ -11,7 +11,8 @@ internal sealed unsafe partial class ThreadPoolHandle() : SafeHandle(0, ownsHand
     public override bool IsInvalid => handle == 0;
 
     /// <summary>A pool for contexts of a model, or null where this build has none; llama.cpp then makes threads for every graph.</summary>
-    public static ThreadPoolHandle? TryCreate(ModelHandle model, int threads)
+    /// <param name="polls">All its threads spin for 2 to 4 ms after every graph before they sleep, also those that the graph did not use.</param>
+    public static ThreadPoolHandle? TryCreate(ModelHandle model, int threads, bool polls = false)
     {
         using var use = CpuKernels.Enter(model.Kernels);
         var registry = ggml_backend_dev_backend_reg(ggml_backend_dev_by_type(CpuDevice));
@@ -21,8 +22,7 @@ internal sealed unsafe partial class ThreadPoolHandle() : SafeHandle(0, ownsHand
             return null;
         ThreadPoolParams parameters;
         ggml_threadpool_params_init(&parameters, threads);
-        // The least polling, 2 to 4 ms, bridges the pause between two decodes of an answer. Threads that slept in it cost a model of 135 M 5 % of its speed.
-        parameters.Poll = 1;
+        parameters.Poll = polls ? 1u : 0u;
         var pool = new ThreadPoolHandle { _free = free };
         pool.SetHandle(create(&parameters));
         return pool.IsInvalid ? null : pool;
