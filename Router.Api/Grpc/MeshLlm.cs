@@ -29,7 +29,7 @@ internal sealed class MeshLlm(IExpertDirectory experts, IExpertPool pool, IMeshN
             throw Invalid("capacity_tokens_per_sec: expected 0 or more.");
         try
         {
-            ChangeGuard.CheckRegistration(node, () => $"mesh propose admit-expert {id} --model {request.ModelName}");
+            await ChangeGuard.CheckRegistrationAsync(node, () => $"mesh propose admit-expert {id} --model {request.ModelName}", context.CancellationToken);
             var status = await experts.RegisterAsync(new() { Id = id, ModelPath = models.PathOf(request.ModelName) }, context.CancellationToken);
             return new() { Success = status.State != ExpertState.Refused, Message = status.Reason ?? $"{id} is {status.State.ToString().ToLowerInvariant()}." };
         }
@@ -58,7 +58,7 @@ internal sealed class MeshLlm(IExpertDirectory experts, IExpertPool pool, IMeshN
             throw Invalid($"task_type: expected 1 to {AgentTaskClient.MostKindCharacters} characters.");
         try
         {
-            ChangeGuard.Check(node);
+            await ChangeGuard.CheckAsync(node, context.CancellationToken);
             var (accepted, preview) = await tasks.SubmitAsync(request.TaskType, context.CancellationToken);
             return new() { Accepted = accepted, PromptPreview = preview };
         }

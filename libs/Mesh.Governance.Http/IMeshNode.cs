@@ -30,6 +30,9 @@ public interface IMeshNode
     /// <summary>Whether shared state may change here (registrations, weights, gates, promotions): not while halted, and where people govern, with the lease alone.</summary>
     bool MayChange { get; }
 
+    /// <summary>Waits for a lease that was just lost, as after a stall of the machine. It ends two lease times after the loss at the latest, with or without the lease.</summary>
+    Task WaitForLeaseAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <summary>Whether tokens may go out: not while halted, and not without the lease where <c>OnLeaseLost</c> is <c>halt</c>.</summary>
     bool MaySpeak { get; }
 

@@ -22,7 +22,7 @@ internal static class ForwardingEndpoints
         Map("governance", MeshApp.Governance, [.. Reading, .. Acting]);
         Map("ledger", MeshApp.Governance, [.. Reading, .. Acting]);
         Map("selfprompt", MeshApp.SelfPrompt, Reading);
-        Map("selfprompt", MeshApp.SelfPrompt, Acting).ForAdmins();
+        Map("selfprompt", MeshApp.SelfPrompt, Acting).ForAdmins().WaitsForTheLease();
         app.MapPost("/governance/halt", HaltAsync).ExcludeFromDescription();
 
         RouteHandlerBuilder Map(string area, MeshApp to, string[] methods) =>

@@ -40,6 +40,9 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     private volatile Witness? _witness;
     private LeaseState _lastLease;
 
+    /// <summary>The timestamp of the last change of <see cref="_lastLease"/>.</summary>
+    private long _leaseChanged;
+
     /// <exception cref="InvalidDataException">Whether the node is halted is not known.</exception>
     public GovernedNode(NodeKind kind, NodeFiles files, IOptions<GovernanceOptions> options, TimeProvider clock, ILogger<GovernedNode> log)
     {
@@ -188,6 +191,26 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         Name, _files.Key.Verifier.As(KeyKind.Cosignature).Text, _kind, _configuration?.Mesh, Lease, IsGoverned ? (long)_lease.Remaining.TotalMilliseconds : 0,
         _configuration?.Version ?? 0, IsHalted, Halts, Lamport.Now, IsGoverned ? _witness?.SizeOf(_genesis!.LogKey.Name) : 0, canary?.Report(), applied?.Applied);
 
+    public async Task WaitForLeaseAsync(CancellationToken cancellationToken)
+    {
+        // The timer may not have seen the loss yet.
+        WatchLease();
+        var left = _options.LeaseTime * 2 - _clock.GetElapsedTime(Volatile.Read(ref _leaseChanged));
+        if (Lease != LeaseState.Lost || left <= TimeSpan.Zero)
+            return;
+        using var deadline = new CancellationTokenSource(left, _clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        try
+        {
+            for (var seen = Revision; Lease == LeaseState.Lost && !IsHalted;)
+                seen = await WaitForChangeAsync(seen, either.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // It is lost for longer than a stall takes.
+        }
+    }
+
     public void Dispose() => _leaseTimer.Dispose();
 
     /// <exception cref="NodeRefusedException">It does not prove it.</exception>
@@ -246,6 +269,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         var last = Interlocked.Exchange(ref _lastLease, lease);
         if (lease != last)
         {
+            Volatile.Write(ref _leaseChanged, _clock.GetTimestamp());
             // Before the first head there is nothing to lose.
             LogLease(lease == LeaseState.Lost && last == LeaseState.Held ? LogLevel.Warning : LogLevel.Information, lease, last);
             Publish();

@@ -64,6 +64,27 @@ public sealed class LeaseTests : IDisposable
     }
 
     [Fact]
+    public async Task A_change_waits_for_a_lease_that_was_just_lost_and_not_for_one_that_is_long_gone()
+    {
+        await using var host = await NodeHost.StartGovernedAsync(_data, _mesh, _clock);
+        await HearAsync(host);
+        Assert.True(host.Node.WaitForLeaseAsync(NodeHost.Soon).IsCompletedSuccessfully);
+        _clock.Advance(TimeSpan.FromSeconds(6));
+        var waiting = host.Node.WaitForLeaseAsync(NodeHost.Soon);
+        Assert.False(waiting.IsCompleted);
+        await HearAsync(host);
+        await waiting;
+        Assert.True(host.Node.MayChange);
+
+        _clock.Advance(TimeSpan.FromSeconds(6));
+        waiting = host.Node.WaitForLeaseAsync(NodeHost.Soon);
+        _clock.Advance(TimeSpan.FromSeconds(10));
+        await waiting;
+        Assert.False(host.Node.MayChange);
+        Assert.True(host.Node.WaitForLeaseAsync(NodeHost.Soon).IsCompletedSuccessfully);
+    }
+
+    [Fact]
     public async Task The_lease_ends_no_halt()
     {
         await using var host = await NodeHost.StartGovernedAsync(_data, _mesh, _clock, settings: "Mesh:Governance:OnLeaseLost=halt");

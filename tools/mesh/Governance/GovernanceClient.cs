@@ -14,12 +14,13 @@ internal sealed class GovernanceClient : IDisposable
 {
     private const int MostBytes = 64 << 20;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MajorityTimeout = TimeSpan.FromSeconds(30), RetryInterval = TimeSpan.FromSeconds(1);
     private readonly HttpClient _http;
-    private readonly TimeProvider _clock;
+    private readonly Terminal _terminal;
 
-    public GovernanceClient(Uri url, string? apiKey, TimeProvider clock)
+    public GovernanceClient(Uri url, string? apiKey, Terminal terminal)
     {
-        _clock = clock;
+        _terminal = terminal;
         _http = new(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), AllowAutoRedirect = false, UseCookies = false })
         {
             BaseAddress = url, MaxResponseContentBufferSize = MostBytes, Timeout = Timeout.InfiniteTimeSpan,
@@ -32,6 +33,9 @@ internal sealed class GovernanceClient : IDisposable
 
     /// <summary>What is asked at the router, as messages name it.</summary>
     public string Service { get; set; } = Problem.Governance;
+
+    /// <summary>Whether a request that is refused for lack of a majority is sent again for a while. A busy machine loses its majority for moments.</summary>
+    public bool WaitsForMajority { get; set; } = true;
 
     /// <param name="more">How much longer than usual the answer may take.</param>
     public async Task<JsonElement> GetAsync(string path, CancellationToken cancellationToken, TimeSpan more = default) =>
@@ -82,7 +86,25 @@ internal sealed class GovernanceClient : IDisposable
 
     private async Task<byte[]?> SendAsync(HttpMethod method, string path, Func<HttpContent>? content, TimeSpan more, CancellationToken cancellationToken, bool isOptional = false)
     {
-        using var deadline = new CancellationTokenSource(Patience + more, _clock);
+        var (clock, isFirst) = (_terminal.Clock, true);
+        for (var began = clock.GetTimestamp(); ; isFirst = false)
+        {
+            try
+            {
+                return await SendOnceAsync(method, path, content, more, isOptional, cancellationToken);
+            }
+            catch (ToolException refusal) when (WaitsForMajority && Problem.IsPassing(refusal.Reason) && clock.GetElapsedTime(began) < MajorityTimeout)
+            {
+                if (isFirst)
+                    _terminal.Say($"The mesh cannot decide at the moment ({refusal.Reason}). Trying again for up to {MajorityTimeout.TotalSeconds:0} s.");
+            }
+            await Task.Delay(RetryInterval, clock, cancellationToken);
+        }
+    }
+
+    private async Task<byte[]?> SendOnceAsync(HttpMethod method, string path, Func<HttpContent>? content, TimeSpan more, bool isOptional, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(Patience + more, _terminal.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {

@@ -42,7 +42,7 @@ internal sealed class MeshOptions
 
     /// <param name="url">Another address than the options name.</param>
     public GovernanceClient Open(ParseResult arguments, string? url = null) =>
-        new(UrlOf(url ?? arguments.GetValue(_url) ?? _terminal.Variable("MESH_URL") ?? RouterAddress.Read(Data(arguments)) ?? DefaultUrl), ApiKey(arguments), _terminal.Clock);
+        new(UrlOf(url ?? arguments.GetValue(_url) ?? _terminal.Variable("MESH_URL") ?? RouterAddress.Read(Data(arguments)) ?? DefaultUrl), ApiKey(arguments), _terminal);
 
     /// <summary>Where <c>--api-key</c> may be the name of a key: that is no key to show.</summary>
     public Predicate<ParseResult> IsNamed { get; set; } = _ => false;

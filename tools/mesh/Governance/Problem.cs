@@ -25,12 +25,15 @@ internal static class Problem
         ["ledger_unavailable"] = "Try again; asking the same again does no harm.",
     };
 
+    /// <summary>Whether a refusal passes by itself. The same request may be sent again: an act is known by its hash.</summary>
+    public static bool IsPassing(string? code) => code is "quorum_unavailable" or "no_lease" or "ledger_unavailable";
+
     /// <summary>The answer of a router or of governance, whichever form of error it has.</summary>
     public static ToolException Of(HttpStatusCode status, byte[] body, Uri url, string service = Governance)
     {
         var (code, detail) = Read(body);
         if (code is not null && Advice.TryGetValue(code, out var advice))
-            return new(code is "quorum_unavailable" or "no_lease" or "ledger_unavailable" ? ExitCode.TimedOut : ExitCode.Refused, $"{detail ?? code} {advice}".TrimEnd()) { Reason = code };
+            return new(IsPassing(code) ? ExitCode.TimedOut : ExitCode.Refused, $"{detail ?? code} {advice}".TrimEnd()) { Reason = code };
         if (status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden && code is null or "invalid_api_key")
             return new(ExitCode.Refused, $"{url} asks for an API key: --api-key or MESH_API_KEY. {detail}".TrimEnd());
         if ((int)status >= 500)

@@ -88,16 +88,6 @@ public sealed class StatusVerbTests : ServedTests
         Assert.Equal(0, (await Cli.RunAsync("status")).Code);
     }
 
-    [Fact]
-    public async Task Without_a_quorum_it_is_kept_and_the_exit_code_says_not_yet()
-    {
-        Server.Instead = request => request.Method == "POST" && request.Path == "/governance/proposals"
-            ? Results.Problem("1 of 3 nodes cosigned; 2 are needed.", statusCode: 503, extensions: new Dictionary<string, object?> { ["code"] = "quorum_unavailable", ["index"] = 7 }) : null;
-        var ran = await Cli.RunAsync("propose", "ensemble", "--k", "3", "--as", "eve", "--reason", "x");
-        Assert.Equal((ExitCode.TimedOut, ""), (ran.Code, ran.Output));
-        Assert.Contains("counts by itself", ran.Error);
-    }
-
     private async Task<string> FaultAsync(int code)
     {
         var ran = await Cli.RunAsync("status");

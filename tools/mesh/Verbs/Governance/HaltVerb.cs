@@ -46,6 +46,8 @@ internal static class HaltVerb
                 return halt.Report(await halt.SendAsync(urls, note, arguments.GetValue(timeout) ?? DefaultPatience, cancellationToken), mesh.IsJson(arguments));
             }
             using var client = mesh.Open(arguments);
+            // Whoever halts must learn at once that --direct is needed.
+            client.WaitsForMajority = false;
             return Report(terminal, await SendAsync(client, note, cancellationToken), order.Hash, mesh.IsJson(arguments));
         });
         return command;
