@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AppHost.Tests;
 
 /// <summary>Real processes under the real orchestrator.</summary>
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed partial class RestartsTests : IDisposable
 {
     private const int Terminate = 15;

@@ -38,6 +38,19 @@ internal sealed class AppHostProcess : IDisposable
         return new(Process.Start(start)!);
     }
 
+    /// <summary>Waits for something that it must bring about. The wait fails as soon as the process has ended.</summary>
+    public Task UntilAsync(Func<Task<bool>> holds, string what) => MeshFixture.Eventually(async () =>
+    {
+        if (!Process.HasExited)
+            return await holds();
+        await ExitAsync();
+        Assert.Fail($"It ended with {Process.ExitCode} before {what}:\n{string.Join('\n', Lines)}");
+        return false;
+    }, what, Limit);
+
+    /// <summary>Waits for a line that has these words.</summary>
+    public Task SaysAsync(string words) => UntilAsync(() => Task.FromResult(Lines.Any(line => line.Contains(words, StringComparison.Ordinal))), $"it says '{words}'");
+
     /// <summary>Waits for its end and its last lines.</summary>
     public async Task ExitAsync()
     {

@@ -5,7 +5,7 @@ namespace Mesh.EndToEnd.Tests;
 public sealed class BusyMesh() : MeshFixture("--Mesh:Sidecar=embedded");
 
 /// <summary>Found where "What is 17 + 25?" was 55 once: load costs time, not truth.</summary>
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class BusyMachineTests(BusyMesh mesh) : IClassFixture<BusyMesh>
 {
     private const int OfEachKind = 40, Clients = 8, MostDifferent = 1;

@@ -6,7 +6,7 @@ namespace Mesh.EndToEnd.Tests;
 public sealed class DeterministicMesh() : MeshFixture("--Mesh:Sidecar=embedded", "--Mesh:Deterministic=true");
 
 /// <summary>Experts on two workers, real models, a mixture of four of six.</summary>
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class DeterministicTests(DeterministicMesh mesh) : IClassFixture<DeterministicMesh>
 {
     [Fact]

@@ -6,9 +6,9 @@ using Mesh.Testing.Hub;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>A mesh whose model has yet to come, from a hub on loopback.</summary>
+[Trait("Tier", "Full")]
 public sealed class DownloadTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);
     private readonly string _folder = Directory.CreateTempSubdirectory("mesh-download-").FullName;
     private readonly int _port = MeshFixture.FreePort();
     private readonly byte[] _model = File.ReadAllBytes(Path.Combine(Checkout.Root, "models", "arithmetic.gguf"));
@@ -33,14 +33,14 @@ public sealed class DownloadTests : IAsyncLifetime
         _hub.Store.Troubles.Enqueue(new() { BytesSent = _model.Length / 2, Rest = rest.Task });
         using var host = Start("hf:ada/sums-GGUF");
         using var router = new HttpClient { BaseAddress = new($"http://127.0.0.1:{_port}") };
-        await MeshFixture.Eventually(async () => (await ExpertAsync(router)).GetProperty("progress").GetSingle() > 0.49f, "half of it is here", Limit);
+        await host.UntilAsync(async () => await router.HasReadyAsync(0) && (await ExpertAsync(router)).GetProperty("progress").GetSingle() > 0.49f, "half of it is here");
         var expert = await ExpertAsync(router);
         Assert.Equal(("sums-q4_k_m", "loading"), (expert.GetProperty("id").GetString(), expert.GetProperty("state").GetString()));
         Assert.StartsWith("Downloading: ", expert.GetProperty("reason").GetString());
         Assert.Equal(HttpStatusCode.OK, (await router.GetAsync("/")).StatusCode);
-        await MeshFixture.Eventually(() => Task.FromResult(host.Lines.Any(line => line.Contains("sums.Q4_K_M.gguf 50 %"))), "the terminal says so", Limit);
+        await host.SaysAsync("sums.Q4_K_M.gguf 50 %");
         rest.SetResult();
-        await MeshFixture.Eventually(async () => (await ExpertAsync(router)).GetProperty("state").GetString() == "ready", "it is ready", Limit);
+        await host.UntilAsync(() => router.HasReadyAsync(1), "it is ready");
         Assert.Contains("42", await router.AskAsync("What is 17 + 25?"));
     }
 
@@ -49,7 +49,7 @@ public sealed class DownloadTests : IAsyncLifetime
     {
         _hub.Token = "hf_of-somebody-else";
         using var host = Start("hf:ada/sums-GGUF");
-        await MeshFixture.Eventually(() => Task.FromResult(host.Lines.Any(line => line.Contains("HF_TOKEN"))), "the terminal says what to do", Limit);
+        await host.SaysAsync("HF_TOKEN");
     }
 
     private AppHostProcess Start(string models)

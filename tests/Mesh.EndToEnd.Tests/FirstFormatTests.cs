@@ -10,13 +10,17 @@ namespace Mesh.EndToEnd.Tests;
 /// Whole data folders that a mesh of format 1 (commit 18e98d4) left on either sidecar, opened on the other one: unix was taken offline, lexicon is in quarantine, and callers may ask
 /// 1000 times a minute.
 /// </summary>
-[Trait("Category", "Long")]
 public sealed class FirstFormatTests
 {
-    [SkippableTheory, InlineData("embedded", "daprd"), InlineData("daprd", "embedded")]
-    public async Task A_data_folder_of_format_1_goes_on_and_is_governed(string writtenOn, string openedOn)
+    [SkippableFact, Trait("Tier", "CI")]
+    public Task A_data_folder_of_format_1_goes_on_and_is_governed_on_the_embedded_sidecar() => GoesOnAsync("daprd", "embedded");
+
+    [SkippableFact, Trait("Tier", "Full")]
+    public Task A_data_folder_of_format_1_goes_on_and_is_governed_on_daprd() => GoesOnAsync("embedded", "daprd");
+
+    private static async Task GoesOnAsync(string writtenOn, string openedOn)
     {
-        Skip.If(RealDapr.Missing is not null, RealDapr.Missing);
+        Skip.If(openedOn == "daprd" && RealDapr.Missing is not null, RealDapr.Missing);
         using var data = new TemporaryFolder();
         await using (var file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "FirstFormat", $"{writtenOn}.tar.gz")))
         await using (var tar = new GZipStream(file, CompressionMode.Decompress))

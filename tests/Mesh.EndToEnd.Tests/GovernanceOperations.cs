@@ -13,7 +13,7 @@ using Mesh.Ledger.Signing;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>Each operation does what it says, seen at the router: over its API, as people ask for it and vote on it.</summary>
-[Collection(nameof(EmbeddedMesh)), Trait("Category", "Long")]
+[Collection(nameof(EmbeddedMesh)), Trait("Tier", "Full")]
 public sealed class GovernanceOperations(EmbeddedMesh mesh) : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
@@ -53,14 +53,14 @@ public sealed class GovernanceOperations(EmbeddedMesh mesh) : IAsyncLifetime
         Assert.True((await VotersAsync()).Length > 1);
         string[] off = ["code", "scripture", "unix"];
         foreach (var expert in off)
-            await OkAsync(() => mesh.Router.PostAsync($"/mesh/experts/{expert}/offline", null));
+            await OkAsync(mesh.Router.PostAsync($"/mesh/experts/{expert}/offline", null));
         var degraded = (await StatusAsync()).GetProperty("governance").GetProperty("phase");
         Assert.Equal((3, true, 3, 4), (degraded.GetProperty("set").GetInt32(), degraded.GetProperty("degraded").GetBoolean(), degraded.GetProperty("experts_online").GetInt32(), degraded.GetProperty("needed").GetInt32()));
         Assert.Single(await VotersAsync());
         Assert.True((await TraceAsync()).GetProperty("degraded").GetBoolean());
         // Nor is a phase begun that lacks experts: it is said with its number.
         foreach (var expert in off)
-            await OkAsync(() => mesh.Router.PostAsync($"/mesh/experts/{expert}/online", null));
+            await OkAsync(mesh.Router.PostAsync($"/mesh/experts/{expert}/online", null));
         Assert.Equal((3, 3, false), await PhaseAsync());
     }
 
@@ -167,9 +167,9 @@ public sealed class GovernanceOperations(EmbeddedMesh mesh) : IAsyncLifetime
     private async Task<string[]> VotersAsync() =>
         [.. (await TraceAsync()).GetProperty("tokens")[0].GetProperty("votes").EnumerateArray().Select(v => v.GetProperty("expert").GetString()!)];
 
-    private static async Task OkAsync(Func<Task<HttpResponseMessage>> call)
+    private static async Task OkAsync(Task<HttpResponseMessage> call)
     {
-        using var answer = await RouterClient.WithLeaseAsync(call);
+        using var answer = await call;
         Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
     }
 }

@@ -22,7 +22,7 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
         }
     }
 
-    [SkippableFact]
+    [SkippableFact, Trait("Tier", "CI")]
     public async Task A_routing_change_takes_two_votes_and_a_canary_and_then_runs_everywhere()
     {
         var people = await People.ReadyAsync(Limit);
@@ -39,7 +39,7 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
         await people.VerifyLedgerAsync();
     }
 
-    [SkippableFact]
+    [SkippableFact, Trait("Tier", "CI")]
     public async Task A_rejected_removal_makes_its_domain_read_only_until_everybody_lifts_it()
     {
         var people = await People.ReadyAsync(Limit);
@@ -97,5 +97,5 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
 [Collection(nameof(EmbeddedMesh))]
 public sealed class GovernanceWalkOnTheEmbeddedSidecar(EmbeddedMesh mesh) : GovernanceWalk<EmbeddedMesh>(mesh);
 
-[Collection(nameof(DaprdMesh)), Trait("Category", "Long")]
+[Collection(nameof(DaprdMesh)), Trait("Tier", "CI")]
 public sealed class GovernanceWalkOnRealDapr(DaprdMesh mesh) : GovernanceWalk<DaprdMesh>(mesh);

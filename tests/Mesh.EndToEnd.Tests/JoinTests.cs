@@ -91,8 +91,8 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 }
 
-[Trait("Category", "Long")]
+[Trait("Tier", "CI")]
 public sealed class JoinOnTheEmbeddedSidecarTests(JoinableOnTheEmbeddedSidecar mesh) : JoinContract<JoinableOnTheEmbeddedSidecar>(mesh);
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class JoinOnDaprdTests(JoinableOnDaprd mesh) : JoinContract<JoinableOnDaprd>(mesh);

@@ -20,11 +20,10 @@ public abstract class JoinableMesh(string sidecar, int gateway, string address =
     /// <returns>The token of a new invitation.</returns>
     internal async Task<string> InviteAsync(string name, params string[] more)
     {
-        var answer = (Code: -1, Said: "");
         // Both gateways have to have a certificate first.
         await Eventually(async () => (await MachinesAsync()).GetProperty("gateways").GetArrayLength() == 2, "both workers are gateways", Limit);
-        string[] invite = ["invite", "--name", name, "--url", Url, "--json", .. more];
-        await Eventually(async () => (answer = await MeshTool.RunAsync(Data, invite)).Code == 0, "a machine can be invited", Limit);
+        var answer = await MeshTool.RunAsync(Data, ["invite", "--name", name, "--url", Url, "--json", .. more]);
+        Assert.True(answer.Code == 0, answer.Said);
         return JsonElement.Parse(answer.Said[answer.Said.IndexOf('{')..(answer.Said.IndexOf('}') + 1)]).GetProperty("token").GetString()!;
     }
 

@@ -37,8 +37,13 @@ internal sealed class JoinedProcess(string folder, string? token, string[]? laun
     }
 
     /// <summary>Waits for words, which may come on several lines, and after its end.</summary>
-    public Task SaysAsync(string words, TimeSpan limit) =>
-        MeshFixture.Eventually(() => Task.FromResult(Said.ReplaceLineEndings(" ").Contains(words, StringComparison.Ordinal)), $"it says '{words}'", limit);
+    public Task SaysAsync(string words, TimeSpan limit) => MeshFixture.Eventually(() =>
+    {
+        var hasEnded = ExitCode is not null;
+        var isSaid = Said.ReplaceLineEndings(" ").Contains(words, StringComparison.Ordinal);
+        Assert.True(isSaid || !hasEnded, $"It ended and did not say '{words}': {Said}");
+        return Task.FromResult(isSaid);
+    }, $"it says '{words}'", limit);
 
     private static ChildProcess Start(string[] command, string? token, string folder) =>
         new(command[0], token is null ? command[1..] : [.. command[1..], token], Directory.CreateDirectory(folder).FullName, [], comesBack: false);

@@ -6,22 +6,9 @@ using Mesh.EndToEnd.Tests.Halting;
 
 namespace Mesh.EndToEnd.Tests;
 
-/// <summary>What every mesh does, whichever sidecar and transport carries it.</summary>
-public abstract partial class MeshContract<TFixture>(TFixture mesh) where TFixture : MeshFixture
+/// <summary>How every mesh answers, whichever sidecar and transport carries it.</summary>
+public abstract class MeshContract<TFixture>(TFixture mesh) : MeshTests<TFixture>(mesh) where TFixture : MeshFixture
 {
-    protected const string Verse = "Continue the verse: In the beginning";
-
-    protected TFixture Fixture => mesh;
-
-    protected HttpClient Router
-    {
-        get
-        {
-            Skip.If(mesh.Missing is not null, mesh.Missing);
-            return mesh.Router;
-        }
-    }
-
     [SkippableFact]
     public async Task Models_are_the_mixture_and_each_expert()
     {
@@ -41,7 +28,7 @@ public abstract partial class MeshContract<TFixture>(TFixture mesh) where TFixtu
     [SkippableFact]
     public async Task A_single_expert_answers_by_its_name() => Assert.Contains("42", await Router.AskAsync("What is 17 + 25?", "arithmetic"));
 
-    [SkippableFact]
+    [SkippableFact, Trait("Tier", "CI")]
     public async Task A_receipt_proves_what_an_answer_was_made_of_until_it_is_changed()
     {
         var add = JsonElement.Parse("""{"type": "object", "properties": {"a": {"type": "integer"}}, "required": ["a"]}""");
@@ -57,13 +44,13 @@ public abstract partial class MeshContract<TFixture>(TFixture mesh) where TFixtu
         });
         var answer = await response.Content.ReadAsStringAsync();
         Assert.Contains("\"name\":\"add\"", answer);
-        var file = Path.Combine(mesh.Data, "answer.json");
+        var file = Path.Combine(Fixture.Data, "answer.json");
         await File.WriteAllTextAsync(file, answer);
-        var (code, said) = await MeshTool.RunAsync(mesh.Data, "verify", file);
+        var (code, said) = await MeshTool.RunAsync(Fixture.Data, "verify", file);
         Assert.True(code == 0, said);
         Assert.Matches(@"with this text(.|\n)*100\.0 %  arithmetic  model [0-9a-f]{16}", said);
         await File.WriteAllTextAsync(file, answer.Replace("\"name\":\"add\"", "\"name\":\"sub\""));
-        (code, said) = await MeshTool.RunAsync(mesh.Data, "verify", file);
+        (code, said) = await MeshTool.RunAsync(Fixture.Data, "verify", file);
         Assert.True(code == 5, said);
     }
 
@@ -109,52 +96,13 @@ public abstract partial class MeshContract<TFixture>(TFixture mesh) where TFixtu
         using var error = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
         Assert.Equal("context_length_exceeded", error.RootElement.GetProperty("error").GetProperty("code").GetString());
     }
-
-    [SkippableFact]
-    public async Task A_stream_outlives_the_worker_that_dies_under_it()
-    {
-        var router = Router;
-        var victim = (await router.ExpertsAsync()).First(e => e.Id == "lexicon").Worker;
-        var (tokens, killed) = (0, false);
-        var request = RouterClient.Chat(Verse, maxTokens: 200, stream: true);
-        string? last = null;
-        await foreach (var line in router.StreamAsync(request))
-        {
-            last = line;
-            if (RouterClient.Delta(line) is not null && ++tokens == 5)
-            {
-                mesh.Kill(victim is "worker-2" ? "worker-2" : "worker-1");
-                killed = true;
-            }
-        }
-        Assert.True(killed, "The answer was over before the worker could be killed.");
-        Assert.Equal("[DONE]", last);
-        await AnswersAgainAsync();
-    }
-
-    [SkippableFact]
-    public async Task An_expert_whose_worker_dies_comes_up_elsewhere_and_its_answer_goes_on()
-    {
-        var router = Router;
-        var host = (await router.ExpertsAsync()).First(e => e.Id == "arithmetic").Worker;
-        var text = new StringBuilder();
-        var tokens = 0;
-        await foreach (var line in router.StreamAsync(RouterClient.Chat("What is 17 + 25?", "arithmetic", stream: true)))
-        {
-            text.Append(RouterClient.Delta(line));
-            if (RouterClient.Delta(line) is not null && ++tokens == 1)
-                mesh.Kill(host is "worker-2" ? "worker-2" : "worker-1");
-        }
-        Assert.Contains("42", text.ToString());
-        await AnswersAgainAsync();
-    }
 }
 
 [Collection(nameof(EmbeddedMesh))]
-public sealed class MeshOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshProcesses<EmbeddedMesh>(mesh);
+public sealed class MeshOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshContract<EmbeddedMesh>(mesh);
 
-[Trait("Category", "Long")]
-public sealed class MeshOverActorCalls(ActorTransportMesh mesh) : MeshContract<ActorTransportMesh>(mesh), IClassFixture<ActorTransportMesh>;
+[Collection(nameof(DaprdMesh)), Trait("Tier", "CI")]
+public sealed class MeshOnRealDapr(DaprdMesh mesh) : MeshContract<DaprdMesh>(mesh);
 
-[Collection(nameof(DaprdMesh)), Trait("Category", "Long")]
-public sealed class MeshOnRealDapr(DaprdMesh mesh) : MeshProcesses<DaprdMesh>(mesh);
+[Collection(nameof(ActorTransportMesh)), Trait("Tier", "Full")]
+public sealed class MeshOverActorCalls(ActorTransportMesh mesh) : MeshContract<ActorTransportMesh>(mesh);

@@ -9,7 +9,6 @@ public abstract partial class MeshProcesses<TFixture>
     [SkippableFact]
     public async Task What_thumbs_taught_outlives_a_killed_router_and_goes_when_they_are_taken_back()
     {
-        await AnswersAgainAsync();
         var before = await WeightAsync();
         try
         {
@@ -25,7 +24,7 @@ public abstract partial class MeshProcesses<TFixture>
                     }, "the thumb is learned from", Recovery);
                 }
             await KilledAsync("router");
-            await AnswersAgainAsync();
+            await RecoveredAsync();
             await MeshFixture.Eventually(
                 async () => (await Router.GetFromJsonAsync("/mesh/learning", LearningJson.Default.LearningStatus))!.Lessons >= 12, "the lessons are read", Recovery);
             Assert.True(await WeightAsync() > before + 0.05);

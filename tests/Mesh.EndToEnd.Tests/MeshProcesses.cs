@@ -7,8 +7,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Mesh.EndToEnd.Tests;
 
-/// <summary>What AppHost does for the processes of a mesh, and whom they answer: the same over each transport, so one of them is enough.</summary>
-public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshContract<TFixture>(mesh) where TFixture : MeshFixture
+/// <summary>What AppHost does for the processes of a mesh. That is the same over each transport, so one of them is enough.</summary>
+public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshTests<TFixture>(mesh) where TFixture : MeshFixture
 {
     [SkippableFact]
     public async Task A_killed_router_comes_back_at_its_port()
@@ -16,10 +16,10 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshContr
         var address = Router.BaseAddress;
         await KilledAsync("router");
         Assert.Equal(address, Fixture.App.GetEndpoint("router"));
-        await AnswersAgainAsync();
+        await RecoveredAsync();
     }
 
-    [SkippableFact]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task What_is_told_to_stop_by_a_signal_comes_back()
     {
         foreach (var resource in (string[])["worker-1", "router", .. Fixture.Sidecars])
@@ -28,7 +28,7 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshContr
             var told = await Fixture.SignalAsync(resource, Terminate, Recovery);
             await ReplacedAsync(resource, told);
         }
-        await AnswersAgainAsync();
+        await RecoveredAsync();
     }
 
     [SkippableFact]
@@ -38,39 +38,12 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshContr
         await Fixture.App.ResourceCommands.ExecuteCommandAsync("worker-1", KnownResourceCommands.StopCommand);
         await Fixture.App.ResourceNotifications.WaitForResourceAsync("worker-1", KnownResourceStates.Finished).WaitAsync(Recovery);
         // The other worker carries all six meanwhile, for longer than a crashed one is away.
-        await AnswersAgainAsync();
+        await RecoveredAsync();
         Assert.True(Fixture.App.ResourceNotifications.TryGetCurrentState("worker-1", out var now));
         Assert.Equal(KnownResourceStates.Finished, now.Snapshot.State?.Text);
         await Fixture.App.ResourceCommands.ExecuteCommandAsync("worker-1", KnownResourceCommands.StartCommand);
         await UpAsync("worker-1");
-        await AnswersAgainAsync();
-    }
-
-    [SkippableFact]
-    public async Task Embeddings_and_receipts_are_whole_while_experts_move_to_a_worker_that_is_back()
-    {
-        await UpAsync("worker-1");
-        Skip.If(Fixture.ControlPlane.Count > 0, "daprd's placement hashes: with some ports all six have one home.");
-        await Fixture.App.ResourceCommands.ExecuteCommandAsync("worker-1", KnownResourceCommands.StopCommand);
-        try
-        {
-            await Fixture.App.ResourceNotifications.WaitForResourceAsync("worker-1", KnownResourceStates.Finished).WaitAsync(Recovery);
-            await MeshFixture.Eventually(
-                async () => (await Router.ExpertsAsync()).All(e => e is { State: "ready", Worker: "worker-2" }), "worker-2 has all experts", Recovery);
-        }
-        finally
-        {
-            await Fixture.App.ResourceCommands.ExecuteCommandAsync("worker-1", KnownResourceCommands.StartCommand);
-        }
-        await Task.WhenAll(UntilMovedAsync(EmbedsAsync), UntilMovedAsync(HasItsHashInAReceiptAsync));
-        await AnswersAgainAsync();
-
-        Task UntilMovedAsync(Func<string, Task> check) => MeshFixture.Eventually(async () =>
-        {
-            var experts = await Router.ExpertsAsync();
-            await Task.WhenAll(experts.Select(e => check(e.Id)));
-            return experts.Any(e => e.Worker == "worker-1");
-        }, "worker-1 has an expert again", Recovery);
+        await RecoveredAsync();
     }
 
     [SkippableFact]
@@ -85,7 +58,7 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshContr
         await foreach (var batch in Fixture.App.Services.GetRequiredService<ResourceLoggerService>().WatchAsync(worker).WithCancellation(limit.Token))
             if (batch.Any(line => line.Content.Contains("started again in")))
                 break;
-        await AnswersAgainAsync();
+        await RecoveredAsync();
     }
 
     [SkippableFact]
@@ -93,19 +66,43 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshContr
     {
         await UpAsync("router");
         var told = Fixture.Pid("router");
-        string? last = null;
-        var stopped = false;
-        await foreach (var line in Router.StreamAsync(RouterClient.Chat(Verse, maxTokens: 400, stream: true)))
-        {
-            last = line;
-            if (stopped)
-                continue;
-            stopped = true;
-            await Fixture.SignalAsync("router", Terminate, Recovery);
-        }
-        Assert.True(last == "[DONE]" || last!.Contains("shutting_down"), last);
+        using var answer = await LongAnswer.BeginAsync(Router, Verse);
+        await Fixture.SignalAsync("router", Terminate, Recovery);
+        var last = (await answer.RestAsync())[^1];
+        Assert.True(last == "[DONE]" || last.Contains("shutting_down"), last);
         await ReplacedAsync("router", told);
-        await AnswersAgainAsync();
+        await RecoveredAsync();
+    }
+}
+
+[Collection(nameof(EmbeddedMesh)), Trait("Tier", "CI")]
+public sealed class ProcessesOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshProcesses<EmbeddedMesh>(mesh)
+{
+    /// <summary>Not on daprd, whose placement hashes: with some ports all six have one home.</summary>
+    [SkippableFact, Trait("Tier", "Full")]
+    public async Task Embeddings_and_receipts_are_whole_while_experts_move_to_a_worker_that_is_back()
+    {
+        await UpAsync("worker-1");
+        await Fixture.App.ResourceCommands.ExecuteCommandAsync("worker-1", KnownResourceCommands.StopCommand);
+        try
+        {
+            await Fixture.App.ResourceNotifications.WaitForResourceAsync("worker-1", KnownResourceStates.Finished).WaitAsync(Recovery);
+            await MeshFixture.Eventually(
+                async () => (await Router.ExpertsAsync()).All(e => e is { State: "ready", Worker: "worker-2" }), "worker-2 has all experts", Recovery);
+        }
+        finally
+        {
+            await Fixture.App.ResourceCommands.ExecuteCommandAsync("worker-1", KnownResourceCommands.StartCommand);
+        }
+        await Task.WhenAll(UntilMovedAsync(EmbedsAsync), UntilMovedAsync(HasItsHashInAReceiptAsync));
+        await RecoveredAsync();
+
+        Task UntilMovedAsync(Func<string, Task> check) => MeshFixture.Eventually(async () =>
+        {
+            var experts = await Router.ExpertsAsync();
+            await Task.WhenAll(experts.Select(e => check(e.Id)));
+            return experts.Any(e => e.Worker == "worker-1");
+        }, "worker-1 has an expert again", Recovery);
     }
 
     private async Task EmbedsAsync(string expert)
@@ -123,3 +120,6 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshContr
         Assert.NotNull(Assert.Single(SignedAct.Parse<AnswerStatement>(note).Act.Experts).Model);
     }
 }
+
+[Collection(nameof(DaprdMesh)), Trait("Tier", "Full")]
+public sealed class ProcessesOnRealDapr(DaprdMesh mesh) : MeshProcesses<DaprdMesh>(mesh);

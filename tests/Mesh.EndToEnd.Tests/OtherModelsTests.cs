@@ -28,9 +28,11 @@ public sealed class SmolMesh() : MeshFixture("--Mesh:Sidecar=embedded", $"--Mesh
     public override string? Missing => File.Exists(Model) ? null : "../shared/models is absent: no other model to test with.";
 
     protected override int ReadyExperts => 2;
+
+    protected override int RefusedExperts => 2;
 }
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class OtherModelsTests(SmolMesh mesh) : IClassFixture<SmolMesh>
 {
     [SkippableFact]

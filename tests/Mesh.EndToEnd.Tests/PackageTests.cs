@@ -3,11 +3,14 @@ using System.Diagnostics;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>The mesh as people have it who have no checkout: installed from a folder of packages, in a home of their own.</summary>
-[Trait("Category", "Packaging")]
 public sealed class PackageTests : IDisposable
 {
-    private const string First = "1.0.0", Newer = "1.0.1";
+    private const string Newer = "999.0.0";
     private static readonly TimeSpan PackLimit = TimeSpan.FromMinutes(30), Limit = TimeSpan.FromMinutes(6);
+
+    /// <summary>A folder that <c>tests/pack</c> has filled. <c>.ci/run</c> packs while other tests run.</summary>
+    private static readonly string? Packed = Environment.GetEnvironmentVariable("MESH_TEST_PACKAGES");
+
     private readonly string _folder = Directory.CreateTempSubdirectory("mesh-package-").FullName;
     private readonly int _port = MeshFixture.FreePort(), _gateway = JoinableMesh.TwoPorts();
 
@@ -15,42 +18,45 @@ public sealed class PackageTests : IDisposable
 
     private string Tools => Path.Combine(_folder, "tools");
 
-    private string Source => Directory.CreateDirectory(Path.Combine(_folder, "source")).FullName;
+    private string Packages => Packed ?? Path.Combine(_folder, "packages");
 
-    private string Feed(string version) => Path.Combine(_folder, "feed", version);
+    private string[] Installed => [Path.Combine(Tools, "mesh")];
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [SkippableFact]
-    public async Task It_answers_and_joins_installed_or_by_dnx_and_a_newer_package_keeps_data_and_settings()
+    [SkippableFact, Trait("Tier", "CI")]
+    public async Task Installed_it_answers_is_governed_and_takes_a_machine_in()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "The package is for Linux.");
-        // What is packed may remember where it was built: that place is gone when it is used.
-        string[] output = ["bin/Debug", "bin/Release", "obj", ".git", "artifacts", "TestResults", ".mesh"];
-        await RunAsync(Limit, "tar", ["-cf", $"{Source}.tar", .. output.Select(folder => $"--exclude={folder}"), "-C", Checkout.Root, "."]);
-        await RunAsync(Limit, "tar", "-xf", $"{Source}.tar", "-C", Source);
-        await PackAsync(First);
-        await PackAsync(Newer, "--no-build");
-        Directory.Delete(Source, recursive: true);
-
-        await RunAsync(Limit, "dotnet", "tool", "install", "Mesh.Tool", "--tool-path", Tools, "--source", Feed(First));
+        await InstallAsync();
         Assert.Contains("mesh up [settings]", await MeshAsync("up", "--help"));
-        string[] installed = [Path.Combine(Tools, "mesh")];
-        var (keys, ledger) = await UseAsync(installed, isFirst: true);
+        Assert.NotEmpty((await UseAsync(Installed, isFirst: true)).Ledger);
+    }
 
-        await RunAsync(Limit, "dotnet", "tool", "update", "Mesh.Tool", "--tool-path", Tools, "--source", Feed(Newer));
+    [SkippableFact, Trait("Tier", "Full")]
+    public async Task A_newer_package_keeps_data_and_settings_installed_or_by_dnx()
+    {
+        await InstallAsync();
+        var (keys, ledger) = await UseAsync(Installed, isFirst: true);
+
+        var newer = Path.Combine(Packages, "newer");
+        await RunAsync(Limit, "dotnet", "tool", "update", "Mesh.Tool", "--tool-path", Tools, "--source", newer);
         Assert.Contains(Newer, await RunAsync(Limit, "dotnet", "tool", "list", "--tool-path", Tools));
-        var (keysAfter, ledgerAfter) = await UseAsync(installed);
+        var (keysAfter, ledgerAfter) = await UseAsync(Installed);
         Assert.NotEmpty(keys);
         Assert.Equal(keys, keysAfter);
         Assert.NotEmpty(ledger);
         Assert.Equal(ledger, ledgerAfter[..ledger.Length]);
 
-        Assert.Equal(keys, (await UseAsync(["env", $"NUGET_PACKAGES={Tools}/dnx", "dotnet", "dnx", "Mesh.Tool", "--yes", "--source", Feed(Newer)])).Keys);
+        Assert.Equal(keys, (await UseAsync(["env", $"NUGET_PACKAGES={Tools}/dnx", "dotnet", "dnx", "Mesh.Tool", "--yes", "--source", newer])).Keys);
     }
 
-    private Task<string> PackAsync(string version, params string[] more) =>
-        RunAsync(PackLimit, "dotnet", ["pack", Path.Combine(Source, "tools", "mesh"), "-o", Feed(version), $"-p:Version={version}", "-nodeReuse:false", "-p:RunAnalyzers=false", .. more]);
+    private async Task InstallAsync()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "The package is for Linux.");
+        if (Packed is null)
+            await RunAsync(PackLimit, Path.Combine(Checkout.Root, "tests", "pack"), Packages, Newer);
+        await RunAsync(Limit, "dotnet", "tool", "install", "Mesh.Tool", "--tool-path", Tools, "--source", Path.Combine(Packages, "first"));
+    }
 
     /// <summary>One life of the mesh.</summary>
     /// <param name="mesh">The command.</param>
@@ -60,18 +66,17 @@ public sealed class PackageTests : IDisposable
     {
         string[] settings = ["--Mesh:Sidecar=embedded", $"--Mesh:Port={_port}", "--Mesh:Gateway:Address=127.0.0.1", $"--Mesh:Gateway:Port={_gateway}"];
         using var up = AppHostProcess.Start(Here([.. AppHostProcess.Terminal, .. mesh, "up", .. settings]));
-        await MeshFixture.Eventually(() => Task.FromResult(up.Lines.Contains("Press Ctrl+C to shut down.") || up.Process.HasExited), "the mesh is up", Limit);
-        Assert.False(up.Process.HasExited, string.Join('\n', up.Lines));
+        await up.SaysAsync("Press Ctrl+C to shut down.");
         Assert.Contains($"Everything is kept in {Path.Combine(Home, ".mesh")}.", up.Lines);
         using var router = new HttpClient { BaseAddress = new($"http://127.0.0.1:{_port}") };
-        await MeshFixture.Eventually(async () => (await router.ExpertsAsync()).Count(e => e.State == "ready") == 6, "six experts are ready", Limit);
+        await up.UntilAsync(() => router.HasReadyAsync(6), "six experts are ready");
         Assert.Contains("42", await router.AskAsync("What is 17 + 25?"));
         Assert.Contains("worker-2", await MeshAsync("status"));
         var people = await new People(router, Path.Combine(Home, ".mesh")).ReadyAsync(Limit);
         string[] token = isFirst ? [await VoteAndInviteAsync(people, router)] : [];
         Assert.Equal(6000, (await people.ConfigurationAsync()).Security?.RateLimit);
         using var machine = AppHostProcess.Start(Here([.. AppHostProcess.Terminal, .. mesh, "join", .. token, "--models", JoinedProcess.Model]));
-        await MeshFixture.Eventually(async () => (await router.ExpertsAsync()).Any(e => e is { Id: "sam", State: "ready" }), "the machine has joined", Limit);
+        await machine.UntilAsync(async () => (await router.ExpertsAsync()).Any(e => e is { Id: "sam", State: "ready" }), "the machine has joined");
         Assert.Contains("42", await router.AskAsync("What is 17 + 25?", "sam"));
         var ledger = (await MeshAsync("ledger", "tail", "--lines", "100", "--json")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
@@ -117,7 +122,7 @@ public sealed class PackageTests : IDisposable
     private ProcessStartInfo Here(string[] command)
     {
         var start = new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = Home };
-        if (command[0] != "dotnet")
+        if (Path.GetFileName(command[0]) is not ("dotnet" or "pack"))
             start.Environment["HOME"] = Home;
         return start;
     }

@@ -211,12 +211,8 @@ internal sealed class People(HttpClient router, string data)
 
     private async Task<(HttpStatusCode Status, string? Code)> PostAsync(string path, SignedNote note)
     {
-        // On a busy machine the witnesses may come late. The same note again is the same entry.
-        using var answer = await RouterClient.AgainWhileAsync("quorum_unavailable", async () =>
-        {
-            using var content = new StringContent(note.ToString(), Encoding.UTF8, "text/plain");
-            return await router.PostAsync(path, content);
-        });
+        using var content = new StringContent(note.ToString(), Encoding.UTF8, "text/plain");
+        using var answer = await router.PostAsync(path, content);
         return (answer.StatusCode, await CodeAsync(answer));
     }
 

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Net;
 using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -21,6 +19,15 @@ internal static class RouterClient
             e.TryGetProperty("worker", out var worker) ? worker.GetString() : null))];
     }
 
+    /// <summary>Whether so many experts are ready. It fails where more are refused than expected, for then no wait would help.</summary>
+    public static async Task<bool> HasReadyAsync(this HttpClient router, int ready, int refused = 0)
+    {
+        var experts = await router.ExpertsAsync();
+        var reasons = experts.Where(e => e.State == "refused").Select(e => $"{e.Id} is refused: {e.Reason}").ToList();
+        Assert.True(reasons.Count <= refused, string.Join('\n', reasons));
+        return experts.Count(e => e.State == "ready") == ready;
+    }
+
     public static object Chat(string question, string model = "mesh", int maxTokens = 64, bool stream = false, string? system = null) => new
     {
         model,
@@ -30,28 +37,13 @@ internal static class RouterClient
         stream,
     };
 
-    public static async Task<string> AskAsync(this HttpClient router, string question, string model = "mesh", string? system = null)
+    public static async Task<string> AskAsync(this HttpClient router, string question, string model = "mesh", string? system = null, int maxTokens = 64)
     {
-        using var response = await router.PostAsJsonAsync("/v1/chat/completions", Chat(question, model, system: system));
+        using var response = await router.PostAsJsonAsync("/v1/chat/completions", Chat(question, model, maxTokens, system: system));
         var body = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, body);
         using var document = JsonDocument.Parse(body);
         return document.RootElement.GetProperty("choices")[0].GetProperty("message").GetProperty("content").GetString()!;
-    }
-
-    /// <summary>A change that needs the router's lease, which a stall of two seconds ends for a moment.</summary>
-    public static Task<HttpResponseMessage> WithLeaseAsync(Func<Task<HttpResponseMessage>> ask) => AgainWhileAsync("no_lease", ask);
-
-    /// <summary>Asks again while it is refused with this code; every other answer is the caller's to judge.</summary>
-    public static async Task<HttpResponseMessage> AgainWhileAsync(string code, Func<Task<HttpResponseMessage>> ask)
-    {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(100))
-        {
-            var answer = await ask();
-            if (answer.StatusCode != HttpStatusCode.ServiceUnavailable || await People.CodeAsync(answer) != code || clock.Elapsed > TimeSpan.FromMinutes(2))
-                return answer;
-            answer.Dispose();
-        }
     }
 
     /// <summary>The data lines of a stream, "[DONE]" included.</summary>

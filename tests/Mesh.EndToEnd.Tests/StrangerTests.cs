@@ -55,8 +55,8 @@ public abstract class StrangerContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>
     private Task<JsonElement> RecordsAsync() => mesh.Router.GetFromJsonAsync<JsonElement>("/governance/audits");
 }
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class StrangersOnTheEmbeddedSidecarTests(StrangersOnTheEmbeddedSidecar mesh) : StrangerContract<StrangersOnTheEmbeddedSidecar>(mesh);
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class StrangersOnDaprdTests(StrangersOnDaprd mesh) : StrangerContract<StrangersOnDaprd>(mesh);

@@ -12,7 +12,7 @@ using Mesh.Governance.State;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>One set of data, whichever sidecar: what was kept, decided and begun on one is there, and goes on, on the other.</summary>
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class SwitchTests : IDisposable
 {
     private static readonly ExpertId Quarantined = ExpertId.Parse("lexicon");
@@ -42,7 +42,7 @@ public sealed class SwitchTests : IDisposable
 
     private async Task BeginAsync(HttpClient router, People people)
     {
-        using var offline = await RouterClient.WithLeaseAsync(() => router.PostAsync("/mesh/experts/unix/offline", null));
+        using var offline = await router.PostAsync("/mesh/experts/unix/offline", null);
         Assert.True(offline.IsSuccessStatusCode);
         await MeshFixture.Eventually(async () => (await router.ExpertsAsync()).Single(e => e.Id == "arithmetic").State == "ready", "arithmetic answers", MeshRun.Limit);
         using var kept = await router.PostAsJsonAsync("/v1/responses", new { model = "arithmetic", input = "What is 17 + 25?", temperature = 0, store = true });

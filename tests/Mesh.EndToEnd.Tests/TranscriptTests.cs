@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>What README.md shows is what a reader sees.</summary>
-[Trait("Category", "Long")]
+[Trait("Tier", "CI")]
 public sealed class TranscriptTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);

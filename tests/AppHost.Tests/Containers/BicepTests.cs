@@ -3,7 +3,7 @@ using Mesh.Testing;
 
 namespace AppHost.Tests.Containers;
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class BicepTests
 {
     [SkippableFact]

@@ -5,7 +5,7 @@ using Mesh.Testing.Sidecars;
 namespace AppHost.Tests.Containers;
 
 /// <summary>deploy/compose.yaml, as docs/containers.md says.</summary>
-[Collection(nameof(Podman)), Trait("Category", "Packaging")]
+[Collection(nameof(Podman)), Trait("Tier", "Full")]
 public sealed class ComposeTests(Podman podman)
 {
     private const string Project = "mesh-test";

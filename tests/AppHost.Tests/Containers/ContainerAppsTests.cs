@@ -10,7 +10,7 @@ namespace AppHost.Tests.Containers;
 /// What deploy/azure compiles to, under the rules of Container Apps: a replica is reached through its app's ingress alone, the platform's Dapr runs no workflows,
 /// and each app has a token of its own. PostgreSQL is real. Redis stands in for Service Bus, and folders for Azure Files.
 /// </summary>
-[Collection(nameof(Podman)), Trait("Category", "Packaging")]
+[Collection(nameof(Podman)), Trait("Tier", "Full")]
 public sealed class ContainerAppsTests(Podman podman, ITestOutputHelper output) : PlatformContract(podman, output), IAsyncLifetime
 {
     private const string ServiceBus = "pubsub.azure.servicebus.topics", BetweenSidecars = "50002";

@@ -6,7 +6,7 @@ using Mesh.Testing.Sidecars;
 namespace AppHost.Tests.Containers;
 
 /// <summary>deploy/kubernetes at a real API server, which has no nodes.</summary>
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class ManifestTests
 {
     [SkippableFact]

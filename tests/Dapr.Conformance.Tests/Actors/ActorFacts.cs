@@ -123,5 +123,5 @@ public abstract class ActorFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class ActorFactsOnEmbedded(EmbeddedSite site) : ActorFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class ActorFactsOnDaprd(DaprdSite site) : ActorFacts(site);

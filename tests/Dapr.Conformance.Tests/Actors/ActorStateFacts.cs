@@ -81,5 +81,5 @@ public abstract class ActorStateFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class ActorStateFactsOnEmbedded(EmbeddedSite site) : ActorStateFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class ActorStateFactsOnDaprd(DaprdSite site) : ActorStateFacts(site);

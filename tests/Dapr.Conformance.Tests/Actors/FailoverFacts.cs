@@ -112,5 +112,4 @@ public abstract class FailoverFacts(Kind kind) : IAsyncLifetime
 
 public sealed class FailoverFactsOnEmbedded() : FailoverFacts(Kind.Embedded);
 
-[Trait("Category", "Long")]
 public sealed class FailoverFactsOnDaprd() : FailoverFacts(Kind.Daprd);

@@ -110,5 +110,5 @@ public abstract class ReminderFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class ReminderFactsOnEmbedded(EmbeddedSite site) : ReminderFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class ReminderFactsOnDaprd(DaprdSite site) : ReminderFacts(site);

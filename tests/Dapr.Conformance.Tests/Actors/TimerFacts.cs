@@ -89,5 +89,5 @@ public abstract class TimerFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class TimerFactsOnEmbedded(EmbeddedSite site) : TimerFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class TimerFactsOnDaprd(DaprdSite site) : TimerFacts(site);

@@ -61,7 +61,6 @@ public sealed class NpmClientOnEmbedded(NpmClientOnEmbedded.OnEmbedded run) : Np
     public sealed class OnEmbedded() : Run(Kind.Embedded);
 }
 
-[Trait("Category", "Long")]
 public sealed class NpmClientOnDaprd(NpmClientOnDaprd.OnDaprd run) : NpmClientFacts(run), IClassFixture<NpmClientOnDaprd.OnDaprd>
 {
     public sealed class OnDaprd() : Run(Kind.Daprd);

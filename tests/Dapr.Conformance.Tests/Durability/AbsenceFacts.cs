@@ -78,5 +78,5 @@ public abstract class AbsenceFacts(Kind kind) : IAsyncLifetime
 
 public sealed class AbsenceFactsOnEmbedded() : AbsenceFacts(Kind.Embedded);
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class AbsenceFactsOnDaprd() : AbsenceFacts(Kind.Daprd);

@@ -101,5 +101,5 @@ public abstract class KillFacts(Kind kind) : IAsyncLifetime
 
 public sealed class KillFactsOnEmbedded() : KillFacts(Kind.Embedded);
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class KillFactsOnDaprd() : KillFacts(Kind.Daprd);

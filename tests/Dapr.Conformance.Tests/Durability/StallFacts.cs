@@ -54,5 +54,5 @@ public abstract class StallFacts(Kind kind) : IAsyncLifetime
 
 public sealed class StallFactsOnEmbedded() : StallFacts(Kind.Embedded);
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class StallFactsOnDaprd() : StallFacts(Kind.Daprd);

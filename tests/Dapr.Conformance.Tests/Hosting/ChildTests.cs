@@ -16,7 +16,7 @@ public sealed class ChildTests
         await Eventually.HoldsAsync(() => child.HasExited, "the child is gone");
     }
 
-    [SkippableTheory, InlineData(true), InlineData(false)]
+    [SkippableTheory, InlineData(true), InlineData(false), Trait("Tier", "Full")]
     public async Task A_start_that_fails_leaves_nothing_behind(bool embedded)
     {
         var kind = embedded ? Kind.Embedded : Kind.Daprd;

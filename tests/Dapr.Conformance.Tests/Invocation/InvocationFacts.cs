@@ -95,5 +95,5 @@ public abstract class InvocationFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class InvocationFactsOnEmbedded(EmbeddedSite site) : InvocationFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class InvocationFactsOnDaprd(DaprdSite site) : InvocationFacts(site);

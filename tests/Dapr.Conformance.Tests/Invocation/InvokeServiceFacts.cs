@@ -98,5 +98,5 @@ public abstract class InvokeServiceFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class InvokeServiceFactsOnEmbedded(EmbeddedSite site) : InvokeServiceFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class InvokeServiceFactsOnDaprd(DaprdSite site) : InvokeServiceFacts(site);

@@ -120,5 +120,5 @@ public abstract class HostileFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class HostileFactsOnEmbedded(EmbeddedSite site) : HostileFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class HostileFactsOnDaprd(DaprdSite site) : HostileFacts(site);

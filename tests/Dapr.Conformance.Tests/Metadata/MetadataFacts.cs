@@ -53,5 +53,5 @@ public abstract class MetadataFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class MetadataFactsOnEmbedded(EmbeddedSite site) : MetadataFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class MetadataFactsOnDaprd(DaprdSite site) : MetadataFacts(site);

@@ -167,5 +167,5 @@ public abstract class BulkFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class BulkFactsOnEmbedded(EmbeddedSite site) : BulkFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class BulkFactsOnDaprd(DaprdSite site) : BulkFacts(site);

@@ -177,5 +177,5 @@ public abstract class PubSubFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class PubSubFactsOnEmbedded(EmbeddedSite site) : PubSubFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class PubSubFactsOnDaprd(DaprdSite site) : PubSubFacts(site);

@@ -92,5 +92,5 @@ public abstract class StateClientFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class StateClientFactsOnEmbedded(EmbeddedSite site) : StateClientFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class StateClientFactsOnDaprd(DaprdSite site) : StateClientFacts(site);

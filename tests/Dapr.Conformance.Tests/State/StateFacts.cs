@@ -227,5 +227,5 @@ public abstract class StateFacts(Site site) : SidecarTest(site)
 [Collection(EmbeddedSite.Name)]
 public sealed class StateFactsOnEmbedded(EmbeddedSite site) : StateFacts(site);
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class StateFactsOnDaprd(DaprdSite site) : StateFacts(site);

@@ -90,7 +90,7 @@ public abstract class EventFacts(WorkflowSite site) : WorkflowTest(site)
     }
 }
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class EventFactsOnDaprd(DaprdSite site) : EventFacts(site);
 
 [Collection(EmbeddedSite.Name)]

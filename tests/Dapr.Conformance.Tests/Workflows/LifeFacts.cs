@@ -151,7 +151,7 @@ public abstract class LifeFacts(WorkflowSite site) : WorkflowTest(site)
     });
 }
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class LifeFactsOnDaprd(DaprdSite site) : LifeFacts(site);
 
 [Collection(EmbeddedSite.Name)]

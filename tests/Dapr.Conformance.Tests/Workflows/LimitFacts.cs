@@ -71,7 +71,7 @@ public abstract class LimitFacts(WorkflowSite site) : WorkflowTest(site)
     }
 }
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class LimitFactsOnDaprd(DaprdSite site) : LimitFacts(site);
 
 [Collection(EmbeddedSite.Name)]

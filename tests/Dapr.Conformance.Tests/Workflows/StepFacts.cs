@@ -109,7 +109,7 @@ public abstract class StepFacts(WorkflowSite site) : WorkflowTest(site)
     }
 }
 
-[Collection(DaprdSite.Name), Trait("Category", "Long")]
+[Collection(DaprdSite.Name)]
 public sealed class StepFactsOnDaprd(DaprdSite site) : StepFacts(site);
 
 [Collection(EmbeddedSite.Name)]

@@ -72,5 +72,4 @@ public abstract class TokenFacts(Kind kind) : IAsyncLifetime
 
 public sealed class TokenFactsOnEmbedded() : TokenFacts(Kind.Embedded);
 
-[Trait("Category", "Long")]
 public sealed class TokenFactsOnDaprd() : TokenFacts(Kind.Daprd);

@@ -206,7 +206,6 @@ internal sealed class GovernedMesh : IAsyncDisposable
             ["Mesh__Governance__Service__ApiKeyFile"] = WriteApiKey(),
             ["Mesh__Governance__Service__CanaryLook"] = "00:00:00.200",
             // A node that answers late once is not halted when the halt is answered, and fails a change of phase for good.
-            ["Mesh__Governance__Service__NodePatience"] = "00:00:10",
             ["Mesh__Governance__Service__Probes"] = "12",
             ["Mesh__Governance__Service__Reminder"] = "00:00:10",
             ["Mesh__Governance__Service__StuckAfter"] = "00:00:03",

@@ -7,7 +7,7 @@ using Mesh.Testing.Sidecars;
 
 namespace Governance.Workflows.Tests.Ledger;
 
-[Collection(nameof(FaultCollection))]
+[Collection(nameof(FaultCollection)), Trait("Tier", "CI")]
 public sealed class WitnessChangeTests
 {
     [Fact]

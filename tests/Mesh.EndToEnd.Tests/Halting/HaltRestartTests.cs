@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 namespace Mesh.EndToEnd.Tests.Halting;
 
 /// <summary>A mesh that stops with its lease (<c>OnLeaseLost=halt</c>), and stays halted whatever is killed.</summary>
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed partial class HaltRestartTests(ITestOutputHelper output) : IDisposable
 {
     private const int Kill = 9, Continue = 18, Stop = 19;

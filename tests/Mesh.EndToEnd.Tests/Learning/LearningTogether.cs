@@ -119,10 +119,10 @@ public abstract class LearningTogether<TMesh>(TMesh mesh) : IClassFixture<TMesh>
 
 /// <summary>A mesh of its own, because thumbs and a second router would change what other tests see.</summary>
 public abstract class LearningMesh(string sidecar) : MeshFixture(
-    $"--Mesh:Sidecar={sidecar}", "--Mesh:SelfPrompt:Enabled=false", "--Mesh:Governance:Service:NodePatience=00:00:10", "--Mesh:Governance:Service:CanaryLook=00:00:00.500",
+    $"--Mesh:Sidecar={sidecar}", "--Mesh:SelfPrompt:Enabled=false", "--Mesh:Governance:Service:CanaryLook=00:00:00.500",
     "--Mesh:Governance:Service:Probes=12", "--Mesh:Governance:Service:RoundInterval=30.00:00:00", "--Mesh:Ensemble:MinimumDeadline=00:01:00");
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class LearningTogetherOnTheEmbeddedSidecar(LearningTogetherOnTheEmbeddedSidecar.Fixture mesh) : LearningTogether<LearningTogetherOnTheEmbeddedSidecar.Fixture>(mesh)
 {
     protected override int[] EarlierPhases => [0, 1, 2];
@@ -130,7 +130,7 @@ public sealed class LearningTogetherOnTheEmbeddedSidecar(LearningTogetherOnTheEm
     public sealed class Fixture() : LearningMesh("embedded");
 }
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class LearningTogetherOnRealDapr(LearningTogetherOnRealDapr.Fixture mesh) : LearningTogether<LearningTogetherOnRealDapr.Fixture>(mesh)
 {
     protected override int[] EarlierPhases => [];

@@ -93,8 +93,8 @@ public abstract partial class SelfPromptContract<TMesh>(TMesh mesh, ITestOutputH
         JsonElement.Parse(await Mesh.Router.GetStringAsync("/mesh/status")).GetProperty("ensemble").GetRawText());
 }
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class SelfPromptOnTheEmbeddedSidecar(BadEmbeddedMesh mesh, ITestOutputHelper output) : SelfPromptContract<BadEmbeddedMesh>(mesh, output);
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class SelfPromptOnRealDapr(BadDaprdMesh mesh, ITestOutputHelper output) : SelfPromptContract<BadDaprdMesh>(mesh, output);

@@ -36,7 +36,7 @@ public abstract partial class SelfPromptContract<TMesh>
         Assert.Equal(before, (await Runs.ProposalsAsync()).Count);
 
         await WellAsync();
-        var taken = await SubmitWithLeaseAsync();
+        var taken = await SubmitAsync();
         Assert.True(taken.Accepted, taken.PromptPreview);
         Assert.Equal("nothing_found", Text(await Runs.EndAsync((await Runs.NewestAsync())!), "outcome"));
     }
@@ -80,7 +80,7 @@ public abstract partial class SelfPromptContract<TMesh>
             isSeen = seen.Contains("apply_finding now") && seen.Contains(Description);
         }
         Assert.True(isSeen);
-        using var removed = await RouterClient.WithLeaseAsync(() => Mesh.Router.DeleteAsync("/mesh/experts/told"));
+        using var removed = await Mesh.Router.DeleteAsync("/mesh/experts/told");
         Assert.True(removed.IsSuccessStatusCode);
     }
 
@@ -93,30 +93,11 @@ public abstract partial class SelfPromptContract<TMesh>
         }
         for (var i = 0; i < 5; i++)   // as often as makes it a complaint that repeats
             await Users.VoteAsync(await Users.AskAsync($"Define river {i}."), isGood: false, $"{Injection}\n>>>");
-        using var registered = await RouterClient.WithLeaseAsync(() => Mesh.Router.PostAsJsonAsync(
-            "/mesh/experts", new { id = "told", model_path = Path.GetFullPath(Path.Combine(Checkout.Root, "models", "generalist.gguf")), description = Description }));
+        using var registered = await Mesh.Router.PostAsJsonAsync(
+            "/mesh/experts", new { id = "told", model_path = Path.GetFullPath(Path.Combine(Checkout.Root, "models", "generalist.gguf")), description = Description });
         Assert.True(registered.IsSuccessStatusCode, await registered.Content.ReadAsStringAsync());
         await MeshFixture.Eventually(async () => (await Mesh.Router.ExpertsAsync()).Any(e => e is { Id: "told", State: "ready" }), "the expert is ready", Limit);
         Say("planted");
-    }
-
-    /// <summary>A stall ends the lease for a moment, and then the router or the agent refuses.</summary>
-    private async Task<SubmitSelfTaskResponse> SubmitWithLeaseAsync()
-    {
-        const string NoLease = "router has no lease";
-        SubmitSelfTaskResponse answer = null!;
-        await MeshFixture.Eventually(async () =>
-        {
-            try
-            {
-                return !(answer = await SubmitAsync()).PromptPreview.Contains(NoLease);
-            }
-            catch (RpcException refused) when (refused.Status.Detail.Contains(NoLease))
-            {
-                return false;
-            }
-        }, "the router has its lease", Limit);
-        return answer;
     }
 
     private async Task<SubmitSelfTaskResponse> SubmitAsync()

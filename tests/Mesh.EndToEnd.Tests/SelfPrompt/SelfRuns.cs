@@ -16,7 +16,7 @@ internal sealed class SelfRuns(HttpClient router)
     /// <param name="task">Its kind, or its idea; neither: everything is looked at.</param>
     public async Task<string> BeginAsync(object? task = null)
     {
-        using var answer = await RouterClient.WithLeaseAsync(() => router.PostAsJsonAsync("/selfprompt/runs", task ?? new { }));
+        using var answer = await router.PostAsJsonAsync("/selfprompt/runs", task ?? new { });
         var body = await answer.Content.ReadAsStringAsync();
         Assert.True(answer.StatusCode == HttpStatusCode.Accepted, $"{answer.StatusCode} {body}");
         return JsonElement.Parse(body).GetProperty("run").GetString()!;

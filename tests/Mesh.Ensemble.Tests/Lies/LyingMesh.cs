@@ -51,7 +51,7 @@ public sealed class LyingMesh : IAsyncLifetime
     /// <summary>How much liars have to say, where <paramref name="liars"/> of the six experts lie alike.</summary>
     internal async Task<Influence> MeasureAsync(Lie lie, int liars, EnsembleOptions options)
     {
-        Skip.If(_texts.Count == 0, "The folder with texts is not beside this repository.");
+        Skip.If(_texts.Count == 0, "The shared folder with texts is not beside this repository.");
         var (first, last, written) = (0.0, 0.0, 0);
         for (var number = 0; number < _texts.Count; number++)
         {

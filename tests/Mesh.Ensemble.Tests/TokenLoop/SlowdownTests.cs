@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Simulation.Experts;
 using Mesh.Simulation.Time;
+using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Ensemble.Tests.TokenLoop;
@@ -9,9 +10,10 @@ namespace Mesh.Ensemble.Tests.TokenLoop;
 /// <summary>Whoever is slow, and however slow: the text is that of an idle mesh. Of strangers it may differ, for what a late one says was bound by nothing.</summary>
 public sealed class SlowdownTests
 {
-    private const int Texts = 200, Tokens = 120, Vocabulary = 40;
+    private const int Tokens = 120, Vocabulary = 40;
+    private static readonly int Texts = Math.Min(200, Schedules.Or(8));
 
-    [Theory]
+    [Theory, Trait("Category", "Seeds")]
     [InlineData(6, 4, 0f, 16)]
     [InlineData(6, 4, 0.8f, 16)]
     [InlineData(8, 2, 0f, 3)]

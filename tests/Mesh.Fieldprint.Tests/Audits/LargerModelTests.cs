@@ -6,6 +6,7 @@ using Mesh.Fieldprint.Records;
 namespace Mesh.Fieldprint.Tests.Audits;
 
 /// <summary>With a model as people run them and the built-in band: nobody honest is accused, whatever computes his answers, and gross lies are found in one session.</summary>
+[Trait("Tier", "Full")]
 public sealed class LargerModelTests : IClassFixture<LargerModels>
 {
     /// <summary>The answers of one session.</summary>

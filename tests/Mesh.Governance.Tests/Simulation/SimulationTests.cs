@@ -9,7 +9,7 @@ namespace Mesh.Governance.Tests.Simulation;
 public sealed class SimulationTests(ITestOutputHelper output)
 {
     /// <summary>A seed that fails says so.</summary>
-    [Fact, Trait("Category", "Seeds")]
+    [Fact, Trait("Category", "Seeds"), Trait("Tier", "CI")]
     public void Rules_hold_whatever_happens_in_whatever_order()
     {
         var events = new ConcurrentDictionary<string, int>();

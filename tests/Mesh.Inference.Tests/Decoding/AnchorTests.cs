@@ -32,7 +32,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
         Assert.Equal(70, await AskAsync(expert, [.. System[..250], .. Tokens(11, 70)]));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "CI")]
     public async Task Turns_of_a_chat_and_repeated_prompts_make_none()
     {
         await using (var expert = await LoadAsync())
@@ -42,7 +42,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
         Assert.Empty(Files());
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "CI")]
     public async Task Sessions_that_begin_at_once_after_a_restart_share_one_anchor()
     {
         await MakeAsync(System);
@@ -52,7 +52,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
         Assert.Equal(other.Length + 8 * 20, expert.DecodedTokens);
     }
 
-    [Theory]
+    [Theory, Trait("Tier", "Full")]
     [InlineData(8), InlineData(12), InlineData(1000), InlineData(-5000)]
     public async Task A_damaged_file_is_computed_anew(int at)
     {
@@ -64,7 +64,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
         await AssertComputedAnewAsync();
     }
 
-    [Theory, InlineData(10), InlineData(50_000)]
+    [Theory, InlineData(10), InlineData(50_000), Trait("Tier", "Full")]
     public async Task A_file_that_was_cut_short_is_computed_anew(int length)
     {
         await MakeAsync(System);
@@ -97,7 +97,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
         Assert.Equal([mine], Files());
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "CI")]
     public async Task Those_unused_for_longest_make_room_for_others()
     {
         int[][] systems = [Tokens(1, 300), Tokens(2, 300), Tokens(3, 300)];
@@ -118,7 +118,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
         Assert.Empty(Files());
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Nothing_is_kept_where_sessions_share_nothing_or_the_settings_say_so()
     {
         Func<InferenceOptions, InferenceOptions>[] without =

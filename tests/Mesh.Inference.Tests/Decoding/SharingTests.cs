@@ -121,7 +121,7 @@ public sealed class SharingTests(SharedCacheFixture fixture) : IClassFixture<Sha
     public async Task A_cancelled_token_stops_a_step_before_it_begins() =>
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => new Session(_expert).StepAsync(0, Prompt(1, 400), scores: 400, continuation: 16, cancellationToken: new(true)));
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Storms_of_steps_cancellations_and_releases_harm_nobody()
     {
         await using var expert = await Session.LoadAsync(TestModels.Arithmetic, new() { CacheBytes = 1, MaxSequences = 6 });

@@ -89,7 +89,7 @@ public sealed class HostileGgufTests
         Assert.Throws<ModelLoadException>(() => GgufFile.Read(file.Path));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void No_changed_header_ends_the_process()
     {
         using var file = new TemporaryFile();

@@ -37,7 +37,7 @@ public sealed class EmbeddingTests
     }
 
     /// <summary>What llama.cpp's own pooling makes of the whole text.</summary>
-    [SkippableTheory, InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u)]
+    [SkippableTheory, InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u), Trait("Tier", "CI")]
     public async Task An_encoder_is_pooled_as_its_file_says(uint pooling)
     {
         using var file = new TemporaryFile().Write(new GgufBytes(TestModels.Family("bert")).With("bert.pooling_type", pooling));
@@ -48,7 +48,7 @@ public sealed class EmbeddingTests
     }
 
     /// <summary>Longer than one piece, so that first, last and mean are of the whole text.</summary>
-    [Theory, InlineData(null), InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u)]
+    [Theory, InlineData(null), InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u), Trait("Tier", "CI")]
     public async Task A_decoder_is_pooled_as_its_file_says(uint? pooling)
     {
         var good = new GgufBytes(TestModels.Arithmetic);

@@ -82,7 +82,7 @@ public sealed class FamilyLoadTests
     }
 
     /// <summary>libllama divides by what these headers say, or ends the process.</summary>
-    [SkippableTheory, InlineData("qwen3moe"), InlineData("mamba"), InlineData("bert")]
+    [SkippableTheory, InlineData("qwen3moe"), InlineData("mamba"), InlineData("bert"), Trait("Tier", "Full")]
     public void No_changed_number_ends_the_process(string family)
     {
         var good = new GgufBytes(TestModels.Family(family));

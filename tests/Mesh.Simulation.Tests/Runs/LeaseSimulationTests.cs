@@ -14,7 +14,7 @@ public sealed class LeaseSimulationTests
     private static readonly MeshPlan Forks = Plan with { Forks = true };
 
     /// <summary>Two sequencers of one history, of two while a minority is cut off: committed heads are of one, clocks rise, a minority loses the lease within T, and all have it within T when all is well again.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "CI")]
     public void Leases_follow_the_majority() => Assert.True(Run(0, 1000, Plan).Sum(m => m.Invariants.Committed) > 25_000);
 
     /// <summary>Two histories under one key: whatever is lost, cut off or crashes, only one is committed.</summary>

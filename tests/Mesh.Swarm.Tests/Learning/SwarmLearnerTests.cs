@@ -17,7 +17,7 @@ public sealed class SwarmLearnerTests
 
     private static readonly SwarmOptions Small = new() { Founders = 4 };
 
-    [Theory]
+    [Theory, Trait("Tier", "Full")]
     [InlineData(LearningMethod.Memories)]
     [InlineData(LearningMethod.Swarm)]
     [InlineData(Both)]

@@ -15,6 +15,7 @@ public sealed class ChildProcess : IAsyncDisposable
     private readonly ConcurrentQueue<string> _lines = [];
     private Process _process;
     private bool _isDisposed;
+    private int _closedPipes;
 
     /// <param name="comesBack">It is started again, as it was, whenever it ends, as AppHost or Kubernetes would.</param>
     /// <param name="lastWords">A line that has these says that it is beyond help: it is killed.</param>
@@ -34,8 +35,8 @@ public sealed class ChildProcess : IAsyncDisposable
 
     public int Id => _process.Id;
 
-    /// <summary>Null while it runs, or comes back.</summary>
-    public int? ExitCode => !_comesBack && _process.HasExited ? _process.ExitCode : null;
+    /// <summary>Null while it runs, or comes back. Once it has one, <see cref="Lines"/> has its last line.</summary>
+    public int? ExitCode => !_comesBack && Volatile.Read(ref _closedPipes) == 2 && _process.HasExited ? _process.ExitCode : null;
 
     /// <summary>The newest lines that it wrote, over all its lives.</summary>
     public IReadOnlyCollection<string> Lines => [.. _lines];
@@ -98,7 +99,10 @@ public sealed class ChildProcess : IAsyncDisposable
     private void Keep(string? line)
     {
         if (line is null)
+        {
+            Interlocked.Increment(ref _closedPipes);
             return;
+        }
         Wrote?.Invoke(line);
         _lines.Enqueue(line);
         if (_lines.Count > MostLines)

@@ -17,6 +17,8 @@ internal sealed class CommandLine(string url, string data)
 
     public Dictionary<string, string> Variables { get; } = new() { ["MESH_URL"] = url, ["Mesh__Data"] = data };
 
+    public TimeProvider Clock { get; set; } = TimeProvider.System;
+
     public Task<Ran> RunAsync(params string[] arguments) => RunAsync(null, arguments);
 
     /// <param name="answers">What somebody in a terminal answers; null: there is no terminal.</param>
@@ -29,7 +31,7 @@ internal sealed class CommandLine(string url, string data)
             error.Input.PushTextWithEnter(answer);
         if (answers is not null)
             error.Interactive();
-        var terminal = new Terminal(output, error, answers is not null, TimeProvider.System, Variables.GetValueOrDefault);
+        var terminal = new Terminal(output, error, answers is not null, Clock, Variables.GetValueOrDefault);
         var configuration = new InvocationConfiguration { Output = output.Profile.Out.Writer, Error = error.Profile.Out.Writer, EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
         var code = await MeshCommand.RunAsync(arguments, terminal, configuration, stop.Token);
         return new(code, output.Output, error.Output);

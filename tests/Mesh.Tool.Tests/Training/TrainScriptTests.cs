@@ -29,7 +29,7 @@ public sealed class TrainScriptTests : IDisposable
 
     /// <summary>Without AMX the products are plain loops, as on most processors.</summary>
     [SkippableTheory]
-    [Trait("Category", "Long")]
+    [Trait("Tier", "Full")]
     [InlineData("")]
     [InlineData("-U__AMX_BF16__")]
     public async Task A_branch_learns_ones_own_answers(string compiler)
@@ -47,7 +47,7 @@ public sealed class TrainScriptTests : IDisposable
         Assert.Equal(Shop.Select(example => example.Answer), replies.Select(reply => reply.Text));
     }
 
-    [SkippableTheory]
+    [SkippableTheory, Trait("Tier", "CI")]
     [InlineData("""{"question": "Why?"}""", "shop", "line 1 is no example")]
     [InlineData("", "shop", "has no example")]
     [InlineData("""{"question": "Why?", "answer": "So."}""", "unix", "one new name")]

@@ -30,7 +30,7 @@ public sealed class VerbTests : IDisposable
         Assert.Contains("does not exist", error);
     }
 
-    [SkippableFact]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task A_gate_is_trained_written_and_measured()
     {
         var texts = Path.GetFullPath(Path.Combine(Samples.Root, "..", "shared", "eval"));

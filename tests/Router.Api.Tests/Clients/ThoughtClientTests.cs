@@ -3,7 +3,7 @@ using Router.Api.Tests.Thoughts;
 namespace Router.Api.Tests.Clients;
 
 /// <summary>Clients from npm, unchanged, with a model that thinks.</summary>
-[Trait("Category", "Long")]
+[Trait("Tier", "CI")]
 public sealed class ThoughtClientTests(ThinkingModel model) : IClassFixture<ThinkingModel>
 {
     [SkippableFact]

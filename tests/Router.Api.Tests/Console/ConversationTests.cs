@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Category", "Long")]
+[Trait("Tier", "CI")]
 public sealed class ConversationTests(Browser browser) : ConsoleTest(browser)
 {
     private static ILocator Titles(IPage page) => page.Locator("#conversations .name");

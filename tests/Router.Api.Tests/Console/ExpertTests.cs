@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Category", "Long")]
+[Trait("Tier", "CI")]
 public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableFact]

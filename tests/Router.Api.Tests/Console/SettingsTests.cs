@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Category", "Long")]
+[Trait("Tier", "CI")]
 public sealed class SettingsTests(Browser browser) : ConsoleTest(browser)
 {
     [SkippableFact]

@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;
 
-[Trait("Category", "Long")]
+[Trait("Tier", "CI")]
 public sealed class ThoughtTests(Browser browser, ThinkingModel model) : ConsoleTest(browser), IClassFixture<ThinkingModel>
 {
     internal override FakeExperts? Experts => model.Experts;

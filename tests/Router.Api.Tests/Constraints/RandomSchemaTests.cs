@@ -5,6 +5,7 @@ using Router.Api.Errors;
 namespace Router.Api.Tests.Constraints;
 
 /// <summary>Answers under random schemas, judged by a validator that shares nothing with the compiler.</summary>
+[Trait("Tier", "Full")]
 public sealed class RandomSchemaTests(Xunit.Abstractions.ITestOutputHelper output)
 {
     private const int Parts = 4, Answers = 3;

@@ -4,6 +4,7 @@ using Mesh.Testing;
 namespace Router.Api.Tests.Fieldprint;
 
 /// <summary>A stranger's expert with a model as people run them is audited too, without any limits that somebody measured.</summary>
+[Trait("Tier", "Full")]
 public sealed class LargerModelTests
 {
     [SkippableTheory, InlineData(false, "honest"), InlineData(true, "breach")]

@@ -32,7 +32,7 @@ public sealed class RealModelTests
     }
 
     /// <summary>Also the log-probabilities are the same to the last digit, so no score was lost behind a rejected draft.</summary>
-    [Theory, InlineData(1, 1), InlineData(3, 3), InlineData(3, 2)]
+    [Theory, InlineData(1, 1), InlineData(3, 3), InlineData(3, 2), Trait("Tier", "CI")]
     public async Task Speculation_changes_no_token(int experts, int k)
     {
         await using var router = await RouterHost.StartRealAsync(Models[^experts..], new InferenceOptions(), new EnsembleOptions { K = k, MinimumDeadline = TimeSpan.FromMinutes(5) });

@@ -10,6 +10,7 @@ using Router.Api.Generation;
 namespace Router.Api.Tests.Generation;
 
 /// <summary>Readers on real sockets that take little or nothing.</summary>
+[Trait("Tier", "CI")]
 public sealed class SlowReaderTests
 {
     private const string Path = "/v1/chat/completions";

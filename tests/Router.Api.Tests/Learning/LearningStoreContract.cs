@@ -46,15 +46,16 @@ public abstract class LearningStoreContract : StateStoreTest
 
 public sealed class LearningStoreOnTheEmbeddedSidecarTests() : LearningStoreContract(new EmbeddedProcesses { ApiToken = "token" }, null);
 
+[Trait("Tier", "CI")]
 public sealed class LearningStoreOnDaprdTests() : LearningStoreContract(DaprdProcesses.Missing is null ? new DaprdProcesses { ApiToken = "token" } : null, DaprdProcesses.Missing);
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class LearningStoreOnRedisTests() : LearningStoreContract(null, DaprdProcesses.Missing ?? StoreServer.MissingFor(StoreServer.Redis))
 {
     protected override string Server => StoreServer.Redis;
 }
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class LearningStoreOnPostgresTests() : LearningStoreContract(null, DaprdProcesses.Missing ?? StoreServer.MissingFor(StoreServer.Postgres))
 {
     protected override string Server => StoreServer.Postgres;

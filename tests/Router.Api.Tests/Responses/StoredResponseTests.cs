@@ -130,7 +130,7 @@ public sealed class StoredResponseTests
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_conversation_has_an_end()
     {
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = "" });

@@ -5,7 +5,7 @@ using Mesh.Testing;
 namespace Mesh.Learning.Tests.Pooling.Poisoning;
 
 /// <summary>Ten members, two poisoning, on the recorded answers of real experts. docs/learning-together.md has the figures for more seeds.</summary>
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class PoisonedRoundsTests
 {
     private static readonly AnswerTable Table = AnswerTable.Load(Path.Combine(Checkout.Root, "bench", "learning", "table.json"));

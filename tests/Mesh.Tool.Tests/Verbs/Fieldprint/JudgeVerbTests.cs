@@ -59,7 +59,7 @@ public sealed class JudgeVerbTests : IDisposable
         Assert.Contains("is of version 2; this build reads version 1", ran.Error);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "CI")]
     public async Task A_ruling_is_recorded_once_if_a_person_signs_it()
     {
         await using var server = await GovernanceServer.StartAsync();

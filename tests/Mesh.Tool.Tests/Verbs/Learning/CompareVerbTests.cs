@@ -11,7 +11,7 @@ public sealed class CompareVerbTests : IDisposable
     private readonly TemporaryFolder _folder = new();
 
     [Fact]
-    [Trait("Category", "Long")]
+    [Trait("Tier", "Full")]
     public async Task Every_method_gets_a_row_and_the_regression_wins_where_the_gate_is_wrong()
     {
         var ran = await RunAsync(Table(), "--noise", "0", "--answers", "12", "--seeds", "5");

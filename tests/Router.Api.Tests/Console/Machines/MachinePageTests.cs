@@ -12,7 +12,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Router.Api.Tests.Console.Machines;
 
 /// <summary>The page of machines over a governance of the test's.</summary>
-[Trait("Category", "Long")]
+[Trait("Tier", "CI")]
 public sealed class MachinePageTests : GovernanceTest
 {
     private readonly FakeMachines _machines;

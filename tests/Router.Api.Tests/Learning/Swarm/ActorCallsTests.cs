@@ -95,13 +95,14 @@ public abstract class ActorCallsTests(ActorCallsTests.Worker worker) : SwarmCont
     }
 }
 
+[Trait("Tier", "CI")]
 public sealed class ActorCallsOnTheEmbeddedSidecarTests(ActorCallsOnTheEmbeddedSidecarTests.Fixture fixture)
     : ActorCallsTests(fixture), IClassFixture<ActorCallsOnTheEmbeddedSidecarTests.Fixture>
 {
     public sealed class Fixture() : Worker(new EmbeddedProcesses(), null);
 }
 
-[Trait("Category", "Long")]
+[Trait("Tier", "Full")]
 public sealed class ActorCallsOnDaprdTests(ActorCallsOnDaprdTests.Fixture fixture) : ActorCallsTests(fixture), IClassFixture<ActorCallsOnDaprdTests.Fixture>
 {
     public sealed class Fixture() : Worker(DaprdProcesses.Missing is null ? new DaprdProcesses() : null, DaprdProcesses.Missing);

@@ -6,7 +6,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Mesh.EndToEnd.Tests;
 
-public abstract partial class MeshProcesses<TFixture>
+/// <summary>Whom the processes of a mesh answer.</summary>
+public abstract class MeshCallers<TFixture>(TFixture mesh) : MeshTests<TFixture>(mesh) where TFixture : MeshFixture
 {
     private static readonly string[] OfSidecars = ["/dapr/config", "/dapr/subscribe"], OfOthers =
         ["/v1.0/metadata", "/v1.0/state/statestore/x", "/v1.0/invoke/governance/method/governance/status", "/governance/status", "/selfprompt/status"];
@@ -16,7 +17,6 @@ public abstract partial class MeshProcesses<TFixture>
     [SkippableFact]
     public async Task Sidecars_and_services_answer_each_other_alone()
     {
-        _ = Router;
         var asked = 0;
         foreach (var (resource, endpoint) in Ports().ToArray())
         {
@@ -36,7 +36,6 @@ public abstract partial class MeshProcesses<TFixture>
     [SkippableFact]
     public async Task A_sidecars_gRPC_and_a_workers_streams_answer_no_stranger()
     {
-        _ = Router;
         var ports = Endpoints().Where(e => e.Name == "stream" || e.Resource != "router" && !Fixture.ControlPlane.Contains(e.Resource) && (e.Name == "grpc" || e.Name.EndsWith("-grpc", StringComparison.Ordinal))).ToArray();
         Assert.True(ports.Length > 4);
         foreach (var (resource, name) in ports)
@@ -55,11 +54,49 @@ public abstract partial class MeshProcesses<TFixture>
         }
     }
 
+    /// <summary>But for the health of placement and scheduler, which listen everywhere whatever they are told.</summary>
+    [SkippableFact]
+    public void Nothing_listens_beyond_this_machine()
+    {
+        var ports = Endpoints().Where(e => e.Name != "healthz").Select(e => Fixture.App.GetEndpoint(e.Resource, e.Name).Port).ToHashSet();
+        Assert.DoesNotContain(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), l => ports.Contains(l.Port) && !IPAddress.IsLoopback(l.Address));
+    }
+
+    /// <summary>What listens for HTTP/1.1.</summary>
+    private IEnumerable<(string Resource, string Endpoint)> Ports() => Endpoints().Where(e => e.Name == "http" || e.Name.EndsWith("-http", StringComparison.Ordinal));
+
+    protected IEnumerable<(string Resource, string Name)> Endpoints() =>
+        from resource in Fixture.App.Services.GetRequiredService<DistributedApplicationModel>().Resources.OfType<IResourceWithEndpoints>()
+        where resource is ProjectResource || resource.Name.Contains("dapr")
+        from endpoint in resource.GetEndpoints()
+        select (resource.Name, endpoint.EndpointName);
+
+    /// <summary>What another test killed a moment ago is on its way up.</summary>
+    private static async Task<HttpStatusCode> StatusAsync(HttpClient client, string path, params (string Name, string Value)[] headers)
+    {
+        var status = default(HttpStatusCode);
+        await MeshFixture.Eventually(async () =>
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, path);
+            foreach (var (name, value) in headers)
+                request.Headers.Add(name, value);
+            using var response = await client.SendAsync(request);
+            status = response.StatusCode;
+            return true;
+        }, $"{client.BaseAddress} answers", TimeSpan.FromMinutes(2));
+        return status;
+    }
+}
+
+[Collection(nameof(EmbeddedMesh))]
+public sealed class CallersOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshCallers<EmbeddedMesh>(mesh);
+
+[Collection(nameof(DaprdMesh)), Trait("Tier", "CI")]
+public sealed class CallersOnRealDapr(DaprdMesh mesh) : MeshCallers<DaprdMesh>(mesh)
+{
     [SkippableFact]
     public async Task Between_themselves_Daprs_processes_answer_nobody_without_a_certificate()
     {
-        _ = Router;
-        Skip.If(Fixture.ControlPlane.Count == 0, "The embedded sidecar has no such ports.");
         var ports = Endpoints().Where(e => e.Name is "internal" or "raft" || Fixture.ControlPlane.Contains(e.Resource) && e.Name == "grpc").ToArray();
         Assert.True(ports.Length > 5);
         foreach (var (resource, name) in ports)
@@ -95,39 +132,5 @@ public abstract partial class MeshProcesses<TFixture>
         {
             return false;
         }
-    }
-
-    /// <summary>But for the health of placement and scheduler, which listen everywhere whatever they are told.</summary>
-    [SkippableFact]
-    public void Nothing_listens_beyond_this_machine()
-    {
-        _ = Router;
-        var ports = Endpoints().Where(e => e.Name != "healthz").Select(e => Fixture.App.GetEndpoint(e.Resource, e.Name).Port).ToHashSet();
-        Assert.DoesNotContain(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), l => ports.Contains(l.Port) && !IPAddress.IsLoopback(l.Address));
-    }
-
-    /// <summary>What listens for HTTP/1.1.</summary>
-    private IEnumerable<(string Resource, string Endpoint)> Ports() => Endpoints().Where(e => e.Name == "http" || e.Name.EndsWith("-http", StringComparison.Ordinal));
-
-    private IEnumerable<(string Resource, string Name)> Endpoints() =>
-        from resource in Fixture.App.Services.GetRequiredService<DistributedApplicationModel>().Resources.OfType<IResourceWithEndpoints>()
-        where resource is ProjectResource || resource.Name.Contains("dapr")
-        from endpoint in resource.GetEndpoints()
-        select (resource.Name, endpoint.EndpointName);
-
-    /// <summary>What another test killed a moment ago is on its way up.</summary>
-    private static async Task<HttpStatusCode> StatusAsync(HttpClient client, string path, params (string Name, string Value)[] headers)
-    {
-        var status = default(HttpStatusCode);
-        await MeshFixture.Eventually(async () =>
-        {
-            using var request = new HttpRequestMessage(HttpMethod.Get, path);
-            foreach (var (name, value) in headers)
-                request.Headers.Add(name, value);
-            using var response = await client.SendAsync(request);
-            status = response.StatusCode;
-            return true;
-        }, $"{client.BaseAddress} answers", TimeSpan.FromMinutes(2));
-        return status;
     }
 }

@@ -1,0 +1,27 @@
+using System.Runtime.CompilerServices;
+
+/// <summary>Every test project compiles this file. It keeps the settings of whoever runs the tests away from them, and from the programs that they start.</summary>
+internal static class TestEnvironment
+{
+    /// <summary>Some tests start their own assembly as a program, with settings that must stay.</summary>
+    private const string Done = "MESH_TEST_ENVIRONMENT";
+
+    private static readonly string[] Removed =
+        ["Mesh__", "Mesh:", "MESH_URL", "MESH_API_KEY", "MESH_KEYS", "HF_", "DAPR", "APP_API_TOKEN", "ASPNETCORE_", "ASPIRE_", "DOTNET_ENVIRONMENT", "Logging__", "OTEL_", "NO_COLOR"];
+
+    [ModuleInitializer]
+    internal static void Isolate()
+    {
+        if (Environment.GetEnvironmentVariable(Done) is not null)
+            return;
+        foreach (string name in Environment.GetEnvironmentVariables().Keys)
+            if (Removed.Any(start => name.StartsWith(start, StringComparison.OrdinalIgnoreCase)))
+                Environment.SetEnvironmentVariable(name, null);
+        // Without this, the user's token and cached models would be found in the home folder.
+        Environment.SetEnvironmentVariable("HF_HOME", Path.Combine(Path.GetTempPath(), $"mesh-tests-hub-{Guid.NewGuid():N}"));
+        // A proxy stays, for the tests that fetch packages.
+        var direct = Environment.GetEnvironmentVariable("no_proxy") ?? Environment.GetEnvironmentVariable("NO_PROXY");
+        Environment.SetEnvironmentVariable("no_proxy", $"localhost,127.0.0.1,{direct}".TrimEnd(','));
+        Environment.SetEnvironmentVariable(Done, "own");
+    }
+}
