@@ -25,19 +25,11 @@ public sealed class DaprRuntimeTests : IDisposable
         Assert.Equal(_folder, Find(("DAPRD", program ? Path.Combine(_folder, "daprd") : _folder)).Folder);
     }
 
-    [SkippableFact]
+    [Fact]
     public void A_forced_daprd_that_is_absent_is_an_error_that_says_where_was_looked()
     {
-        Skip();
-        var fault = Assert.Throws<DistributedApplicationException>(() => Find(("DAPRD", _folder), ("Mesh:Sidecar", "daprd"), ("HOME", _folder)));
+        var fault = Assert.Throws<DistributedApplicationException>(() => Find(("DAPRD", _folder), ("Mesh:Sidecar", "daprd")));
         Assert.Contains(_folder, fault.Message);
-
-        // Where real Dapr is installed for this user it is found instead: nothing to see then.
-        static void Skip()
-        {
-            var home = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".dapr", "bin", "daprd");
-            Xunit.Skip.If(File.Exists(home), "Dapr is installed for this user.");
-        }
     }
 
     [Fact]
@@ -50,6 +42,6 @@ public sealed class DaprRuntimeTests : IDisposable
             File.WriteAllText(Path.Combine(_folder, OperatingSystem.IsWindows() ? name + ".exe" : name), "");
     }
 
-    private static DaprRuntime Find(params (string Key, string Value)[] settings) =>
-        DaprRuntime.Find(new ConfigurationBuilder().AddInMemoryCollection(settings.ToDictionary(s => s.Key, s => (string?)s.Value)).Build(), chosen: null);
+    private DaprRuntime Find(params (string Key, string Value)[] settings) =>
+        DaprRuntime.Find(new ConfigurationBuilder().AddInMemoryCollection(settings.ToDictionary(s => s.Key, s => (string?)s.Value)).Build(), chosen: null, home: _folder);
 }

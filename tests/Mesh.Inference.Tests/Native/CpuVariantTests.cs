@@ -74,6 +74,6 @@ public sealed class CpuVariantTests
     private static void SkipWithoutVariants()
     {
         LlamaLibrary.EnsureLoaded();
-        Skip.If(CpuKernels.Variants.Count == 0, $"{LlamaLibrary.Layout.Origin} has its kernels linked.");
+        Skip.If(CpuKernels.Variants.Count == 0, "This build has its kernels linked.");
     }
 }
