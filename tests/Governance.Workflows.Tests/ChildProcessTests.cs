@@ -1,0 +1,17 @@
+using Mesh.Testing.Sidecars;
+
+namespace Governance.Workflows.Tests;
+
+public sealed class ChildProcessTests
+{
+    [SkippableFact]
+    public async Task The_exit_code_comes_after_the_last_line()
+    {
+        Skip.If(OperatingSystem.IsWindows(), "Needs a shell.");
+        await using var child = new ChildProcess("sh", ["-c", "(sleep 0.5; echo last) & exit 3"], Path.GetTempPath(), [], comesBack: false);
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (child.ExitCode is null)
+            await Task.Delay(10, limit.Token);
+        Assert.Equal((3, "last"), (child.ExitCode, Assert.Single(child.Lines)));
+    }
+}
