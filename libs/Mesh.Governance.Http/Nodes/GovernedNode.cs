@@ -265,11 +265,17 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     private void WatchLease()
     {
         // Read once: what was published is what the next look compares with.
-        var lease = Lease;
-        var last = Interlocked.Exchange(ref _lastLease, lease);
+        var (lease, now) = (Lease, _clock.GetTimestamp());
+        LeaseState last;
+        // Together, or a waiter could see a lease that was just lost with the time of the change before.
+        lock (_changing)
+        {
+            (last, _lastLease) = (_lastLease, lease);
+            if (lease != last)
+                Volatile.Write(ref _leaseChanged, now);
+        }
         if (lease != last)
         {
-            Volatile.Write(ref _leaseChanged, _clock.GetTimestamp());
             // Before the first head there is nothing to lose.
             LogLease(lease == LeaseState.Lost && last == LeaseState.Held ? LogLevel.Warning : LogLevel.Information, lease, last);
             Publish();

@@ -84,6 +84,26 @@ public sealed class LeaseTests : IDisposable
         Assert.True(host.Node.WaitForLeaseAsync(NodeHost.Soon).IsCompletedSuccessfully);
     }
 
+    [Theory, InlineData(1), InlineData(2), InlineData(3)]
+    public async Task A_change_waits_if_it_comes_while_the_node_notices_the_loss(int reading)
+    {
+        var clock = new InterruptedClock(_clock);
+        await using var host = await NodeHost.StartGovernedAsync(_data, _mesh, clock);
+        // The lease is held for longer than a change waits.
+        for (var head = 0; head < 5; head++)
+        {
+            _clock.Advance(TimeSpan.FromSeconds(3));
+            await HearAsync(host);
+        }
+        Task? waiting = null;
+        clock.Interrupt(reading, () => waiting = host.Node.WaitForLeaseAsync(NodeHost.Soon));
+        _clock.Advance(TimeSpan.FromSeconds(6));
+        Assert.NotNull(waiting);
+        Assert.False(waiting.IsCompleted);
+        await HearAsync(host);
+        await waiting;
+    }
+
     [Fact]
     public async Task The_lease_ends_no_halt()
     {
@@ -122,6 +142,28 @@ public sealed class LeaseTests : IDisposable
             if (_left > 0 && --_left == 0)
                 _ahead += TimeSpan.FromSeconds(10);
             return base.GetUtcNow() + _ahead;
+        }
+    }
+
+    /// <summary>Does something in the middle of whoever reads a timestamp, as another thread could.</summary>
+    private sealed class InterruptedClock(TimeProvider clock) : TimeProvider
+    {
+        private Action? _interrupt;
+        private int _left;
+
+        public override long TimestampFrequency => clock.TimestampFrequency;
+
+        public void Interrupt(int reading, Action interrupt) => (_interrupt, _left) = (interrupt, reading);
+
+        public override DateTimeOffset GetUtcNow() => clock.GetUtcNow();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => clock.CreateTimer(callback, state, dueTime, period);
+
+        public override long GetTimestamp()
+        {
+            if (_left > 0 && --_left == 0)
+                _interrupt!();
+            return clock.GetTimestamp();
         }
     }
 
