@@ -27,7 +27,7 @@ public sealed class LargerModelTests : IClassFixture<LargerModels>
     [SkippableTheory, InlineData("x64"), InlineData("sse42"), InlineData("ivybridge"), InlineData("haswell")]
     public async Task Other_kernels_are_honest(string kernels) => AssertHonest(await AuditAsync(kernels));
 
-    [SkippableTheory, InlineData(1, 1), InlineData(2, 16)]
+    [SkippableTheory, InlineData(1, 1), InlineData(2, 16), Trait("Tier", "Full")]
     public async Task Other_batch_shapes_and_threads_are_honest(int threads, int perStep) =>
         AssertHonest(await AuditAsync(await _models.LoadAsync(_models.Declared, threads), perStep));
 

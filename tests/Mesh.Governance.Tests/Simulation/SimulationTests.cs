@@ -40,7 +40,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     }
 
     /// <summary>Whoever has the entries has the state: also who reads them offline, or another machine.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "CI")]
     public void A_ledger_that_is_read_again_says_the_same() => Parallel.For(0, 100, seed =>
     {
         var ledger = Schedule.Run(seed);

@@ -32,7 +32,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
         Assert.Equal(70, await AskAsync(expert, [.. System[..250], .. Tokens(11, 70)]));
     }
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task Turns_of_a_chat_and_repeated_prompts_make_none()
     {
         await using (var expert = await LoadAsync())
@@ -42,7 +42,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
         Assert.Empty(Files());
     }
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task Sessions_that_begin_at_once_after_a_restart_share_one_anchor()
     {
         await MakeAsync(System);
@@ -73,7 +73,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
         await AssertComputedAnewAsync();
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_sound_file_with_the_state_of_another_text_is_found_out()
     {
         await MakeAsync(System);
@@ -97,7 +97,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
         Assert.Equal([mine], Files());
     }
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task Those_unused_for_longest_make_room_for_others()
     {
         int[][] systems = [Tokens(1, 300), Tokens(2, 300), Tokens(3, 300)];

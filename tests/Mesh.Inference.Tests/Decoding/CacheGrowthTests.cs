@@ -8,7 +8,7 @@ namespace Mesh.Inference.Tests.Decoding;
 /// <summary>One cache for all sessions, which begins with 2,048 cells and holds only what is under way.</summary>
 public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture<SharedCacheFixture>
 {
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_cache_that_grows_keeps_what_is_in_it()
     {
         await using var expert = await Session.LoadAsync(TestModels.Arithmetic, ArithmeticFixture.SharedCache);
@@ -23,7 +23,7 @@ public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture
         }
     }
 
-    [Fact, Trait("Tier", "CI")]
+    [Fact, Trait("Tier", "Full")]
     public async Task Chats_that_take_turns_each_find_what_was_computed_of_theirs()
     {
         await using var expert = await Session.LoadAsync(TestModels.Arithmetic, ArithmeticFixture.SharedCache);
@@ -43,7 +43,7 @@ public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture
     }
 
     /// <summary>A state that cannot be cut, a window that slides, and a plain cache.</summary>
-    [SkippableTheory, InlineData("mamba"), InlineData("gemma3"), InlineData("qwen3"), Trait("Tier", "CI")]
+    [SkippableTheory, InlineData("mamba"), InlineData("gemma3"), InlineData("qwen3"), Trait("Tier", "Full")]
     public async Task Every_kind_of_memory_grows_and_is_found_again(string family)
     {
         await using var expert = await Session.LoadAsync(TestModels.Family(family), new() { Threads = 1 });

@@ -49,7 +49,7 @@ public sealed class SharingTests(SharedCacheFixture fixture) : IClassFixture<Sha
         Assert.InRange(expert.DecodedTokens, 303, 310);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Sessions_beyond_the_cache_evict_each_other_and_say_what_they_need()
     {
         // Room for two sessions of full length and a bit: eight long ones cannot all stay.

@@ -37,7 +37,7 @@ public sealed class EmbeddingTests
     }
 
     /// <summary>What llama.cpp's own pooling makes of the whole text.</summary>
-    [SkippableTheory, InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u), Trait("Tier", "CI")]
+    [SkippableTheory, InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u), Trait("Tier", "Full")]
     public async Task An_encoder_is_pooled_as_its_file_says(uint pooling)
     {
         using var file = new TemporaryFile().Write(new GgufBytes(TestModels.Family("bert")).With("bert.pooling_type", pooling));
@@ -48,7 +48,7 @@ public sealed class EmbeddingTests
     }
 
     /// <summary>Longer than one piece, so that first, last and mean are of the whole text.</summary>
-    [Theory, InlineData(null), InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u), Trait("Tier", "CI")]
+    [Theory, InlineData(null), InlineData(0u), InlineData(1u), InlineData(2u), InlineData(3u), Trait("Tier", "Full")]
     public async Task A_decoder_is_pooled_as_its_file_says(uint? pooling)
     {
         var good = new GgufBytes(TestModels.Arithmetic);
@@ -85,7 +85,7 @@ public sealed class EmbeddingTests
         Assert.Contains("pooling_type", Assert.Throws<ModelLoadException>(() => EmbeddingFacts.Read(GgufFile.Read(file.Path), "llama")).Message);
     }
 
-    [SkippableFact]
+    [SkippableFact, Trait("Tier", "Full")]
     public async Task A_long_context_does_not_make_a_large_batch()
     {
         await using var expert = await Session.LoadAsync(TestModels.Family("qwen3"));

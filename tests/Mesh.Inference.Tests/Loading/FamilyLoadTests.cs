@@ -10,7 +10,7 @@ namespace Mesh.Inference.Tests.Loading;
 /// <summary>Architectures whose header or memory differs from a plain decoder's.</summary>
 public sealed class FamilyLoadTests
 {
-    [SkippableTheory, InlineData("qwen3moe"), InlineData("mamba")]
+    [SkippableTheory, InlineData("qwen3moe"), InlineData("mamba"), Trait("Tier", "Full")]
     public async Task A_model_without_plain_feed_forward_layers_answers(string family)
     {
         await using var expert = await Session.LoadAsync(TestModels.Family(family));

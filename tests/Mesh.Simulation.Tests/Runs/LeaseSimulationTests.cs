@@ -18,10 +18,10 @@ public sealed class LeaseSimulationTests
     public void Leases_follow_the_majority() => Assert.True(Run(0, 1000, Plan).Sum(m => m.Invariants.Committed) > 25_000);
 
     /// <summary>Two histories under one key: whatever is lost, cut off or crashes, only one is committed.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "CI")]
     public void Of_two_histories_one_is_committed() => Assert.True(Run(10_000, 1000, Forks).Sum(m => m.Invariants.Committed) > 2500);
 
-    [Theory]
+    [Theory, Trait("Tier", "CI")]
     [InlineData(1)]
     [InlineData(2)]
     public void Liars_that_the_quorum_allows_for_commit_nothing_else(int liars) => Assert.True(Run(20_000 + liars * 1000, 250, Forks with { Liars = liars }).Sum(m => m.Invariants.Committed) > 500);

@@ -12,7 +12,7 @@ public sealed class SharedCasesTests
     private const string NotRight = "the answer is not 42";
     private static readonly string File = Path.Combine(Checkout.Root, "..", "shared", "cases", "openai-requests.jsonl");
 
-    [SkippableFact]
+    [SkippableFact, Trait("Tier", "CI")]
     public async Task Every_case_is_answered_as_expected()
     {
         Skip.IfNot(System.IO.File.Exists(File), "There is no ../shared/cases beside the checkout.");

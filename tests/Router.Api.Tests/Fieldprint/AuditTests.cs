@@ -6,7 +6,7 @@ using Mesh.Testing.Models;
 namespace Router.Api.Tests.Fieldprint;
 
 /// <summary>Real workers behind the real router: one that answers otherwise than the model it declares is found out, whatever it does, and an honest one is left in peace.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class AuditTests
 {
     [Fact]
@@ -64,7 +64,7 @@ public sealed class AuditTests
     }
 
     /// <summary>It says that it signs its answers, or says nothing, and signs none.</summary>
-    [Theory, InlineData("1"), InlineData(""), Trait("Tier", "Full")]
+    [Theory, InlineData("1"), InlineData("")]
     public async Task Who_signs_nothing_is_audited_all_the_same(string said)
     {
         await using var mesh = await AuditedMesh.StartAsync(new FalseLoader(Checkout.Model("generalist")), said);
@@ -72,7 +72,7 @@ public sealed class AuditTests
     }
 
     /// <summary>The second best token gets 2 nats more in one answer of a hundred: no single session has to show it.</summary>
-    [Fact, Trait("Tier", "Full")]
+    [Fact]
     public async Task A_rare_lie_is_found_in_time()
     {
         var answers = 0;
@@ -86,7 +86,7 @@ public sealed class AuditTests
         await mesh.AskUntilOfflineAsync(most: 100);
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact]
     public async Task Who_lies_once_it_is_trusted_is_found_too()
     {
         var lies = false;

@@ -9,6 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Router.Api.Tests.Generation;
 
 /// <summary>What was taken back of an answer is as if it had never been.</summary>
+[Trait("Tier", "CI")]
 public sealed class RollBackTests
 {
     private const string Chat = "/v1/chat/completions", Text = "/v1/completions";

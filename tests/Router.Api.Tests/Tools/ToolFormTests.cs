@@ -8,7 +8,7 @@ using Router.Api.Tests.Constraints;
 namespace Router.Api.Tests.Tools;
 
 /// <summary>Calls in the forms that real chat templates teach.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ToolFormTests
 {
     private const string Path = "/v1/chat/completions", Forced = """{"tool_choice":"required","max_tokens":250}""";

@@ -61,7 +61,7 @@ public sealed class PageTests(Browser browser) : GovernanceTest(browser)
 
     public static TheoryData<int, int, ColorScheme> Views => AccessibilityTests.Views;
 
-    [SkippableTheory, MemberData(nameof(Views))]
+    [SkippableTheory, MemberData(nameof(Views)), Trait("Tier", "Full")]
     public async Task No_state_of_the_page_has_a_violation(int width, int height, ColorScheme scheme)
     {
         Governance.Apply(Governance.Configuration with { Version = 2, Routing = new() { Ensemble = new() { ["k"] = 2 } } }, "alice");

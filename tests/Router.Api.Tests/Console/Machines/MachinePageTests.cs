@@ -187,7 +187,7 @@ public sealed class MachinePageTests : GovernanceTest
 
     public static TheoryData<int, int, ColorScheme> Views => AccessibilityTests.Views;
 
-    [SkippableTheory, MemberData(nameof(Views))]
+    [SkippableTheory, MemberData(nameof(Views)), Trait("Tier", "Full")]
     public async Task No_state_of_the_page_has_a_violation(int width, int height, ColorScheme scheme)
     {
         Router.Experts.Put("sam.small", ExpertState.Ready);

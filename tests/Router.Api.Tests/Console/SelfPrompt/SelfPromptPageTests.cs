@@ -189,7 +189,7 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
 
     public static TheoryData<int, int, ColorScheme> Views => AccessibilityTests.Views;
 
-    [SkippableTheory, MemberData(nameof(Views))]
+    [SkippableTheory, MemberData(nameof(Views)), Trait("Tier", "Full")]
     public async Task No_state_of_the_page_has_a_violation(int width, int height, ColorScheme scheme)
     {
         var page = await VisitAsync(scheme, width, height);

@@ -95,7 +95,7 @@ public abstract class ActorCallsTests(ActorCallsTests.Worker worker) : SwarmCont
     }
 }
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ActorCallsOnTheEmbeddedSidecarTests(ActorCallsOnTheEmbeddedSidecarTests.Fixture fixture)
     : ActorCallsTests(fixture), IClassFixture<ActorCallsOnTheEmbeddedSidecarTests.Fixture>
 {

@@ -10,7 +10,7 @@ using Router.Api.Learning.Swarm;
 namespace Router.Api.Tests.Learning.Swarm;
 
 /// <summary>The router with a swarm. Its units are in this process.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class SwarmServicesTests
 {
     private const string Route = "/mesh/learning/swarm";
