@@ -82,6 +82,12 @@ public sealed class ProcessesOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshProce
     [SkippableFact, Trait("Tier", "Full")]
     public async Task Embeddings_and_receipts_are_whole_while_experts_move_to_a_worker_that_is_back()
     {
+        // A new mesh gives no receipts before its genesis, and that waits for the key of worker-1.
+        await MeshFixture.Eventually(async () =>
+        {
+            using var status = await Router.GetAsync("/mesh/status");
+            return status.Headers.TryGetValues("x-mesh-lease", out var lease) && lease.Single() == "held";
+        }, "the router is governed", Recovery);
         await UpAsync("worker-1");
         await Fixture.App.ResourceCommands.ExecuteCommandAsync("worker-1", KnownResourceCommands.StopCommand);
         try
