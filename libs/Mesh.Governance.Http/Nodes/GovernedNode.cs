@@ -38,10 +38,6 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     private GenesisDocument? _genesis;
     private HeadFollower? _follower;
     private volatile Witness? _witness;
-    private LeaseState _lastLease;
-
-    /// <summary>The timestamp of the last change of <see cref="_lastLease"/>.</summary>
-    private long _leaseChanged;
 
     /// <exception cref="InvalidDataException">Whether the node is halted is not known.</exception>
     public GovernedNode(NodeKind kind, NodeFiles files, IOptions<GovernanceOptions> options, TimeProvider clock, ILogger<GovernedNode> log)
@@ -191,26 +187,6 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         Name, _files.Key.Verifier.As(KeyKind.Cosignature).Text, _kind, _configuration?.Mesh, Lease, IsGoverned ? (long)_lease.Remaining.TotalMilliseconds : 0,
         _configuration?.Version ?? 0, IsHalted, Halts, Lamport.Now, IsGoverned ? _witness?.SizeOf(_genesis!.LogKey.Name) : 0, canary?.Report(), applied?.Applied);
 
-    public async Task WaitForLeaseAsync(CancellationToken cancellationToken)
-    {
-        // The timer may not have seen the loss yet.
-        WatchLease();
-        var left = _options.LeaseTime * 2 - _clock.GetElapsedTime(Volatile.Read(ref _leaseChanged));
-        if (Lease != LeaseState.Lost || left <= TimeSpan.Zero)
-            return;
-        using var deadline = new CancellationTokenSource(left, _clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        try
-        {
-            for (var seen = Revision; Lease == LeaseState.Lost && !IsHalted;)
-                seen = await WaitForChangeAsync(seen, either.Token);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            // It is lost for longer than a stall takes.
-        }
-    }
-
     public void Dispose() => _leaseTimer.Dispose();
 
     /// <exception cref="NodeRefusedException">It does not prove it.</exception>
@@ -259,32 +235,6 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         {
             throw new InvalidDataException($"{_files.Configuration} is damaged or of another mesh. Put it back, or remove it: then the version of genesis runs until governance sends a newer one. {fault.Message}", fault);
         }
-    }
-
-    /// <summary>Tells whoever waits when the lease came or went, and looks again before it can go.</summary>
-    private void WatchLease()
-    {
-        // Read once: what was published is what the next look compares with.
-        var (lease, now) = (Lease, _clock.GetTimestamp());
-        LeaseState last;
-        // Together, or a waiter could see a lease that was just lost with the time of the change before.
-        lock (_changing)
-        {
-            (last, _lastLease) = (_lastLease, lease);
-            if (lease != last)
-                Volatile.Write(ref _leaseChanged, now);
-        }
-        if (lease != last)
-        {
-            // Before the first head there is nothing to lose.
-            LogLease(lease == LeaseState.Lost && last == LeaseState.Held ? LogLevel.Warning : LogLevel.Information, lease, last);
-            Publish();
-        }
-        if (lease != LeaseState.Held)
-            return;
-        // More often than it can end, for a clock that is set forward ends it earlier.
-        var (remaining, most) = (_lease.Remaining + TimeSpan.FromMilliseconds(1), _options.LeaseTime / 4);
-        _leaseTimer.Change(remaining < most ? remaining : most, Timeout.InfiniteTimeSpan);
     }
 
     private void Publish() => Tell(() => _signals.Publish(() => MaySpeak));

@@ -1,0 +1,58 @@
+using Mesh.Chorus.Leases;
+using Microsoft.Extensions.Logging;
+
+namespace Mesh.Governance.Http.Nodes;
+
+internal sealed partial class GovernedNode
+{
+    private LeaseState _lastLease;
+
+    /// <summary>The timestamp of the last change of <see cref="_lastLease"/>.</summary>
+    private long _leaseChanged;
+
+    public async Task WaitForLeaseAsync(CancellationToken cancellationToken)
+    {
+        // The timer may not have seen the loss yet.
+        WatchLease();
+        var left = _options.LeaseTime * 2 - _clock.GetElapsedTime(Volatile.Read(ref _leaseChanged));
+        if (Lease != LeaseState.Lost || left <= TimeSpan.Zero)
+            return;
+        using var deadline = new CancellationTokenSource(left, _clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        try
+        {
+            for (var seen = Revision; Lease == LeaseState.Lost && !IsHalted;)
+                seen = await WaitForChangeAsync(seen, either.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // It is lost for longer than a stall takes.
+        }
+    }
+
+    /// <summary>Tells whoever waits when the lease came or went, and looks again before it can go.</summary>
+    private void WatchLease()
+    {
+        // Read once: what was published is what the next look compares with.
+        var (lease, now) = (Lease, _clock.GetTimestamp());
+        LeaseState last;
+        // The state and its time change together. Otherwise a waiter could take a new loss for an old one.
+        lock (_changing)
+        {
+            (last, _lastLease) = (_lastLease, lease);
+            if (lease != last)
+                Volatile.Write(ref _leaseChanged, now);
+        }
+        if (lease != last)
+        {
+            // Before the first head there is nothing to lose.
+            LogLease(lease == LeaseState.Lost && last == LeaseState.Held ? LogLevel.Warning : LogLevel.Information, lease, last);
+            Publish();
+        }
+        if (lease != LeaseState.Held)
+            return;
+        // More often than it can end, for a clock that is set forward ends it earlier.
+        var (remaining, most) = (_lease.Remaining + TimeSpan.FromMilliseconds(1), _options.LeaseTime / 4);
+        _leaseTimer.Change(remaining < most ? remaining : most, Timeout.InfiniteTimeSpan);
+    }
+}
