@@ -3,6 +3,7 @@ using Mesh.Inference.Tokenizer;
 using Router.Api.Errors;
 using Router.Api.Json;
 using Router.Api.Text;
+using Router.Api.Tools;
 
 namespace Router.Api.Chat;
 
@@ -14,7 +15,8 @@ internal static class ChatMessages
     public static IReadOnlyList<ChatTurn> Read(in JsonFields body)
     {
         var messages = body.Array("messages", MaxMessages, minimum: 1) ?? throw ApiErrors.Missing("messages");
-        return [.. messages.EnumerateArray().Select((message, i) => ReadTurn(message, $"messages[{i}]"))];
+        var question = Attachments.QuestionIn(body, messages);
+        return [.. messages.EnumerateArray().Select((message, i) => ReadTurn(message, $"messages[{i}]", i == question))];
     }
 
     /// <summary><c>add_generation_prompt</c> and <c>continue_final_message</c>, as vLLM has them: an answer of its own, or more of an assistant's last message.</summary>
@@ -32,16 +34,16 @@ internal static class ChatMessages
         return starts == false ? ChatEnd.Closed : ChatEnd.NewAnswer;
     }
 
-    private static ChatTurn ReadTurn(JsonElement element, string path)
+    private static ChatTurn ReadTurn(JsonElement element, string path, bool isQuestion)
     {
         var message = JsonFields.Of(element, path);
         var role = message.RequiredText("role");
         switch (role)
         {
             case "system" or "developer":
-                return new("system", ReadContent(message, required: true));
+                return new("system", ReadContent(message, required: true, TextPlace.System));
             case "user":
-                return new("user", ReadContent(message, required: true));
+                return new("user", ReadContent(message, required: true, isQuestion ? TextPlace.Question : TextPlace.History));
             case "assistant":
                 var content = ReadContent(message, required: !message.Has("tool_calls") && !message.Has("refusal"));
                 return new("assistant", content, message.Text("reasoning_content")) { Calls = ReadCalls(message) };
@@ -64,9 +66,12 @@ internal static class ChatMessages
     private static ChatCall ReadCall(in JsonFields call)
     {
         var id = call.RequiredText("id", 256);
+        if (call.Object("custom") is { } custom)
+            return CustomTool.Call(id, custom.RequiredText("name", Tool.MaxName), custom.RequiredText("input"));
         var function = call.Object("function") ?? throw ApiErrors.Missing(call.Path("function"));
-        return new(id, function.RequiredText("name", 64), function.RequiredText("arguments"));
+        return new(id, function.RequiredText("name", Tool.MaxName), function.RequiredText("arguments"));
     }
 
-    private static string ReadContent(in JsonFields message, bool required) => TextParts.Read(message, "content", required, "text", "refusal");
+    private static string ReadContent(in JsonFields message, bool required, TextPlace place = TextPlace.History) =>
+        TextParts.Read(message, "content", required, place, "text", "refusal");
 }

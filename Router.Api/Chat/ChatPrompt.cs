@@ -11,8 +11,6 @@ namespace Router.Api.Chat;
 /// <summary>A conversation as the model reads it, whichever API it came by.</summary>
 internal static class ChatPrompt
 {
-    private const string Tool = "tool";
-
     public static int[] Encode(ModelTokenizer tokenizer, IReadOnlyList<ChatTurn> turns, CompletionSettings settings, ChatEnd end = ChatEnd.NewAnswer)
     {
         if (settings.MayThink)
@@ -33,27 +31,25 @@ internal static class ChatPrompt
     public static IReadOnlyList<(string Text, bool IsMarkup)> Write(
         ModelTokenizer tokenizer, IReadOnlyList<ChatTurn> turns, ChatEnd end, JsonObject? variables, ToolSet? tools = null)
     {
-        var isKnown = tokenizer.Calls is not null;
+        var (isKnown, isPlain) = (tokenizer.Calls is not null, tools is null && TemplateFit.IsPlain(turns));
         // What goes on behind a call is text: no template ends inside of one.
         if (!isKnown || (end == ChatEnd.Open && turns[^1].Calls.Count > 0))
             turns = ToolPrompt.Tell(turns);
         if (!isKnown && tools is not null)
             turns = ToolPrompt.Add(turns, tools);
-        var definitions = isKnown ? tools?.Tools.Select(tool => tool.Definition) : null;
+        string[]? definitions = isKnown && tools is not null ? [.. tools.Tools.Select(tool => tool.Definition)] : null;
         try
         {
-            return tokenizer.WriteChat(turns, end, variables, definitions);
-        }
-        catch (ConversationRefusedException) when (isKnown && turns.Any(t => t.Role == Tool || t.Calls.Count > 0))
-        {
-            // Some templates take one call in a turn, or want an answer between a result and the user's next words. Told as text, all are turns like any other.
-            return Write(tokenizer, ToolPrompt.Tell([.. turns.Select(t => t with { IsMore = true })]), end, variables, tools);
+            return With(variables);
         }
         catch (TemplateException fault) when (fault is not ConversationRefusedException && variables is { Count: > 0 })
         {
-            _ = tokenizer.WriteChat(turns, end, tools: definitions);
+            _ = With(null);
             throw ApiErrors.Invalid("chat_template_kwargs", $"Invalid 'chat_template_kwargs': the model's chat template fails with these variables. {fault.Message}");
         }
+
+        IReadOnlyList<(string, bool)> With(JsonObject? given) =>
+            isPlain ? tokenizer.WriteChat(turns, end, given) : new TemplateFit(tokenizer, end, given, definitions).Write(turns);
     }
 
     /// <summary>The settings for an answer to <paramref name="prompt"/>: with the marks of its thoughts, if it can have any.</summary>

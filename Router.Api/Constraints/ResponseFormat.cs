@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Router.Api.Constraints.Gbnf;
 using Router.Api.Errors;
 using Router.Api.Json;
@@ -6,7 +7,7 @@ namespace Router.Api.Constraints;
 
 /// <summary>
 /// Reads what an answer must look like: OpenAI's <c>response_format</c>, or llama-server's <c>json_schema</c> or <c>grammar</c>. A schema is kept whole or
-/// refused, with <c>strict</c> or without.
+/// refused, unless <c>strict</c> is false.
 /// </summary>
 internal static class ResponseFormat
 {
@@ -23,6 +24,10 @@ internal static class ResponseFormat
         return rule;
     }
 
+    /// <summary>The <c>schema</c> of a format. Clients that do not speak of <c>strict</c> rely on all of it.</summary>
+    public static Rule Compile(in JsonFields format, JsonElement schema) =>
+        format.Flag("strict", otherwise: true) ? SchemaCompiler.Compile(schema, format.Path("schema")) : LooseSchema.CompileAnswer(schema, format.Path("schema"));
+
     private static Rule? ReadFormat(in JsonFields body)
     {
         if (body.Object("response_format") is not { } format)
@@ -38,7 +43,7 @@ internal static class ResponseFormat
             _ = holder.Text("name", 64);
         }
         if (holder.TryGet("schema", out var schema))
-            return SchemaCompiler.Compile(schema, holder.Path("schema"));
+            return Compile(holder, schema);
         return kind == Kind.JsonSchema && holder.Flag("strict") ? throw ApiErrors.Missing(holder.Path("schema")) : JsonRules.AnyObject;
     }
 

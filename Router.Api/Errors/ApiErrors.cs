@@ -77,7 +77,7 @@ internal static class ApiErrors
         NoExpertException none => NoExperts(none.Message),
         ContextLengthException length => ContextLength(promptParameter, length.PromptTokens, length.Limit),
         ConversationRefusedException refused => Invalid("messages", $"The model's chat template refuses this conversation: {refused.Message}", "conversation_refused"),
-        TemplateException fault => new(StatusCodes.Status500InternalServerError, fault.Message, ServerError, code: "chat_template_failed"),
+        TemplateException fault => Invalid("messages", fault.Message, "chat_template_failed"),
         ConstraintException => new(StatusCodes.Status500InternalServerError, "The requested form of the answer could not be kept.", ServerError, code: "constraint_failed"),
         _ => null,
     };

@@ -37,7 +37,7 @@ internal sealed record RequestPart(PartSource Source, string Hash, long Length, 
     public static IEnumerable<RequestPart> Of(ChatTurn turn, Label named)
     {
         var source = turn.Role switch { "assistant" => PartSource.Answer, "tool" => PartSource.Outside, _ => PartSource.People };
-        return turn.Calls.Select(call => call.Arguments).Prepend(turn.Content).Where(text => text.Length > 0).Select(text => Of(source, text, named));
+        return turn.Calls.Select(call => call.Input ?? call.Arguments).Prepend(turn.Content).Where(text => text.Length > 0).Select(text => Of(source, text, named));
     }
 
     /// <summary>Of a chat's messages, each of which is one turn.</summary>

@@ -22,13 +22,13 @@ internal static class MessageTurns
         var turns = new List<GrowingTurn>();
         var parts = new List<RequestPart>();
         if (body.HasSome(System))
-            Take([new(System, TextParts.Read(body, System, required: true, "text"))], Label.Trusted);
+            Take([new(System, TextParts.Read(body, System, required: true, TextPlace.System, "text"))], Label.Trusted);
         var messages = body.Array("messages", MaxMessages, minimum: 1) ?? throw ApiErrors.Missing("messages");
-        var endsInCall = false;
+        var (endsInCall, question) = (false, Attachments.QuestionIn(body, messages));
         foreach (var (index, element) in messages.EnumerateArray().Index())
         {
             var message = JsonFields.Of(element, $"messages[{index}]");
-            (var said, endsInCall) = ReadContent(message, ReadRole(message));
+            (var said, endsInCall) = ReadContent(message, ReadRole(message), index == question);
             Take(said, LabelFields.ReadOf(message));
         }
         if (endsInCall)
@@ -62,7 +62,7 @@ internal static class MessageTurns
     }
 
     /// <summary>The turns of one message: one, and one more for each result of a tool.</summary>
-    private static (IReadOnlyList<ChatTurn> Turns, bool EndsInCall) ReadContent(in JsonFields message, string role)
+    private static (IReadOnlyList<ChatTurn> Turns, bool EndsInCall) ReadContent(in JsonFields message, string role, bool isQuestion)
     {
         var path = message.Path("content");
         if (!message.TryGet("content", out var content))
@@ -77,7 +77,7 @@ internal static class MessageTurns
         {
             var block = JsonFields.Of(element, $"{path}[{index}]");
             var type = block.RequiredText("type", 64);
-            if (ReadBlock(block, type, role) is not { } read)
+            if (ReadBlock(block, type, role, isQuestion && role == User) is not { } read)
                 continue;
             if (turns.LastOrDefault() is { } before && before.Role == read.Role && read.Role != Tool)
                 before.Add(read, (type, last) == ("text", "text") ? "" : "\n");
@@ -90,7 +90,7 @@ internal static class MessageTurns
     }
 
     /// <summary>Null for what is no part of the conversation.</summary>
-    private static ChatTurn? ReadBlock(in JsonFields block, string type, string role)
+    private static ChatTurn? ReadBlock(in JsonFields block, string type, string role, bool isQuestion)
     {
         switch (type, role)
         {
@@ -98,21 +98,23 @@ internal static class MessageTurns
                 return new(role, block.RequiredText("text"));
             case ("thinking", Assistant):
                 return block.Text("thinking") is { Length: > 0 } thought ? new(role, "", thought) : null;
-            case ("redacted_thinking", Assistant):
+            case ("redacted_thinking" or "server_tool_use" or "mcp_tool_use", Assistant):
+            case (_, Assistant) when type.EndsWith("_tool_result", StringComparison.Ordinal):   // of a hosted tool, in an answer of another server
                 return null;
             case ("tool_use", Assistant):
                 var id = block.RequiredText("id", MaxId);
                 _ = block.Object("input") ?? throw ApiErrors.Missing(block.Path("input"));
                 block.TryGet("input", out var input);
                 var arguments = JsonSerializer.Serialize(JsonCopy.Of(input, block.Path("input")), Plain);
-                return new(role, "") { Calls = [new(id, block.RequiredText("name", 64), arguments)] };
+                return new(role, "") { Calls = [new(id, block.RequiredText("name", Tools.Tool.MaxName), arguments)] };
             case ("tool_result", User):
                 var answered = block.RequiredText("tool_use_id", MaxId);
-                var result = TextParts.Read(block, "content", required: false, "text");
+                var result = TextParts.Read(block, "content", required: false, TextPlace.History, "text");
                 return new(Tool, block.Flag("is_error") ? "Error: " + result : result) { CallId = answered };
             default:
-                throw ApiErrors.Unsupported(block.Path("type"),
-                    $"Unsupported value for '{block.Path("type")}' of the {role}'s: '{type}'. Supported values are: 'text', the assistant's 'tool_use' and 'thinking', and the user's 'tool_result'.");
+                return new(role, Attachments.Read(block, type, isQuestion) ?? throw ApiErrors.Unsupported(block.Path("type"),
+                    $"Unsupported value for '{block.Path("type")}' of the {role}'s: '{type}'. " +
+                    "Supported values are: 'text', the assistant's 'tool_use' and 'thinking', and the user's 'tool_result'."));
         }
     }
 }

@@ -2,13 +2,14 @@ using Mesh.Inference.Tokenizer;
 using Router.Api.Chat;
 using Router.Api.Generation;
 using Router.Api.Text;
+using Router.Api.Tools;
 
 namespace Router.Api.Responses;
 
 /// <summary>Items as the turns that models know.</summary>
 internal static class Conversation
 {
-    private const string System = "system", Assistant = "assistant", Tool = "tool";
+    private const string System = "system", User = "user", Assistant = "assistant", Tool = "tool";
 
     public static IReadOnlyList<ChatTurn> Turns(string? instructions, IEnumerable<ConversationItem> items)
     {
@@ -16,7 +17,7 @@ internal static class Conversation
         if (instructions is not null)
             turns.Add(new(new(System, instructions)));
         string? thoughts = null;   // of the assistant's item that comes next
-        foreach (var item in items)
+        foreach (var item in items.Where(item => item.Kind != ItemKind.Hosted))
         {
             if (item.Kind == ItemKind.Reasoning)
             {
@@ -29,7 +30,7 @@ internal static class Conversation
                     Add(new(item.Role!, item.Text));
                     break;
                 case ItemKind.FunctionCall:
-                    Add(new(Assistant, "") { Calls = [new(item.CallId!, item.Name!, item.Text)] });
+                    Add(new(Assistant, "") { Calls = [item.IsCustom ? CustomTool.Call(item.CallId!, item.Name!, item.Text) : new(item.CallId!, item.Name!, item.Text)] });
                     break;
                 case ItemKind.FunctionCallOutput:
                     turns.Add(new(new(Tool, item.Text) { CallId = item.CallId }));
@@ -47,7 +48,7 @@ internal static class Conversation
             if (turns.LastOrDefault() is { } before && before.Role == turn.Role && turn.Role is System or Assistant)
                 before.Add(turn, turn.Role == System ? "\n\n" : "\n");
             else
-                turns.Add(new(turn));
+                turns.Add(new(turn with { IsMore = turn.Role == User && turns.LastOrDefault()?.Role == User }));
         }
     }
 

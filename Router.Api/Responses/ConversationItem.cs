@@ -4,6 +4,7 @@ using Router.Api.Errors;
 using Router.Api.Json;
 using Router.Api.Labels;
 using Router.Api.Text;
+using Router.Api.Tools;
 
 namespace Router.Api.Responses;
 
@@ -16,12 +17,14 @@ internal enum ItemKind
     Reasoning,
     /// <summary>The id of an item that is stored already.</summary>
     Reference,
+    /// <summary>What a hosted tool did in an answer of another server. The model does not read it.</summary>
+    Hosted,
 }
 
 /// <summary>One item of a conversation, as a client sent it or as it was stored.</summary>
 /// <param name="Role">Of a message: system, user or assistant.</param>
 /// <param name="Text">What was said or thought, the arguments of a call or its output.</param>
-/// <param name="Name">Of a call's function.</param>
+/// <param name="Name">Of a call's tool, as the model knows it.</param>
 /// <param name="Source">The item's JSON; a text alone is a user's message.</param>
 internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role, string Text, string? Name, JsonElement Source)
 {
@@ -30,50 +33,65 @@ internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role,
     /// <summary>Of a call and its output.</summary>
     public string? CallId { get; init; }
 
+    /// <summary>It is the call of a custom tool, or its output.</summary>
+    public bool IsCustom { get; init; }
+
     /// <summary>What the item says of itself; a kept one goes on saying it.</summary>
     public Label Named { get; init; }
 
     /// <summary>A user's message that is nothing but its text.</summary>
     public static ConversationItem OfText(JsonElement text, string path) => new(ItemKind.Message, null, "user", JsonFields.TextOf(text, path), null, text.Clone());
 
-    public static ConversationItem Read(JsonElement element, string path)
+    /// <param name="isQuestion">See <see cref="Attachments.QuestionIn"/>.</param>
+    public static ConversationItem Read(JsonElement element, string path, bool isQuestion = false)
     {
         var item = JsonFields.Of(element, path);
-        return ReadSaid(element, item, path) with { Named = LabelFields.ReadOf(item) };
+        return ReadSaid(element, item, path, isQuestion) with { Named = LabelFields.ReadOf(item) };
     }
 
-    private static ConversationItem ReadSaid(JsonElement element, in JsonFields item, string path)
+    private static ConversationItem ReadSaid(JsonElement element, in JsonFields item, string path, bool isQuestion)
     {
-        var kind = item.Text("type") switch
+        var type = item.Text("type");
+        var isCustom = type is "custom_tool_call" or "custom_tool_call_output";
+        var kind = type switch
         {
             "message" => ItemKind.Message,
             null => item.Has("role") ? ItemKind.Message : item.Has("id") ? ItemKind.Reference : throw ApiErrors.Missing(item.Path("type")),
-            "function_call" => ItemKind.FunctionCall,
-            "function_call_output" => ItemKind.FunctionCallOutput,
+            "function_call" or "custom_tool_call" => ItemKind.FunctionCall,
+            "function_call_output" or "custom_tool_call_output" => ItemKind.FunctionCallOutput,
             "reasoning" => ItemKind.Reasoning,
             "item_reference" => ItemKind.Reference,
+            "web_search_call" or "file_search_call" or "code_interpreter_call" or "image_generation_call" or "mcp_list_tools" or "mcp_call" => ItemKind.Hosted,
+            "tool_search_call" or "tool_search_output" => ItemKind.Hosted,
             var other => throw ApiErrors.Unsupported(item.Path("type"),
-                $"Unsupported value: '{(other.Length <= 64 ? other : other[..64])}'. Supported values are: 'message', 'function_call', 'function_call_output', 'item_reference', and 'reasoning'."),
+                $"Unsupported value: '{(other.Length <= 64 ? other : other[..64])}'. Supported values are: 'message', 'function_call', 'function_call_output', " +
+                "'custom_tool_call', 'custom_tool_call_output', 'item_reference', and 'reasoning'."),
         };
         var id = item.Text("id", MaxId);
         var source = JsonCopy.Of(element, path);
         switch (kind)
         {
             case ItemKind.Message:
-                return new(kind, id, ReadRole(item), TextParts.Read(item, "content", !item.Has("content"), "input_text", "output_text", "text", "refusal"), null, source);
+                var role = ReadRole(item);
+                var place = role == "system" ? TextPlace.System : isQuestion && role == "user" ? TextPlace.Question : TextPlace.History;
+                return new(kind, id, role, TextParts.Read(item, "content", !item.Has("content"), place, "input_text", "output_text", "text", "refusal"), null, source);
             case ItemKind.FunctionCall:
                 var call = item.RequiredText("call_id", MaxId);
-                return new(kind, id, null, item.RequiredText("arguments"), item.RequiredText("name", 64), source) { CallId = call };
+                var given = item.RequiredText(isCustom ? "input" : "arguments");
+                var name = Tool.NameIn(item.HasSome("namespace") ? item.Text("namespace", Tool.MaxName) : null, item.RequiredText("name", Tool.MaxName));
+                return new(kind, id, null, given, name, source) { CallId = call, IsCustom = isCustom };
             case ItemKind.FunctionCallOutput:
                 var answered = item.RequiredText("call_id", MaxId);
-                var output = TextParts.Read(item, "output", !item.Has("output"), "input_text", "output_text", "text");
-                return new(kind, id, null, output, null, source) { CallId = answered };
+                var output = TextParts.Read(item, "output", !item.Has("output"), TextPlace.History, "input_text", "output_text", "text");
+                return new(kind, id, null, output, null, source) { CallId = answered, IsCustom = isCustom };
+            case ItemKind.Hosted:
+                return new(kind, id, null, "", null, source);
             case ItemKind.Reference:
                 return new(kind, item.RequiredText("id", MaxId), null, "", null, source);
             default:
                 // Where the thoughts themselves are kept back, there may be a summary.
-                var thoughts = TextParts.Read(item, "content", required: false, "reasoning_text", "text");
-                return new(kind, id, null, thoughts.Length > 0 ? thoughts : TextParts.Read(item, "summary", required: false, "summary_text"), null, source);
+                var thoughts = TextParts.Read(item, "content", required: false, TextPlace.History, "reasoning_text", "text");
+                return new(kind, id, null, thoughts.Length > 0 ? thoughts : TextParts.Read(item, "summary", required: false, TextPlace.History, "summary_text"), null, source);
         }
     }
 
@@ -105,16 +123,17 @@ internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role,
     /// <summary>How the ids of its kind begin.</summary>
     public string IdPrefix => Kind switch
     {
-        ItemKind.FunctionCall => "fc_",
-        ItemKind.FunctionCallOutput => "fco_",
+        ItemKind.FunctionCall => IsCustom ? "ctc_" : "fc_",
+        ItemKind.FunctionCallOutput => IsCustom ? "ctco_" : "fco_",
         ItemKind.Reasoning => "rs_",
         _ => "msg_",
     };
 
     private string TypeName => Kind switch
     {
-        ItemKind.FunctionCall => "function_call",
-        ItemKind.FunctionCallOutput => "function_call_output",
+        ItemKind.FunctionCall => IsCustom ? "custom_tool_call" : "function_call",
+        ItemKind.FunctionCallOutput => IsCustom ? "custom_tool_call_output" : "function_call_output",
+        ItemKind.Hosted => Source.GetProperty("type").GetString()!,
         ItemKind.Reasoning => "reasoning",
         _ => "message",
     };

@@ -34,7 +34,7 @@ internal sealed class ItemEvents(EventStream events, Completion completion)
     {
         var json = item.Kind switch
         {
-            ItemKind.FunctionCall => Begin("response.function_call_arguments.delta", item),
+            ItemKind.FunctionCall => Begin(item.Call!.IsCustom ? "response.custom_tool_call_input.delta" : "response.function_call_arguments.delta", item),
             ItemKind.Reasoning => Begin("response.reasoning_text.delta", item, hasContent: true),
             _ => Begin("response.output_text.delta", item, hasContent: true),
         };
@@ -47,11 +47,16 @@ internal sealed class ItemEvents(EventStream events, Completion completion)
     /// <summary>It has ended; its status says how.</summary>
     public void Closed(OutputItem item)
     {
-        if (item.Kind == ItemKind.FunctionCall)
+        if (item.Call is { IsCustom: true })
+        {
+            Begin("response.custom_tool_call_input.done", item).WriteString(ResponseNames.Input, item.Text.WrittenSpan);
+            End();
+        }
+        else if (item.Call is not null)
         {
             var call = Begin("response.function_call_arguments.done", item);
             call.WriteString(Names.Arguments, item.Text.WrittenSpan);
-            call.WriteString(Names.FunctionName, item.Name);
+            call.WriteString(Names.FunctionName, item.Call.Name);
             End();
         }
         else

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Router.Api.Generation;
 using Router.Api.Json;
+using Router.Api.Tools;
 
 namespace Router.Api.Responses;
 
@@ -16,8 +17,8 @@ internal enum ItemStatus
 /// <summary>An item of an answer in the making.</summary>
 /// <param name="Kind">A message, a thought, or a call of a function.</param>
 /// <param name="Index">Its place in the answer.</param>
-/// <param name="Name">Of the function.</param>
-internal sealed record OutputItem(ItemKind Kind, int Index, string Id, string? CallId = null, string? Name = null)
+/// <param name="Call">Of a call: its id and its tool.</param>
+internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall? Call = null)
 {
     /// <summary>UTF-8: what is said or thought, or the call's arguments.</summary>
     public ArrayBufferWriter<byte> Text { get; } = new();
@@ -31,13 +32,15 @@ internal sealed record OutputItem(ItemKind Kind, int Index, string Id, string? C
     {
         json.WriteStartObject();
         json.WriteString(Names.Id, Id);
-        if (Kind == ItemKind.FunctionCall)
+        if (Call is not null)
         {
-            json.WriteString(Names.Type, "function_call"u8);
+            json.WriteString(Names.Type, Call.IsCustom ? "custom_tool_call"u8 : "function_call"u8);
             json.WriteString(ResponseNames.Status, StatusName);
-            json.WriteString(Names.Arguments, Text.WrittenSpan);
-            json.WriteString(ResponseNames.CallId, CallId);
-            json.WriteString(Names.FunctionName, Name);
+            json.WriteString(Call.IsCustom ? ResponseNames.Input : Names.Arguments, Text.WrittenSpan);
+            json.WriteString(ResponseNames.CallId, Call.Id);
+            json.WriteString(Names.FunctionName, Call.Name);
+            if (Call.Namespace is not null)
+                json.WriteString("namespace"u8, Call.Namespace);
         }
         else
         {

@@ -60,7 +60,7 @@ internal sealed class ResponseOutput(ItemIds ids, ItemEvents? events)
 
     private void Add(ToolCall call)
     {
-        var item = _open?.CallId == call.Id ? _open : Open(new(ItemKind.FunctionCall, _items.Count, ids.Next("fc_"), call.Id, call.Name));
+        var item = _open?.Call?.Id == call.Id ? _open : Open(new(ItemKind.FunctionCall, _items.Count, ids.Next(call.IsCustom ? "ctc_" : "fc_"), call));
         if (call.Arguments.IsEmpty)
             return;
         Add(call.Arguments, item);

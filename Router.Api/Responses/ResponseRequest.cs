@@ -3,6 +3,7 @@ using Router.Api.Constraints;
 using Router.Api.Errors;
 using Router.Api.Generation;
 using Router.Api.Json;
+using Router.Api.Text;
 using Router.Api.Thoughts;
 
 namespace Router.Api.Responses;
@@ -75,11 +76,12 @@ internal sealed record ResponseRequest
     {
         if (!body.TryGet("input", out var input))
             return mayBeMissing ? [] : throw ApiErrors.Missing("input");
+        var question = Attachments.QuestionIn(body, input);
         return input.ValueKind switch
         {
             JsonValueKind.String => [ConversationItem.OfText(input, "input")],
             JsonValueKind.Array => [.. body.Array("input", MaxItems, minimum: mayBeMissing ? 0 : 1)!.Value.EnumerateArray()
-                .Select((item, i) => ConversationItem.Read(item, $"input[{i}]"))],
+                .Select((item, i) => ConversationItem.Read(item, $"input[{i}]", isQuestion: i == question))],
             _ => throw ApiErrors.WrongType("input", "a string or an array of items", JsonFields.Kind(input)),
         };
     }
@@ -106,8 +108,8 @@ internal sealed record ResponseRequest
             case "json_object":
                 return JsonRules.AnyObject;
             case "json_schema":
-                _ = (format.RequiredText("name", 64), format.Flag("strict"));   // schemas are kept with it or without
-                return format.TryGet("schema", out var schema) ? SchemaCompiler.Compile(schema, format.Path("schema")) : throw ApiErrors.Missing(format.Path("schema"));
+                _ = format.RequiredText("name", 64);
+                return format.TryGet("schema", out var schema) ? ResponseFormat.Compile(format, schema) : throw ApiErrors.Missing(format.Path("schema"));
             default:
                 throw ApiErrors.Invalid(format.Path("type"), $"Invalid value for '{format.Path("type")}'. Supported values are: 'text', 'json_object', and 'json_schema'.");
         }

@@ -7,6 +7,8 @@ namespace Router.Api.Tools;
 /// <summary><c>tool_calls</c> of an answer, whole and in pieces.</summary>
 internal static class ToolCallJson
 {
+    private static readonly JsonEncodedText Custom = JsonEncodedText.Encode("custom"), Input = JsonEncodedText.Encode("input");
+
     public static void WriteWhole(Utf8JsonWriter json, CompletionChoice choice)
     {
         if (choice.Calls.Count == 0)
@@ -16,9 +18,9 @@ internal static class ToolCallJson
         {
             json.WriteStartObject();
             WriteHead(json, call);
-            json.WriteStartObject(Names.Function);
+            json.WriteStartObject(TypeOf(call));
             json.WriteString(Names.FunctionName, call.Name);
-            json.WriteString(Names.Arguments, call.Arguments);
+            json.WriteString(call.IsCustom ? Input : Names.Arguments, call.Arguments);
             json.WriteEndObject();
             json.WriteEndObject();
         }
@@ -39,10 +41,10 @@ internal static class ToolCallJson
             json.WriteNumber(Names.Index, call.Index);
             if (call.IsNew)
                 WriteHead(json, call);
-            json.WriteStartObject(Names.Function);
+            json.WriteStartObject(TypeOf(call));
             if (call.IsNew)
                 json.WriteString(Names.FunctionName, call.Name);
-            json.WriteString(Names.Arguments, call.Arguments);
+            json.WriteString(call.IsCustom ? Input : Names.Arguments, call.Arguments);
             json.WriteEndObject();
             json.WriteEndObject();
         }
@@ -52,6 +54,8 @@ internal static class ToolCallJson
     private static void WriteHead(Utf8JsonWriter json, ToolCall call)
     {
         json.WriteString(Names.Id, call.Id);
-        json.WriteString(Names.Type, Names.Function);
+        json.WriteString(Names.Type, TypeOf(call));
     }
+
+    private static JsonEncodedText TypeOf(ToolCall call) => call.IsCustom ? Custom : Names.Function;
 }

@@ -37,10 +37,11 @@ internal sealed class ToolCallReader(ToolSet tools, CallMarkup markup)
         if (start < 0 || !held[(start + markup.NameStart.Length)..].EndsWith(markup.AfterName))
             return;
         var name = Encoding.UTF8.GetString(held[(start + markup.NameStart.Length)..^markup.AfterName.Length]);
-        Calls.Add(new(Calls.Count) { Name = name });
+        var tool = tools.Tools.FirstOrDefault(t => t.Name == name);
+        Calls.Add(new(Calls.Count, name, tool));
         _held.Clear();
         if (markup.Form.Parameters is { } form)
-            _parameters = new(form, markup.Spelling, tools.Tools.FirstOrDefault(t => t.Name == name)?.Arguments, Calls[^1]);
+            _parameters = new(form, markup.Spelling, tool?.Arguments, Calls[^1]);
         else
             (_inArguments, _depth, _inString, _escaped) = (true, 0, false, false);
     }

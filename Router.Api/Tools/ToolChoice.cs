@@ -30,7 +30,7 @@ internal static class ToolChoice
             return mode == ToolMode.Required && tools.Count == 0 ? throw NoTools() : (mode, tools);
         }
         var named = body.Object("tool_choice")!.Value;
-        var kind = named.OneOf("type", ("function", Kind.Function), ("allowed_tools", Kind.AllowedTools)) ?? throw ApiErrors.Missing("tool_choice.type");
+        var kind = named.OneOf("type", ("function", Kind.Function), ("custom", Kind.Function), ("allowed_tools", Kind.AllowedTools)) ?? throw ApiErrors.Missing("tool_choice.type");
         if (tools.Count == 0)
             throw NoTools();
         return kind == Kind.Function ? (ToolMode.Named, [Find(named, tools)]) : ReadAllowed(named.Object("allowed_tools") ?? named, tools);
@@ -44,12 +44,12 @@ internal static class ToolChoice
         return (mode, [.. tools.Where(found.Contains)]);
     }
 
-    /// <summary>The tool of that name, in <c>function</c> or beside <c>type</c>.</summary>
+    /// <summary>The tool of that name, in <c>function</c> or <c>custom</c>, or beside <c>type</c>.</summary>
     private static Tool Find(JsonFields reference, IReadOnlyList<Tool> tools)
     {
-        _ = reference.OneOf("type", ("function", true)) ?? throw ApiErrors.Missing(reference.Path("type"));
-        var function = reference.Object("function") ?? (reference.Has("name") ? reference : throw ApiErrors.Missing(reference.Path("function")));
-        var name = function.RequiredText("name", 64);
+        var type = reference.Name("type", "function", "custom") ?? throw ApiErrors.Missing(reference.Path("type"));
+        var function = reference.Object(type) ?? (reference.Has("name") ? reference : throw ApiErrors.Missing(reference.Path(type)));
+        var name = function.RequiredText("name", Tool.MaxName);
         return tools.FirstOrDefault(t => t.Name == name)
             ?? throw ApiErrors.Invalid(function.Path("name"), $"Tool choice '{name}' not found in 'tools' parameter.");
     }

@@ -23,7 +23,8 @@ public sealed class ChatTemplate
         TakesSystem = Probe(new JsonArray(Message("system", Content(Needle)), Message("user", Content("Hi")))) || !Probe(User());
         // Python's own way to print a dictionary, in single quotes, is no JSON.
         TakesArgumentObjects = Shown(() => new JsonObject { [Needle] = 1 })?.Contains($"'{Needle}'") == false || Shown(() => $$"""{"{{Needle}}":1}""") is null;
-        TakesNullContent = Rendered(Called(null, Arguments())) is { } empty && !empty.Contains("None");
+        TakesNullContent = Rendered(Called(null, Arguments())) is { } empty && !empty.Contains("None")
+            && (Rendered(Answered(null)) is not null || Rendered(Answered("")) is null);
         TakesAnyCallId = Rendered(Called("", Arguments(), "call_" + Needle)) is not null || Rendered(Called("", Arguments())) is null;
         TakesBareTools = Shows(Tool());
         if (TakesBareTools || Shows(Completed(Tool())))
@@ -194,6 +195,14 @@ public sealed class ChatTemplate
                 ["function"] = new JsonObject { ["name"] = "look", ["arguments"] = arguments },
             }),
         });
+
+    /// <summary>Some templates read the content of a message only where another follows it.</summary>
+    private JsonArray Answered(string? content)
+    {
+        var messages = Called(content, Arguments());
+        messages.Add(new JsonObject { ["role"] = "tool", ["tool_call_id"] = "call00001", ["name"] = "look", ["content"] = Said("Seen") });
+        return messages;
+    }
 
     private JsonNode Arguments() => TakesArgumentObjects ? new JsonObject { ["a"] = 1 } : """{"a":1}""";
 

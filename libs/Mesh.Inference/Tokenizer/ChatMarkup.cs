@@ -19,6 +19,7 @@ internal sealed class ChatMarkup(ChatTemplate template, IReadOnlyList<string> co
 
     // Of the private use area. If somebody writes them, a control token's text may take their place, and that is text too.
     private const char Opens = '\uE000', Closes = '\uE001', Ends = '\uE002';
+    private const int MaxDisguise = 12;   // characters: two marks and a number
     private static readonly SearchValues<char> RoleCharacters = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-");
     private readonly string[] _controls = [.. controls.OrderByDescending(c => c.Length)];
     private readonly SearchValues<string>? _known = controls.Count > 0 ? SearchValues.Create([.. controls], StringComparison.Ordinal) : null;
@@ -80,16 +81,16 @@ internal sealed class ChatMarkup(ChatTemplate template, IReadOnlyList<string> co
 
     private IEnumerable<(string, bool)> Split(string text)
     {
-        while (text.Length > 0)
+        for (var at = 0; at < text.Length;)
         {
-            var next = _known is null ? -1 : text.AsSpan().IndexOfAny(_known);
+            var next = _known is null ? -1 : text.AsSpan(at).IndexOfAny(_known);
             if (next != 0)
-                yield return (Plain(next < 0 ? text : text[..next]), false);
+                yield return (Plain(next < 0 ? text[at..] : text.Substring(at, next)), false);
             if (next < 0)
                 yield break;
-            var control = _controls[ControlAt(text.AsSpan(next))];
+            var control = _controls[ControlAt(text.AsSpan(at + next))];
             yield return (control, true);
-            text = text[(next + control.Length)..];
+            at += next + control.Length;
         }
     }
 
@@ -100,7 +101,7 @@ internal sealed class ChatMarkup(ChatTemplate template, IReadOnlyList<string> co
         var plain = new StringBuilder();
         for (var at = 0; at < text.Length; at++)
         {
-            var close = text[at] == Opens ? text.IndexOf(Closes, at) : -1;
+            var close = text[at] == Opens ? text.IndexOf(Closes, at, Math.Min(MaxDisguise, text.Length - at)) : -1;
             if (close < 0 || !int.TryParse(text.AsSpan(at + 1, close - at - 1), out var control) || control < 0 || control >= _controls.Length)
             {
                 plain.Append(text[at]);

@@ -16,4 +16,8 @@ public sealed record ChatTurn(string Role, string Content, string? Thoughts = nu
 }
 
 /// <param name="Arguments">JSON, as the model wrote it.</param>
-public sealed record ChatCall(string Id, string Name, string Arguments);
+public sealed record ChatCall(string Id, string Name, string Arguments)
+{
+    /// <summary>Of a tool that takes a text: that text, which the arguments hold.</summary>
+    public string? Input { get; init; }
+}

@@ -10,6 +10,7 @@ namespace Mesh.Inference.Tokenizer;
 /// <summary>The tokenizer of a model file, loaded without its weights. Thread safe.</summary>
 public sealed unsafe class ModelTokenizer : IDisposable
 {
+    private const int MaxRepeated = 16;   // characters of a text between markup that is tokenized once in a conversation
     private readonly ModelHandle _model;
     private readonly nint _vocabulary;
     private readonly string _name;
@@ -122,8 +123,13 @@ public sealed unsafe class ModelTokenizer : IDisposable
     public int[] Encode(IReadOnlyList<(string Text, bool IsMarkup)> chat)
     {
         var tokens = new List<int>();
-        foreach (var (text, isMarkup) in chat)
-            Encode(text, addSpecial: false, parseSpecial: isMarkup, tokens);
+        // Each call of llama.cpp looks for all special tokens, which are thousands in some models. Markup and the roles between it come again and again.
+        var known = new Dictionary<(string, bool), int[]>();
+        foreach (var piece in chat)
+            if (!piece.IsMarkup && piece.Text.Length > MaxRepeated)
+                Encode(piece.Text, addSpecial: false, parseSpecial: false, tokens);
+            else
+                tokens.AddRange(known.TryGetValue(piece, out var same) ? same : known[piece] = Encode(piece.Text, parseSpecial: piece.IsMarkup));
         // Some templates write the begin token themselves.
         if (Vocabulary.llama_vocab_get_add_bos(_vocabulary) != 0 && Begin >= 0 && (tokens.Count == 0 || tokens[0] != Begin))
             tokens.Insert(0, Begin);

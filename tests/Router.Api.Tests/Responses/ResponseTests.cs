@@ -157,7 +157,7 @@ public sealed class ResponseTests
     [InlineData("""{"model":"mesh","input":"x","include":["everything"]}""", "include[0]")]
     [InlineData("""{"model":"mesh","input":"x","text":{"format":{"type":"xml"}}}""", "text.format.type")]
     [InlineData("""{"model":"mesh","input":"x","text":{"format":{"type":"json_schema","name":"x"}}}""", "text.format.schema")]
-    [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"web_search"}]}""", "tools[0].type")]
+    [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"functoin"}]}""", "tools[0].type")]
     [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"function"}]}""", "tools[0].name")]
     [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"function","name":"a","description":"\udc00"}]}""", "tools[0].description")]
     [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"function","name":"a","parameters":{"x":"\udc00"}}]}""", "tools[0].parameters")]
@@ -178,10 +178,11 @@ public sealed class ResponseTests
     }
 
     [Fact]
-    public async Task A_tool_that_the_mesh_does_not_have_is_named()
+    public async Task A_forced_tool_that_the_mesh_does_not_have_is_named()
     {
         await using var router = await RouterHost.StartAsync();
-        var error = await RouterHost.ErrorAsync(await router.PostAsync(Path, """{"model":"mesh","input":"x","tools":[{"type":"web_search"}]}"""), 400);
+        var body = """{"model":"mesh","input":"x","tools":[{"type":"web_search"}],"tool_choice":{"type":"web_search"}}""";
+        var error = await RouterHost.ErrorAsync(await router.PostAsync(Path, body), 400);
         Assert.Equal("unsupported_value", error.GetProperty("code").GetString());
         Assert.Contains("'web_search'", error.GetProperty("message").GetString());
     }

@@ -45,10 +45,10 @@ public sealed class ToolChoiceTests
     [InlineData("""{"type":"object","properties":{"x":{"type":"string","pattern":"("}}}""", "invalid_schema", "tools[0].function.parameters.properties.x.pattern")]
     [InlineData("""{"type":"object","properties":{"x":{"type":"string","pattern":"(?<!a)b"}}}""", "unsupported_value", "tools[0].function.parameters.properties.x.pattern")]
     [InlineData("5", "invalid_type", "tools[0].function.parameters")]
-    public async Task Parameters_that_cannot_be_kept_are_refused(string parameters, string code, string parameter)
+    public async Task Strict_parameters_that_cannot_be_kept_are_refused(string parameters, string code, string parameter)
     {
         await using var router = await RouterHost.StartAsync();
-        using var response = await router.PostAsync(Path, Request($"\"tools\":[{Tool("t", parameters)}]"));
+        using var response = await router.PostAsync(Path, Request($"\"tools\":[{Tool("t", parameters + ",\"strict\":true")}]"));
         var error = await RouterHost.ErrorAsync(response, 400);
         Assert.Equal((code, parameter), (error.GetProperty("code").GetString(), error.GetProperty("param").GetString()));
     }
