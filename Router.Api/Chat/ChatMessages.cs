@@ -16,7 +16,10 @@ internal static class ChatMessages
     {
         var messages = body.Array("messages", MaxMessages, minimum: 1) ?? throw ApiErrors.Missing("messages");
         var question = Attachments.QuestionIn(body, messages);
-        return [.. messages.EnumerateArray().Select((message, i) => ReadTurn(message, $"messages[{i}]", i == question))];
+        var turns = messages.EnumerateArray().Select((message, i) => ReadTurn(message, $"messages[{i}]", i == question));
+        // Ollama's, Anthropic's and llama-server's older name for a first system message.
+        var system = body.HasSome("system") ? "system" : "system_prompt";
+        return [.. body.HasSome(system) ? turns.Prepend(new("system", TextParts.Read(body, system, required: true, TextPlace.System, "text"))) : turns];
     }
 
     /// <summary><c>add_generation_prompt</c> and <c>continue_final_message</c>, as vLLM has them: an answer of its own, or more of an assistant's last message.</summary>

@@ -85,7 +85,7 @@ internal sealed class Completion
             // Answers to one prompt must differ though they share a seed.
             Sampling = sampling.Seed is { } seed ? sampling with { Seed = unchecked(seed + choice.Index % Settings.Candidates) } : sampling,
             MaxTokens = MaxTokens,
-            EndTokens = Tokenizer.EndTokens,
+            EndTokens = Settings.StopTokens.Count == 0 ? Tokenizer.EndTokens : Tokenizer.EndTokens.Union(Settings.StopTokens).ToHashSet(),
             Only = Settings.Only,
             Routing = Session,
             NewConstraint = () => Constrain(Math.Min(MaxTokens, ContextLength - prompt.Length)),

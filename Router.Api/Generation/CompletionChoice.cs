@@ -17,7 +17,7 @@ internal readonly record struct ListedToken(TokenEvent Event, int TextOffset)
 /// <summary>One answer in the making: its text, how it ended, and what was asked for about its tokens.</summary>
 internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, CompletionSettings settings)
 {
-    private TextAssembler _text = new(settings.Stops);
+    private TextAssembler _text = new(settings.Stops, settings.KeepsStop);
     private ThoughtReader? _thoughts = ThoughtsOf(settings);
     private readonly TokenSpelling? _spelling = settings.Tools is null ? null : TokenSpelling.Of(tokenizer);
     private ToolCallFinder? _calls = CallsOf(settings, tokenizer);
@@ -117,7 +117,7 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
     /// <summary>Reads all tokens again. Gives the characters of its text, thought and calls.</summary>
     private (int Text, int Thought, int[] Calls) Restart()
     {
-        (_text, _thoughts, _calls, _offset) = (new(settings.Stops), ThoughtsOf(settings), CallsOf(settings, tokenizer), 0);
+        (_text, _thoughts, _calls, _offset) = (new(settings.Stops, settings.KeepsStop), ThoughtsOf(settings), CallsOf(settings, tokenizer), 0);
         (TokenCount, Drawn, MeanLogProbability, Finish) = (0, 0, 0, FinishReason.None);
         Tokens.Clear();
         if (_echo is var (prompt, scores))
@@ -137,7 +137,7 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
         {
             TokenCount++;
             var piece = _thoughts is { IsOver: false } ? BehindThought(_thoughts.Append(token.Token))
-                : _spelling is null ? tokenizer.Piece(token.Token)
+                : _spelling is null ? Piece(token.Token)
                 : _spelling.Spell(token.Token);
             Read(piece);
             if (_list)
@@ -207,6 +207,9 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
                 Tokens[i] = Tokens[i] with { IsThought = false };
         return piece;
     }
+
+    private ReadOnlySpan<byte> Piece(int token) =>
+        settings.ShowsControlTokens && tokenizer.Piece(token).IsEmpty ? Encoding.UTF8.GetBytes(tokenizer.DecodeWhole([token])) : tokenizer.Piece(token);
 
     private void Read(ReadOnlySpan<byte> piece) => _text.Append(_calls is null ? piece : _calls.Append(piece));
 

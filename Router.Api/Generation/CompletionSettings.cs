@@ -37,6 +37,15 @@ internal sealed record CompletionSettings
     /// <summary>UTF-8.</summary>
     public IReadOnlyList<byte[]> Stops { get; init; } = [];
 
+    /// <summary>The stop string that ends the answer is a part of its text.</summary>
+    public bool KeepsStop { get; init; }
+
+    /// <summary>They end the answer as the model's own end tokens do.</summary>
+    public IReadOnlyList<int> StopTokens { get; init; } = [];
+
+    /// <summary>The text of an answer without tools has control tokens by their names.</summary>
+    public bool ShowsControlTokens { get; init; }
+
     /// <summary>Most probable tokens to list with each token; null lists no log-probabilities at all.</summary>
     public int? LogProbabilities
     {

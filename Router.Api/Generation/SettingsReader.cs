@@ -1,11 +1,9 @@
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Mixing;
-using Mesh.Ensemble.Sampling;
 using Microsoft.Extensions.Options;
 using Router.Api.Errors;
 using Router.Api.Experts;
@@ -20,14 +18,10 @@ namespace Router.Api.Generation;
 internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOptions> limits, RoutingSource routing)
 {
     public const string MixtureName = "mesh";
-    private const int MaxStops = 4;
+    private const int MaxStops = 4, MaxStopTokens = 256;
     private const int MaxStopLength = 256;
-    private const int MaxBiases = 1024;
     private const int MostProbabilities = 20;
     private const int MostHold = 256;   // for so many tokens the answers of the experts are kept
-    private const double LeastRepetitionPenalty = 0.01;
-    private const long AnySeed = -1;   // llama-server's word for "draw one"
-    private const double LeastTopP = 1e-6;   // OpenAI allows 0; it means the most probable token alone
 
     /// <summary>What chat and text completions share.</summary>
     /// <param name="also">See <see cref="RequestFields.Check"/>.</param>
@@ -40,17 +34,20 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
             throw ApiErrors.Invalid("stream_options", "The 'stream_options' parameter is only allowed when 'stream' is enabled.");
         RefuseWhatWouldBeMissed(body);
         RequestFields.Check(body, also);
-        var choices = (int)(body.Integer("n", 1, limits.Value.MaxChoices) ?? 1);
+        var choices = (int)(Field.In(body, "n", "n_cmpl").Integer(1, limits.Value.MaxChoices) ?? 1);
+        var (stop, most) = (Field.In(body, "stop"), Field.In(body, "max_tokens", "n_predict", "max_new_tokens", "num_predict"));
         return settings with
         {
             IncludeUsage = streamOptions?.Flag("include_usage") ?? false,
             Events = body.Object("mesh")?.Flag("events") ?? false,
             Choices = choices,
             Candidates = choices,
-            Stops = ReadStops(body, "stop", MaxStops),
-            MaxTokens = ReadMaxTokens(body, "max_completion_tokens") ?? ReadMaxTokens(body, "max_tokens", leastTokens)
-                ?? ReadMaxTokens(body, "n_predict", leastTokens),
-            LeastTokens = body.Flag("ignore_eos") ? int.MaxValue : (int)(body.Integer("min_tokens", 0, limits.Value.MaxTokens) ?? 0),
+            Stops = ReadStops(stop.Owner, stop.Name, MaxStops),
+            KeepsStop = body.Flag("include_stop_str_in_output"),
+            StopTokens = body.Array("stop_token_ids", MaxStopTokens) is { } ids ? TokenIds.Read(ids, "stop_token_ids", int.MaxValue) : [],
+            ShowsControlTokens = !body.Flag("skip_special_tokens", otherwise: true),
+            MaxTokens = ReadMaxTokens(body, "max_completion_tokens") ?? ReadMaxTokens(most.Owner, most.Name, leastTokens),
+            LeastTokens = body.Flag("ignore_eos") ? int.MaxValue : (int)(Field.In(body, "min_tokens", "min_new_tokens").Integer(0, limits.Value.MaxTokens) ?? 0),
             Probabilities = body.Integer("n_probs", 0, MostProbabilities) is > 0 and var listed ? (int)listed : null,
         };
     }
@@ -65,7 +62,7 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
             Model = model,
             Only = Resolve(model),
             Stream = body.Flag("stream"),
-            Sampling = ReadSampling(body),
+            Sampling = SamplingReader.Read(body, limits.Value.MinP),
             Trace = mesh?.Flag("trace") ?? false,
             Background = mesh?.Flag("background") ?? false,
             Receipt = mesh?.Flag("receipt") ?? false,
@@ -79,9 +76,9 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
     /// <summary>The model's name; the mixture's where the request has none.</summary>
     public static string ReadModel(in JsonFields body) => body.Has("model") ? body.RequiredText("model", 256) : MixtureName;
 
-    /// <summary>The most tokens of an answer that a request may ask for, under the name its API has for it; -1 is as many as there is room for.</summary>
+    /// <summary>The most tokens of an answer that a request may ask for, under the name its API has for it; -1 is as many as there is room for, and so is Ollama's -2.</summary>
     public int? ReadMaxTokens(in JsonFields body, string name, int least = 1) =>
-        IsNoBound(body, name) ? limits.Value.MaxTokens : (int?)body.Integer(name, least, limits.Value.MaxTokens);
+        new Field(body, name) is var field && (field.IsNoBound || (name == "num_predict" && field.Is(-2))) ? limits.Value.MaxTokens : (int?)body.Integer(name, least, limits.Value.MaxTokens);
 
     /// <summary>The expert that a model name stands for; null for the mixture.</summary>
     /// <exception cref="ApiException">404 when there is none, 503 when it cannot answer now.</exception>
@@ -109,65 +106,6 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
         if (body.Has("audio") || body.Array("modalities", 8)?.EnumerateArray().Any(m => JsonFields.TextOf(m, "modalities") != "text") == true)
             throw ApiErrors.Unsupported("modalities", "Unsupported value: 'modalities' may be 'text' alone.");
     }
-
-    /// <summary>Other servers' word for "no bound", which their clients send.</summary>
-    private static bool IsNoBound(in JsonFields body, string name) =>
-        body.TryGet(name, out var value) && value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var number) && number == -1;
-
-    private SamplingOptions ReadSampling(in JsonFields body) => new()
-    {
-        Temperature = (float)(body.Number("temperature", 0, 2) ?? 1),
-        TopP = (float)Math.Max(body.Number("top_p", 0, 1) ?? 1, LeastTopP),
-        TopK = IsNoBound(body, "top_k") ? 0 : (int)(body.Integer("top_k", 0, 1 << 20) ?? 0),
-        // Whoever does not say which tokens to leave out does not want those that are one in a thousand: small models say nonsense with them.
-        MinP = (float)(body.Number("min_p", 0, 0.999) ?? (body.Has("top_p") || body.Has("top_k") ? 0 : limits.Value.MinP)),
-        Seed = body.Integer("seed", long.MinValue, long.MaxValue) is { } seed && seed != AnySeed ? seed : null,
-        PresencePenalty = (float)(body.Number("presence_penalty", -2, 2) ?? 0),
-        FrequencyPenalty = (float)(body.Number("frequency_penalty", -2, 2) ?? 0),
-        RepetitionPenalty = (float)(body.Number("repetition_penalty", LeastRepetitionPenalty, 10)
-            ?? body.Number("repeat_penalty", LeastRepetitionPenalty, 10) ?? 1),
-        PenaltyWindow = IsNoBound(body, "repeat_last_n") ? null : (int?)body.Integer("repeat_last_n", 0, 1 << 20),
-        LogitBias = ReadBias(body),
-    };
-
-    /// <summary>Token ids are property names, as OpenAI has them; those outside the vocabulary are refused once it is known.</summary>
-    private static Dictionary<int, float>? ReadBias(in JsonFields body)
-    {
-        if (body.TryGet("logit_bias", out var given) && given.ValueKind == JsonValueKind.Array)
-            return ReadBiasPairs(body);
-        if (body.Object("logit_bias") is not { } bias)
-            return null;
-        var read = new Dictionary<int, float>();
-        foreach (var name in bias.PropertyNames(MaxBiases))
-        {
-            if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var token))
-                throw ApiErrors.Invalid("logit_bias", "Invalid key in 'logit_bias': expected token ids as property names.");
-            if (bias.Number(name, -100, 100) is { } value)
-                read[token] = (float)value;
-        }
-        return read.Count > 0 ? read : null;
-    }
-
-    /// <summary>As llama-server has them: <c>[[15043, 1.5], [2, false]]</c>, where false bans the token.</summary>
-    private static Dictionary<int, float>? ReadBiasPairs(in JsonFields body)
-    {
-        var read = new Dictionary<int, float>();
-        foreach (var (i, pair) in body.Array("logit_bias", MaxBiases)!.Value.EnumerateArray().Index())
-        {
-            if (pair.ValueKind != JsonValueKind.Array || pair.GetArrayLength() != 2 || pair[0].ValueKind != JsonValueKind.Number
-                || !pair[0].TryGetInt32(out var token) || token < 0 || BiasOf(pair[1]) is not { } bias)
-                throw ApiErrors.Invalid($"logit_bias[{i}]", $"Invalid 'logit_bias[{i}]': expected a token id and a bias of -100 to 100, or false.");
-            read[token] = bias;
-        }
-        return read.Count > 0 ? read : null;
-    }
-
-    private static float? BiasOf(JsonElement value) => value.ValueKind switch
-    {
-        JsonValueKind.False => -100,
-        JsonValueKind.Number when value.GetDouble() is >= -100 and <= 100 and var bias => (float)bias,
-        _ => null,
-    };
 
     /// <summary>A string or an array of them, as UTF-8.</summary>
     public static IReadOnlyList<byte[]> ReadStops(in JsonFields body, string name, int most)

@@ -40,11 +40,12 @@ internal sealed record RequestPart(PartSource Source, string Hash, long Length, 
         return turn.Calls.Select(call => call.Input ?? call.Arguments).Prepend(turn.Content).Where(text => text.Length > 0).Select(text => Of(source, text, named));
     }
 
-    /// <summary>Of a chat's messages, each of which is one turn.</summary>
+    /// <summary>Of a chat's messages, each of which is one of the last turns.</summary>
     public static IReadOnlyList<RequestPart> Read(in JsonFields body, IReadOnlyList<ChatTurn> turns)
     {
-        var named = body.Array("messages", turns.Count)!.Value.EnumerateArray().Select((message, i) => LabelFields.ReadOf(JsonFields.Of(message, $"messages[{i}]")));
-        return [.. turns.Zip(named).SelectMany(both => Of(both.First, both.Second))];
+        var named = body.Array("messages", turns.Count)!.Value.EnumerateArray()
+            .Select((message, i) => LabelFields.ReadOf(JsonFields.Of(message, $"messages[{i}]"))).ToArray();
+        return [.. turns.Zip(Enumerable.Repeat(Label.Trusted, turns.Count - named.Length).Concat(named)).SelectMany(both => Of(both.First, both.Second))];
     }
 
     public static IReadOnlyList<RequestPart> Of(string? instructions, IEnumerable<ConversationItem> items) =>

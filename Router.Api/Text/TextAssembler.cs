@@ -6,7 +6,8 @@ namespace Router.Api.Text;
 /// Makes text of token pieces. Only whole characters leave (half of one waits for the rest; bytes that are none become U+FFFD; half of one at the end is left out), and nothing leaves
 /// that may turn out to be the start of a stop string. Bytes are UTF-8 throughout.
 /// </summary>
-internal sealed class TextAssembler(IReadOnlyList<byte[]> stops)
+/// <param name="keepsStop">The text ends behind the stop string, and not before it.</param>
+internal sealed class TextAssembler(IReadOnlyList<byte[]> stops, bool keepsStop = false)
 {
     private static readonly byte[] Replacement = [0xEF, 0xBF, 0xBD];
 
@@ -107,7 +108,7 @@ internal sealed class TextAssembler(IReadOnlyList<byte[]> stops)
                 StoppedBy = stop;
         Stopped = first >= 0;
         if (Stopped)
-            _count = _ready += first;
+            _count = _ready += first + (keepsStop ? StoppedBy!.Length : 0);
         else
             _ready = _count - wait;
     }

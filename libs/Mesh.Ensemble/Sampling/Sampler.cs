@@ -155,11 +155,14 @@ public sealed class Sampler
     private void Truncate(float best)
     {
         var scale = 1.0 / _options.Temperature;
+        if (_options.TypicalP < 1f)
+            best = KeepTypical(best, scale);
+        var least = Math.Max(_options.MinP, _options.TopA > 0f ? _options.TopA / Mass(best, scale) : 0);
         _heap.Clear();
         for (var i = 0; i < _count; i++)
         {
             var weight = Math.Exp((_logits[i] - best) * scale);
-            if (weight >= _options.MinP)
+            if (weight >= least)
                 _heap.Add(_ids[i], weight);
         }
         _heap.Heapify();
@@ -180,6 +183,41 @@ public sealed class Sampler
                 _kept = rank + 1;
         }
         _keptMass = mass;
+    }
+
+    /// <summary>Of all candidates, where the best one weighs 1.</summary>
+    private double Mass(float best, double scale)
+    {
+        var mass = 0.0;
+        for (var i = 0; i < _count; i++)
+            mass += Math.Exp((_logits[i] - best) * scale);
+        return mass;
+    }
+
+    /// <summary>Gives the greatest logit that is left.</summary>
+    private float KeepTypical(float best, double scale)
+    {
+        // A surprisal is as far from the entropy as its logit is from the mean logit, times the scale.
+        var (whole, mean) = (Mass(best, scale), 0.0);
+        for (var i = 0; i < _count; i++)
+            if (Math.Exp((_logits[i] - best) * scale) is > 0 and var weight)
+                mean += weight / whole * _logits[i];
+        _heap.Clear();
+        for (var i = 0; i < _count; i++)
+            _heap.Add(i, -Math.Abs(_logits[i] - mean));
+        _heap.Heapify();
+        var (mass, furthest) = (0.0, 0.0);
+        for (var rank = 0; rank < _count && (rank == 0 || mass < _options.TypicalP * whole); rank++)
+        {
+            var (index, nearness) = _heap.At(rank);
+            (mass, furthest) = (mass + Math.Exp((_logits[index] - best) * scale), -nearness);
+        }
+        var (kept, greatest) = (0, float.NegativeInfinity);
+        for (var i = 0; i < _count; i++)
+            if (Math.Abs(_logits[i] - mean) <= furthest)
+                (greatest, _ids[kept], _logits[kept++]) = (Math.Max(greatest, _logits[i]), _ids[i], _logits[i]);
+        _count = kept;
+        return greatest;
     }
 
     private void Add(int token, float logit)

@@ -2,7 +2,7 @@ namespace Mesh.Ensemble.Sampling;
 
 /// <summary>
 /// How one token is drawn from the mixture. Neutral values switch a step off. Order: penalties and biases on the mixture's log-probabilities, constraint,
-/// temperature, min-p, top-k, top-p.
+/// temperature, typical-p, min-p and top-a, top-k, top-p.
 /// </summary>
 public sealed record SamplingOptions
 {
@@ -19,6 +19,14 @@ public sealed record SamplingOptions
 
     /// <summary>Only tokens with at least this share of the most probable one's probability; 0 to below 1.</summary>
     public float MinP { get; init; }
+
+    /// <summary>
+    /// Smallest set of tokens with at least this mass whose surprisal is nearest to the entropy (Meister and others, "Locally Typical Sampling"); 0 to 1.
+    /// </summary>
+    public float TypicalP { get; init; } = 1f;
+
+    /// <summary>Only tokens whose probability is at least this factor times the square of the greatest; 0 to 1.</summary>
+    public float TopA { get; init; }
 
     /// <summary>Seed of the draw; null draws one.</summary>
     public long? Seed { get; init; }

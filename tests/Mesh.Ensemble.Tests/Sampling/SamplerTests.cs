@@ -31,8 +31,19 @@ public sealed class SamplerTests
         from topP in Gen.OneOf(Gen.Const(1f), Gen.Float[0.01f, 1f])
         from topK in Gen.OneOf(Gen.Const(0), Gen.Int[1, 15])
         from minP in Gen.OneOf(Gen.Const(0f), Gen.Float[0f, 0.99f])
+        from typicalP in Gen.OneOf(Gen.Const(1f), Gen.Float[0f, 1f])
+        from topA in Gen.OneOf(Gen.Const(0f), Gen.Float[0f, 1f])
         from seed in Gen.Long
-        select new SamplingOptions { Temperature = temperature, TopP = topP, TopK = topK, MinP = minP, Seed = seed };
+        select new SamplingOptions { Temperature = temperature, TopP = topP, TopK = topK, MinP = minP, TypicalP = typicalP, TopA = topA, Seed = seed };
+
+    // The entropy of the listed tokens is 1.94, the surprisal of a chance of 0.144. The square of the greatest chance is 0.092.
+    [Theory, InlineData(0f, 0f, new[] { 2 }), InlineData(0.4f, 0f, new[] { 1, 2, 3 }), InlineData(1f, 1f, new[] { 0, 1, 2, 3 }), InlineData(1f, 0.5f, new[] { 0, 1, 2, 3, 4, 5 })]
+    public void Typical_p_and_top_a_keep_the_tokens_that_their_formulas_name(float typicalP, float topA, int[] kept)
+    {
+        var sampler = Make(new() { TypicalP = typicalP, TopA = topA });
+        sampler.Prepare(Mixed());
+        Assert.Equal(kept, Enumerable.Range(0, Vocabulary).Where(token => sampler.Probability(token) > 0));
+    }
 
     [Fact]
     public void Whatever_the_settings_it_is_a_distribution_over_listed_tokens_and_only_those_are_drawn() => Options.Sample(options =>

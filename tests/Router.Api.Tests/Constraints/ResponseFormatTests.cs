@@ -42,15 +42,15 @@ public sealed class ResponseFormatTests
         { Schema(Holding("""{"type":"string","pattern":"["}""")), "response_format.json_schema.schema.properties.a.pattern", "invalid_schema" },
         { Schema(Holding("""{"type":"string","pattern":"a{2,1}"}""")), "response_format.json_schema.schema.properties.a.pattern", "invalid_schema" },
         { Schema(Holding("""{"type":"string","pattern":"^(a|b"}""")), "response_format.json_schema.schema.properties.a.pattern", "invalid_schema" },
-        { Schema(Holding("""{"type":"string","pattern":"(a)\\1"}""")), "response_format.json_schema.schema.properties.a.pattern", "unsupported_value" },
-        { Schema(Holding("""{"unevaluatedProperties":false}""")), "response_format.json_schema.schema.properties.a.unevaluatedProperties", "unsupported_value" },
+        { Schema(Holding("""{"type":"string","pattern":"(a)\\1"}"""), strict: true), "response_format.json_schema.schema.properties.a.pattern", "unsupported_value" },
+        { Schema(Holding("""{"unevaluatedProperties":false}"""), strict: true), "response_format.json_schema.schema.properties.a.unevaluatedProperties", "unsupported_value" },
         { Schema("false"), "response_format.json_schema.schema", "invalid_schema" },
         { """{"type":"json_schema","json_schema":{"name":"x","strict":true}}""", "response_format.json_schema.schema", "missing_required_parameter" },
         { """{"type":"json_object","schema":{"type":"object","properties":{"a":{"type":"string","pattern":"["}}}}""", "response_format.schema.properties.a.pattern", "invalid_schema" },
     };
 
     [Theory, MemberData(nameof(Refused))]
-    public async Task What_cannot_be_kept_is_refused_with_strict_or_without(string format, string parameter, string code)
+    public async Task What_is_malformed_or_strict_and_cannot_be_kept_is_refused(string format, string parameter, string code)
     {
         await using var router = await RouterHost.StartAsync();
         using var response = await router.PostAsync(Path, Request(format));

@@ -8,11 +8,13 @@ public sealed class RequestFieldTests
 
     [Theory]
     [InlineData("\"mirostat\":2", "mirostat", null)]
-    [InlineData("\"typical_p\":0.9", "typical_p", null)]
-    [InlineData("\"samplers\":[\"top_k\"]", "samplers", null)]
-    [InlineData("\"skip_special_tokens\":false", "skip_special_tokens", null)]
-    [InlineData("\"options\":{\"temperature\":0}", "options", null)]
-    [InlineData("\"guided_choice\":[\"a\",\"b\"]", "guided_choice", null)]
+    [InlineData("\"samplers\":[\"temperature\",\"top_k\"]", "samplers", null)]
+    [InlineData("\"samplers\":[\"top_k\"],\"top_p\":0.5", "samplers", null)]
+    [InlineData("\"options\":{\"mirostat\":2}", "options.mirostat", null)]
+    [InlineData("\"options\":{\"temperature\":7}", "options.temperature", null)]
+    [InlineData("\"structured_outputs\":{\"regex\":\"a+\"}", "structured_outputs.regex", null)]
+    [InlineData("\"format\":\"xml\"", "format", null)]
+    [InlineData("\"guided_json\":\"{\"", "guided_json", null)]
     [InlineData("\"temprature\":0", "temprature", "'temperature'")]
     [InlineData("\"maxTokens\":5", "maxTokens", "'max_tokens'")]
     [InlineData("\"n_predicts\":5", "n_predicts", "'n_predict'")]
@@ -42,6 +44,9 @@ public sealed class RequestFieldTests
     [InlineData("\"something_new\":{\"a\":1},\"trace_id\":\"x\",\"name\":\"x\",\"mode\":\"instruct\",\"metadat\":1,\"temprature\":null")]
     [InlineData("\"skip_special_tokens\":true,\"use_beam_search\":false,\"length_penalty\":1.0,\"stop_token_ids\":null")]
     [InlineData("\"grammar\":\"\",\"n_probs\":0,\"seed\":-1,\"logit_bias\":[]")]
+    [InlineData("\"samplers\":[\"dry\",\"top_k\",\"typ_p\",\"top_p\",\"min_p\",\"temperature\"],\"top_p\":0.9,\"lora\":[{\"id\":0,\"scale\":0}]")]
+    [InlineData("\"samplers\":\"edkypmxt\",\"n_keep\":24,\"length_penalty\":1.2,\"tfs_z\":0.9,\"post_sampling_probs\":true,\"n_probs\":0")]
+    [InlineData("\"options\":{\"num_ctx\":8192,\"mirostat\":0,\"num_predict\":-2},\"format\":\"\",\"guided_json\":{},\"structured_outputs\":{},\"system\":\"\"")]
     public async Task What_is_off_or_changes_nothing_is_read_past(string fields)
     {
         await using var router = await RouterHost.StartAsync();
@@ -83,6 +88,56 @@ public sealed class RequestFieldTests
         Assert.Null(second.Sampling.PenaltyWindow);
         Assert.Null(second.Constraint);
     }
+
+    [Theory]
+    [InlineData("""  "max_new_tokens":7,"temperature":0.5,"typical_p":0.9,"top_a":0.2,"stop":"the"  """)]
+    [InlineData("""  "temperature":0.5,"top_a":0.2,"options":{"num_predict":7,"temperature":2,"typical_p":0.9,"stop":["the"]}  """)]
+    public async Task The_names_of_other_servers_are_read(string fields)
+    {
+        await using var router = await RouterHost.StartAsync();
+        Assert.Equal("Hello ", await TextAsync(router, fields));
+        var asked = router.Loop.Requests.Single();
+        Assert.Equal((7, 0.5f, 0.9f, 0.2f), (asked.MaxTokens, asked.Sampling.Temperature, asked.Sampling.TypicalP, asked.Sampling.TopA));
+    }
+
+    [Fact]
+    public async Task A_stop_string_can_stay_in_the_text_and_tokens_can_end_it()
+    {
+        await using var router = await RouterHost.StartAsync();
+        Assert.Equal("Hello there,", await TextAsync(router, """  "stop":"re,","include_stop_str_in_output":true,"stop_token_ids":[77]  """));
+        Assert.Equal(FakeExperts.Tokenizer.EndTokens.Append(77).Order(), router.Loop.Requests.Single().EndTokens.Order());
+    }
+
+    [Theory, InlineData("true", "ab"), InlineData("false", "a<|im_start|>b")]
+    public async Task Control_tokens_are_shown_on_request(string skips, string text)
+    {
+        await using var router = await RouterHost.StartAsync(loop: new() { Tokens = FakeExperts.Tokenizer.Encode("a<|im_start|>b", parseSpecial: true) });
+        Assert.Equal(text, await TextAsync(router, $"\"skip_special_tokens\":{skips}"));
+    }
+
+    [Theory]
+    [InlineData("""  "format":"json"  """, @"^\s*\{")]
+    [InlineData("""  "format":{"const":7}  """, @"^\s*7\s*$")]
+    [InlineData("""  "guided_json":"{\"const\":7}"  """, @"^\s*7\s*$")]
+    [InlineData("""  "guided_choice":["a \"b\"","Köln"]  """, "^(a \"b\"|Köln)$")]
+    [InlineData("""  "structured_outputs":{"grammar":"root ::= \"ok\"","json_object":false}  """, "^ok$")]
+    public async Task The_forms_of_other_servers_are_kept(string field, string pattern)
+    {
+        await using var router = await RouterHost.StartAsync();
+        await TextAsync(router, field);
+        Assert.Matches(pattern, Constraints.RandomWalk.Take(router.Loop.Requests.Single().Constraint!, 16, new Random(1), field));
+    }
+
+    [Fact]
+    public async Task A_system_text_beside_the_messages_is_the_first_of_them()
+    {
+        await using var router = await RouterHost.StartAsync();
+        await router.AskAsync(Chat, new { system = "Be brief.", messages = new[] { new { role = "user", content = "x" } } });
+        Assert.Equal(FakeExperts.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "x")]), router.Loop.Requests.Single().Prompt.ToArray());
+    }
+
+    private static async Task<string?> TextAsync(RouterHost router, string fields) =>
+        (await router.AskAsync(Text, JsonElement.Parse($$"""{"prompt":"x",{{fields}}}"""))).GetProperty("choices")[0].GetProperty("text").GetString();
 
     [Fact]
     public async Task Min_tokens_keeps_the_end_away_until_then()
