@@ -18,7 +18,7 @@ internal static class Help
           Mesh__Models      GGUF files, folders of them, catalogue files, or names that are downloaded:
                             hf:OWNER/REPO[:QUANT], preset:smollm2, preset:qwen2.5; separated by ';'; default: the tiny ones that ship
           Mesh__GateFile    trained gate (mesh train gate); default: that of the tiny models, or of preset:smollm2
-          Mesh__Sidecar     embedded or daprd; default: daprd where it is found (DAPRD, PATH, ~/.dapr/bin)
+          Mesh__Sidecar     embedded or daprd; default: daprd where it is found (DAPRD, PATH, ~/.dapr/bin) and comes up
           Mesh__Transport   direct or actor: how tokens travel between router and workers; default direct
           Mesh__Data        folder for everything kept; default {Installation.Data ?? ".mesh"}
           Mesh__Deterministic   true: the same request gets the same tokens whatever else runs; slower

@@ -1,5 +1,6 @@
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
+using CommunityToolkit.Aspire.Hosting.Dapr.Trial;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace CommunityToolkit.Aspire.Hosting.Dapr;
@@ -13,6 +14,7 @@ internal interface ISidecars
 /// <summary>The Dapr side of an application that is being built.</summary>
 internal sealed class DaprHost(IDistributedApplicationBuilder builder)
 {
+    private const string DataOfDaprd = "It keeps its state, and starts its reminders and workflows anew from it.";
     private ISidecars? _sidecars;
     private IReadOnlyList<string>? _resources;
 
@@ -43,11 +45,21 @@ internal sealed class DaprHost(IDistributedApplicationBuilder builder)
         if (_sidecars is null)
         {
             Directory.CreateDirectory(Folder);
-            var runtime = DaprRuntime.Find(Builder.Configuration, Options.DaprPath);
+            var runtime = ChooseRuntime();
             _sidecars = runtime.Folder is null ? new EmbeddedSidecar(this) : new RealSidecars(this, runtime);
             Builder.Eventing.Subscribe<BeforeStartEvent>((_, cancellationToken) => EarlierData.MigrateAsync(this, cancellationToken));
         }
         _sidecars.Add(app);
+    }
+
+    /// <summary>Blocks, because Aspire builds an application synchronously and the resources depend on the answer.</summary>
+    private DaprRuntime ChooseRuntime()
+    {
+        var found = DaprRuntime.Find(Builder.Configuration, Options.DaprPath);
+        var runtime = Task.Run(() => found.CheckAsync(new DaprTrial(Path.Combine(Folder, "trial"), TimeProvider.System))).GetAwaiter().GetResult();
+        if (runtime.Notice is { } notice)
+            Console.WriteLine(Directory.Exists(new SchedulerData(Folder).Folder) ? $"{notice} {DataOfDaprd}" : notice);
+        return runtime;
     }
 }
 

@@ -1,4 +1,5 @@
 using Aspire.Hosting;
+using CommunityToolkit.Aspire.Hosting.Dapr.Trial;
 using Microsoft.Extensions.Configuration;
 
 namespace CommunityToolkit.Aspire.Hosting.Dapr;
@@ -7,6 +8,15 @@ namespace CommunityToolkit.Aspire.Hosting.Dapr;
 internal sealed record DaprRuntime(string? Folder)
 {
     private static readonly string Suffix = OperatingSystem.IsWindows() ? ".exe" : "";
+    private static readonly Version Oldest = new(1, 16);
+
+    /// <summary>Null where daprd was not asked, or did not tell it.</summary>
+    public Version? Version { get; private init; }
+
+    /// <summary>Why a Dapr that was found is not used.</summary>
+    public string? Notice { get; private init; }
+
+    private bool IsForced { get; init; }
 
     /// <summary><c>Mesh:Sidecar</c> (embedded or daprd) forces one.</summary>
     /// <param name="home">The folder that has <c>.dapr</c>; null is the user's own.</param>
@@ -19,11 +29,39 @@ internal sealed record DaprRuntime(string? Folder)
         if (forced == "embedded")
             return new((string?)null);
         var folders = Folders(configuration, chosen, home).ToArray();
-        var found = folders.FirstOrDefault(folder => Names.All(name => File.Exists(Path.Combine(folder, name + Suffix))));
+        var found = folders.FirstOrDefault(folder => Names.All(name => Has(folder, name)));
         if (found is null && forced == "daprd")
             throw new DistributedApplicationException($"Mesh__Sidecar is daprd, but daprd, placement and scheduler are in none of: {string.Join(", ", folders)}. Name the file in DAPRD.");
-        return new(found);
+        if (found is null && folders.FirstOrDefault(folder => Has(folder, "daprd")) is { } partial)
+            return Embedded(partial, $"it lacks {string.Join(" and ", Names.Where(name => !Has(partial, name)))}, which 'dapr init' installs only with --slim");
+        return new(found) { IsForced = forced == "daprd" };
     }
+
+    /// <summary>Reads the version. A Dapr that nobody asked for must also pass the trial, or the embedded sidecar takes its place.</summary>
+    public async Task<DaprRuntime> CheckAsync(DaprTrial trial)
+    {
+        if (Folder is null)
+            return this;
+        try
+        {
+            var known = this with { Version = await trial.VersionAsync(this) };
+            if (IsForced)
+                return known;
+            if (known.Version < Oldest)
+                return Embedded(Folder, $"it has version {known.Version}, and the mesh needs {Oldest} or newer");
+            await trial.RunAsync(known);
+            return known;
+        }
+        catch (UnusableDaprException fault)
+        {
+            return IsForced ? this : Embedded(Folder, fault.Message);
+        }
+    }
+
+    private static DaprRuntime Embedded(string folder, string why) =>
+        new((string?)null) { Notice = $"The Dapr in '{folder}' is not used: {why}. The mesh goes on with the embedded sidecar." };
+
+    private static bool Has(string folder, string name) => File.Exists(Path.Combine(folder, name + Suffix));
 
     private static string[] Names => ["daprd", "placement", "scheduler"];
 

@@ -8,7 +8,7 @@ namespace CommunityToolkit.Aspire.Hosting.Dapr.Tests;
 
 public sealed class CertificateTests : IDisposable
 {
-    private const string Token = "the token", Names = "2.5.29.17";
+    private const string Token = "the token", Names = "2.5.29.17", Scheduler = "dapr-scheduler-server-0.dapr-scheduler-server.default.svc";
     private static readonly Authority Authority = new(TimeProvider.System);
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
@@ -17,19 +17,41 @@ public sealed class CertificateTests : IDisposable
     [Theory]
     [InlineData("router", "", "spiffe://public/ns/default/router")]
     [InlineData("dapr-placement", "localhost", "spiffe://localhost/ns/default/dapr-placement")]
-    [InlineData("dapr-scheduler", "localhost", "spiffe://localhost/ns/default/dapr-scheduler", "dapr-scheduler-server-0.dapr-scheduler-server.default.svc.cluster.local")]
-    public async Task A_certificate_is_for_the_one_who_asks(string id, string domain, string uri, string? name = null)
+    [InlineData("dapr-scheduler", "localhost", "spiffe://localhost/ns/default/dapr-scheduler", $"{Scheduler}.cluster.local", $"{Scheduler}.localhost")]
+    public async Task A_certificate_is_for_the_one_who_asks(string id, string domain, string uri, params string[] names)
     {
         var answer = await AskAsync(request => (request.Id, request.TrustDomain) = (id, domain));
         using var certificate = X509Certificate2.CreateFromPem(answer.WorkloadCertificate.ToStringUtf8());
         Assert.Equal(_key.ExportSubjectPublicKeyInfo(), certificate.PublicKey.ExportSubjectPublicKeyInfo());
         Assert.Equal(certificate.NotAfter.ToUniversalTime(), answer.ValidUntil.ToDateTime());
         Assert.Equal(uri, certificate.GetNameInfo(X509NameType.UrlName, forIssuer: false));
-        Assert.Equal(name is null ? [] : [name], new X509SubjectAlternativeNameExtension(certificate.Extensions[Names]!.RawData).EnumerateDnsNames());
+        Assert.Equal(names, new X509SubjectAlternativeNameExtension(certificate.Extensions[Names]!.RawData).EnumerateDnsNames());
         using var anchors = X509Certificate2.CreateFromPem(Authority.Anchors);
         Assert.True(IsTrusted(certificate, anchors));
         using var other = X509Certificate2.CreateFromPem(new Authority(TimeProvider.System).Anchors);
         Assert.False(IsTrusted(certificate, other));
+    }
+
+    /// <summary>OpenSSL made the request in the form that Go gives that of Dapr 1.18: no subject, no attributes, and no parameters of the algorithm.</summary>
+    [Fact]
+    public async Task An_Ed25519_key_gets_a_certificate_unless_the_signature_is_forged()
+    {
+        var made = Convert.FromBase64String(
+            "MH8wMwIBADAAMCowBQYDK2VwAyEAndU6OyD+cczsap7yMWMHdaE2gyfj6OpNj4bUE71KuAagADAFBgMrZXADQQ" +
+            "AVJbITsB0c6G/WPbXVJOqRAY3+MgnnOoQaCAVkH2ZPfIc1rR/P2nDZd9FyLNKeUVee1fqIdT2oMYeZVz21wKwB");
+        var answer = await AskAsync(Send);
+        using var certificate = X509Certificate2.CreateFromPem(answer.WorkloadCertificate.ToStringUtf8());
+        // Byte for byte: Go refuses an Ed25519 key that has parameters.
+        Assert.Contains(Convert.ToHexString(Convert.FromBase64String("MCowBQYDK2VwAyEAndU6OyD+cczsap7yMWMHdaE2gyfj6OpNj4bUE71KuAY=")), Convert.ToHexString(certificate.RawData));
+        Assert.Equal("spiffe://public/ns/default/router", certificate.GetNameInfo(X509NameType.UrlName, forIssuer: false));
+        using var anchors = X509Certificate2.CreateFromPem(Authority.Anchors);
+        // Only OpenSSL is known to build a chain to such a key.
+        Assert.True(!OperatingSystem.IsLinux() || IsTrusted(certificate, anchors));
+
+        made[^1] ^= 1;
+        await RefusedAsync(StatusCode.InvalidArgument, Send);
+
+        void Send(SignCertificateRequest request) => request.CertificateSigningRequest = ByteString.CopyFromUtf8(PemEncoding.WriteString("CERTIFICATE REQUEST", made));
     }
 
     [Theory]

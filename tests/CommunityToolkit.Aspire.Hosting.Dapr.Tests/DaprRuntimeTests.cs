@@ -33,6 +33,15 @@ public sealed class DaprRuntimeTests : IDisposable
     }
 
     [Fact]
+    public void What_a_plain_dapr_init_installs_is_not_enough_and_one_line_says_so()
+    {
+        Install("daprd");
+        var runtime = Find(("DAPRD", _folder));
+        Assert.Null(runtime.Folder);
+        Assert.Contains("it lacks placement and scheduler, which 'dapr init' installs only with --slim", runtime.Notice);
+    }
+
+    [Fact]
     public void Anything_else_is_refused_by_name() =>
         Assert.Contains("Mesh__Sidecar", Assert.Throws<DistributedApplicationException>(() => Find(("Mesh:Sidecar", "kubernetes"))).Message);
 

@@ -8,8 +8,9 @@ internal sealed record Identity(string Domain, string Space, string Id)
 {
     public Uri Uri { get; } = new($"spiffe://{Domain}/ns/{Space}/{Id}");
 
-    /// <summary>The scheduler does not start without the name that it has in a cluster.</summary>
-    public string? DnsName => Id == "dapr-scheduler" ? $"dapr-scheduler-server-0.dapr-scheduler-server.{Space}.svc.cluster.local" : null;
+    /// <summary>The scheduler does not start without the name that it has in a cluster. That ends in <c>cluster.local</c> up to Dapr 1.16, and in the trust domain from 1.17.</summary>
+    public IEnumerable<string> DnsNames =>
+        Id == "dapr-scheduler" ? new[] { "cluster.local", Domain }.Distinct().Select(end => $"dapr-scheduler-server-0.dapr-scheduler-server.{Space}.svc.{end}") : [];
 }
 
 /// <summary>A root of its own, whose key never leaves this process, signs what Dapr's processes show each other.</summary>
@@ -36,8 +37,7 @@ internal sealed class Authority
     public string Anchors => _root.ExportCertificatePem();
 
     /// <exception cref="CryptographicException">It is no request, or its sender has not the key that it names.</exception>
-    public X509Certificate2 Sign(Identity identity, string request) =>
-        Issue(identity, CertificateRequest.LoadSigningRequestPem(request, HashAlgorithmName.SHA256).PublicKey, Validity);
+    public X509Certificate2 Sign(Identity identity, string request) => Issue(identity, SigningRequest.KeyOf(request), Validity);
 
     /// <summary>One with its key, for a server that lives as long as this process.</summary>
     public X509Certificate2 Make(Identity identity)
@@ -53,7 +53,7 @@ internal sealed class Authority
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddUri(identity.Uri);
-        if (identity.DnsName is { } name)
+        foreach (var name in identity.DnsNames)
             names.AddDnsName(name);
         var certificate = new CertificateRequest(new X500DistinguishedName(""), key, HashAlgorithmName.SHA256);
         certificate.CertificateExtensions.Add(names.Build(critical: true));
@@ -62,6 +62,8 @@ internal sealed class Authority
         certificate.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new("1.3.6.1.5.5.7.3.1"), new("1.3.6.1.5.5.7.3.2")], false)); // servers and clients
         certificate.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(_root, true, false));
         var now = _time.GetUtcNow();
-        return certificate.Create(_root, now - Skew, now + validity, RandomNumberGenerator.GetBytes(16));
+        // The overload that takes the root itself signs only keys of the root's own kind.
+        using var signer = _root.GetECDsaPrivateKey()!;
+        return certificate.Create(_root.SubjectName, X509SignatureGenerator.CreateForECDsa(signer), now - Skew, now + validity, RandomNumberGenerator.GetBytes(16));
     }
 }

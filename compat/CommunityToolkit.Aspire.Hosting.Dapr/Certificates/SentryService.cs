@@ -31,7 +31,7 @@ internal sealed partial class SentryService(Authority authority, string token) :
         }
         catch (Exception fault) when (fault is CryptographicException or ArgumentException)
         {
-            throw new RpcException(new(StatusCode.InvalidArgument, "The certificate signing request is broken, or its key is of another kind than P-256."));
+            throw new RpcException(new(StatusCode.InvalidArgument, "The certificate signing request is broken, or its key is neither P-256 nor Ed25519."));
         }
     }
 
