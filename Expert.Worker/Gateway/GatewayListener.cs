@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Expert.Worker.Gateway;
 
-/// <summary>The port that machines dial: TLS 1.3 with the node's certificate of the mesh. Who has none yet may only ask to join.</summary>
+/// <summary>The port that machines dial: TLS with the node's certificate of the mesh. Who has none yet may only ask to join.</summary>
 internal sealed class GatewayListener
 {
     /// <summary>Null: this worker is no gateway.</summary>

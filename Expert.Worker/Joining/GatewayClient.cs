@@ -31,12 +31,13 @@ internal sealed class GatewayClient : IDisposable
             ConnectTimeout = ConnectPatience,
             AllowAutoRedirect = false,
             UseCookies = false,
+            UseProxy = false,
             ActivityHeadersPropagator = null,
             // A tunnel shows the newest certificate, so it takes a connection of its own.
             PooledConnectionLifetime = TimeSpan.Zero,
             SslOptions = new()
             {
-                EnabledSslProtocols = SslProtocols.Tls13,
+                EnabledSslProtocols = NodeCertificate.Protocols,
                 AllowTlsResume = false,   // a resumed session shows the certificate of before, or none
                 LocalCertificateSelectionCallback = (_, _, _, _, _) => identity.Certificate!,
                 RemoteCertificateValidationCallback = (_, shown, _, _) => IsGateway(trust, shown),

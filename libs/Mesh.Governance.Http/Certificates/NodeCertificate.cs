@@ -20,6 +20,9 @@ public delegate Task<(HttpStatusCode Status, string Body)> CertificateOffice(str
 /// </summary>
 public sealed class NodeCertificate : IDisposable
 {
+    /// <summary>.NET has no TLS 1.3 on macOS and Windows 10. Two ends that both have it use it.</summary>
+    public const SslProtocols Protocols = SslProtocols.Tls12 | SslProtocols.Tls13;
+
     private readonly Lazy<TlsIdentity> _identity;
     private readonly IMeshNode _node;
     private readonly CertificateOffice _office;
@@ -55,12 +58,12 @@ public sealed class NodeCertificate : IDisposable
     /// <summary>The machine that shows a certificate, whether or not it was revoked.</summary>
     public CertifiedName? MachineOf(X509Certificate? shown) => Read(shown) is { IsMachine: true } name ? name : null;
 
-    /// <summary>For a server: TLS 1.3, whoever it is that calls.</summary>
+    /// <summary>For a server, whoever it is that calls.</summary>
     /// <param name="admits">Whether a caller may go on; null asks nobody for a certificate that is needed.</param>
     public async ValueTask<SslServerAuthenticationOptions> ServeAsync(Func<X509Certificate?, bool>? admits, CancellationToken cancellationToken) => new()
     {
         ServerCertificate = await GetAsync(cancellationToken),
-        EnabledSslProtocols = SslProtocols.Tls13,
+        EnabledSslProtocols = Protocols,
         ClientCertificateRequired = true,
         RemoteCertificateValidationCallback = (_, shown, _, _) => admits is null || admits(shown),
     };
@@ -72,7 +75,7 @@ public sealed class NodeCertificate : IDisposable
         var own = await GetAsync(cancellationToken);
         return new()
         {
-            EnabledSslProtocols = SslProtocols.Tls13,
+            EnabledSslProtocols = Protocols,
             LocalCertificateSelectionCallback = (_, _, _, _, _) => own,
             // Who it is counts, and not the name that it was dialled by.
             RemoteCertificateValidationCallback = (_, shown, _, _) => IsOf(shown, kind),

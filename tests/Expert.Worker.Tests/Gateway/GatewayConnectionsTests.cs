@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Expert.Worker.Gateway;
@@ -82,6 +83,17 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
         Assert.StartsWith("HTTP/1.1 200", await SendAsync(first, Ask));
     }
 
+    [Fact]
+    public async Task A_machine_that_has_only_TLS_1_2_as_a_Mac_gets_its_tunnel() =>
+        Assert.StartsWith("HTTP/1.1 101", await SendAsync(await ConnectAsync(_sam.Certificate, SslProtocols.Tls12), Dial));
+
+    [Fact]
+    public async Task A_node_offers_TLS_1_2_and_1_3_when_it_dials_another()
+    {
+        var options = await _app.Services.GetRequiredService<NodeCertificate>().DialAsync(default, CancellationToken.None);
+        Assert.Equal(SslProtocols.Tls12 | SslProtocols.Tls13, options.EnabledSslProtocols);
+    }
+
     public Task InitializeAsync() => _app.StartAsync();
 
     public async Task DisposeAsync()
@@ -100,7 +112,7 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
         return identity;
     }
 
-    private async Task<SslStream> ConnectAsync(X509Certificate2? own)
+    private async Task<SslStream> ConnectAsync(X509Certificate2? own, SslProtocols protocols = SslProtocols.None)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await socket.ConnectAsync(IPAddress.Loopback, _port);
@@ -109,6 +121,7 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
         await line.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
         {
             TargetHost = "gateway",
+            EnabledSslProtocols = protocols,
             AllowTlsResume = false,
             LocalCertificateSelectionCallback = (_, _, _, _, _) => own!,
             RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null,

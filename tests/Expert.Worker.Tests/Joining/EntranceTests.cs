@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Security.Authentication;
 using Expert.Worker.Joining;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
@@ -32,6 +33,7 @@ public sealed class EntranceTests : IAsyncLifetime
     private readonly ConcurrentQueue<int> _tunnels = [], _certificates = [], _joins = [];
     private readonly TaskCompletionSource _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly WebApplication _app;
+    private SslProtocols _protocols;
     private Func<long> _tell = () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
     public EntranceTests()
@@ -46,6 +48,7 @@ public sealed class EntranceTests : IAsyncLifetime
             https.ServerCertificate = _gateway.Certificate;
             https.ClientCertificateMode = ClientCertificateMode.AllowCertificate;
             https.AllowAnyClientCertificate();
+            https.OnAuthenticate = (_, options) => options.EnabledSslProtocols = _protocols;
         })));
         _app = builder.Build();
         _app.MapGet("/mesh", () => new MeshFacts(_tell(), 5, 1));
@@ -139,6 +142,31 @@ public sealed class EntranceTests : IAsyncLifetime
         using var gateway = new GatewayClient(Address, new("lab", _authority.Fingerprint), _own, clock);
         await gateway.AskAsync(CancellationToken.None);
         Assert.Equal(TimeSpan.FromHours(-5), clock.Ahead);
+    }
+
+    [Fact]
+    public async Task A_gateway_that_has_only_TLS_1_2_as_a_Mac_is_reached()
+    {
+        _protocols = SslProtocols.Tls12;
+        using var gateway = new GatewayClient(Address, new("lab", _authority.Fingerprint), _own, new(TimeProvider.System));
+        Assert.NotNull(await gateway.AskAsync(CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task A_gateway_is_dialled_without_the_proxy()
+    {
+        var before = HttpClient.DefaultProxy;
+        // Dead, and for this gateway alone: other tests run in this process.
+        HttpClient.DefaultProxy = new WebProxy($"http://127.0.0.1:{Ports.Free(1)[0]}", false, [$"^(?!https://{Address}$)"]);
+        try
+        {
+            using var gateway = new GatewayClient(Address, new("lab", _authority.Fingerprint), _own, new(TimeProvider.System));
+            Assert.NotNull(await gateway.AskAsync(CancellationToken.None));
+        }
+        finally
+        {
+            HttpClient.DefaultProxy = before;
+        }
     }
 
     public Task InitializeAsync() => _app.StartAsync();
