@@ -36,12 +36,16 @@ x-settings: &settings
 x-nodes: &nodes
   Mesh__Governance__NodeUrls: router=http://router:8080;worker-1=http://worker-1:8080;worker-2=http://worker-2:8080;governance=http://governance:8080
 
+# Docker and podman hand their proxy to every container. Dapr speaks only to the containers here.
+x-direct: &direct { NO_PROXY: "*", no_proxy: "*" }
+
 x-sidecar: &sidecar
   <<: *service
   image: daprio/daprd:1.16.0
   volumes: ["../components/containers:/components:ro"]
   depends_on: [redis, placement, scheduler]
   environment:
+    <<: *direct
     DAPR_API_TOKEN: ${DAPR_API_TOKEN}
     APP_API_TOKEN: ${APP_API_TOKEN}
     REDIS_PASSWORD: ${REDIS_PASSWORD:?make deploy/.env first}
@@ -132,13 +136,15 @@ services:
   placement:
     <<: *service
     image: daprio/placement:1.16.0
-    command: [./placement, --port, "50005", --disseminate-timeout, 1s]
+    command: [./placement, --port, "50005"]
+    environment: *direct
 
   scheduler:
     <<: *service
     image: daprio/scheduler:1.16.0
     user: "1654:1654"
     command: [./scheduler, --port, "50006", --override-broadcast-host-port, "scheduler:50006", --etcd-data-dir, /state]
+    environment: *direct
     volumes: ["scheduler:/state"]
     depends_on: { folders: { condition: service_completed_successfully } }
 

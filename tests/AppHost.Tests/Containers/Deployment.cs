@@ -25,13 +25,12 @@ internal static partial class Deployment
 
     public static IReadOnlyList<Deployed> Kubernetes()
     {
-        var manifests = Directory.GetFiles(Path.Combine(Folder, "kubernetes"), "*.yaml").SelectMany(Yaml).Cast<Map>().ToArray();
-        var common = ((Map)manifests.Single(m => (string)m["kind"] == "ConfigMap")["data"]).Select(s => ((string)s.Key, (string)s.Value)).ToArray();
-        return [.. manifests.Where(m => (string)m["kind"] == "Deployment").Select(m => (Map)((Map)m["spec"])["template"]).Where(t => ((Map)t["metadata"]).ContainsKey("annotations")).Select(pod =>
+        var common = Workloads.Manifests().Single(m => m.Text("kind") == "ConfigMap")["data"]!.AsObject().Select(s => (s.Key, $"{s.Value}")).ToArray();
+        return [.. Workloads.Pods().Where(pod => pod.Template.At("metadata.annotations") is not null).Select(pod =>
         {
-            var container = (Map)((List<object>)((Map)pod["spec"])["containers"]).Single();
-            var own = ((List<object>)container["env"]).Cast<Map>().Where(e => e.ContainsKey("value")).Select(e => ((string)e["name"], (string)e["value"]));
-            return Of((string)container["name"], (string)container["image"], (string)((Map)((Map)pod["metadata"])["annotations"])["dapr.io/app-id"], common.Concat(own));
+            var container = pod.Template.All("spec.containers").Single();
+            var own = container.All("env").Where(e => e["value"] is not null).Select(e => (e.Text("name"), e.Text("value")));
+            return Of(pod.Name, container.Text("image"), $"{pod.Template.At("metadata.annotations")!["dapr.io/app-id"]}", common.Concat(own));
         })];
     }
 

@@ -18,8 +18,8 @@ public sealed class KubernetesTests(Podman podman, ITestOutputHelper output) : P
     private static readonly object Gateway =
         new { kind = "ConfigMap", metadata = new { name = "gateway" }, data = new { Mesh__Gateway__Address = "0.0.0.0", Mesh__Gateway__Host = "gateway" } };
 
-    private readonly ILookup<string, JsonNode> _manifests = Directory.GetFiles(Path.Combine(Checkout.Root, "deploy", "kubernetes"), "*.yaml")
-        .SelectMany(file => Deployment.Yaml(file, isTyped: true)).Append(Gateway).Select(JsonPaths.Node).ToLookup(manifest => manifest.Text("kind"));
+    private readonly ILookup<string, JsonNode> _manifests = Workloads.Manifests().Append(JsonPaths.Node(Gateway)).ToLookup(manifest => manifest.Text("kind"));
+    private readonly Pod[] _pods = [.. Workloads.Pods()];
 
     protected override string Url => "http://mesh";
 
@@ -31,7 +31,7 @@ public sealed class KubernetesTests(Podman podman, ITestOutputHelper output) : P
         var forwards = new List<string>();
         foreach (var service in _manifests["Service"])
         {
-            var (pod, isHeadless) = (Selected(service.At("spec.selector")!).Single(), service.Text("spec.clusterIP") == "None");
+            var (pod, isHeadless) = (Selected(service.At("spec.selector")!).First(), service.Text("spec.clusterIP") == "None");
             Network.Names[service.Text("metadata.name")] = isHeadless ? pod : Network.Host;
             if (!isHeadless)
                 forwards.AddRange(service.All("spec.ports").Select(port => Network.Forward(port.Text("port"), $"{pod}:{port["targetPort"]}")));
@@ -42,19 +42,19 @@ public sealed class KubernetesTests(Podman podman, ITestOutputHelper output) : P
             DaprContainer("scheduler", "--port=50006", "--override-broadcast-host-port=dapr-system:50006", "--etcd-data-dir=/timers/etcd"));
         Mount(control, control.All("containers")[1], await Network.NewVolumeAsync([]), "/timers");
         await Network.StartAsync("dapr-system", control, admits: null);
-        await StartAsync(Named("Deployment", "redis"));
+        await StartAsync(_pods.Single(pod => pod.Name == "redis"));
         Network.Proxy(forwards);
     }
 
     protected override async Task StartAppsAsync()
     {
-        foreach (var deployment in _manifests["Deployment"].Where(d => d.Text("metadata.name") != "redis"))
-            await StartAsync(deployment);
+        foreach (var pod in _pods.Where(pod => pod.Name != "redis"))
+            await StartAsync(pod);
     }
 
-    private async Task StartAsync(JsonNode deployment)
+    private async Task StartAsync(Pod replica)
     {
-        var (name, pod) = (deployment.Text("metadata.name"), deployment.At("spec.template.spec")!.DeepClone());
+        var (name, pod) = (replica.Name, replica.Template["spec"]!.DeepClone());
         var app = pod.All("containers").Single().AsObject();
         var common = app.All("envFrom").SelectMany(from => Named("ConfigMap", from.Text("configMapRef.name"))["data"]!.AsObject());
         var own = app.All("env").Select(variable => new
@@ -65,7 +65,7 @@ public sealed class KubernetesTests(Podman podman, ITestOutputHelper output) : P
         app["env"] = JsonPaths.Node(common.Select(setting => new { name = setting.Key, value = $"{setting.Value}" }).Concat(own));
         foreach (var volume in pod.All("volumes"))
             volume.ReplaceWith(new { name = volume.Text("name"), hostPath = new { path = await FolderOfAsync(volume, pod.Text("securityContext.fsGroup")) } });
-        if (deployment.At("spec.template.metadata.annotations") is { } annotations)
+        if (replica.Template.At("metadata.annotations") is { } annotations)
         {
             Apps[name] = ($"{name}-{app["name"]}", [.. Probes.Select(probe => app.Text($"{probe}.httpGet.path"))]);
             Inject(pod, annotations);
@@ -106,9 +106,7 @@ public sealed class KubernetesTests(Podman podman, ITestOutputHelper output) : P
     }
 
     /// <summary>The addresses of the pods that have these labels.</summary>
-    private IEnumerable<string> Selected(JsonNode labels) => _manifests["Deployment"]
-        .Where(deployment => labels.AsObject().All(label => JsonNode.DeepEquals(deployment.At("spec.template.metadata.labels")![label.Key], label.Value)))
-        .Select(deployment => Network.AddressOf(deployment.Text("metadata.name")));
+    private IEnumerable<string> Selected(JsonNode labels) => _pods.Where(pod => pod.Has(labels)).Select(pod => Network.AddressOf(pod.Name));
 
     private JsonNode Named(string kind, string name) => _manifests[kind].Single(manifest => manifest.Text("metadata.name") == name);
 }
