@@ -31,6 +31,7 @@ internal static class MeshApplication
 
     public static IDistributedApplicationBuilder CreateBuilder(string[] args)
     {
+        DirectLoopback.Apply();
         OrphanGuard.Start();
         var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions
         {

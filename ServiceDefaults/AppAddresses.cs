@@ -9,7 +9,8 @@ namespace ServiceDefaults;
 /// </summary>
 public sealed class AppAddresses
 {
-    private const string Section = "Mesh:Apps", TokenSetting = "Mesh:AppsToken";
+    internal const string Section = "Mesh:Apps";
+    private const string TokenSetting = "Mesh:AppsToken";
     private readonly Dictionary<string, Uri> _addresses;
     private readonly string? _token;
 

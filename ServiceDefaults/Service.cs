@@ -19,6 +19,7 @@ public static class Service
             var builder = WebApplication.CreateBuilder([OwnFolder, .. args]);
             foreach (var (setting, path) in PathSettings.Resolve(GivenPath.Here, setting => builder.Configuration[setting]))
                 builder.Configuration[setting] = path;
+            MeshProxy.Install(PartAddresses.Read(builder.Configuration));
             builder.AddServiceDefaults();
             add(builder);
             var app = builder.Build();
