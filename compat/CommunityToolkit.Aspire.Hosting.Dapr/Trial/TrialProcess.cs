@@ -20,7 +20,10 @@ internal sealed class TrialProcess : IAsyncDisposable
         Name = Path.GetFileNameWithoutExtension(program);
         var start = new ProcessStartInfo(Path.GetFullPath(program), arguments.Select(argument => $"{argument}"))
         {
-            WorkingDirectory = folder, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+            WorkingDirectory = folder,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
         };
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
             start.Environment[name] = value;
