@@ -7,6 +7,10 @@ public sealed record ExpertSpec
 {
     public required ExpertId Id { get; init; }
 
+    /// <summary>What a catalogue calls it, where that is no id: <c>Heron-4B:Q8_0</c>. Only the router's clients use it; it is neither sent, stored nor compared.</summary>
+    [JsonIgnore]
+    public string? GivenName { get; init; }
+
     /// <summary>
     /// Absolute path of the GGUF file, which must lie under one of the worker's model roots; or the name of a hub's model
     /// (<c>hf:OWNER/REPO/FILE.gguf</c>), which the worker downloads unless it is there.

@@ -44,14 +44,16 @@ public sealed class GivenPath
         return Path.Exists(path) ? path : Earlier(given).FirstOrDefault(Path.Exists) ?? path;
     }
 
-    /// <summary>Several, separated by <c>;</c>. Names of models stay as they are.</summary>
+    /// <summary>Several, separated by <c>;</c>. Names and addresses of models stay as they are.</summary>
     public string ResolveAll(string given) => string.Join(';', given.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-        .Select(entry => ModelName.Is(entry) ? entry : Resolve(entry)));
+        .Select(entry => ModelName.Is(entry) || IsAddress(entry) ? entry : Resolve(entry)));
 
     /// <summary>The folder of everything kept. The one that this very setting opened in the first release goes before a newer one: its mesh must not seem lost.</summary>
     /// <returns>The absolute path.</returns>
     public string ResolveData(string given) =>
         Earlier(given).FirstOrDefault(folder => Array.Exists(OfAMesh, name => Path.Exists(Path.Combine(folder, name)))) ?? Path.GetFullPath(given, _current);
+
+    private bool IsAddress(string entry) => HubAddress.Is(entry, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable)) && !Path.Exists(Resolve(entry));
 
     private IEnumerable<string> Earlier(string given) => Path.IsPathRooted(given) ? [] : _earlier.Select(folder => Path.GetFullPath(given, folder));
 }

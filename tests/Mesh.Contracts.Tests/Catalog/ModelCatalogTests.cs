@@ -52,6 +52,15 @@ public sealed class ModelCatalogTests : IDisposable
     }
 
     [Fact]
+    public void An_address_stays_one_until_it_is_read_and_a_folder_of_that_name_stays_a_folder()
+    {
+        Directory.CreateDirectory(Path.Combine(_folder, "hf.co", "ada", "here"));
+        var here = Touch(Path.Combine("hf.co", "ada", "here", "a.gguf"));
+        var models = new Contracts.Settings.GivenPath(_folder, _folder).ResolveAll("https://hf.co/ada/tiny/tree/main/Q8_0; hf.co/ada/tiny:Q2_K; hf.co/ada/here");
+        Assert.Equal([("tiny-q8_0", "hf:ada/tiny/Q8_0/"), ("tiny-q2_k", "hf:ada/tiny:Q2_K"), ("a", here)], ModelCatalog.Read(models, _folder).Select(s => (s.Id.Value, s.ModelPath)));
+    }
+
+    [Fact]
     public void A_preset_is_left_to_AppHost() =>
         Assert.Contains("mesh models list --presets", Assert.Throws<CatalogException>(() => ModelCatalog.Read($"preset:x;{Touch("a.gguf")}", _folder)).Message);
 
