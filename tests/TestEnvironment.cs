@@ -7,7 +7,10 @@ internal static class TestEnvironment
     private const string Done = "MESH_TEST_ENVIRONMENT";
 
     private static readonly string[] Removed =
-        ["Mesh__", "Mesh:", "MESH_URL", "MESH_API_KEY", "MESH_KEYS", "HF_", "DAPR", "APP_API_TOKEN", "ASPNETCORE_", "ASPIRE_", "DOTNET_ENVIRONMENT", "Logging__", "OTEL_", "NO_COLOR"];
+    [
+        "Mesh__", "Mesh:", "MESH_URL", "MESH_API_KEY", "MESH_KEYS", "HF_", "HUGGING", "DAPR", "APP_API_TOKEN", "ASPNETCORE_", "ASPIRE_",
+        "DOTNET_ENVIRONMENT", "Logging__", "OTEL_", "NO_COLOR",
+    ];
 
     [ModuleInitializer]
     internal static void Isolate()

@@ -10,33 +10,54 @@ internal sealed class FileDownload(HubApi api, RepositoryFolder folder, string r
 {
     private const int Piece = 1 << 17;
 
+    /// <summary>The hub's servers refuse to send more than this in one answer. A larger file comes in ranges of a fiftieth of it.</summary>
+    public const long MaxAnswerBytes = 50_000_000_000;
+
+    public long AnswerBytes { get; init; } = MaxAnswerBytes;
+
+    /// <summary>Makes a link at the first path to the second; null: as the system does.</summary>
+    public Func<string, string, FileSystemInfo>? Link { get; init; }
+
+    /// <summary>The file gets its place before the lock is released: without links that moves the blob, and the next process would miss it.</summary>
     /// <param name="reached">Gets the bytes that are there, also while another process downloads them.</param>
     /// <exception cref="HubException">It cannot be had.</exception>
-    public async Task FetchAsync(RemoteFile file, Action<long> reached, CancellationToken cancellationToken)
+    public async Task FetchAsync(RemoteFile file, Snapshot snapshot, Action<long> reached, CancellationToken cancellationToken)
     {
-        var (blob, partial) = (folder.Blob(file.ETag), folder.Partial(file.ETag));
-        Directory.CreateDirectory(Path.GetDirectoryName(blob)!);
-        using var held = await LockFile.TakeAsync(folder.Lock(file.ETag), () => reached(SizeOf(partial)), time, cancellationToken);
-        if (!File.Exists(blob))
-        {
-            await retries.RunAsync(() => ReceiveAsync(file, partial, reached, cancellationToken), () => SizeOf(partial), cancellationToken);
-            File.Move(partial, blob);
-        }
+        Directory.CreateDirectory(Path.GetDirectoryName(folder.Blob(file.ETag))!);
+        using var held = await LockFile.TakeAsync(folder.Lock(file.ETag), () => reached(folder.PartialBytes(file.ETag)), time, cancellationToken);
+        await retries.RunAsync(TryAsync, () => folder.PartialBytes(file.ETag), cancellationToken);
+        folder.Place(snapshot, file.Path, file.ETag, Link);
         reached(file.Bytes);
+
+        bool IsThere() => folder.Has(snapshot, file.Path, file.ETag);
+
+        async Task<bool> TryAsync()
+        {
+            if (IsThere())
+                return true;
+            using var partial = new PartialFile(folder, file.ETag, time);
+            try
+            {
+                await ReceiveAsync(file, partial.Path, reached, cancellationToken);
+                partial.Finish();
+            }
+            catch (IOException) when (IsThere())
+            {
+                // The file system ignores locks: another process was faster, and has deleted this one's file.
+            }
+            return true;
+        }
     }
 
-    public static long SizeOf(string path) => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
-
-    /// <returns>The size.</returns>
-    private async Task<long> ReceiveAsync(RemoteFile file, string partial, Action<long> reached, CancellationToken cancellationToken)
+    private async Task ReceiveAsync(RemoteFile file, string partial, Action<long> reached, CancellationToken cancellationToken)
     {
         await using var target = new FileStream(partial, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0, useAsync: true);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         if (target.Length > file.Bytes)
             target.SetLength(0);
         var from = await ReadAsync(target, hash, cancellationToken);
-        if (from < file.Bytes)
-            from = await ContinueAsync(file, target, hash, reached, cancellationToken);
+        while (target.Length < file.Bytes)
+            from = Math.Min(from, await ContinueAsync(file, target, hash, reached, cancellationToken));
         if (file.Sha256 is { } sha256 && Convert.ToHexStringLower(hash.GetHashAndReset()) != sha256)
         {
             target.SetLength(0);
@@ -46,14 +67,14 @@ internal sealed class FileDownload(HubApi api, RepositoryFolder folder, string r
             throw from > 0 ? new PassingException(wrong) : wrong;
         }
         target.Flush(flushToDisk: true);
-        return target.Length;
     }
 
     /// <returns>How many bytes were there before.</returns>
     private async Task<long> ContinueAsync(RemoteFile file, FileStream target, IncrementalHash hash, Action<long> reached, CancellationToken cancellationToken)
     {
         using var patience = new Patience(time, cancellationToken);
-        using var response = await api.OpenAsync(repository, file, target.Length, patience);
+        var end = file.Bytes > AnswerBytes ? Math.Min(file.Bytes, target.Length + (AnswerBytes / 50)) : (long?)null;
+        using var response = await api.OpenAsync(repository, file, target.Length, end - 1, patience);
         if (target.Length > 0 && (response.StatusCode != HttpStatusCode.PartialContent || response.Content.Headers.ContentRange?.From != target.Length))
         {
             target.SetLength(0);
@@ -70,7 +91,7 @@ internal sealed class FileDownload(HubApi api, RepositoryFolder folder, string r
             hash.AppendData(piece, 0, read);
             reached(target.Length);
         }
-        return target.Length == file.Bytes
+        return target.Length >= (end ?? file.Bytes)
             ? before
             : throw new PassingException(new(HubFault.CutOff, $"{repository}/{file.Path} ended too early again and again. Try again: what has come is kept."));
     }

@@ -5,7 +5,7 @@ public sealed class HubSettings
 {
     private const string Public = "https://huggingface.co";
     private const int LongestToken = 4096;
-    private static readonly string[] Paths = ["HF_HOME", "HF_HUB_CACHE", "HF_TOKEN_PATH", "XDG_CACHE_HOME"];
+    private static readonly string[] Paths = ["HF_HOME", "HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE", "HF_TOKEN_PATH", "XDG_CACHE_HOME"];
 
     private HubSettings(string cache, Uri endpoint, string? token, bool isOffline) => (Cache, Endpoint, Token, IsOffline) = (cache, endpoint, token, isOffline);
 
@@ -24,10 +24,11 @@ public sealed class HubSettings
     public static HubSettings From(Func<string, string?> variable)
     {
         var home = Folder("HF_HOME") ?? Path.Combine(Folder("XDG_CACHE_HOME") ?? Path.Combine(User(), ".cache"), "huggingface");
-        var token = Given("HF_TOKEN") ?? TokenIn(Folder("HF_TOKEN_PATH") ?? Path.Combine(home, "token"));
+        var token = Given("HF_TOKEN") ?? Given("HUGGING_FACE_HUB_TOKEN") ?? TokenIn(Folder("HF_TOKEN_PATH") ?? Path.Combine(home, "token"));
         if (token?.AsSpan().IndexOfAnyExceptInRange('!', '~') >= 0)
-            throw new HubException(HubFault.Wrong, "The token in HF_TOKEN, or in the file HF_TOKEN_PATH, has characters that no token has.");
-        return new(Folder("HF_HUB_CACHE") ?? Path.Combine(home, "hub"), AddressOf(Given("HF_ENDPOINT") ?? Public), token, IsYes(Given("HF_HUB_OFFLINE")));
+            throw new HubException(HubFault.Wrong, "The token in HF_TOKEN or HUGGING_FACE_HUB_TOKEN, or in the file HF_TOKEN_PATH, has characters that no token has.");
+        var cache = Folder("HF_HUB_CACHE") ?? Folder("HUGGINGFACE_HUB_CACHE") ?? Path.Combine(home, "hub");
+        return new(cache, AddressOf(Given("HF_ENDPOINT") ?? Public), token, IsYes(Given("HF_HUB_OFFLINE")));
 
         string? Given(string name) => variable(name)?.Trim() is { Length: > 0 } value ? value : null;
 

@@ -17,7 +17,7 @@ public static class LocalExperts
     {
         try
         {
-            return [.. ModelCatalog.Read(Preset.ExpandAll(models, Installation.Models), baseDirectory)
+            return [.. ModelCatalog.Read(Preset.ExpandAll(models, Installation.Models), baseDirectory, variable)
                 .Select(spec => ModelName.IsOfHub(spec.ModelPath) ? spec with { ModelPath = PathOf(spec.ModelPath, variable) } : spec)];
         }
         catch (HubException fault)
@@ -26,6 +26,6 @@ public static class LocalExperts
         }
     }
 
-    private static string PathOf(string name, Func<string, string?> variable) => new ModelCache(HubSettings.From(variable)).Find(HubName.Parse(name))?.Path
+    private static string PathOf(string name, Func<string, string?> variable) => new ModelCache(HubSettings.From(variable)).FindClosest(HubName.Parse(name))?.Path
         ?? throw new CatalogException($"'{name}' is not on this machine. `mesh models pull {name}` downloads it.");
 }

@@ -27,7 +27,7 @@ public sealed class ModelFetch(HubSettings settings, TextWriter people, bool isT
 
     private async Task<IReadOnlyList<T>> EachAsync<T>(string entry, Func<HubName, ProgressLines, Task<T>> get)
     {
-        var names = Preset.ModelsOf(entry);
+        var names = Preset.ModelsOf(entry, settings.Endpoint);
         if (Preset.Find(entry) is { } preset && names.Any(n => _cache.Find(n) is null))
             await people.WriteLineAsync(preset.ToString());
         var found = new List<T>();

@@ -2,6 +2,7 @@ using Mesh.Contracts.Catalog;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Http;
 using Mesh.Hub.Names;
+using Mesh.Hub.Presets;
 using Mesh.Hub.Progress;
 
 namespace Mesh.Hub;
@@ -29,6 +30,12 @@ public sealed class ModelHub : IDisposable
     /// <summary>Free bytes of the disk that a folder is on.</summary>
     internal Func<string, long> RoomOf { get; init; } = FreeBytes;
 
+    /// <inheritdoc cref="FileDownload.MaxAnswerBytes"/>
+    internal long AnswerBytes { get; init; } = FileDownload.MaxAnswerBytes;
+
+    /// <inheritdoc cref="FileDownload.Link"/>
+    internal Func<string, string, FileSystemInfo>? Link { get; init; }
+
     public void Dispose() => _http.Dispose();
 
     /// <summary>Without a request where <see cref="ModelCache.Find"/> has it.</summary>
@@ -46,13 +53,13 @@ public sealed class ModelHub : IDisposable
     public async Task<HubName> NameFileAsync(HubName name, IProgress<HubProgress>? progress = null, CancellationToken cancellationToken = default)
     {
         if (name.File is { } file)
-            return new(name.Repository, file: SplitFile.First(file));
+            return name.WithFile(SplitFile.First(file));
         var (_, model) = await GetAsync(name, async () =>
         {
             var (listing, chosen) = await ChooseAsync(name, RetriesFor(name, progress), cancellationToken);
             return (_cache.RepositoryOf(name.Repository).SnapshotOf(listing.Commit), chosen);
         });
-        return new(name.Repository, file: model.Path);
+        return name.WithFile(model.Path);
     }
 
     /// <summary>Whether a model is on this machine, or the hub says in time that it has it. Downloads nothing.</summary>
@@ -92,8 +99,11 @@ public sealed class ModelHub : IDisposable
         }
         catch (HubException fault) when (fault.Fault == HubFault.Unreachable)
         {
+            var absent = PresetBase.Of(name) is { } needed && _cache.RepositoryOf(name.Repository).Snapshots().Any(s => File.Exists(s.PathOf(name.File!)))
+                ? needed.Differs("on this machine").Message
+                : $"{name} is not on this machine.";
             return _cache.Locate(name) ?? throw new HubException(HubFault.Unreachable,
-                $"{name} is not on this machine. {fault.Message} Without a network: run `mesh models pull {name}` on another machine " +
+                $"{absent} {fault.Message} Without a network: run `mesh models pull {name}` on another machine " +
                 $"and copy '{Path.GetFileName(_cache.RepositoryOf(name.Repository).Folder)}' from its cache into '{_settings.Cache}'; " +
                 "or name a GGUF file instead.", fault);
         }
@@ -104,7 +114,7 @@ public sealed class ModelHub : IDisposable
 
     private async Task<(Listing Listing, ModelFile Model)> ChooseAsync(HubName name, Retries retries, CancellationToken cancellationToken)
     {
-        var listing = await _api.ListAsync(name.Repository, retries, cancellationToken);
+        var listing = await _api.ListAsync(name, retries, cancellationToken);
         var models = ModelFile.In(listing.Files);
         return (listing, ModelFile.Choose(name, models) ?? throw new HubException(HubFault.Missing, $"There is no {name}. {ModelFile.Choices(models)}"));
     }
@@ -113,22 +123,44 @@ public sealed class ModelHub : IDisposable
         HubName name, RepositoryFolder folder, IProgress<HubProgress>? progress, CancellationToken cancellationToken)
     {
         var retries = RetriesFor(name, progress);
+        var needed = PresetBase.Of(name);
+        var (revision, commit, model, parts) = needed is null ? await DescribeAsync(name, retries, cancellationToken) : await DescribeAsync(needed, retries, cancellationToken);
+        var snapshot = folder.SnapshotOf(commit);
+        MustFit(folder, snapshot, parts);
+        var download = new FileDownload(_api, folder, name.Repository, retries, _time) { AnswerBytes = AnswerBytes, Link = Link };
+        var (before, total) = (0L, parts.Sum(p => p.Bytes));
+        foreach (var part in parts)
+        {
+            await download.FetchAsync(part, snapshot, bytes => progress?.Report(new(part.Path, before + bytes, total)), cancellationToken);
+            before += part.Bytes;
+        }
+        folder.SetRef(revision, commit);
+        return needed?.IsIn(snapshot) == false ? throw needed.Differs("on this machine", $"`mesh models remove {name}` deletes it. ") : (snapshot, model);
+    }
+
+    private async Task<Offer> DescribeAsync(HubName name, Retries retries, CancellationToken cancellationToken)
+    {
         var (listing, model) = await ChooseAsync(name, retries, cancellationToken);
         var parts = new List<RemoteFile>();
         foreach (var part in model.Parts)
             parts.Add(await _api.DescribeAsync(name.Repository, listing.Commit, part, retries, cancellationToken));
-        MustFit(folder, parts);
-        var (download, before, total) = (new FileDownload(_api, folder, name.Repository, retries, _time), 0L, parts.Sum(p => p.Bytes));
-        foreach (var part in parts)
-        {
-            await download.FetchAsync(part, bytes => progress?.Report(new(part.Path, before + bytes, total)), cancellationToken);
-            before += part.Bytes;
-        }
-        var snapshot = folder.SnapshotOf(listing.Commit);
-        foreach (var part in parts)
-            folder.Place(snapshot, part.Path, part.ETag);
-        folder.SetMain(listing.Commit);
-        return (snapshot, model);
+        return new(name.Revision ?? RepositoryFolder.Main, listing.Commit, model, parts);
+    }
+
+    /// <summary>From the main branch, which every mirror has; where that has moved on, from the commit that the preset names.</summary>
+    private async Task<Offer> DescribeAsync(PresetBase needed, Retries retries, CancellationToken cancellationToken)
+    {
+        foreach (var name in new[] { needed.Name, needed.Name with { Revision = needed.Commit } })
+            try
+            {
+                if (await DescribeAsync(name, retries, cancellationToken) is { Parts: [var file] } offer && (file.Sha256 ?? needed.Sha256) == needed.Sha256)
+                    return offer with { Parts = [file with { Sha256 = needed.Sha256 }] };
+            }
+            catch (HubException fault) when (fault.Fault == HubFault.Missing)
+            {
+                // The next may have it.
+            }
+        throw needed.Differs($"at {_settings.Endpoint} is missing, or it");
     }
 
     private static long FreeBytes(string folder)
@@ -144,13 +176,16 @@ public sealed class ModelHub : IDisposable
         }
     }
 
-    private void MustFit(RepositoryFolder folder, IReadOnlyList<RemoteFile> parts)
+    private void MustFit(RepositoryFolder folder, Snapshot snapshot, IReadOnlyList<RemoteFile> parts)
     {
-        var missing = parts.Where(p => !File.Exists(folder.Blob(p.ETag))).Sum(p => p.Bytes - FileDownload.SizeOf(folder.Partial(p.ETag)));
+        var missing = parts.Where(p => !folder.Has(snapshot, p.Path, p.ETag)).Sum(p => p.Bytes - folder.PartialBytes(p.ETag));
         var room = RoomOf(Directory.CreateDirectory(_settings.Cache).FullName);
         if (missing > 0 && missing + Reserve > room)
             throw new HubException(HubFault.NoRoom,
                 $"{Sizes.Of(missing)} are to come, and the disk of '{_settings.Cache}' has {Sizes.Of(room)} free. " +
                 "`mesh models list` shows what could go; HF_HOME names another place.");
     }
+
+    /// <summary>A model as the hub has it at one commit.</summary>
+    private sealed record Offer(string Revision, string Commit, ModelFile Model, IReadOnlyList<RemoteFile> Parts);
 }

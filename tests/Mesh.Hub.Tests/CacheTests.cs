@@ -67,7 +67,7 @@ public sealed class CacheTests : HubTest
         await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Factory.StartNew(() =>
         {
             for (var i = 0; i < 100; i++)
-                folder.SetMain(Hub.Main);
+                folder.SetRef("main", Hub.Main);
         }, TaskCreationOptions.LongRunning)));
         var main = Assert.Single(Directory.GetFiles(Path.Combine(folder.Folder, "refs")));
         Assert.Equal(("main", Hub.Main), (Path.GetFileName(main), await File.ReadAllTextAsync(main)));

@@ -33,6 +33,18 @@ public sealed class HubNameTests
         Assert.Null(ModelFile.Choose(HubName.Parse("hf:ada/tiny"), ModelFile.In(["model.safetensors"])));
     }
 
+    [Theory]
+    [InlineData("", "o-UD-Q4_K_XL.gguf", "MTP/mtp-o-Q8_0.gguf", "mmproj-F16.gguf", "o-UD-Q2_K_XL.gguf")]
+    [InlineData("", "o-MXFP4.gguf", "eagle3-o-BF16.gguf", "eagle3-o-Q8_0.gguf", "dspark-o-Q8_0.gguf", "dflash-o-Q4_K_M.gguf")]
+    [InlineData("", "o-Q8_0.gguf", "o-BF16.gguf", "o-Q2_K.gguf", "o.mmproj-Q4_K_M.gguf", "._o-Q4_K_M.gguf", "o-DFlash-Q4_K_M.gguf")]
+    [InlineData("", "o-MTP-Q4_K_M.gguf", "o-Q8_0.gguf")]
+    [InlineData("", "o-DFlash-Q4_K_M.gguf", "o-DFlash-Q8_0.gguf")]
+    [InlineData("", "o-Q2_K-imatrix.gguf", "imatrix_o-Q4_K_M.gguf", "o-BF16.imatrix.gguf", "o-F16.gguf")]
+    [InlineData("", "smtp-helper.GGUF", "imatrix.gguf", "mtp.gguf")]
+    [InlineData(":Q8_0", "o-Q8_0.gguf", "MTP/o-Q8_0-MTP.gguf", "o-MTP-Q8_0.gguf")]
+    public void The_model_is_chosen_and_not_what_lies_beside_it(string quantisation, params string[] files) =>
+        Assert.Equal(files[0], ModelFile.Choose(HubName.Parse($"hf:ada/o{quantisation}"), ModelFile.In(files))?.Path);
+
     [Fact]
     public void Every_model_has_a_name_that_means_it()
     {

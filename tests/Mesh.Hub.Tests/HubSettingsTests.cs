@@ -26,6 +26,16 @@ public sealed class HubSettingsTests
         Assert.DoesNotContain("secret", Assert.Throws<HubException>(() => From(new() { ["HF_TOKEN"] = "secret\ntoken" })).Message);
     }
 
+    [Fact]
+    public void The_older_variables_count_where_the_newer_are_not_set()
+    {
+        Dictionary<string, string> variables = new() { ["HF_HOME"] = "x", ["HUGGINGFACE_HUB_CACHE"] = Home, ["HUGGING_FACE_HUB_TOKEN"] = "hf_old" };
+        Assert.Equal((Home, "hf_old"), (From(variables).Cache, From(variables).Token));
+        Assert.Contains(("HUGGINGFACE_HUB_CACHE", Home), HubSettings.FullPaths(variables.GetValueOrDefault));
+        (variables["HF_HUB_CACHE"], variables["HF_TOKEN"]) = (Home + "2", "hf_new");
+        Assert.Equal((Home + "2", "hf_new"), (From(variables).Cache, From(variables).Token));
+    }
+
     [Theory, InlineData("hub.example"), InlineData("file:///hub"), InlineData("http://user:secret@127.0.0.1")]
     public void A_wrong_endpoint_is_refused(string endpoint) =>
         Assert.DoesNotContain("secret", Assert.Throws<HubException>(() => From(new() { ["HF_ENDPOINT"] = endpoint })).Message);

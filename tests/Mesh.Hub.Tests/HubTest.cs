@@ -56,7 +56,7 @@ public abstract class HubTest : IAsyncLifetime, IDisposable
     }
 
     /// <summary>At once, unlike <see cref="Progress{T}"/>.</summary>
-    private sealed class Heard(Action<HubProgress> report) : IProgress<HubProgress>
+    protected sealed class Heard(Action<HubProgress> report) : IProgress<HubProgress>
     {
         public void Report(HubProgress value) => report(value);
     }

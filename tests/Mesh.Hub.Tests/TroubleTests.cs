@@ -86,6 +86,15 @@ public sealed class TroubleTests : HubTest
     }
 
     [Fact]
+    public async Task A_hub_that_limits_requests_is_asked_again_when_its_window_is_over()
+    {
+        AddModel();
+        Hub.Troubles.Enqueue(new() { Status = 429, RateLimit = "\"pages\";r=9;t=5, \"api\";r=0;t=42" });
+        await MustBeRightAsync();
+        Assert.Equal([TimeSpan.FromSeconds(42)], Time.Pauses);
+    }
+
+    [Fact]
     public async Task A_hub_that_stays_busy_is_given_up()
     {
         AddModel();

@@ -1,4 +1,5 @@
 using Mesh.Hub.Names;
+using Mesh.Hub.Presets;
 
 namespace Mesh.Hub.Cache;
 
@@ -10,27 +11,31 @@ public sealed class ModelCache(HubSettings settings)
         [.. RepositoryFolder.In(settings.Cache).SelectMany(r => r.Snapshots().SelectMany(s => s.Models.Select(s.Of)).DistinctBy(m => m.Name))];
 
     /// <summary>What is here and needs no request. Which model a name without a quantisation means only the hub knows, unless the usual one is here.</summary>
-    public CachedModel? Find(HubName name) => Locate(Usual(name)) is var (snapshot, model) ? snapshot.Of(model) : null;
+    public CachedModel? Find(HubName name) => FindClosest(Usual(name));
+
+    /// <summary>For whoever cannot ask the hub: a name without a quantisation takes the best that is here.</summary>
+    internal CachedModel? FindClosest(HubName name) => Locate(name) is var (snapshot, model) ? snapshot.Of(model) : null;
 
     /// <summary>Deletes a model, and what is left of broken downloads of its repository.</summary>
     /// <returns>How many bytes are free now: none when another version of the repository needs the same file. Null: there is no such model.</returns>
     public long? Remove(HubName name)
     {
         var repository = RepositoryOf(name.Repository);
-        foreach (var snapshot in repository.Snapshots())
+        foreach (var snapshot in repository.Snapshots(name.Revision))
             if (ModelFile.Choose(name, snapshot.Models) is { } model)
                 return repository.Remove(snapshot, model);
         return repository.RemoveLeftovers() is > 0 and var freed ? freed : null;
     }
 
     /// <summary>The name with the quantisation that it means as a rule.</summary>
-    internal static HubName Usual(HubName name) => name.File is null ? new(name.Repository, name.Quantisation ?? HubName.UsualQuantisation) : name;
+    internal static HubName Usual(HubName name) =>
+        name.File is null ? name with { Quantisation = name.Quantisation ?? ModelFile.QuantisationOf(name.Folder ?? "") ?? HubName.UsualQuantisation } : name;
 
     /// <summary>The best that is here for a name.</summary>
     internal (Snapshot Snapshot, ModelFile Model)? Locate(HubName name)
     {
-        foreach (var snapshot in RepositoryOf(name.Repository).Snapshots())
-            if (ModelFile.Choose(name, snapshot.Models) is { } model)
+        foreach (var snapshot in RepositoryOf(name.Repository).Snapshots(name.Revision))
+            if (ModelFile.Choose(name, snapshot.Models) is { } model && PresetBase.Of(name)?.IsIn(snapshot) != false)
                 return (snapshot, model);
         return null;
     }

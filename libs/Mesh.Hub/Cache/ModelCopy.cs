@@ -16,25 +16,28 @@ public static class ModelCopy
     /// <exception cref="IOException">The file cannot be read, or the cache not written.</exception>
     public static async Task<CachedModel> AddAsync(string entry, string file, HubSettings settings, TimeProvider time, CancellationToken cancellationToken)
     {
-        if (Preset.ModelsOf(entry) is not [{ File: { } path } name] || SplitFile.Of(path) is not null)
+        if (Preset.ModelsOf(entry, settings.Endpoint) is not [{ File: { } path } name] || SplitFile.Of(path) is not null)
             throw new HubException(HubFault.Wrong, $"'{entry}' does not name one whole file. Right is hf:OWNER/REPO/FILE.gguf, or a preset of one model.");
         var hash = await HashAsync(file, cancellationToken);
-        if (Preset.All.FirstOrDefault(p => p.HasBranches && p.Models.Contains(name.ToString()))?.BaseSha256 is { } right && right != hash)
+        if (PresetBase.Of(name)?.Sha256 is { } right && right != hash)
             throw new HubException(HubFault.Corrupt, $"'{file}' is not {name}: its SHA-256 is {hash}, and that model's is {right}.");
         var cache = new ModelCache(settings);
         if (cache.Find(name) is { } there)
             return await HashAsync(there.Path, cancellationToken) == hash ? there
                 : throw new HubException(HubFault.Wrong, $"Another file is on this machine as {name}. `mesh models remove {name}` deletes it.");
         var folder = cache.RepositoryOf(name.Repository);
+        var snapshot = name.Revision is not null && folder.Snapshots(name.Revision) is [var known] ? known : folder.SnapshotOf(hash[..CommitLength]);
         using var held = await LockFile.TakeAsync(folder.Lock(hash), () => { }, time, cancellationToken);
-        if (!File.Exists(folder.Blob(hash)))
+        if (!folder.Has(snapshot, path, hash))
         {
             Directory.CreateDirectory(Path.GetDirectoryName(folder.Blob(hash))!);
             await CopyAsync(file, folder.Partial(hash), cancellationToken);
             File.Move(folder.Partial(hash), folder.Blob(hash));
         }
-        folder.Place(folder.SnapshotOf(hash[..CommitLength]), path, hash);
-        return cache.Find(name)!;
+        folder.Place(snapshot, path, hash);
+        if (name.Revision is { } revision)
+            folder.SetRef(revision, Path.GetFileName(snapshot.Folder));
+        return snapshot.Of(ModelFile.Choose(name, snapshot.Models)!);
     }
 
     private static async Task<string> HashAsync(string file, CancellationToken cancellationToken)

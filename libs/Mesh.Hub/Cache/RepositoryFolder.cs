@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Mesh.Hub.Names;
 
 namespace Mesh.Hub.Cache;
@@ -5,6 +6,8 @@ namespace Mesh.Hub.Cache;
 /// <summary>A repository in the cache of Hugging Face's tools: <c>refs/main</c> names a commit, <c>snapshots/COMMIT</c> has its files, <c>blobs</c> their bytes.</summary>
 internal sealed class RepositoryFolder(string cache, string repository)
 {
+    public const string Main = "main";
+
     private const string Prefix = "models--";
     private const string Separator = "--";
     private const string Unfinished = ".incomplete";
@@ -13,27 +16,39 @@ internal sealed class RepositoryFolder(string cache, string repository)
 
     private string Blobs => Path.Combine(Folder, "blobs");
 
-    private string Main => Path.Combine(Folder, "refs", "main");
-
     /// <summary>All repositories of a cache.</summary>
     public static IEnumerable<RepositoryFolder> In(string cache) => !Directory.Exists(cache) ? [] : Directory.EnumerateDirectories(cache, Prefix + "*")
         .Select(folder => Path.GetFileName(folder)[Prefix.Length..].Split(Separator)).Where(parts => parts.Length == 2)
         .Select(parts => new RepositoryFolder(cache, $"{parts[0]}/{parts[1]}")).OrderBy(r => r.Folder, StringComparer.Ordinal);
 
     /// <summary>The main branch's first, then the newest.</summary>
-    public IReadOnlyList<Snapshot> Snapshots()
+    /// <param name="revision">Only the one of this branch, tag or commit.</param>
+    public IReadOnlyList<Snapshot> Snapshots(string? revision = null)
     {
+        if (revision is not null)
+            return (IsCommit(revision) ? revision : CommitOf(revision)) is var commit && IsCommit(commit) ? [SnapshotOf(commit)] : [];
         var all = new DirectoryInfo(Path.Combine(Folder, "snapshots"));
-        var main = MainCommit();
+        var main = CommitOf(Main);
         return !all.Exists ? [] :
             [.. all.EnumerateDirectories().OrderByDescending(s => s.Name == main).ThenByDescending(s => s.LastWriteTimeUtc).Select(s => new Snapshot(repository, s.FullName))];
     }
+
+    public static bool IsCommit([NotNullWhen(true)] string? revision) => revision is { Length: 40 } && revision.All(char.IsAsciiHexDigitLower);
 
     public Snapshot SnapshotOf(string commit) => new(repository, Path.Combine(Folder, "snapshots", commit));
 
     public string Blob(string tag) => Path.Combine(Blobs, tag);
 
     public string Partial(string tag) => Blob(tag) + Unfinished;
+
+    /// <summary>What downloads of a blob have brought so far, those that run and those that ended.</summary>
+    public FileInfo[] Partials(string tag) =>
+        Directory.Exists(Blobs) ? [.. new DirectoryInfo(Blobs).EnumerateFiles($"{tag}.*").Where(f => f.Extension == Unfinished && f.Exists)] : [];
+
+    public long PartialBytes(string tag) => Partials(tag).Select(f => f.Length).DefaultIfEmpty().Max();
+
+    /// <summary>Whether a file needs no download. Without links its blob is gone once it has its place.</summary>
+    public bool Has(Snapshot snapshot, string file, string tag) => File.Exists(Blob(tag)) || Snapshot.Real(snapshot.PathOf(file)) is not null;
 
     /// <summary>The same file that Hugging Face's tools lock.</summary>
     public string Lock(string tag) => Path.Combine(cache, ".locks", FolderName(repository), tag + ".lock");
@@ -58,13 +73,25 @@ internal sealed class RepositoryFolder(string cache, string repository)
         }
     }
 
-    public void SetMain(string commit)
+    /// <summary>Notes which commit a branch or tag is.</summary>
+    public void SetRef(string revision, string commit)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(Main)!);
+        if (IsCommit(revision) || CommitOf(revision) == commit)
+            return;
+        var path = RefOf(revision);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         // A name of its own: workers that waited for one download all get here at once.
-        var unfinished = $"{Main}.{Guid.NewGuid():N}{Unfinished}";
+        var unfinished = $"{path}.{Guid.NewGuid():N}{Unfinished}";
         File.WriteAllText(unfinished, commit);
-        File.Move(unfinished, Main, overwrite: true);
+        try
+        {
+            File.Move(unfinished, path, overwrite: true);
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            // Windows replaces no file that another process reads. The model is there all the same.
+            File.Delete(unfinished);
+        }
     }
 
     /// <summary>Deletes the files, the blobs that no other file needs, and what is empty then.</summary>
@@ -83,8 +110,8 @@ internal sealed class RepositoryFolder(string cache, string repository)
         if (!snapshot.Files().Any())
         {
             Directory.Delete(snapshot.Folder, recursive: true);
-            if (MainCommit() == Path.GetFileName(snapshot.Folder))
-                File.Delete(Main);
+            if (CommitOf(Main) == Path.GetFileName(snapshot.Folder))
+                File.Delete(RefOf(Main));
         }
         return freed + RemoveLeftovers();
     }
@@ -96,7 +123,7 @@ internal sealed class RepositoryFolder(string cache, string repository)
         var freed = 0L;
         foreach (var partial in Directory.Exists(Blobs) ? Directory.GetFiles(Blobs, "*" + Unfinished) : [])
         {
-            using var held = LockFile.TryTake(Lock(Path.GetFileName(partial)[..^Unfinished.Length]));
+            using var held = LockFile.TryTake(Lock(Path.GetFileName(partial).Split('.')[0]));
             if (held is null)
                 continue;
             freed += new FileInfo(partial).Length;
@@ -121,7 +148,20 @@ internal sealed class RepositoryFolder(string cache, string repository)
     /// <summary>What the files of all commits lead to.</summary>
     private HashSet<string> Needed() => [.. Snapshots().SelectMany(s => s.Files()).Select(f => Snapshot.Real(f)?.FullName).OfType<string>()];
 
-    private string MainCommit() => File.Exists(Main) ? File.ReadAllText(Main).Trim() : "";
+    private string RefOf(string revision) => Path.Combine([Folder, "refs", .. revision.Split('/')]);
+
+    /// <returns>Empty where it is not known, or another process replaces it just now.</returns>
+    private string CommitOf(string revision)
+    {
+        try
+        {
+            return File.Exists(RefOf(revision)) ? File.ReadAllText(RefOf(revision)).Trim() : "";
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            return "";
+        }
+    }
 
     private static string FolderName(string repository) => Prefix + repository.Replace("/", Separator, StringComparison.Ordinal);
 }

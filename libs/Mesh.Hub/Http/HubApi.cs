@@ -1,10 +1,14 @@
+using System.Net;
+using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Mesh.Hub.Cache;
 using Mesh.Hub.Names;
+using Mesh.Hub.Progress;
 
 namespace Mesh.Hub.Http;
 
-/// <param name="Commit">Of the main branch.</param>
+/// <param name="Commit">Of the revision that was asked for.</param>
 /// <param name="Files">Paths of the GGUF files, with '/'.</param>
 internal sealed record Listing(string Commit, IReadOnlyList<string> Files);
 
@@ -19,15 +23,17 @@ internal sealed partial class HubApi(HubHttp http, HubSettings settings, TimePro
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web);
 
     /// <exception cref="HubException">It does not exist, may not be read or cannot be asked for.</exception>
-    public Task<Listing> ListAsync(string repository, Retries retries, CancellationToken cancellationToken) => TryAsync(retries, async patience =>
+    public Task<Listing> ListAsync(HubName name, Retries retries, CancellationToken cancellationToken) => TryAsync(retries, async patience =>
     {
-        using var response = await SendAsync(HttpMethod.Get, $"api/models/{repository}/revision/main", 0, repository, repository, patience);
+        var (repository, revision) = (name.Repository, Uri.EscapeDataString(name.Revision ?? RepositoryFolder.Main));
+        var asked = name.Revision is null ? repository : $"{repository}@{revision}";
+        using var response = await SendAsync(HttpMethod.Get, $"api/models/{repository}/revision/{revision}", repository, asked, patience);
         using var body = new MemoryStream();
         await CopyAsync(response, body, patience);
         try
         {
             var answer = JsonSerializer.Deserialize<Answer>(body.ToArray(), Json);
-            if (answer?.Sha is { } commit && Commit().IsMatch(commit))
+            if (answer?.Sha is { } commit && RepositoryFolder.IsCommit(commit))
                 return new Listing(commit, [.. (answer.Siblings ?? []).Select(s => s.Rfilename).OfType<string>().Where(HubName.IsFile)]);
         }
         catch (JsonException)
@@ -41,15 +47,23 @@ internal sealed partial class HubApi(HubHttp http, HubSettings settings, TimePro
     public Task<RemoteFile> DescribeAsync(string repository, string commit, string file, Retries retries, CancellationToken cancellationToken) =>
         TryAsync(retries, patience => DescribeAsync(repository, commit, file, patience), cancellationToken);
 
-    /// <returns>The rest of a file, or all of it.</returns>
+    /// <param name="last">The last byte that is wanted; null: the file's last.</param>
+    /// <returns>That part of a file, or all of it.</returns>
     /// <exception cref="PassingException">It may work later.</exception>
-    public Task<HttpResponseMessage> OpenAsync(string repository, RemoteFile file, long from, Patience patience) =>
-        SendAsync(HttpMethod.Get, file.Address, from, repository, $"{repository}/{file.Path}", patience);
+    public async Task<HttpResponseMessage> OpenAsync(string repository, RemoteFile file, long from, long? last, Patience patience)
+    {
+        var response = await http.SendAsync(HttpMethod.Get, file.Address, from > 0 || last is not null ? new RangeHeaderValue(from, last) : null, patience);
+        if (last is null || response.StatusCode != HttpStatusCode.BadRequest)
+            return Accepted(response, repository, $"{repository}/{file.Path}");
+        response.Dispose();
+        throw new HubException(HubFault.Denied, $"The hub does not send {repository}/{file.Path} over plain HTTP: with {Sizes.Of(file.Bytes)} it is too large. " +
+            $"`hf download {repository} {file.Path}` puts it into the same cache. Or take a smaller or a split model.");
+    }
 
     private async Task<RemoteFile> DescribeAsync(string repository, string commit, string file, Patience patience)
     {
         var address = $"{repository}/resolve/{commit}/{string.Join('/', file.Split('/').Select(Uri.EscapeDataString))}";
-        using var response = await SendAsync(HttpMethod.Head, address, 0, repository, $"{repository}/{file}", patience);
+        using var response = await SendAsync(HttpMethod.Head, address, repository, $"{repository}/{file}", patience);
         var linked = Header(response, "X-Linked-Etag");
         var tag = Bare(linked ?? Header(response, "ETag"));
         var bytes = long.TryParse(Header(response, "X-Linked-Size"), out var size) ? size : linked is null ? response.Content.Headers.ContentLength : null;
@@ -60,9 +74,11 @@ internal sealed partial class HubApi(HubHttp http, HubSettings settings, TimePro
         return new(file, address, tag, bytes.Value, Sha256().IsMatch(tag) ? tag : null);
     }
 
-    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, long from, string repository, string asked, Patience patience)
+    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, string repository, string asked, Patience patience) =>
+        Accepted(await http.SendAsync(method, path, null, patience), repository, asked);
+
+    private HttpResponseMessage Accepted(HttpResponseMessage response, string repository, string asked)
     {
-        var response = await http.SendAsync(method, path, from, patience);
         if ((int)response.StatusCode < 400)
             return response;
         using (response)
@@ -98,9 +114,6 @@ internal sealed partial class HubApi(HubHttp http, HubSettings settings, TimePro
     private sealed record Answer(string? Sha, IReadOnlyList<Sibling>? Siblings);
 
     private sealed record Sibling(string? Rfilename);
-
-    [GeneratedRegex(@"^[0-9a-f]{40}\z")]
-    private static partial Regex Commit();
 
     // A name of a file in the cache.
     [GeneratedRegex(@"^[0-9A-Za-z][0-9A-Za-z-]{0,127}\z")]

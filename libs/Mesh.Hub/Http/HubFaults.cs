@@ -1,10 +1,12 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Text.RegularExpressions;
 
 namespace Mesh.Hub.Http;
 
 /// <summary>What the hub's refusals mean, in words for people.</summary>
-internal static class HubFaults
+internal static partial class HubFaults
 {
     private const string Gated = "GatedRepo";
 
@@ -24,7 +26,7 @@ internal static class HubFaults
             HttpStatusCode.NotFound or HttpStatusCode.Gone => new HubException(HubFault.Missing, $"The hub has no {asked}. Check the name on {page}."),
             HttpStatusCode.TooManyRequests => new PassingException(
                 new(HubFault.CutOff, "The hub answers no more for now: too many requests came from here. Try again later, or set HF_TOKEN."),
-                PauseOf(response.Headers.RetryAfter, time)),
+                PauseOf(response.Headers.RetryAfter, time) ?? UntilReset(response)),
             HttpStatusCode.RequestTimeout or >= HttpStatusCode.InternalServerError => new PassingException(
                 new(HubFault.CutOff, $"The hub has a fault of its own ({(int)response.StatusCode}). Try again later: what has come is kept."),
                 PauseOf(response.Headers.RetryAfter, time)),
@@ -34,4 +36,13 @@ internal static class HubFaults
 
     private static TimeSpan? PauseOf(RetryConditionHeaderValue? after, TimeProvider time) =>
         after?.Delta ?? (after?.Date - time.GetUtcNow() is { } pause ? pause > TimeSpan.Zero ? pause : TimeSpan.Zero : null);
+
+    /// <summary>The hub counts requests in windows of five minutes, and says when the next begins: <c>RateLimit: "api";r=0;t=SECONDS</c>.</summary>
+    private static TimeSpan? UntilReset(HttpResponseMessage response) =>
+        response.Headers.TryGetValues("RateLimit", out var limits) && Reset().Match(string.Join(',', limits)) is { Success: true } reset
+            ? TimeSpan.FromSeconds(Math.Max(1, int.Parse(reset.Groups[1].ValueSpan, CultureInfo.InvariantCulture)))
+            : null;
+
+    [GeneratedRegex(@";\s*r=0\s*;\s*t=([0-9]{1,9})")]
+    private static partial Regex Reset();
 }

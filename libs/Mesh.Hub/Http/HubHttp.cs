@@ -19,9 +19,9 @@ internal sealed class HubHttp(HubSettings settings) : IDisposable
     public void Dispose() => _http.Dispose();
 
     /// <param name="path">Below the hub's address.</param>
-    /// <param name="from">The first byte that is wanted.</param>
+    /// <param name="range">The bytes that are wanted; null: all.</param>
     /// <returns>For HEAD the hub's own last answer, which describes a file that lies elsewhere.</returns>
-    public async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, long from, Patience patience)
+    public async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, RangeHeaderValue? range, Patience patience)
     {
         var address = new Uri(settings.Endpoint, path);
         for (var redirects = 0; redirects <= MostRedirects; redirects++)
@@ -29,8 +29,7 @@ internal sealed class HubHttp(HubSettings settings) : IDisposable
             using var request = new HttpRequestMessage(method, address);
             if (IsHub(address) && settings.Token is { } token)
                 request.Headers.Authorization = new("Bearer", token);
-            if (from > 0)
-                request.Headers.Range = new(from, null);
+            request.Headers.Range = range;
             var response = await ReachAsync(request, patience);
             if (Next(response, address) is not { } next || (method == HttpMethod.Head && !IsHub(next)))
                 return response;

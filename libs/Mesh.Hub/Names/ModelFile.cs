@@ -10,15 +10,12 @@ internal sealed partial record ModelFile(IReadOnlyList<string> Parts)
     public string Path => Parts[0];
 
     /// <summary>As the file's name says it, or null.</summary>
-    public string? Quantisation { get; } = Quantisations().Matches(WithoutPart(Parts[0])) is [.., var last] ? last.Groups["quant"].Value.ToUpperInvariant() : null;
-
-    /// <summary>Not the eyes of another model, nor what was measured to quantise it.</summary>
-    private bool IsWhole => !Path.Contains("mmproj", StringComparison.OrdinalIgnoreCase) && !Path.Contains("imatrix", StringComparison.OrdinalIgnoreCase);
+    public string? Quantisation { get; } = QuantisationOf(WithoutPart(Parts[0]));
 
     /// <summary>Those of a repository or a folder, in the order of their names. A split one that lacks a part is none.</summary>
     public static IReadOnlyList<ModelFile> In(IEnumerable<string> files) =>
     [
-        .. files.Where(f => f.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase))
+        .. files.Where(f => ModelFiles.IsGguf(f) && !ModelFiles.IsHidden(f))
             .GroupBy(f => SplitFile.Of(f) is { } split ? split with { Part = 0 } : new(f, 0, 1))
             .Select(g => new ModelFile([.. g.Order(StringComparer.Ordinal)])).Where(m => m.Parts.Count == (SplitFile.Of(m.Path)?.Count ?? 1))
             .OrderBy(m => m.Path, StringComparer.Ordinal),
@@ -29,12 +26,20 @@ internal sealed partial record ModelFile(IReadOnlyList<string> Parts)
     {
         if (name.File is { } file)
             return models.FirstOrDefault(m => m.Parts.Contains(file));
-        var whole = models.Where(m => m.IsWhole).ToArray();
-        return Quantised(name.Quantisation ?? HubName.UsualQuantisation) ?? (name.Quantisation is null ? whole.FirstOrDefault() : null);
+        var whole = Whole(models).Where(m => m.Path.StartsWith(name.Folder ?? "", StringComparison.Ordinal)).ToArray();
+        if (name.Quantisation is { } wanted)
+            return Quantised(wanted);
+        // llama.cpp's order first. Unquantised files are the largest and come last.
+        return Quantised(HubName.UsualQuantisation) ?? Quantised("Q8_0") ?? Having("Q4") ?? Having("FP4") ?? Having("Q") ?? whole.FirstOrDefault();
+
+        ModelFile? Having(string part) => Array.Find(whole, m => m.Quantisation?.Contains(part, StringComparison.Ordinal) == true);
 
         // Unsloth's own mixes are called UD-Q4_K_XL, and people leave the first part out.
         ModelFile? Quantised(string quant) => Array.Find(whole, m => Same(m.Quantisation, quant)) ?? Array.Find(whole, m => Same(m.Quantisation, "UD-" + quant));
     }
+
+    /// <summary>The last one that a path names, or null.</summary>
+    public static string? QuantisationOf(string path) => Quantisations().Matches(path) is [.., var last] ? last.Groups["quant"].Value.ToUpperInvariant() : null;
 
     /// <summary>The shortest name that means this one among the others.</summary>
     public HubName NameIn(string repository, IReadOnlyList<ModelFile> models) =>
@@ -43,11 +48,21 @@ internal sealed partial record ModelFile(IReadOnlyList<string> Parts)
     /// <summary>What people can choose from, for a message.</summary>
     public static string Choices(IReadOnlyList<ModelFile> models)
     {
-        var whole = models.Where(m => m.IsWhole).ToArray();
+        var whole = Whole(models);
         var quantisations = whole.Select(m => m.Quantisation).OfType<string>().Distinct().ToArray();
-        return whole.Length == 0 ? "It has no GGUF file: look for a repository whose name ends with -GGUF."
+        return whole.Length == 0 ? "It has no GGUF file that is a model: look for a repository whose name ends with -GGUF."
             : quantisations.Length > 0 ? $"It has {string.Join(", ", quantisations)}."
             : $"It has {string.Join(", ", whole.Take(20).Select(m => m.Path))}.";
+    }
+
+    /// <summary>
+    /// Those that can answer alone. Within a name, MTP means a model with such a head or only the head, so a file without the word goes first.
+    /// The other kinds of heads are always files of their own: those words are part of a model's name only where every model has them.
+    /// </summary>
+    private static ModelFile[] Whole(IReadOnlyList<ModelFile> models)
+    {
+        var named = models.Where(m => ModelFiles.HasModelName(m.Path)).OrderBy(m => Doubtful().IsMatch(m.Path)).ToArray();
+        return Array.FindAll(named, m => !Head().IsMatch(m.Path)) is { Length: > 0 } plain ? plain : named;
     }
 
     private static bool Same(string? a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
@@ -58,4 +73,10 @@ internal sealed partial record ModelFile(IReadOnlyList<string> Parts)
 
     [GeneratedRegex($"(?<=^|[-._/])(?<quant>{Quants})(?=$|[-._/])", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
     private static partial Regex Quantisations();
+
+    [GeneratedRegex("[-._](mtp|imatrix|draft|lora)[-._]", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Doubtful();
+
+    [GeneratedRegex("[-._](eagle3|dflash|dspark)[0-9]?[-._]", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Head();
 }

@@ -28,6 +28,9 @@ public sealed class FileStore : IAsyncDisposable
     /// <summary>When set, a download that has begun goes on only after this.</summary>
     public Task Gate { get; set; } = Task.CompletedTask;
 
+    /// <summary>Whoever asks for more at once gets a 400.</summary>
+    public int MaxAnswerBytes { get; set; } = int.MaxValue;
+
     public async ValueTask DisposeAsync()
     {
         await _app.DisposeAsync();
@@ -55,18 +58,19 @@ public sealed class FileStore : IAsyncDisposable
         await Gate.WaitAsync(context.RequestAborted);
         var (response, bytes) = (context.Response, _files[hash]);
         var trouble = Troubles.TryDequeue(out var next) ? next : new();
-        if (trouble.Status is { } status)
+        var range = trouble.KnowsNoRanges ? null : context.Request.GetTypedHeaders().Range?.Ranges.Single();
+        var (from, end) = ((int?)range?.From ?? 0, (int?)range?.To + 1 ?? bytes.Length);
+        if ((trouble.Status ?? (end - from > MaxAnswerBytes ? 400 : null)) is { } status)
         {
             response.StatusCode = status;
             return;
         }
-        var from = trouble.KnowsNoRanges ? 0 : (int?)context.Request.GetTypedHeaders().Range?.Ranges.Single().From ?? 0;
-        if (from > 0)
-            (response.StatusCode, response.Headers.ContentRange) = (206, $"bytes {from}-{bytes.Length - 1}/{bytes.Length}");
+        if (range is not null)
+            (response.StatusCode, response.Headers.ContentRange) = (206, $"bytes {from}-{end - 1}/{bytes.Length}");
         response.Headers.ETag = $"\"{hash}\"";
-        response.ContentLength = bytes.Length - from;
+        response.ContentLength = end - from;
         var content = trouble.IsWrong ? new byte[bytes.Length] : bytes;
-        await response.Body.WriteAsync(content.AsMemory(from, trouble.BytesSent ?? bytes.Length - from));
+        await response.Body.WriteAsync(content.AsMemory(from, trouble.BytesSent ?? end - from));
         if (trouble.BytesSent is null)
             return;
         await response.Body.FlushAsync();

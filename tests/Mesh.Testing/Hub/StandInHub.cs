@@ -18,6 +18,7 @@ public sealed class StandInHub : IAsyncDisposable
     private readonly WebApplication _hub;
     private readonly FileStore _store;
     private readonly ConcurrentDictionary<string, ConcurrentDictionary<string, byte[]>> _repositories = new();
+    private readonly ConcurrentDictionary<string, string> _revisions = new();
 
     private StandInHub(WebApplication hub, FileStore store) => (_hub, _store) = (hub, store);
 
@@ -40,7 +41,7 @@ public sealed class StandInHub : IAsyncDisposable
     {
         var app = Build();
         var hub = new StandInHub(app, await FileStore.StartAsync());
-        app.MapGet("/api/models/{owner}/{name}/revision/main", hub.List);
+        app.MapGet("/api/models/{owner}/{name}/revision/{revision}", hub.List);
         app.MapMethods("/{owner}/{name}/resolve/{commit}/{**file}", ["GET", "HEAD"], hub.Resolve);
         app.MapMethods("/api/resolve-cache/{owner}/{name}/{**file}", ["GET", "HEAD"], hub.SendSmall);
         await app.StartAsync();
@@ -62,6 +63,13 @@ public sealed class StandInHub : IAsyncDisposable
         return Add(repository, file, content);
     }
 
+    /// <summary>A branch, tag or commit besides the main branch, with one file.</summary>
+    public void AddRevision(string repository, string revision, string commit, string file, byte[] bytes)
+    {
+        _revisions[revision] = commit;
+        Add($"{repository}@{commit}", file, bytes);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _hub.DisposeAsync();
@@ -79,15 +87,19 @@ public sealed class StandInHub : IAsyncDisposable
     internal static SeenRequest See(HttpRequest request) =>
         new(request.Method, request.Path, request.Headers.Authorization.FirstOrDefault(), request.Headers.Range.FirstOrDefault());
 
-    private IResult List(HttpContext context, string owner, string name)
+    private IResult List(HttpContext context, string owner, string name, string revision)
     {
         if (Refuse(context) is { } refused)
             return refused;
         // Whether it is private or does not exist, strangers do not learn.
         if (!_repositories.TryGetValue($"{owner}/{name}", out var files))
             return Error(context, context.Request.Headers.Authorization.Count == 0 ? 401 : 404, "RepoNotFound");
+        var sha = revision == "main" ? Main : _revisions.GetValueOrDefault(Uri.UnescapeDataString(revision));
+        if (sha is null)
+            return Error(context, 404, "RevisionNotFound");
+        files = _repositories.GetValueOrDefault($"{owner}/{name}@{sha}", files);
         var siblings = files.Keys.Order().Select(f => new { rfilename = f });
-        return Results.Json(new { id = $"{owner}/{name}", sha = Main, gated = Token is null ? (object)false : "manual", siblings });
+        return Results.Json(new { id = $"{owner}/{name}", sha, gated = Token is null ? (object)false : "manual", siblings });
     }
 
     private IResult Resolve(HttpContext context, string owner, string name, string commit, string file)
@@ -96,7 +108,8 @@ public sealed class StandInHub : IAsyncDisposable
             return refused;
         if (Token is not null && context.Request.Headers.Authorization != $"Bearer {Token}")
             return Error(context, context.Request.Headers.Authorization.Count == 0 ? 401 : 403, "GatedRepo");
-        if (!_repositories.TryGetValue($"{owner}/{name}", out var files) || !files.TryGetValue(file, out var bytes))
+        var files = _repositories.GetValueOrDefault($"{owner}/{name}@{commit}") ?? _repositories.GetValueOrDefault($"{owner}/{name}");
+        if (files is null || !files.TryGetValue(file, out var bytes))
             return Error(context, 404, "EntryNotFound");
         context.Response.Headers["X-Repo-Commit"] = commit;
         // Small files are no links to the store.
@@ -121,6 +134,8 @@ public sealed class StandInHub : IAsyncDisposable
             return null;
         if (trouble.RetryAfter is { } seconds)
             context.Response.Headers.RetryAfter = $"{seconds}";
+        if (trouble.RateLimit is { } limit)
+            context.Response.Headers["RateLimit"] = limit;
         return Results.StatusCode(status);
     }
 

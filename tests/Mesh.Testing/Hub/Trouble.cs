@@ -9,6 +9,9 @@ public sealed record Trouble
     /// <summary>With the status, in seconds.</summary>
     public int? RetryAfter { get; init; }
 
+    /// <summary>With the status, the header of this name.</summary>
+    public string? RateLimit { get; init; }
+
     /// <summary>Sends so many bytes of the file and then no more: the connection is cut, or silent.</summary>
     public int? BytesSent { get; init; }
 
