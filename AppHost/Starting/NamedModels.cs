@@ -4,8 +4,8 @@ using Mesh.Hub;
 namespace AppHost.Starting;
 
 /// <summary>
-/// Models that <c>Mesh__Models</c> names (<c>hf:...</c>, <c>preset:...</c>). The workers download them; here each gets the name that says its file, by which
-/// experts are called.
+/// Models that <c>Mesh__Models</c> names (<c>hf:...</c>, <c>preset:...</c>, addresses). The workers download them; here each gets the name that says its file,
+/// by which experts are called.
 /// </summary>
 internal static class NamedModels
 {
@@ -15,15 +15,15 @@ internal static class NamedModels
     public static async Task<string> ToFilesAsync(string models, Func<string, string?> variable, TextWriter screen, bool isTerminal)
     {
         var entries = models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        if (!Array.Exists(entries, ModelName.Is))
+        if (!Array.Exists(entries, IsNamed))
             return models;
         try
         {
             using var fetch = new ModelFetch(HubSettings.From(variable), screen, isTerminal, TimeProvider.System);
             var named = new List<string>();
             foreach (var entry in entries)
-                if (ModelName.Is(entry))
-                    named.AddRange((await fetch.NameFilesAsync(entry)).Select(n => n.ToString()));
+                if (IsNamed(entry))
+                    named.AddRange((await fetch.NameFilesAsync(entry)).Select(n => n.Entry));
                 else
                     named.Add(entry);
             return string.Join(';', named);
@@ -32,5 +32,7 @@ internal static class NamedModels
         {
             throw new DistributedApplicationException($"Mesh__Models: {fault.Message}");
         }
+
+        bool IsNamed(string entry) => ModelName.Is(entry) || HubAddress.Is(entry, variable(HubAddress.EndpointVariable));
     }
 }

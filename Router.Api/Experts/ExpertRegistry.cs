@@ -36,6 +36,8 @@ internal sealed partial class ExpertRegistry(
 
     public IReadOnlyList<ExpertStatus> List() => [.. Current().Select(e => e.Status)];
 
+    public string NameOf(ExpertId id) => _layers.Catalogue.FirstOrDefault(spec => spec.Id == id)?.GivenName ?? id.Value;
+
     public bool IsOffline(ExpertId id)
     {
         lock (_gate)

@@ -8,6 +8,9 @@ public interface IExpertDirectory
     /// <summary>A snapshot of every known expert, in order of registration.</summary>
     IReadOnlyList<ExpertStatus> List();
 
+    /// <summary>What clients call it: the name that the catalogue gives it, else its id.</summary>
+    string NameOf(ExpertId id) => id.Value;
+
     /// <summary>True when people took the expert out of the pool; it stays loaded and registered.</summary>
     bool IsOffline(ExpertId id);
 

@@ -11,6 +11,7 @@ using Router.Api.Governance.Routing;
 using Router.Api.Hosting;
 using Router.Api.Json;
 using Router.Api.Labels;
+using Router.Api.Models;
 
 namespace Router.Api.Generation;
 
@@ -86,7 +87,7 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
     {
         if (model == MixtureName)
             return experts.IsStarting ? throw ApiErrors.NoExperts("The experts are still being loaded. GET /mesh/experts says how far they are.", new(null)) : null;
-        if (!ExpertId.TryParse(model, out var id) || experts.List().FirstOrDefault(e => e.Id == id) is not { } status)
+        if (experts.Named(model) is not { Id: var id } status)
             throw ApiErrors.ModelNotFound(model.Length <= 64 ? model : model[..64] + "...");
         if (experts.IsOffline(id))
             throw ApiErrors.NoExperts($"The expert '{id}' was taken offline.");

@@ -1,5 +1,6 @@
 using System.Text;
 using Grpc.Core;
+using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
@@ -33,7 +34,7 @@ internal sealed class MeshLlm(IExpertDirectory experts, IExpertPool pool, IMeshN
             var status = await experts.RegisterAsync(new() { Id = id, ModelPath = models.PathOf(request.ModelName) }, context.CancellationToken);
             return new() { Success = status.State != ExpertState.Refused, Message = status.Reason ?? $"{id} is {status.State.ToString().ToLowerInvariant()}." };
         }
-        catch (ApiException refused)
+        catch (Exception refused) when (refused is ApiException or CatalogException)
         {
             return new() { Message = refused.Message };
         }

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Catalog;
 using Microsoft.Extensions.Options;
 using Router.Api.Experts;
 
@@ -8,10 +9,11 @@ internal sealed class ModelNames(IOptions<RegistryOptions> options, IHostEnviron
 {
     public const int MostCharacters = 4096;
 
+    /// <exception cref="CatalogException">It is an address, but not of a model of the hub.</exception>
     public string PathOf(string name)
     {
         if (name != Path.GetFileName(name))
-            return name;
+            return HubAddress.ToName(name, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable));
         foreach (var place in options.Value.Models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
             var full = Path.GetFullPath(place, environment.ContentRootPath);

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Mesh.Governance.Http;
@@ -70,7 +71,7 @@ internal static class ExpertEndpoints
         {
             Id = ExpertId.TryParse(id, out var expert) ? expert : throw ApiErrors.Invalid("id",
                 "Invalid 'id': use 1 to 64 of a-z, 0-9, '.', '_', '-', with a letter or digit at both ends."),
-            ModelPath = body.RequiredText("model_path", MaxPath),
+            ModelPath = ModelOf(body.RequiredText("model_path", MaxPath)),
             Adapters = [.. (body.Array("adapters", MaxAdapters)?.EnumerateArray() ?? default).Select((element, i) =>
             {
                 var adapter = JsonFields.Of(element, $"adapters[{i}]");
@@ -81,6 +82,18 @@ internal static class ExpertEndpoints
             ContextLength = (int?)body.Integer("context_length", 16, 1 << 20),
             Description = body.Text("description", 400),
         };
+    }
+
+    private static string ModelOf(string given)
+    {
+        try
+        {
+            return HubAddress.ToName(given, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable));
+        }
+        catch (CatalogException fault)
+        {
+            throw ApiErrors.Invalid("model_path", $"Invalid 'model_path': {fault.Message}");
+        }
     }
 
     private static async Task<T> ReachAsync<T>(Func<Task<T>> call)

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Router.Api.Errors;
+using Router.Api.Experts;
 using Router.Api.Generation;
 using Router.Api.Hosting;
 using Router.Api.Json;
@@ -16,33 +16,38 @@ internal static class ModelEndpoints
     {
         app.MapGet("/v1/models", ListAsync).Describe<ModelList>("OpenAI", "The mixture, and each expert that answers now.");
         app.MapGet("/v1/models/{id}", GetAsync).Describe<ModelInfo>("OpenAI", "One model.");
+        // Some clients do not escape the slashes of a name such as acme/Heron-4B.
+        app.MapGet("/v1/models/{owner}/{name}/{**rest}", (HttpContext context, string owner, string name, string? rest, IExpertDirectory experts, IExpertPool pool, RouterClock clock) =>
+            GetAsync(context, $"{owner}/{name}/{rest}".TrimEnd('/'), experts, pool, clock)).ExcludeFromDescription();
     }
 
-    private static Task ListAsync(HttpContext context, IExpertPool pool, RouterClock clock) => context.SendJsonAsync(json =>
+    private static Task ListAsync(HttpContext context, IExpertDirectory experts, IExpertPool pool, RouterClock clock) => context.SendJsonAsync(json =>
     {
         json.WriteStartObject();
         json.WriteString(Names.Object, Names.List);
         json.WriteStartArray(Names.Data);
-        WriteModel(json, null, pool, clock);
+        WriteModel(json, null, experts, pool, clock);
         foreach (var peer in pool.Peers)
-            WriteModel(json, peer, pool, clock);
+            WriteModel(json, peer, experts, pool, clock);
         json.WriteEndArray();
         json.WriteEndObject();
     });
 
-    private static Task GetAsync(HttpContext context, string id, IExpertPool pool, RouterClock clock)
+    private static Task GetAsync(HttpContext context, string id, IExpertDirectory experts, IExpertPool pool, RouterClock clock)
     {
-        var peer = ExpertId.TryParse(id, out var expert) ? pool.Peers.FirstOrDefault(p => p.Id == expert) : null;
+        // The server leaves an escaped slash as it came.
+        var expert = experts.Named(id.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase));
+        var peer = pool.Peers.FirstOrDefault(p => p.Id == expert?.Id);
         if (peer is null && id != SettingsReader.MixtureName)
             throw ApiErrors.ModelNotFound(id.Length <= 64 ? id : id[..64]);
-        return context.SendJsonAsync(json => WriteModel(json, peer, pool, clock));
+        return context.SendJsonAsync(json => WriteModel(json, peer, experts, pool, clock));
     }
 
     /// <param name="peer">Null for the mixture.</param>
-    private static void WriteModel(Utf8JsonWriter json, ExpertPeer? peer, IExpertPool pool, RouterClock clock)
+    private static void WriteModel(Utf8JsonWriter json, ExpertPeer? peer, IExpertDirectory experts, IExpertPool pool, RouterClock clock)
     {
         json.WriteStartObject();
-        json.WriteString(Names.Id, peer?.Id.Value ?? SettingsReader.MixtureName);
+        json.WriteString(Names.Id, peer is null ? SettingsReader.MixtureName : experts.NameOf(peer.Id));
         json.WriteString(Names.Object, Names.Model);
         json.WriteNumber(Names.Created, clock.StartedUnixSeconds);
         json.WriteString(Names.OwnedBy, Names.Mesh);

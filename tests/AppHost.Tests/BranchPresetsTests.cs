@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using AppHost.Starting;
 using Mesh.Contracts.Catalog;
 using Mesh.Hub;
+using Mesh.Hub.Cache;
 using Mesh.Hub.Names;
 using Mesh.Hub.Presets;
 using Mesh.Testing;
@@ -62,11 +63,12 @@ public sealed class BranchPresetsTests : IAsyncLifetime, IDisposable
         Assert.Equal((Branches.Models, ""), await StartAsync(Entry, ""));
     }
 
-    [Fact]
+    [SkippableFact, Trait("Tier", "CI")]
     public async Task A_base_that_is_there_needs_no_network()
     {
-        using (var hub = new ModelHub(HubSettings.From(_variables.GetValueOrDefault), TimeProvider.System))
-            await hub.PullAsync(Base);
+        var file = Path.Combine(Checkout.Root, "..", "shared", "models", "smollm2-135m-instruct.Q4_1.gguf");
+        Skip.IfNot(File.Exists(file), "The shared folder with SmolLM2-135M is not beside this repository.");
+        await ModelCopy.AddAsync(Entry, file, HubSettings.From(_variables.GetValueOrDefault), _time, default);
         await _hub.DisposeAsync();
         Assert.Equal(Branches, await StartAsync(Entry));
         Assert.Equal("", _screen.ToString());

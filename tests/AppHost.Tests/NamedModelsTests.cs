@@ -1,4 +1,5 @@
 using AppHost.Starting;
+using Mesh.Contracts.Catalog;
 using Mesh.Hub;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
@@ -19,6 +20,15 @@ public sealed class NamedModelsTests : IDisposable
         Assert.Equal("/one.gguf;hf:ada/tiny-GGUF/tiny-Q4_K_M.gguf;/other", await ToFilesAsync("/one.gguf;hf:ada/tiny-GGUF;/other", hub.Url));
         Assert.Single(hub.Requests);
         Assert.Empty(hub.Store.Requests);
+    }
+
+    [Fact]
+    public async Task Addresses_get_their_files_too_and_a_semicolon_in_a_file_name_ends_no_entry()
+    {
+        await using var hub = await StandInHub.StartAsync();
+        hub.Add("ada/tiny-GGUF", "tiny-Q4_K_M.gguf", 300_000);
+        var models = await ToFilesAsync($"{hub.Url}/ada/tiny-GGUF/tree/main; hf.co/ada/tiny-GGUF/blob/v1/a%3Bb.gguf", hub.Url);
+        Assert.Equal(["hf:ada/tiny-GGUF/tiny-Q4_K_M.gguf", "hf:ada/tiny-GGUF@v1/a;b.gguf"], ModelCatalog.Read(models, _folder.Path).Select(s => s.ModelPath));
     }
 
     [Fact]

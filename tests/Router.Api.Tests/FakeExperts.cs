@@ -136,6 +136,11 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertPool, IEmbedder
 
     public IReadOnlyList<ExpertStatus> List() => [.. _known.Values];
 
+    /// <summary>Given names, by id.</summary>
+    public Dictionary<string, string> Names { get; } = [];
+
+    public string NameOf(ExpertId id) => Names.GetValueOrDefault(id.Value, id.Value);
+
     public bool IsOffline(ExpertId id) => _offline.Contains(id);
 
     public ExpertSpec? SpecOf(ExpertId id) => Governed?.Admitted.FirstOrDefault(spec => spec.Id == id);

@@ -56,7 +56,22 @@ public sealed class ExpertApiTests
         await RouterHost.ErrorAsync(await router.Client.DeleteAsync("/mesh/experts/delta"), 404);
     }
 
+    [Fact]
+    public async Task An_address_of_the_hub_is_registered_as_its_name()
+    {
+        await using var router = await RouterHost.StartAsync();
+        string? model = null;
+        router.Experts.OnRegister = spec =>
+        {
+            model = spec.ModelPath;
+            return new() { Id = spec.Id, State = ExpertState.Loading };
+        };
+        using var response = await router.PostAsync("/mesh/experts", """{"id":"delta","model_path":"https://huggingface.co/ada/tiny/blob/main/a.gguf"}""");
+        Assert.Equal("hf:ada/tiny/a.gguf", model);
+    }
+
     [Theory]
+    [InlineData("""{"id":"x","model_path":"https://other.example/a.gguf"}""", "model_path")]
     [InlineData("""{"model_path":"x"}""", "id")]
     [InlineData("""{"id":"A B","model_path":"x"}""", "id")]
     [InlineData("""{"id":"a"}""", "model_path")]

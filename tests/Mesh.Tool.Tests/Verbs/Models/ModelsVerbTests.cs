@@ -40,6 +40,14 @@ public sealed class ModelsVerbTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task An_address_does_for_a_name()
+    {
+        var pulled = await RunAsync(ExitCode.Ok, "pull", $"{_hub.Url}/ada/tiny-GGUF");
+        Assert.Equal(pulled.Line, (await RunAsync(ExitCode.Ok, "pull", "https://huggingface.co/ada/tiny-GGUF/blob/main/tiny-Q4_K_M.gguf")).Line);
+        Assert.StartsWith($"Removed {Name}:", (await RunAsync(ExitCode.Ok, "remove", $"{_hub.Url}/ada/tiny-GGUF:Q4_K_M?token=x")).Line);
+    }
+
+    [Fact]
     public async Task Presets_say_what_they_cost_before_the_download()
     {
         var presets = (await RunAsync(ExitCode.Ok, "list", "--presets")).Output;

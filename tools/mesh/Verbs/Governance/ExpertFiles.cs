@@ -13,15 +13,16 @@ internal static class ExpertFiles
 {
     public static string ModelOf(string given)
     {
-        if (!ModelName.Is(given))
+        var endpoint = Environment.GetEnvironmentVariable(HubAddress.EndpointVariable);
+        if (!ModelName.Is(given) && !HubAddress.Is(given, endpoint))
             return given;
         try
         {
-            return Preset.ModelsOf(given) is [{ File: not null } name]
+            return Preset.ModelsOf(HubAddress.ToName(given, endpoint)) is [{ File: not null } name]
                 ? name.ToString()
                 : throw ToolException.Usage($"'{given}' does not name one file. Right is hf:OWNER/REPO/FILE.gguf, or a preset of one model.");
         }
-        catch (HubException fault)
+        catch (Exception fault) when (fault is HubException or CatalogException)
         {
             throw ToolException.Usage(fault.Message);
         }

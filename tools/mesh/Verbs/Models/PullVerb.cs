@@ -9,7 +9,11 @@ internal static class PullVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var names = new Argument<string[]>("name") { Description = "hf:OWNER/REPO, hf:OWNER/REPO:QUANT, hf:OWNER/REPO/FILE.gguf or preset:NAME.", Arity = ArgumentArity.OneOrMore };
+        var names = new Argument<string[]>("name")
+        {
+            Description = "hf:OWNER/REPO, hf:OWNER/REPO:QUANT, hf:OWNER/REPO/FILE.gguf, an address of the hub, or preset:NAME.",
+            Arity = ArgumentArity.OneOrMore,
+        };
         var from = new Option<string?>("--from") { Description = "Copies the model from this GGUF file, and needs no network.", HelpName = "file" };
         var verb = new Verb("pull", "Downloads models, unless they are there, and says where they lie.", "mesh models pull hf:Qwen/Qwen2.5-1.5B-Instruct-GGUF:Q4_K_M")
         {
