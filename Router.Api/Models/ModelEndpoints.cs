@@ -17,8 +17,9 @@ internal static class ModelEndpoints
         app.MapGet("/v1/models", ListAsync).Describe<ModelList>("OpenAI", "The mixture, and each expert that answers now.");
         app.MapGet("/v1/models/{id}", GetAsync).Describe<ModelInfo>("OpenAI", "One model.");
         // Some clients do not escape the slashes of a name such as acme/Heron-4B.
-        app.MapGet("/v1/models/{owner}/{name}/{**rest}", (HttpContext context, string owner, string name, string? rest, IExpertDirectory experts, IExpertPool pool, RouterClock clock) =>
-            GetAsync(context, $"{owner}/{name}/{rest}".TrimEnd('/'), experts, pool, clock)).ExcludeFromDescription();
+        app.MapGet("/v1/models/{owner}/{name}/{**rest}",
+            (HttpContext context, string owner, string name, string? rest, IExpertDirectory experts, IExpertPool pool, RouterClock clock) =>
+                GetAsync(context, $"{owner}/{name}/{rest}".TrimEnd('/'), experts, pool, clock)).ExcludeFromDescription();
     }
 
     private static Task ListAsync(HttpContext context, IExpertDirectory experts, IExpertPool pool, RouterClock clock) => context.SendJsonAsync(json =>

@@ -73,7 +73,10 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertPool, IEmbedder
         var toy = new ToyExpert(ExpertId.Parse(name), new(Tokenizer.VocabularySize, seed), contextLength: 512, entries: 64);
         var card = toy.Card with
         {
-            TokenizerFingerprint = Tokenizer.Fingerprint, ModelPath = Checkout.Model("generalist"), Parameters = parameters, ChatTemplate = chatTemplate,
+            TokenizerFingerprint = Tokenizer.Fingerprint,
+            ModelPath = Checkout.Model("generalist"),
+            Parameters = parameters,
+            ChatTemplate = chatTemplate,
         };
         if (chatTemplate is not null)
             card = card with { PromptFormat = ModelTokenizer.Load(card.ModelPath, chatTemplate).PromptFormat };

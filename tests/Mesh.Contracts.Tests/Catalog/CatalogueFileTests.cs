@@ -29,7 +29,8 @@ public sealed class CatalogueFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("name", "7"), InlineData("name", "\"\""), InlineData("name", "\"a\\nb\""), InlineData("name", "\"\\ud800\""), InlineData("draft", "\" \""), InlineData("draft", "[]")]
+    [InlineData("name", "7"), InlineData("name", "\"\""), InlineData("name", "\"a\\nb\""), InlineData("name", "\"\\ud800\"")]
+    [InlineData("draft", "\" \""), InlineData("draft", "[]")]
     [InlineData("adapters", "[null]"), InlineData("adapters", "[{}]"), InlineData("adapters", """[{"path": null}]"""), InlineData("adapters", "\"a.gguf\"")]
     [InlineData("adapters", """[{"path": "a", "scale": null}]"""), InlineData("adapters", """[{"path": "a", "scale": 1e99}]""")]
     [InlineData("gpuLayers", "null"), InlineData("threads", "1.5"), InlineData("contextLength", "true"), InlineData("description", "{}")]

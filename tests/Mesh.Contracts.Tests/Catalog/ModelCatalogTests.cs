@@ -57,7 +57,8 @@ public sealed class ModelCatalogTests : IDisposable
         Directory.CreateDirectory(Path.Combine(_folder, "hf.co", "ada", "here"));
         var here = Touch(Path.Combine("hf.co", "ada", "here", "a.gguf"));
         var models = new Contracts.Settings.GivenPath(_folder, _folder).ResolveAll("https://hf.co/ada/tiny/tree/main/Q8_0; hf.co/ada/tiny:Q2_K; hf.co/ada/here");
-        Assert.Equal([("tiny-q8_0", "hf:ada/tiny/Q8_0/"), ("tiny-q2_k", "hf:ada/tiny:Q2_K"), ("a", here)], ModelCatalog.Read(models, _folder).Select(s => (s.Id.Value, s.ModelPath)));
+        Assert.Equal([("tiny-q8_0", "hf:ada/tiny/Q8_0/"), ("tiny-q2_k", "hf:ada/tiny:Q2_K"), ("a", here)],
+            ModelCatalog.Read(models, _folder).Select(s => (s.Id.Value, s.ModelPath)));
     }
 
     [Fact]

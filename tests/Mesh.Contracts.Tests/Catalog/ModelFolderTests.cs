@@ -51,7 +51,10 @@ public sealed class ModelFolderTests : IDisposable
         Skip.If(OperatingSystem.IsWindows(), "Windows gives links to developers alone.");
         Touch(".disk/blob", ".disk/more/b.gguf", "x/note");
         (string Link, string Target)[] links =
-            [("a.gguf", "../.disk/blob"), ("again.gguf", "a.gguf"), ("gone.gguf", "none"), ("self.gguf", "self.gguf"), ("up", ".."), ("here", "."), ("y", "../.disk/more"), ("z", "y")];
+        [
+            ("a.gguf", "../.disk/blob"), ("again.gguf", "a.gguf"), ("gone.gguf", "none"), ("self.gguf", "self.gguf"),
+            ("up", ".."), ("here", "."), ("y", "../.disk/more"), ("z", "y"),
+        ];
         foreach (var (link, target) in links)
             File.CreateSymbolicLink(Path.Combine(_folder, "x", link), target);
         Assert.Equal([("a", "x/a.gguf"), ("b", "x/y/b.gguf")], Experts());
