@@ -11,8 +11,8 @@ internal sealed class RunningStep
     private RunningStep(HostedExpert expert, StepRequest request, StepReply reply, Task? before, TimeProvider time)
     {
         _cancel = CancellationTokenSource.CreateLinkedTokenSource(expert.Stopping);
-        (Request, Reply, StartedAt) = (request, reply, time.GetTimestamp());
-        Done = RunAsync(expert, before);
+        (Request, Reply) = (request, reply);
+        Done = RunAsync(expert, before, time);
     }
 
     public StepRequest Request { get; }
@@ -23,7 +23,8 @@ internal sealed class RunningStep
     /// <summary>Never faults.</summary>
     public Task Done { get; }
 
-    public long StartedAt { get; }
+    /// <inheritdoc cref="Reply"/>
+    public long EndedAt { get; private set; }
 
     /// <summary>Starts it, after the step of the same session that still runs, if any.</summary>
     public static RunningStep Start(HostedExpert expert, StepRequest request, StepReply reply, RunningStep? before, TimeProvider time) =>
@@ -46,7 +47,7 @@ internal sealed class RunningStep
         }
     }
 
-    private async Task RunAsync(HostedExpert expert, Task? before)
+    private async Task RunAsync(HostedExpert expert, Task? before, TimeProvider time)
     {
         try
         {
@@ -61,6 +62,7 @@ internal sealed class RunningStep
         }
         finally
         {
+            EndedAt = time.GetTimestamp();
             _cancel.Dispose();
         }
     }

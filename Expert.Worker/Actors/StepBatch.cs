@@ -87,7 +87,7 @@ internal sealed class StepBatch(TimeSpan turn, TimeSpan linger, TimeProvider tim
     {
         if (_pending.Count == 0)
             return;
-        foreach (var step in _pending.Values.Where(s => s.Done.IsCompleted && time.GetElapsedTime(s.StartedAt) > TimeSpan.FromMinutes(1)).ToArray())
+        foreach (var step in _pending.Values.Where(s => s.Done.IsCompleted && time.GetElapsedTime(s.EndedAt) > TimeSpan.FromMinutes(1)).ToArray())
             _pending.Remove(step.Request.Session);
     }
 

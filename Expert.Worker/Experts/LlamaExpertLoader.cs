@@ -13,13 +13,17 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 {
     private readonly ILoggerFactory _loggers;
     private readonly InferenceOptions _options;
+    private readonly SpareMemory _spare;
     private readonly PhaseLoop? _phases;
     private readonly ConcurrentDictionary<ExpertId, Prepared> _prepared = [];
 
     /// <exception cref="ArgumentException">The options of <c>Mesh:Phases</c> are out of range; the message lists every fault.</exception>
     public LlamaExpertLoader(IConfiguration configuration, IHostEnvironment environment, ILoggerFactory loggers)
     {
-        (_loggers, _options) = (loggers, Read(configuration, environment.ContentRootPath));
+        var catalogue = Catalogue(configuration, environment.ContentRootPath);
+        var budget = configuration.GetValue<long>($"{WorkerOptions.Section}:{nameof(WorkerOptions.MemoryBudget)}");
+        (_loggers, _spare) = (loggers, new(budget > 0 ? budget : MemoryBudget.Default, catalogue));
+        _options = (configuration.GetSection("Mesh:Inference").Get<InferenceOptions>() ?? new()) with { Neighbours = Math.Max(1, catalogue.Count) };
         if (_options.BatchWindow == WindowPolicy.AtOnce)
             return;
         _options = _options with { Phases = new(configuration.GetSection("Mesh:Phases").Get<PhaseOptions>() ?? new(), TimeProvider.System) };
@@ -31,7 +35,7 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     public async Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken) => new Backend(
         Find(spec) is { } prepared
             ? await prepared.OpenAsync(LoggerOf(spec), cancellationToken: cancellationToken)
-            : await LlamaExpert.LoadAsync(spec, OptionsFor(mostBytes), LoggerOf(spec), progress, cancellationToken));
+            : await LlamaExpert.LoadAsync(spec, OptionsFor(spec, mostBytes), LoggerOf(spec), progress, cancellationToken));
 
     public async Task<long> PrepareAsync(ExpertSpec spec, long mostBytes, CancellationToken cancellationToken)
     {
@@ -39,7 +43,7 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
             return 0;
         Forget(spec);
         var stamp = FileStamp.Of(spec.ModelPath);
-        var model = await LlamaModel.LoadAsync(spec, OptionsFor(mostBytes), LoggerOf(spec), null, cancellationToken);
+        var model = await LlamaModel.LoadAsync(spec, OptionsFor(spec, mostBytes), LoggerOf(spec), null, cancellationToken);
         try
         {
             await TryAsync(model, cancellationToken);
@@ -78,8 +82,8 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     private LlamaModel? Find(ExpertSpec spec) =>
         _prepared.TryGetValue(spec.Id, out var prepared) && prepared.Model.Spec == spec && prepared.File == FileStamp.Of(spec.ModelPath) ? prepared.Model : null;
 
-    private InferenceOptions OptionsFor(long mostBytes) =>
-        _options with { MemoryBudget = _options.MemoryBudget > 0 ? Math.Min(_options.MemoryBudget, mostBytes) : mostBytes };
+    private InferenceOptions OptionsFor(ExpertSpec spec, long mostBytes) =>
+        _options with { MemoryBudget = _options.MemoryBudget > 0 ? Math.Min(_options.MemoryBudget, mostBytes) : mostBytes, SpareBytes = _spare.ShareOf(spec) };
 
     private ILogger LoggerOf(ExpertSpec spec) => _loggers.CreateLogger($"Mesh.Inference.{spec.Id}");
 
@@ -88,19 +92,15 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
         public static FileStamp Of(string path) => new FileInfo(path) is { Exists: true } file ? new(file.Length, file.LastWriteTimeUtc) : default;
     }
 
-    private static InferenceOptions Read(IConfiguration configuration, string baseDirectory)
+    private static IReadOnlyList<ExpertSpec> Catalogue(IConfiguration configuration, string baseDirectory)
     {
-        var section = configuration.GetSection("Mesh:Inference");
-        var options = section.Get<InferenceOptions>() ?? new();
-        if (configuration["Mesh:Models"] is not { Length: > 0 } models)
-            return options;
         try
         {
-            return options with { Neighbours = ModelCatalog.Read(models, baseDirectory).Count };
+            return configuration["Mesh:Models"] is { Length: > 0 } models ? ModelCatalog.Read(models, baseDirectory) : [];
         }
         catch (CatalogException)
         {
-            return options;
+            return [];
         }
     }
 

@@ -49,12 +49,12 @@ internal sealed partial class CompletionRunner(
         using var events = new EventStream(answer.Writer);
         // One answer that fails ends the others; a client that leaves, a router that stops and a mesh that is halted end all.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(answer.ReaderGone, shutdown.Over, slot.Halted);
-        var failed = false;
+        var (failed, begun) = (false, false);
         var sending = answer.SendAsync();
         try
         {
-            var begun = new StrongBox<bool>();
-            await GenerateAsync(completion, slot, choice => StreamAsync(events, begun, completion, choice, format, slot, stop.Token), stop);
+            await using (new KeepAlive(events, Begin, buffers.Time, stop.Token))
+                await GenerateAsync(completion, slot, choice => StreamAsync(events, Begin, completion, choice, format, slot, stop.Token), stop);
             await format.CompleteAsync(completion, stop.Token);
             format.End(events, completion);
         }
@@ -84,6 +84,13 @@ internal sealed partial class CompletionRunner(
         }
         if (answer.IsCut && (failed || answer.HasDropped) && !answer.ReaderGone.IsCancellationRequested)
             await EndHaltedAsync(context, answer, events, completion, format);
+
+        void Begin()
+        {
+            if (!begun)
+                format.Begin(events, completion);
+            begun = true;
+        }
     }
 
     /// <summary>What the reader had not taken yet is gone: the next thing it reads is that the mesh was halted.</summary>
@@ -97,7 +104,7 @@ internal sealed partial class CompletionRunner(
     }
 
     private async Task StreamAsync(
-        EventStream events, StrongBox<bool> begun, Completion completion, CompletionChoice choice, ICompletionFormat format, QueueSlot slot, CancellationToken cancellationToken)
+        EventStream events, Action begin, Completion completion, CompletionChoice choice, ICompletionFormat format, QueueSlot slot, CancellationToken cancellationToken)
     {
         var opened = false;
         await foreach (var _ in GrowAsync(completion, choice, cancellationToken))
@@ -106,9 +113,7 @@ internal sealed partial class CompletionRunner(
             await events.EnterAsync(cancellationToken);
             try
             {
-                if (!begun.Value)
-                    format.Begin(events, completion);
-                begun.Value = true;
+                begin();
                 if (!opened)
                     format.Open(events, completion, choice);
                 opened = true;

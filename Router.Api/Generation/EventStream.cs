@@ -14,8 +14,14 @@ internal sealed class EventStream(PipeWriter first) : IDisposable
     private readonly Utf8JsonWriter _json = Writers.Create(first);
     private PipeWriter _output = first;
 
+    /// <summary>Events and comments so far.</summary>
+    public int Count { get; private set; }
+
     /// <summary>True until the first event.</summary>
-    public bool IsEmpty { get; private set; } = true;
+    public bool IsEmpty => Count == 0;
+
+    /// <summary>Writes the event by which an API says that a stream is alive; null where a comment will do.</summary>
+    public Action? Ping { get; set; }
 
     public Task EnterAsync(CancellationToken cancellationToken) => _turn.WaitAsync(cancellationToken);
 
@@ -28,7 +34,7 @@ internal sealed class EventStream(PipeWriter first) : IDisposable
     /// <param name="name">Its <c>event</c> field; left out when empty.</param>
     public Utf8JsonWriter Begin(ReadOnlySpan<byte> name = default)
     {
-        IsEmpty = false;
+        Count++;
         if (name.Length > 0)
         {
             _output.Write("event: "u8);
@@ -49,10 +55,22 @@ internal sealed class EventStream(PipeWriter first) : IDisposable
     /// <summary>An event that is no JSON.</summary>
     public void Mark(ReadOnlySpan<byte> data)
     {
-        IsEmpty = false;
+        Count++;
         _output.Write("data: "u8);
         _output.Write(data);
         _output.Write("\n\n"u8);
+    }
+
+    /// <summary>Says that the stream is alive, and nothing else.</summary>
+    public void KeepAlive()
+    {
+        if (Ping is not null)
+        {
+            Ping();
+            return;
+        }
+        Count++;
+        _output.Write(": keep-alive\n\n"u8);
     }
 
     /// <summary>Hands the events so far to the reader; not completed while that is too far behind.</summary>

@@ -10,7 +10,7 @@ namespace Router.Api.Generation;
 /// </summary>
 internal interface ICompletionFormat
 {
-    /// <summary>What comes before all answers, once the first token of any is there.</summary>
+    /// <summary>What comes before all answers, once the first token of any is there or the stream must be kept alive.</summary>
     void Begin(EventStream events, Completion completion);
 
     /// <summary>What comes before an answer's text.</summary>

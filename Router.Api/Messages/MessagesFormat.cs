@@ -20,8 +20,12 @@ internal sealed class MessagesFormat(HttpContext context) : ICompletionFormat
         json.WritePropertyName(Names.Message);
         MessageJson.Write(json, completion, isOver: false);
         End(events);
-        Begin(events, "ping"u8);
-        End(events);
+        events.Ping = () =>
+        {
+            Begin(events, "ping"u8);
+            End(events);
+        };
+        events.Ping();
     }
 
     public void Open(EventStream events, Completion completion, CompletionChoice choice)

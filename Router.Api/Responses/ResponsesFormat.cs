@@ -25,7 +25,9 @@ internal sealed partial class ResponsesFormat(
         _events = new(events, completion);
         Start(completion, _events);
         _events.Write("response.created", json => Write(json, completion, isOver: false));
-        _events.Write("response.in_progress", json => Write(json, completion, isOver: false));
+        // Codex counts only events as signs of life, not comments.
+        events.Ping = () => _events.Write("response.in_progress", json => Write(json, completion, isOver: false));
+        events.Ping();
     }
 
     public void Open(EventStream events, Completion completion, CompletionChoice choice)

@@ -3,6 +3,7 @@ using System.Numerics;
 using System.Numerics.Tensors;
 using Mesh.Inference.Decoding;
 using Mesh.Inference.Gguf;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.Threads;
 
@@ -59,6 +60,9 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
             Create(tokens.Length);
         _context!.Clear();
         var vector = IsPooledByLibrary ? Whole(tokens) : InPieces(tokens, isLastState ? Pooling.Last : facts.Pooling);
+        // No budget has room for a second long cache that stays.
+        if (_room > ContextPlan.Usual)
+            Free();
         var norm = TensorPrimitives.Norm<float>(vector);
         if (!float.IsFinite(norm))
             throw new InvalidOperationException("The model computed an embedding that is no number.");

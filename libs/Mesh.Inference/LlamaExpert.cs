@@ -55,6 +55,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
                 ChatTemplate = spec.ChatTemplate,
                 VocabularySize = vocabulary,
                 ContextLength = plan.ContextLength,
+                ContextLimit = plan.Context.Limit,
                 Parameters = model.Weights.Parameters,
                 MemoryBytes = plan.MemoryBytes + (model.Draft?.Plan.MemoryBytes ?? 0),
                 TokensPerSecond = speed.Generated,

@@ -86,9 +86,12 @@ public sealed record ModelCard
     /// <summary>Tokens one session may hold.</summary>
     public required int ContextLength { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ContextLimit ContextLimit { get; init; }
+
     public required long Parameters { get; init; }
 
-    /// <summary>Bytes of weights and K/V cache.</summary>
+    /// <summary>Bytes that are reserved for weights and KV cache. A long conversation takes more, out of the memory that no expert has reserved.</summary>
     public required long MemoryBytes { get; init; }
 
     /// <summary>Single-session decode speed in tokens per second, guessed from one decode at load. <see cref="ExpertStatus.Speed"/> has what is measured since.</summary>

@@ -78,7 +78,7 @@ public static class StepLimits
     public const int Entries = 256;
 
     /// <summary>Most tokens in one request: a whole prompt.</summary>
-    public const int Tokens = 131_072;
+    public const int Tokens = 262_144;
 
     /// <summary>Largest vocabulary.</summary>
     public const int Vocabulary = 1 << 20;

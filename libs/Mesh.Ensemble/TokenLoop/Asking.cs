@@ -6,6 +6,9 @@ namespace Mesh.Ensemble.TokenLoop;
 internal sealed class Asking(
     SessionRouting routing, Roster roster, Round round, SessionText text, Evidence evidence, Drafting drafting, TokenChoice choice, int maxTokens)
 {
+    /// <summary>A step gets the timeout once for so many tokens. The pace of short prompts says little of a long one: each token costs more than the one before.</summary>
+    private const int TokensPerTimeout = 1024;
+
     private uint _turn;
 
     /// <summary>One expert alone has all the weight whatever its scores are, and each score costs it a row of logits.</summary>
@@ -40,7 +43,8 @@ internal sealed class Asking(
         var patience = Math.Max(routing.Options.MinimumDeadline.Ticks, (long)(expected * routing.Options.DeadlineFactor));
         if (extends)
             round.Extend(now + patience);
-        roster.Ask(lane, round.Number, now, extends ? now + patience : round.Deadline, now + Math.Max(routing.Options.TokenTimeout.Ticks, 2 * patience));
+        var timeout = (long)Math.Min(routing.Options.TokenTimeout.Ticks * Math.Max(1, (double)request.TokenCount / TokensPerTimeout), long.MaxValue / 4);
+        roster.Ask(lane, round.Number, now, extends ? now + patience : round.Deadline, now + Math.Max(timeout, 2 * patience));
     }
 
     /// <summary>

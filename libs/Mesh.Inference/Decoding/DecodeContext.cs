@@ -70,8 +70,16 @@ internal sealed partial class DecodeContext : IDisposable
 
     public int Cells { get; private set; }
 
-    /// <summary>Bytes for what finished sessions leave: what the cache may still grow by, half of its budget at least.</summary>
-    public long Room => Math.Max(_leastRoom, (_plan.CellsPerLane - Cells) * _plan.CellBytes + (_plan.Sequences - Sequences) * _plan.StateBytes);
+    /// <summary>
+    /// Bytes for what finished sessions leave: what is reserved and not in use, half of the cache's budget at least. With spare memory it is enough for two conversations
+    /// that fill the cells, because an agent asks other things between two turns.
+    /// </summary>
+    public long Room => Math.Max(
+        _leastRoom + (IsLong ? Math.Min(2 * Cells, 2 * _plan.Cells - Cells) * _plan.CellBytes : 0),
+        (_plan.ReservedCells / _plan.Lanes - Cells) * _plan.CellBytes + (_plan.Sequences - Sequences) * _plan.StateBytes);
+
+    /// <summary>The cache may outgrow what is reserved. With its copies it then has twice the bytes of its most cells.</summary>
+    private bool IsLong => _plan.Cells > _plan.ReservedCells;
 
     /// <summary>Where it tells the machine's other loops that it computes.</summary>
     public CoreTable.Place Place { get; }
@@ -136,8 +144,11 @@ internal sealed partial class DecodeContext : IDisposable
 
     /// <summary>Makes room for so many tokens in one cache for all.</summary>
     /// <returns>False: there is no more to be had.</returns>
-    public bool Grow(int cells) =>
-        !_plan.IsExact && cells > Cells && Replace(Math.Min((Math.Max(cells, Cells + Cells / 2) + CellStep - 1) / CellStep * CellStep, _plan.CellsPerLane), Sequences);
+    public bool Grow(int cells) => !_plan.IsExact && cells > Cells && Replace(CellsFor(cells), Sequences);
+
+    /// <summary>As <see cref="Room"/>, while the cache grows to so many tokens: the old one, its copy and the new one are there at once.</summary>
+    public long RoomWhileGrowing(int cells) =>
+        IsLong && !_isLargest && CellsFor(cells) > Cells ? _leastRoom + Math.Max(0, 2 * _plan.Cells - 2 * Cells - CellsFor(cells)) * _plan.CellBytes : Room;
 
     /// <summary>Makes room for more sequences.</summary>
     /// <inheritdoc cref="Grow"/>
@@ -158,6 +169,13 @@ internal sealed partial class DecodeContext : IDisposable
             Adapter.Free(_model, adapter);
         if (_holdsModel)
             _model.DangerousRelease();
+    }
+
+    private int CellsFor(int tokens)
+    {
+        var cells = (Math.Max(tokens, Cells + Cells / 2) + CellStep - 1) / CellStep * CellStep;
+        // Beyond half of the most there is no memory for a further move.
+        return IsLong && cells > _plan.Cells / 2 ? _plan.Cells : Math.Min(cells, _plan.CellsPerLane);
     }
 
     private ContextHandle ContextOf(int sequence) => _contexts[_plan.IsExact && sequence >= FirstSequences ? BitOperations.Log2((uint)sequence) - 1 : 0];

@@ -1,12 +1,13 @@
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Loading;
 
 namespace Mesh.Inference.Decoding;
 
 /// <summary>One K/V sequence: the tokens it holds and the logits after the last of them. Owned by a session, or a finished one's, kept for its prefix.</summary>
 internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
 {
-    private readonly int[] _tokens = new int[capacity];
-    private readonly float[] _scores = new float[capacity];
+    private int[] _tokens = new int[Math.Min(capacity, ContextPlan.Usual)];
+    private float[] _scores = new float[Math.Min(capacity, ContextPlan.Usual)];
     private float[]? _row;
     private SparseDistribution[]? _ahead;
     private int _aheadFrom, _aheadCount;
@@ -43,12 +44,13 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
     public ReadOnlySpan<float> Row => _row;
 
     /// <summary>No token fits any more.</summary>
-    public bool IsFull => Length == _tokens.Length;
+    public bool IsFull => Length == capacity;
 
     public int CommonPrefix(ReadOnlySpan<int> tokens) => Tokens.CommonPrefixLength(tokens);
 
     public void Append(int token, float score = float.NaN)
     {
+        Reserve(Length + 1);
         (_tokens[Length], _scores[Length]) = (token, score);
         Length++;
     }
@@ -64,6 +66,7 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
     /// <param name="scores">One for each token, or none.</param>
     public void Fill(ReadOnlySpan<int> tokens, ReadOnlySpan<float> scores = default)
     {
+        Reserve(tokens.Length);
         tokens.CopyTo(_tokens);
         _scores.AsSpan(0, tokens.Length).Fill(float.NaN);
         scores.CopyTo(_scores);
@@ -84,5 +87,14 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
         _row ??= new float[vocabulary];
         row.CopyTo(_row);
         (RowPosition, RowLogSumExp) = (position, logSumExp);
+    }
+
+    /// <summary>An expert has many sequences, and few of them ever get long.</summary>
+    private void Reserve(int tokens)
+    {
+        if (tokens <= _tokens.Length)
+            return;
+        Array.Resize(ref _tokens, Math.Min(capacity, 2 * tokens));
+        Array.Resize(ref _scores, _tokens.Length);
     }
 }

@@ -90,7 +90,10 @@ internal sealed class SequenceTable : IDisposable
     {
         foreach (var sequence in _sequences)
             tokens += sequence.Length;
-        if (tokens > _context.Cells && _context.Grow(tokens))
+        if (tokens <= _context.Cells)
+            return;
+        _kept?.Limit(_context.RoomWhileGrowing(tokens));
+        if (_context.Grow(tokens))
             _kept?.Limit(_context.Room);
     }
 

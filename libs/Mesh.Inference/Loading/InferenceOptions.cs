@@ -18,8 +18,14 @@ public sealed record InferenceOptions
     /// <summary>Experts in the catalogue. No setting: the host gives it.</summary>
     public int Neighbours { get; init; } = 1;
 
-    /// <summary>Most tokens that one session may hold, whatever the model was trained for.</summary>
-    public int MaxContext { get; init; } = 8192;
+    /// <summary>
+    /// Most tokens of one session, 8 or more. Their memory is reserved where it fits. Null: the model's own context, up to 262,144 tokens, as far as the expert's share of
+    /// the spare memory allows; 8,192 at most for encoders, rerankers and deterministic experts.
+    /// </summary>
+    public int? MaxContext { get; init; }
+
+    /// <summary>This expert's share of the memory that no weights take; null: all of it. No setting: the host gives it.</summary>
+    public long? SpareBytes { get; init; }
 
     /// <summary>Sessions an expert keeps in its cache at once, active or finished, 1 to 255; fewer where recurrent states take too much memory.</summary>
     public int MaxSequences { get; init; } = 64;
@@ -65,7 +71,7 @@ public sealed record InferenceOptions
         var faults = new List<string>();
         Check(Threads is null or >= 1, $"Threads is {Threads}; give 1 or more");
         Check(ExpertsOnMachine is null or >= 1, $"ExpertsOnMachine is {ExpertsOnMachine}; give 1 or more");
-        Check(MaxContext >= 8, $"MaxContext is {MaxContext}; give 8 or more");
+        Check(MaxContext is null or >= 8, $"MaxContext is {MaxContext}; give 8 or more");
         Check(MaxSequences is >= 1 and <= 255, $"MaxSequences is {MaxSequences}; give 1 to 255");
         Check(CacheBytes >= 0, $"CacheBytes is {CacheBytes}; give 0 or more");
         Check(MemoryBudget >= 0, $"MemoryBudget is {MemoryBudget}; give 0 or more");

@@ -85,6 +85,9 @@ public sealed class LlamaModel : IDisposable
     internal static LlamaModel Load(ExpertSpec spec, InferenceOptions options, ILogger logger, IProgress<float>? progress, CancellationToken cancellationToken)
     {
         var plan = ModelPlan.Make(spec, options);
+        // The cache lies where the layers do.
+        if (spec.GpuLayers != 0 && plan.Context.Length > plan.Context.Reserved && GpuDevices.UsableBytes() is { } gpu)
+            plan = ModelPlan.Make(spec, options with { SpareBytes = Math.Min(options.SpareBytes ?? long.MaxValue, gpu / options.Neighbours - plan.File.Length) });
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
@@ -108,7 +111,7 @@ public sealed class LlamaModel : IDisposable
     {
         if (Spec.DraftModelPath is not { } path)
             return null;
-        var spec = Spec with { ModelPath = path, DraftModelPath = null, Adapters = [], ChatTemplate = null, ContextLength = Plan.ContextLength };
+        var spec = Spec with { ModelPath = path, DraftModelPath = null, Adapters = [], ChatTemplate = null, ContextLength = Plan.Context.Reserved };
         var options = Options with { Threads = Plan.Lanes > 1 ? 1 : Options.Threads, Neighbours = int.MaxValue };
         var plan = ModelPlan.Make(spec, options);
         var fault = Tokenizer.TokenizerFingerprint.OfOrdinaryTokens(plan.File) != OrdinaryTokens ? "it has other tokens; name a model of the same family"

@@ -6,6 +6,12 @@ namespace Mesh.Inference.Native;
 /// <summary>The GPUs that llama.cpp finds. Where there is none it computes on the CPU, whatever a model asks for, and does not say so.</summary>
 internal static unsafe partial class GpuDevices
 {
+    /// <summary>ggml_backend_dev_type.</summary>
+    private const int Discrete = 1, Integrated = 2;
+
+    /// <summary>For the driver, the screen and the buffers of a batch.</summary>
+    private const long Margin = 1L << 30;
+
     private static readonly string[] Kinds = ["ggml-cuda", "ggml-vulkan", "ggml-metal"];
 
     /// <summary>
@@ -18,6 +24,23 @@ internal static unsafe partial class GpuDevices
 
     /// <summary>Why no layer can go to a GPU, and what to do; null where there is one.</summary>
     public static string? Lack => llama_supports_gpu_offload() != 0 ? null : Explain(LibraryIn(LlamaLibrary.Folder!), Fault);
+
+    /// <summary>Memory of all GPUs that weights and caches may take; null where there is no GPU.</summary>
+    public static long? UsableBytes()
+    {
+        LlamaLibrary.EnsureLoaded();
+        long? bytes = null;
+        for (nuint i = 0; i < ggml_backend_dev_count(); i++)
+        {
+            var device = ggml_backend_dev_get(i);
+            if (ggml_backend_dev_type(device) is not (Discrete or Integrated))
+                continue;
+            nuint free, total;
+            ggml_backend_dev_memory(device, &free, &total);
+            bytes = (bytes ?? 0) + Math.Max(0, (long)total - Margin);
+        }
+        return bytes;
+    }
 
     /// <param name="library">The part of llama.cpp that computes on GPUs; null: this build has none.</param>
     internal static string Explain(string? library, string? fault) => library is null
@@ -45,4 +68,8 @@ internal static unsafe partial class GpuDevices
     public static partial void LogLack(ILogger logger, string model, string reason);
 
     [LibraryImport(LlamaLibrary.Name)] private static partial byte llama_supports_gpu_offload();
+    [LibraryImport(LlamaLibrary.Ggml)] private static partial nuint ggml_backend_dev_count();
+    [LibraryImport(LlamaLibrary.Ggml)] private static partial nint ggml_backend_dev_get(nuint index);
+    [LibraryImport(LlamaLibrary.GgmlBase)] private static partial int ggml_backend_dev_type(nint device);
+    [LibraryImport(LlamaLibrary.GgmlBase)] private static partial void ggml_backend_dev_memory(nint device, nuint* free, nuint* total);
 }

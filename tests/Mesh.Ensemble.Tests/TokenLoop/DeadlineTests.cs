@@ -46,6 +46,15 @@ public sealed class DeadlineTests : DelayedExperts
     }
 
     [Fact]
+    public void A_long_prompt_may_take_far_longer_than_short_ones_promised()
+    {
+        _prompt = new int[20_000];
+        Add("a", step => step < 3 ? TimeSpan.FromMinutes(40) : null);
+        Run(new(), tokens: 1);
+        Assert.Null(Assert.Single(DropsOf("a")));
+    }
+
+    [Fact]
     public void With_over_selection_the_first_K_answers_count()
     {
         Add("a", Always(20));

@@ -15,10 +15,11 @@ public abstract class DelayedExperts
     private protected readonly VirtualTime _time = new(1);
     private protected readonly SimulatedPool _pool = new();
     private protected readonly List<(TokenEvent Event, TimeSpan At)> _events = [];
+    private protected int[] _prompt = [1, 2, 3];
 
     private protected DelayedExpert Add(string name, Func<int, TimeSpan?> delay)
     {
-        var expert = new DelayedExpert(new(ExpertId.Parse(name), new(30, name[0])), _time, delay);
+        var expert = new DelayedExpert(new(ExpertId.Parse(name), new(30, name[0]), contextLength: Math.Max(4096, 2 * _prompt.Length)), _time, delay);
         _pool.Peers = _pool.Peers.Add(new(expert.Inner.Card, expert));
         return expert;
     }
@@ -31,7 +32,7 @@ public abstract class DelayedExperts
         var start = _time.GetTimestamp();
         await foreach (var e in loop.RunAsync(new()
         {
-            Prompt = new[] { 1, 2, 3 }, EndTokens = new HashSet<int>(), MaxTokens = tokens, Trace = true, Sampling = new() { Seed = 1 }, Routing = routing,
+            Prompt = _prompt, EndTokens = new HashSet<int>(), MaxTokens = tokens, Trace = true, Sampling = new() { Seed = 1 }, Routing = routing,
         }))
         {
             _events.Add((e, _time.GetElapsedTime(start)));

@@ -89,7 +89,7 @@ public sealed class EmbeddingTests
     public async Task A_long_context_does_not_make_a_large_batch()
     {
         await using var expert = await Session.LoadAsync(TestModels.Family("qwen3"));
-        Assert.Equal(8192, expert.Card.ContextLength);
+        Assert.Equal(40_960, expert.Card.ContextLength);
         await expert.EmbedAsync(Text);
         Assert.InRange(expert.EmbeddingBatch, 1, 512);
         Assert.Equal(32, (await expert.EmbedAsync(new int[2000])).Length);
