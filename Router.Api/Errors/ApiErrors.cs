@@ -1,3 +1,4 @@
+using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Templates;
@@ -39,9 +40,11 @@ internal static class ApiErrors
     public static ApiException ModelNotFound(string model) =>
         new(StatusCodes.Status404NotFound, $"The model '{model}' does not exist. GET /v1/models lists those that do.", InvalidRequest, "model", "model_not_found");
 
-    public static ApiException ContextLength(string parameter, int tokens, int limit) =>
-        Invalid(parameter, $"This model's maximum context length is {limit} tokens. However, your prompt has {tokens} tokens. Please reduce its length.",
-            "context_length_exceeded");
+    public static ApiException ContextLength(string parameter, int tokens, int limit, ContextLimit cause = ContextLimit.Model)
+    {
+        var overflow = new Overflow(tokens, limit, cause);
+        return new(StatusCodes.Status400BadRequest, overflow.ForOpenAI(parameter), InvalidRequest, parameter, "context_length_exceeded") { Overflow = overflow };
+    }
 
     public static ApiException NoExperts(string message, MissingModel? lacks = null) =>
         new(StatusCodes.Status503ServiceUnavailable, message, ServerError, code: NoneReady) { RetryAfter = TimeSpan.FromSeconds(5), Lacks = lacks };
@@ -71,11 +74,11 @@ internal static class ApiErrors
         new(StatusCodes.Status404NotFound, message, InvalidRequest, parameter, code);
 
     /// <summary>What a failure of the token loop is to a client; null when it is a defect or the client's own leaving.</summary>
-    public static ApiException? FromGeneration(Exception exception, string promptParameter) => exception switch
+    public static ApiException? FromGeneration(Exception exception, string promptParameter, ContextLimit cause = ContextLimit.Model) => exception switch
     {
         ApiException api => api,
         NoExpertException none => NoExperts(none.Message),
-        ContextLengthException length => ContextLength(promptParameter, length.PromptTokens, length.Limit),
+        ContextLengthException length => ContextLength(promptParameter, length.PromptTokens, length.Limit, cause),
         ConversationRefusedException refused => Invalid("messages", $"The model's chat template refuses this conversation: {refused.Message}", "conversation_refused"),
         TemplateException fault => Invalid("messages", fault.Message, "chat_template_failed"),
         ConstraintException => new(StatusCodes.Status500InternalServerError, "The requested form of the answer could not be kept.", ServerError, code: "constraint_failed"),

@@ -20,6 +20,9 @@ public sealed class ApiException(int status, string message, string type, string
     /// <summary>Set where the request lacks nothing but a model that is ready.</summary>
     public MissingModel? Lacks { get; init; }
 
+    /// <summary>Set where the prompt is too long.</summary>
+    public Overflow? Overflow { get; init; }
+
     /// <summary>When it is worth trying again; sent as <c>Retry-After</c> in whole seconds.</summary>
     public TimeSpan? RetryAfter { get; init; }
 }

@@ -66,6 +66,8 @@ internal sealed partial class CompletionRunner(
         {
             var error = Describe(e, completion, slot);
             failed = true;
+            if (error?.Overflow is not null && completion.Settings.StreamsOverflow)
+                Begin();
             if (events.IsEmpty)
             {
                 if (error is null)
@@ -257,7 +259,7 @@ internal sealed partial class CompletionRunner(
     {
         OperationCanceledException when slot.Halted.IsCancellationRequested => ApiErrors.Halted(),
         OperationCanceledException when shutdown.Over.IsCancellationRequested => ApiErrors.Stopping(),
-        _ => ApiErrors.FromGeneration(e, completion.PromptParameter),
+        _ => ApiErrors.FromGeneration(e, completion.PromptParameter, completion.Session.Peers.MinBy(p => p.Card.ContextLength)?.Card.ContextLimit ?? default),
     };
 
     [LoggerMessage(LogLevel.Error, "Completion {Id} failed in mid-stream")]

@@ -22,6 +22,10 @@ internal sealed record CompletionSettings
 
     public bool Stream { get; init; }
     public bool IncludeUsage { get; init; }
+
+    /// <summary>A stream tells of a prompt that is too long in its events, not by its status.</summary>
+    public bool StreamsOverflow { get; init; }
+
     public int Choices { get; init; } = 1;
 
     /// <summary>Answers generated for each prompt, of which <see cref="Choices"/> are sent.</summary>

@@ -14,8 +14,13 @@ internal sealed class LlamaErrors : IErrorFormat
         json.WriteStartObject();
         json.WriteStartObject(Names.Error);
         json.WriteNumber(Names.Code, error.Status);
-        json.WriteString(Names.Message, error.Message);
-        json.WriteString(Names.Type, error.Type);
+        json.WriteString(Names.Message, error.Overflow?.ForLlamaServer() ?? error.Message);
+        json.WriteString(Names.Type, error.Overflow is null ? error.Type : "exceed_context_size_error");
+        if (error.Overflow is { } overflow)
+        {
+            json.WriteNumber("n_prompt_tokens"u8, overflow.Tokens);
+            json.WriteNumber("n_ctx"u8, overflow.Limit);
+        }
         json.WriteEndObject();
         json.WriteEndObject();
     }

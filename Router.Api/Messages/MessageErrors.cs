@@ -20,7 +20,7 @@ internal sealed class MessageErrors : IErrorFormat
     {
         json.WriteStartObject(Names.Error);
         json.WriteString(Names.Type, TypeOf(error.Status));
-        json.WriteString(Names.Message, error.Message);
+        json.WriteString(Names.Message, error.Overflow?.ForAnthropic() ?? error.Message);
         if (error.Code is ApiErrors.MeshHalted or ApiErrors.QuarantinedValue)
             json.WriteString(Names.Code, error.Code);   // Anthropic's types have no word for them
         json.WriteEndObject();

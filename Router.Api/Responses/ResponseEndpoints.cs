@@ -34,7 +34,8 @@ internal static class ResponseEndpoints
             throw ApiErrors.Invalid("input", "Invalid 'input': it says nothing.", "empty_input");
         var tokenizer = tokenizers.For(request.Settings.Only);
         var prompt = Write(tokenizer);
-        var settings = ChatPrompt.ReadThoughts(request.Settings, tokenizer, prompt);
+        // Codex knows a prompt that is too long only by the event response.failed.
+        var settings = ChatPrompt.ReadThoughts(request.Settings, tokenizer, prompt) with { StreamsOverflow = true };
         var completion = await factory.CreateAsync(context, ItemIds.Prefix, settings, tokenizer, [prompt], "input", int.MaxValue, Write, turns);
         await runner.RunAsync(context, completion, RequestPart.Of(request.Instructions, items), new ResponsesFormat(request, input, past.Responses, owner, store, time, log));
 

@@ -187,11 +187,11 @@ public sealed class ResponseTests
         Assert.Contains("'web_search'", error.GetProperty("message").GetString());
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task A_prompt_beyond_the_context_is_a_400_before_any_event(bool stream)
+    [Fact]
+    public async Task A_prompt_beyond_the_context_is_a_400_where_nothing_is_streamed()
     {
         await using var router = await RouterHost.StartAsync(loop: new() { Before = (_, _) => throw new ContextLengthException(600, 512) });
-        var error = await RouterHost.ErrorAsync(await router.PostAsync(Path, $$"""{"model":"mesh","input":"x","stream":{{(stream ? "true" : "false")}}}"""), 400);
+        var error = await RouterHost.ErrorAsync(await router.PostAsync(Path, """{"model":"mesh","input":"x"}"""), 400);
         Assert.Equal("context_length_exceeded", error.GetProperty("code").GetString());
         Assert.Equal("input", error.GetProperty("param").GetString());
     }

@@ -1,0 +1,29 @@
+using Mesh.Contracts.Experts;
+
+namespace Router.Api.Errors;
+
+/// <summary>A prompt that does not fit the context. Agents shorten their conversation only when they read their own API's words for that.</summary>
+public sealed record Overflow(int Tokens, int Limit, ContextLimit Cause)
+{
+    /// <param name="parameter">The field that holds the prompt.</param>
+    public string ForOpenAI(string parameter) => $"This model's maximum context length is {Limit} tokens. " + parameter switch
+    {
+        "messages" => $"However, your messages resulted in {Tokens} tokens. Please reduce the length of the messages.",
+        "input" => $"Your input exceeds the context window of this model: it has {Tokens} tokens. Please reduce its length.",
+        _ => $"However, your prompt has {Tokens} tokens. Please reduce its length.",
+    } + Advice(" ");
+
+    public string ForAnthropic() => $"prompt is too long: {Tokens} tokens > {Limit} maximum{Advice(". ")}";
+
+    public string ForLlamaServer() => $"request ({Tokens} tokens) exceeds the available context size ({Limit} tokens){Advice(". ")}";
+
+    private string Advice(string separator) => Cause switch
+    {
+        ContextLimit.Setting or ContextLimit.Default => $"{separator}The model can read more: raise Mesh__Inference__MaxContext.",
+        ContextLimit.Entry => $"{separator}The model can read more: raise the expert's contextLength.",
+        ContextLimit.Memory => $"{separator}Memory limits the context, not the model. Load fewer models, raise Mesh__Worker__MemoryBudget, "
+            + "or reserve a longer context with Mesh__Inference__MaxContext.",
+        ContextLimit.Protocol => $"{separator}That is the most that the mesh supports, whatever the model can read.",
+        _ => "",
+    };
+}
