@@ -67,6 +67,10 @@ internal sealed class Completion
     public double? MeanLogProbability => Choices.Sum(c => c.Drawn) is > 0 and var drawn ? Choices.Sum(c => c.MeanLogProbability * c.Drawn) / drawn : null;
 
     public int PromptTokens => Prompts.Sum(p => p.Length);
+
+    /// <summary>Of <see cref="PromptTokens"/>. The answers to one prompt share its work, so the least of them counts.</summary>
+    public int CachedTokens => Choices.Chunk(Settings.Candidates).Sum(answers => answers.Min(c => c.CachedTokens));
+
     public int CompletionTokens => Choices.Sum(c => c.TokenCount);
 
     /// <summary>Of <see cref="CompletionTokens"/>, those of thoughts.</summary>
@@ -92,6 +96,8 @@ internal sealed class Completion
             Hold = Settings.Stream ? Settings.Hold : 0,
             TakesBack = Settings.TakesBack,
             Answer = Id,
+            // A prompt that is scored first was computed by this very request.
+            OnCached = Settings is { Echo: true, LogProbabilities: not null } ? null : tokens => choice.CachedTokens = tokens,
             Trace = Settings.Trace,
             TopLogProbabilities = Settings.LogProbabilities ?? 0,
         };

@@ -33,6 +33,9 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
     /// <summary>Tokens of the answer, without the one that ended it.</summary>
     public int TokenCount { get; private set; }
 
+    /// <summary>Tokens of its prompt that no expert had to compute; known with the first token.</summary>
+    public int CachedTokens { get; set; }
+
     /// <summary>Of those, the tokens of its thought.</summary>
     public int ThoughtTokens => _thoughts?.TokenCount ?? 0;
 

@@ -55,6 +55,9 @@ internal static class CompletionJson
         json.WriteNumber(Names.PromptTokens, prompt);
         json.WriteNumber(Names.CompletionTokens, answer);
         json.WriteNumber(Names.TotalTokens, prompt + answer);
+        json.WriteStartObject("prompt_tokens_details"u8);
+        json.WriteNumber("cached_tokens"u8, completion.CachedTokens);
+        json.WriteEndObject();
         if (completion.Settings.Thoughts is not null)
         {
             json.WriteStartObject("completion_tokens_details"u8);

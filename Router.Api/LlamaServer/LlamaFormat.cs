@@ -82,7 +82,7 @@ internal sealed class LlamaFormat(IReadOnlyList<string> prompts, bool listProbab
         json.WriteBoolean("truncated"u8, false);
         json.WriteString("stop_type"u8, choice.Finish != FinishReason.Stop ? "limit" : choice.StoppedBy.IsEmpty ? "eos" : "word");
         json.WriteString("stopping_word"u8, choice.StoppedBy);
-        json.WriteNumber("tokens_cached"u8, completion.PromptOf(choice).Length + choice.TokenCount);
+        json.WriteNumber("tokens_cached"u8, choice.CachedTokens);
         WriteTimings(json, completion, choice);
         AnswerLabelJson.Write(json, completion);
         json.WriteEndObject();
@@ -134,8 +134,9 @@ internal sealed class LlamaFormat(IReadOnlyList<string> prompts, bool listProbab
     {
         var first = completion.FirstTokenAt == 0 ? time.GetTimestamp() : completion.FirstTokenAt;
         json.WriteStartObject("timings"u8);
-        json.WriteNumber("cache_n"u8, 0);
-        Write("prompt", completion.PromptOf(choice).Length, completion.PromptOf(choice).Length, time.GetElapsedTime(_begun, first));
+        json.WriteNumber("cache_n"u8, choice.CachedTokens);
+        var computed = completion.PromptOf(choice).Length - choice.CachedTokens;
+        Write("prompt", computed, computed, time.GetElapsedTime(_begun, first));
         Write("predicted", choice.TokenCount, choice.TokenCount - 1, time.GetElapsedTime(first));
         json.WriteEndObject();
 

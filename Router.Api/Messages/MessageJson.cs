@@ -42,9 +42,9 @@ internal static class MessageJson
     public static void WriteUsage(Utf8JsonWriter json, Completion completion)
     {
         json.WriteStartObject(Names.Usage);
-        json.WriteNumber("input_tokens"u8, completion.PromptTokens);
+        json.WriteNumber("input_tokens"u8, completion.PromptTokens - completion.CachedTokens);
         json.WriteNumber("cache_creation_input_tokens"u8, 0);
-        json.WriteNumber("cache_read_input_tokens"u8, 0);
+        json.WriteNumber("cache_read_input_tokens"u8, completion.CachedTokens);
         json.WriteNumber("output_tokens"u8, completion.CompletionTokens);
         json.WriteEndObject();
     }

@@ -86,7 +86,9 @@ internal static class ResponseJson
         }
         json.WriteStartObject(Names.Usage);
         json.WriteNumber("input_tokens"u8, completion.PromptTokens);
-        WriteRaw(json, "input_tokens_details", """{"cached_tokens":0}"""u8);
+        json.WriteStartObject("input_tokens_details"u8);
+        json.WriteNumber("cached_tokens"u8, completion.CachedTokens);
+        json.WriteEndObject();
         json.WriteNumber("output_tokens"u8, completion.CompletionTokens);
         json.WriteStartObject("output_tokens_details"u8);
         json.WriteNumber(Names.ReasoningTokens, completion.ThoughtTokens);

@@ -7,6 +7,7 @@ namespace Mesh.Contracts.Steps;
 /// Request: session (u64), turn, position, tokens, drafts, scores, continuation (varints), if a continuation is wanted its temperature (f32) and, above 0, key (u64), token ids (varints).
 /// Reply: session (u64), turn (varint), status (byte), need-from, microseconds (varints), scores (varint count, f32 each), distributions (varint count,
 /// <see cref="SparseCodec"/> each), continuation (varint count, varints).
+/// With the status Ok, need-from holds the cached tokens: older workers send 0 there, and older routers do not look at it.
 /// </summary>
 public static class StepCodec
 {
@@ -66,7 +67,7 @@ public static class StepCodec
         writer.UInt64(reply.Session.Value);
         writer.Varint(reply.Turn);
         writer.Byte((byte)reply.Status);
-        writer.Varint((uint)reply.NeedFrom);
+        writer.Varint((uint)(reply.Status == StepStatus.Ok ? reply.Cached : reply.NeedFrom));
         writer.Varint(reply.ComputeMicroseconds);
         writer.Varint((uint)reply.ScoreCount);
         foreach (var score in reply.Scores)
@@ -91,7 +92,8 @@ public static class StepCodec
         if (status > (byte)StepStatus.Failed)
             reader.Fail($"{status} is no status.");
         into.Status = (StepStatus)status;
-        into.NeedFrom = reader.Varint(StepLimits.Tokens, "need-from");
+        var position = reader.Varint(StepLimits.Tokens, "need-from");
+        (into.Cached, into.NeedFrom) = into.Status == StepStatus.Ok ? (position, 0) : (0, position);
         into.ComputeMicroseconds = reader.Varint("microseconds");
         var scores = reader.Varint(StepLimits.Tokens, "the number of scores");
         for (var i = 0; i < scores && reader.Error is null; i++)

@@ -32,6 +32,9 @@ public sealed class StepReply
     /// <summary>First position the expert lacks, with <see cref="StepStatus.NeedFrom"/>.</summary>
     public int NeedFrom;
 
+    /// <summary>With <see cref="StepStatus.Ok"/>, of a step from position 0: tokens that the expert had from earlier sessions and did not compute.</summary>
+    public int Cached;
+
     /// <summary>Microseconds the expert spent on this step, waiting for its turn in the batch included.</summary>
     public uint ComputeMicroseconds;
 
@@ -59,7 +62,7 @@ public sealed class StepReply
     public void Reset(SessionId session, uint turn, StepStatus status = StepStatus.Ok)
     {
         (Session, Turn, Status) = (session, turn, status);
-        NeedFrom = WireBytes = ScoreCount = DistributionCount = ContinuationCount = 0;
+        NeedFrom = Cached = WireBytes = ScoreCount = DistributionCount = ContinuationCount = 0;
         ComputeMicroseconds = 0;
     }
 

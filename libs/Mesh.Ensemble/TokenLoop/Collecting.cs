@@ -68,6 +68,8 @@ internal sealed partial class Collecting(
         if (reply.Status == StepStatus.Ok)
         {
             var (tokens, drafts) = asking.WorkOf(request);
+            // Cached tokens would make the expert look far faster than it is.
+            tokens -= Math.Clamp(reply.Cached, 0, tokens - drafts - 1);
             lane.Pace.Record(tokens, reply.ContinuationCount, elapsed, TimeSpan.FromMicroseconds(reply.ComputeMicroseconds), drafts, lane.Peer.Load.Outstanding == 0);
             lane.Answer(round.Number);
             // The prompt's scores wait for the end of the first round, when its mixture is known.

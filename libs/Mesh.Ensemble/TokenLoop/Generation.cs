@@ -228,6 +228,8 @@ internal sealed class Generation : IDisposable
     /// <summary>Mixes the answers, draws, and tells those who watch.</summary>
     private void Choose()
     {
+        if (_round.Number == 1)
+            _request.OnCached?.Invoke(Cached());
         Events.Clear();
         var now = Now;
         var elapsed = TimeSpan.FromTicks(now - _round.BegunAt);
@@ -244,6 +246,16 @@ internal sealed class Generation : IDisposable
             lane.EndRound(now);
             _request.Observer?.OnVote(lane.Peer.Id, lane.Weight, lane.HasAnswered ? lane.Step.Elapsed : null, Events.Count);
         }
+    }
+
+    /// <summary>The last token is always computed, whatever an expert says.</summary>
+    private int Cached()
+    {
+        var least = _text.Count - 1;
+        foreach (var lane in _roster.Lanes)
+            if (lane.HasAnswered)
+                least = Math.Min(least, lane.Reply.Cached);
+        return least;
     }
 
     /// <summary>A large model takes longer to load on another worker than the grace lasts.</summary>

@@ -70,6 +70,9 @@ public sealed record GenerationRequest
 
     public IGenerationObserver? Observer { get; init; }
 
+    /// <summary>Is told before the first token how many of the prompt's tokens every expert that answered had cached.</summary>
+    public Action<int>? OnCached { get; init; }
+
     /// <summary>Null: nothing but the experts holds it up.</summary>
     public IGenerationPace? Pace { get; init; }
 

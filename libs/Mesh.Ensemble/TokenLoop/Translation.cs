@@ -42,6 +42,7 @@ internal sealed class Translation
         await channel.StepAsync(_request, reply, cancellationToken).ConfigureAwait(false);
         if (!hasSlid && reply.Status == StepStatus.NeedFrom)
             reply.NeedFrom = reply.NeedFrom >= SharedFrom + Excess ? reply.NeedFrom - Excess : Math.Min(reply.NeedFrom, _prefix);
+        reply.Cached = Math.Max(0, reply.Cached - Math.Max(0, Excess));
         foreach (var end in _own.Ends)
             Rename(reply, end);
     }

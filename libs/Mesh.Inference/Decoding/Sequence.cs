@@ -22,6 +22,9 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
 
     public int Length { get; private set; }
 
+    /// <summary>Tokens of its session's prompt that others had computed. What an interrupted first step computed is not among them.</summary>
+    public int Inherited { get; set; }
+
     /// <summary>Grows with every use; the least is evicted first.</summary>
     public long LastUse { get; set; }
 

@@ -31,6 +31,7 @@ internal sealed class StepAdmission(SequenceTable sequences, AnchorTable? anchor
             sequence = sequences.Allocate(request);
             if (sequence is null)
                 return StepStatus.Busy;
+            sequence.Inherited = sequence.Length;
             anchors?.Learn(work, request.Tokens);
         }
         if (sequence is null || sequence.Length < request.Position)
@@ -44,6 +45,8 @@ internal sealed class StepAdmission(SequenceTable sequences, AnchorTable? anchor
                 return NeedFrom(reply, 0);
             (work.Next, work.NextScore) = (0, float.NaN);
         }
+        if (request.Position == 0)
+            reply.Cached = sequence.Inherited = Math.Min(sequence.Inherited, work.Next);
         work.Sequence = sequence;
         sequence.IsBusy = true;
         return StepStatus.Ok;

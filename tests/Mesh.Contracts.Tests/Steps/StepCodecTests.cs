@@ -6,6 +6,19 @@ namespace Mesh.Contracts.Tests.Steps;
 
 public sealed class StepCodecTests
 {
+    [Fact]
+    public void Cached_tokens_travel_in_a_reply_of_the_released_form()
+    {
+        var (reply, read, wire) = (new StepReply(), new StepReply(), new ArrayBufferWriter<byte>());
+        reply.Reset(new(1), turn: 2);
+        reply.Cached = 100;
+        StepCodec.Write(reply, wire);
+        var bytes = wire.WrittenSpan;
+        Assert.Equal([1, 0, 0, 0, 0, 0, 0, 0, 2, 0, 100, 0, 0, 0, 0], bytes.ToArray());
+        Assert.True(StepCodec.TryRead(ref bytes, read, out _));
+        Assert.Equal((100, 0), (read.Cached, read.NeedFrom));
+    }
+
     private static readonly Gen<StepRequest> Requests =
         from session in Gen.ULong
         from turn in Gen.UInt
@@ -65,7 +78,7 @@ public sealed class StepCodecTests
         var read = new StepReply();
         Assert.True(StepCodec.TryRead(ref rest, read, out var error), error);
         Assert.Equal(0, rest.Length);
-        Assert.Equal((sent.Session, sent.Turn, sent.Status, sent.NeedFrom), (read.Session, read.Turn, read.Status, read.NeedFrom));
+        Assert.Equal((sent.Session, sent.Turn, sent.Status, sent.NeedFrom, sent.Cached), (read.Session, read.Turn, read.Status, read.NeedFrom, read.Cached));
         Assert.Equal(sent.Scores.ToArray(), read.Scores.ToArray());
         Assert.Equal(sent.Continuation.ToArray(), read.Continuation.ToArray());
         Assert.Equal(sent.DistributionCount, read.DistributionCount);
@@ -190,7 +203,7 @@ public sealed class StepCodecTests
     {
         var reply = new StepReply();
         reply.Reset(new(session), turn, status);
-        reply.NeedFrom = needFrom;
+        (reply.Cached, reply.NeedFrom) = status == StepStatus.Ok ? (needFrom, 0) : (0, needFrom);
         foreach (var score in scores)
             reply.AddScore(score);
         foreach (var distribution in distributions)
