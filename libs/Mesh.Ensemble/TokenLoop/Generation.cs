@@ -261,8 +261,9 @@ internal sealed class Generation : IDisposable
     /// <summary>A large model takes longer to load on another worker than the grace lasts.</summary>
     private bool WaitsForLoading(long since) => Now - since < _routing.Options.TokenTimeout.Ticks && _loop.Pool.IsLoading(_request.Only);
 
+    /// <summary>A timer takes 49 days at most, and waking early does no harm.</summary>
     private void Wake(long at) => _timer.Change(
-        at == long.MaxValue ? Timeout.InfiniteTimeSpan : TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerMillisecond, at - Now)), Timeout.InfiniteTimeSpan);
+        at == long.MaxValue ? Timeout.InfiniteTimeSpan : TimeSpan.FromTicks(Math.Clamp(at - Now, TimeSpan.TicksPerMillisecond, TimeSpan.TicksPerDay)), Timeout.InfiniteTimeSpan);
 
     private NoExpertException NoExpert() => new(_fault = _request.Only is { } only
         ? $"Expert '{only}' did not answer within {_routing.Options.NoExpertGrace.TotalSeconds:0.#} s."

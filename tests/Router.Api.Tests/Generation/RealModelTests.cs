@@ -40,6 +40,13 @@ public sealed class RealModelTests
             Assert.Equal(await TokensAsync(router, $"{Question} {Question}", seed, new { speculation = 0 }), await TokensAsync(router, $"{Question} {Question}", seed));
     }
 
+    [Fact]
+    public async Task A_deadline_beyond_what_a_timer_takes_is_no_fault()
+    {
+        await using var router = await RouterHost.StartRealAsync(["arithmetic"], new InferenceOptions(), new EnsembleOptions { MinimumDeadline = TimeSpan.FromDays(100) });
+        await router.AskAsync("/v1/completions", new { prompt = Question, max_tokens = 2, mesh = new { deadline_factor = 1e6 } });
+    }
+
     [Theory, InlineData("17 + 25 = "), InlineData("17 + 25 =")]
     public async Task An_answer_that_was_begun_is_gone_on_with(string begun)
     {
