@@ -78,7 +78,9 @@ public sealed record EnsembleOptions
     public int? SlideAnchor { get; init; }
 
     /// <remarks>For an expert that has lost the step, though it is alive. Dead ones are noticed by their channel.</remarks>
-    [Setting("Longest wait for a step (ms)", "After this long a step without an answer counts as lost. A long prompt gets this time for every 1,024 tokens.", Scope = SettingScope.Router, IsLeastExcluded = true)]
+    [Setting(
+        "Longest wait for a step (ms)", "After this long a step without an answer counts as lost. A long prompt gets this time for every 1,024 tokens.",
+        Scope = SettingScope.Router, IsLeastExcluded = true)]
     public TimeSpan TokenTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
     [Setting("Wait for an expert (ms)", "How long an answer waits for an expert to come back when none is left.", Scope = SettingScope.Router)]

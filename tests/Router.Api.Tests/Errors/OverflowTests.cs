@@ -53,7 +53,8 @@ public sealed class OverflowTests
     private static Task<HttpResponseMessage> PostAsync(RouterHost router, string path, string field, string text, bool stream) =>
         router.Client.PostAsJsonAsync(path, new Dictionary<string, object>
         {
-            ["stream"] = stream, [field == "input" ? "max_output_tokens" : "max_tokens"] = 128_000,
+            ["stream"] = stream,
+            [field == "input" ? "max_output_tokens" : "max_tokens"] = 128_000,
             [field] = field == "messages" ? new[] { new { role = "user", content = text } } : text,
         });
 }

@@ -46,7 +46,9 @@ public sealed class CachedTokensTests
     {
         var body = new Dictionary<string, object>
         {
-            ["model"] = model, ["stream"] = stream, [field == "input" ? "max_output_tokens" : "max_tokens"] = 1,
+            ["model"] = model,
+            ["stream"] = stream,
+            [field == "input" ? "max_output_tokens" : "max_tokens"] = 1,
             [field] = field == "messages" ? new[] { new { role = "user", content = text } } : text,
         };
         if (stream && path.EndsWith("completions", StringComparison.Ordinal))

@@ -26,7 +26,9 @@ public sealed class KeepAliveTests
         await using var router = await RouterHost.StartAsync(loop, builder => builder.Services.AddSingleton<TimeProvider>(time));
         var body = new Dictionary<string, object>
         {
-            ["stream"] = true, [field == "input" ? "max_output_tokens" : "max_tokens"] = 99, [field] = field == "messages" ? new[] { new { role = "user", content = "Hi" } } : "Hi",
+            ["stream"] = true,
+            [field == "input" ? "max_output_tokens" : "max_tokens"] = 99,
+            [field] = field == "messages" ? new[] { new { role = "user", content = "Hi" } } : "Hi",
         };
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = JsonContent.Create(body) };
