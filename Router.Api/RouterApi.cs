@@ -40,7 +40,7 @@ public static class RouterApi
         services.AddEnsembleOptions();
         builder.AddGovernance();
         services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>();
-        services.AddOrigins();
+        Origins.AddTo(services);
         services.AddSingleton<RateLimits>();
         services.AddRequestDecompression();
         services.AddMeshDocument();
@@ -73,6 +73,7 @@ public static class RouterApi
         // They start counting now.
         _ = (app.Services.GetRequiredService<RouterClock>(), app.Services.GetRequiredService<Shutdown>(), app.Services.GetRequiredService<RouterMeter>());
         _ = app.Services.GetRequiredService<GateSource>();    // a file that cannot be used ends the start, not the first request
+        app.UseMiddleware<ReverseProxy>();
         app.UseRequestIds();
         app.UseLeaseHeader();
         app.UseMiddleware<RequestWatch>();
@@ -82,6 +83,7 @@ public static class RouterApi
         app.UseRouting();
         app.UseRequestDecompression();
         app.UseCors();   // answers preflights, which carry no key
+        app.Use(RequestLimits.CheckAsync);
         app.UseMiddleware<Authentication>();
         app.Use(app.Services.GetRequiredService<RateLimits>().InvokeAsync);
         app.UseMiddleware<LoadingWait>();

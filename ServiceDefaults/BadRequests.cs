@@ -10,6 +10,9 @@ public static partial class BadRequests
 {
     public static string Describe(BadHttpRequestException fault)
     {
+        // The serializer wraps what its reader throws about the syntax.
+        if (fault.InnerException is JsonException { InnerException: JsonException { LineNumber: { } line, BytePositionInLine: { } column } })
+            return $"The body is not valid JSON at line {line + 1}, column {column + 1}.";
         if (fault.InnerException is JsonException json)
             return $"The body is not what is expected: {JsonFault.Of(json)}";
         if (Value().Match(fault.Message) is { Success: true } value)

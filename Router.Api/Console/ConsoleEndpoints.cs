@@ -1,34 +1,53 @@
 using System.Collections.Frozen;
 using System.Security.Cryptography;
+using System.Text;
 using Microsoft.Net.Http.Headers;
+using Router.Api.Hosting;
 
 namespace Router.Api.Console;
 
 /// <summary>The console at <c>/</c>: one page, its styles and its scripts, those of npm included, carried in the assembly. They are modules as they ship, so nothing is bundled.</summary>
 internal static class ConsoleEndpoints
 {
-    private const string Prefix = "Console/";
-    private const string Policy =
-        "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-        + "require-trusted-types-for 'script'; trusted-types dompurify";   // no text becomes markup but through DOMPurify
+    private const string Prefix = "Console/", Page = "index.html";
 
     private static readonly FrozenDictionary<string, Asset> Assets = typeof(ConsoleEndpoints).Assembly.GetManifestResourceNames()
         .Where(n => n.StartsWith(Prefix, StringComparison.Ordinal)).Select(n => KeyValuePair.Create(NameOf(n), Load(n)))
         .Append(new(SettingsModule.Name, Asset.Of(SettingsModule.Name, SettingsModule.Write()))).ToFrozenDictionary();
 
+    private static readonly string Html = Encoding.UTF8.GetString(Assets[Page].Content);
+
+    private static readonly string Policy =
+        $"default-src 'none'; script-src 'self' '{HashOfInlineScript()}'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
+        + "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types dompurify";   // no text becomes markup but through DOMPurify
+
     public static void MapConsole(this IEndpointRouteBuilder app)
     {
-        app.MapGet("/", (HttpContext context) => Send(context, "index.html")).ExcludeFromDescription();
-        app.MapGet("/console/{**file}", (HttpContext context, string file) => Send(context, file)).ExcludeFromDescription();
+        app.MapGet("/", (HttpContext context) => SendPage(context)).ExcludeFromDescription();
+        app.MapGet("/console/{**file}", (HttpContext context, string file) => SendFile(context, file)).ExcludeFromDescription();
     }
 
     /// <summary>Its name at <c>/console/</c>: what was built on Windows has the separators of there.</summary>
     internal static string NameOf(string resource) => resource[Prefix.Length..].Replace('\\', '/');
 
-    private static IResult Send(HttpContext context, string name)
+    /// <summary>Its links are relative. Where a proxy names its prefix they begin with that, and so they are right before the page has added a missing last slash.</summary>
+    private static IResult SendPage(HttpContext context)
     {
-        if (!Assets.TryGetValue(name, out var asset))
-            return Results.StatusCode(StatusCodes.Status404NotFound);
+        context.Response.Headers.Append(HeaderNames.Vary, ReverseProxy.PrefixHeader);
+        var prefix = context.Request.PathBase;
+        return Send(context, prefix.HasValue ? Asset.Of(Page, Encoding.UTF8.GetBytes(Html.Replace("=\"./", $"=\"{prefix.ToUriComponent()}/"))) : Assets[Page]);
+    }
+
+    private static IResult SendFile(HttpContext context, string name) =>
+        name == Page ? Results.Redirect("../")   // its relative links would miss from here
+        : Assets.TryGetValue(name, out var asset) ? Send(context, asset)
+        : Results.StatusCode(StatusCodes.Status404NotFound);
+
+    private static string HashOfInlineScript() =>
+        "sha256-" + Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(Html.Split("<script>")[1].Split("</script>")[0])));
+
+    private static IResult Send(HttpContext context, Asset asset)
+    {
         var headers = context.Response.Headers;
         headers.ContentSecurityPolicy = Policy;
         headers.XContentTypeOptions = "nosniff";

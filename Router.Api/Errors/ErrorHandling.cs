@@ -1,9 +1,12 @@
 using Mesh.Governance.Http;
+using Microsoft.Extensions.Options;
+using Router.Api.Hosting;
+using ServiceDefaults;
 
 namespace Router.Api.Errors;
 
 /// <summary>Turns every failure, and every answer without a body, into an error object.</summary>
-internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node, ILogger<ErrorHandling> log)
+internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node, IOptions<RouterOptions> options, ILogger<ErrorHandling> log)
 {
     public async Task InvokeAsync(HttpContext context)
     {
@@ -32,9 +35,12 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
         if (known is not null)
             return known;
         if (e is BadHttpRequestException bad)
-            return bad.StatusCode == StatusCodes.Status413PayloadTooLarge
-                ? new(bad.StatusCode, "The request body is too large.", ApiErrors.InvalidRequest, code: "body_too_large")
-                : new(bad.StatusCode, bad.Message, ApiErrors.InvalidRequest);
+            return bad.StatusCode switch
+            {
+                StatusCodes.Status408RequestTimeout => RequestLimits.BodyTooSlow(),
+                StatusCodes.Status413PayloadTooLarge => RequestLimits.BodyTooLarge(options.Value),
+                _ => new(bad.StatusCode, BadRequests.Describe(bad), ApiErrors.InvalidRequest),
+            };
         LogDefect(e, context.Request.Method, context.Request.Path);
         return ApiErrors.Internal();
     }
@@ -53,7 +59,7 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
 
     /// <summary>Anthropic's clients add the version themselves, all others expect it in their base address.</summary>
     private static string BaseOf(HttpRequest request) =>
-        $"{request.Scheme}://{request.Host}{(request.Path.Value?.Contains("/messages", StringComparison.Ordinal) == true ? "" : "/v1")}";
+        $"{ReverseProxy.AddressOf(request)}{(request.Path.Value?.Contains("/messages", StringComparison.Ordinal) == true ? "" : "/v1")}";
 
     [LoggerMessage(LogLevel.Error, "{Method} {Path} failed")]
     private partial void LogDefect(Exception e, string method, string path);

@@ -12,7 +12,6 @@ internal static class Listening
 {
     private const int DefaultPort = 8080;
     private const int ResponseBuffer = 16 << 10;
-    private const double LeastBytesPerSecond = 240;   // Kestrel's
 
     public static void AddListening(this WebApplicationBuilder builder)
     {
@@ -29,14 +28,12 @@ internal static class Listening
         public void Configure(KestrelServerOptions kestrel)
         {
             kestrel.AddServerHeader = false;
-            kestrel.Limits.MaxRequestBodySize = options.Value.MaxBodyBytes;
-            kestrel.Limits.MaxRequestHeadersTotalSize = 16 << 10;
-            kestrel.Limits.MaxRequestHeaderCount = 64;
+            RequestLimits.Apply(kestrel.Limits, options.Value);
             kestrel.Limits.RequestHeadersTimeout = TimeSpan.FromSeconds(15);
             // What the server holds back is small, so that a reader's progress shows; how long it may make none is one setting for every response. Kestrel's own
             // default would close a stream whose reader pauses for 5 s.
             kestrel.Limits.MaxResponseBufferSize = ResponseBuffer;
-            kestrel.Limits.MinResponseDataRate = new(LeastBytesPerSecond, options.Value.ReaderTimeout);
+            kestrel.Limits.MinResponseDataRate = new(RequestLimits.MinBytesPerSecond, options.Value.ReaderTimeout);
             kestrel.Limits.MaxConcurrentConnections = 4096;
             kestrel.ConfigureEndpointDefaults(RefuseOpenDoor);
         }

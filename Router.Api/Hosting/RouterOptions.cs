@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Options;
+using Router.Api.Security;
 
 namespace Router.Api.Hosting;
 
@@ -93,10 +94,10 @@ internal sealed class ValidateRouterOptions : IValidateOptions<RouterOptions>
         Check(options.RequestsPerMinute >= 0, nameof(options.RequestsPerMinute), "0 or more");
         Check(options.WrongKeysPerMinute >= 0, nameof(options.WrongKeysPerMinute), "0 or more");
         Check(options.ShutdownGrace >= TimeSpan.Zero && options.ShutdownGrace <= TimeSpan.FromMinutes(1), nameof(options.ShutdownGrace), "zero to one minute");
-        Check(options.AllowedOrigins.All(IsOrigin), nameof(options.AllowedOrigins), "origins such as https://example.org, without a path or '*'");
+        foreach (var (index, origin) in options.AllowedOrigins.Index())
+            if (OriginName.FaultOf(origin) is { } fault)
+                faults.Add($"{RouterOptions.Section}:{nameof(options.AllowedOrigins)}:{index} {fault}");
         return faults.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(faults);
-
-        static bool IsOrigin(string text) => Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" && uri.GetLeftPart(UriPartial.Authority) == text;
 
         void Check(bool good, string option, string allowed)
         {

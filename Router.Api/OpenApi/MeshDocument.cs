@@ -20,7 +20,9 @@ internal static class MeshDocument
             Version = "v1",
             Description = "Many small language models answer as one: OpenAI's API and Anthropic's messages under /v1, the mesh's own under /mesh. Errors are OpenAI's error objects, Anthropic's under /v1/messages.",
         };
-        document.Servers?.Clear();
+        // The server is relative, because a proxy changes scheme and host. It is the proxy's prefix, or else the folder above the document's.
+        var prefix = Uri.TryCreate(document.Servers?.FirstOrDefault()?.Url, UriKind.Absolute, out var asked) ? asked.AbsolutePath.TrimEnd('/') : "";
+        document.Servers = [new() { Url = prefix.Length > 0 ? prefix : ".." }];
         document.Components ??= new();
         document.AddComponent("key", new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer", Description = "An API key, where the router asks for keys." });
         document.AddComponent("header", new OpenApiSecurityScheme { Type = SecuritySchemeType.ApiKey, In = ParameterLocation.Header, Name = "x-api-key", Description = "The same in a header of its own." });

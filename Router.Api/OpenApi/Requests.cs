@@ -248,7 +248,13 @@ public sealed record RerankRequest
 {
     [JsonPropertyName("model"), Description("`mesh`, or an expert's name; `mesh` unless given.")] public string? Model { get; init; }
     [JsonPropertyName("query"), Required] public string Query { get; init; } = "";
-    [JsonPropertyName("documents"), Required, MinLength(1), MaxLength(255), Description("Strings, or objects with a `text`.")] public IReadOnlyList<JsonElement> Documents { get; init; } = [];
+    [JsonPropertyName("documents"), MinLength(1), MaxLength(255), Description("Strings, or objects with a `text`. Required unless `texts` is given.")]
+    public IReadOnlyList<JsonElement> Documents { get; init; } = [];
+    [JsonPropertyName("texts"), MinLength(1), MaxLength(255), Description("In place of `documents`. The answer is then an array of `index` and `score`, best first.")]
+    public IReadOnlyList<string>? Texts { get; init; }
+    [JsonPropertyName("return_text"), DefaultValue(false), Description("With `texts`: each result has its `text` too.")] public bool? ReturnText { get; init; }
+    [JsonPropertyName("raw_scores"), DefaultValue(false), Description("With `texts`: the cosine or the reranker's own output, not scaled to 0 to 1.")]
+    public bool? RawScores { get; init; }
     [JsonPropertyName("top_n"), Description("How many of the best to give; all unless given.")] public int? TopN { get; init; }
     [JsonPropertyName("return_documents"), DefaultValue(true)] public bool? ReturnDocuments { get; init; }
 }

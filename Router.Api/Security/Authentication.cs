@@ -7,7 +7,7 @@ using ServiceDefaults;
 namespace Router.Api.Security;
 
 /// <summary>Asks for a key on everything but health, where keys are in use: as <c>Authorization: Bearer</c>, or in a header of its own as Anthropic's and Azure's clients send it.</summary>
-internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKeys wrong, IOptions<RouterOptions> options, IConfiguration configuration)
+internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKeys wrong, Origins origins, IOptions<RouterOptions> options, IConfiguration configuration)
 {
     public const string ForeignHost = "foreign_host", ForeignOrigin = "foreign_origin", WrongKey = "invalid_api_key";
     private const string Scheme = "Bearer ";
@@ -21,8 +21,8 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
         if (_localNamesOnly && !ForeignPages.IsLocalName(context.Request.Host))
             throw new ApiException(StatusCodes.Status403Forbidden, "Without API keys this router answers to localhost, 127.0.0.1 and [::1] alone. Set 'AllowedHosts' to allow other names.", ApiErrors.InvalidRequest, code: ForeignHost);
         // Without keys a browser would let any page it shows act here.
-        if (!keys.Required && ForeignPages.AreBehind(context.Request, options.Value.AllowedOrigins))
-            throw new ApiException(StatusCodes.Status403Forbidden, "Pages of another origin may not use this router.", ApiErrors.InvalidRequest, code: ForeignOrigin);
+        if (!keys.Required)
+            origins.Check(context.Request);
         if (IsOfSidecar(context.Request.Path))
             return _sidecar.IsShownBy(context.Request)
                 ? next(context)
@@ -35,7 +35,9 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
             // Keys are 256 random bits, which nobody guesses: the right one never waits for others who share its address.
             var address = context.Connection.RemoteIpAddress;
             if (wrong.WaitOf(address) is { } wait)
-                throw ApiErrors.Busy("Too many wrong API keys came from this address. Please try again later.", wait);
+                throw ApiErrors.Busy(
+                    $"Too many wrong API keys came from this address. The limit is {options.Value.WrongKeysPerMinute} a minute (Mesh__Router__WrongKeysPerMinute). "
+                    + "Please try again later.", wait);
             wrong.OnWrong(address);
             throw ApiErrors.Unauthorized("Incorrect API key provided.", WrongKey);
         }

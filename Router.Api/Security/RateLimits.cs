@@ -47,12 +47,15 @@ internal sealed class RateLimits : IDisposable
             await next(context);
         else
             await ErrorBody.SendAsync(context, ApiErrors.Busy(
-                $"Rate limit reached: {PerMinute(context)} requests per minute. Please try again later.",
+                $"Rate limit reached: {PerMinute(context)} requests per minute ({(Voted(context) is null ? "Mesh__Router__RequestsPerMinute" : "set by a vote")}). "
+                + "Please try again later.",
                 lease.TryGetMetadata(MetadataName.RetryAfter, out var wait) ? wait : Window / 12));
     }
 
     /// <summary>What people decided, else the router's own; 0: no limit.</summary>
-    private int PerMinute(HttpContext context) => _node.Configuration?.Security?.RateLimitOf(Authentication.KeyName(context)) ?? _options.Value.RequestsPerMinute;
+    private int PerMinute(HttpContext context) => Voted(context) ?? _options.Value.RequestsPerMinute;
+
+    private int? Voted(HttpContext context) => _node.Configuration?.Security?.RateLimitOf(Authentication.KeyName(context));
 
     private static bool IsLimited(PathString path) => Areas.Any(area => path.StartsWithSegments(area)) && !IsOfHalt(path);
 

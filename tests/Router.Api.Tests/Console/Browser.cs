@@ -33,7 +33,11 @@ public sealed class Browser : IAsyncLifetime
         Skip.If(_browser is null, "No Chromium here: install the package chromium-headless-shell, or set CHROMIUM to one.");
         var context = await _browser.NewContextAsync(new()
         {
-            ColorScheme = scheme, ViewportSize = new() { Width = width, Height = height }, HasTouch = width < 600, Permissions = ["clipboard-read", "clipboard-write"],
+            ColorScheme = scheme,
+            ViewportSize = new() { Width = width, Height = height },
+            HasTouch = width < 600,
+            Permissions = ["clipboard-read", "clipboard-write"],
+            IgnoreHTTPSErrors = true,   // a test's proxy signs its own certificate
         });
         context.SetDefaultTimeout(Patience);
         Assertions.SetDefaultExpectTimeout(Patience);

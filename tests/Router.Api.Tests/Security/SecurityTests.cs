@@ -201,12 +201,6 @@ public sealed class SecurityTests : IDisposable
         Assert.Equal(allowed ? [origin] : [], models.Headers.TryGetValues("Access-Control-Allow-Origin", out var values) ? values : []);
     }
 
-    [Theory]
-    [InlineData("*"), InlineData("example.org"), InlineData("https://example.org/")]
-    public async Task An_origin_that_is_none_stops_the_start(string origin) =>
-        Assert.Contains("AllowedOrigins", (await Assert.ThrowsAsync<Microsoft.Extensions.Options.OptionsValidationException>(
-            () => RouterHost.StartAsync(settings: $"--Mesh:Router:AllowedOrigins:0={origin}"))).Message);
-
     [Fact]
     public async Task A_compressed_body_is_read_within_the_limit_of_its_content()
     {

@@ -1,5 +1,6 @@
 // The red button: it asks twice, then stops everything.
 
+import { address } from "../page/address.js";
 import { $, announce } from "../page/dom.js";
 import { haltText } from "./acts.js";
 import { send, words } from "./api.js";
@@ -34,7 +35,7 @@ function draw() {
   const reason = $("halt-reason").value.trim() || "...";
   fill($("halt-instead"), [isAllowed(), Boolean(member()), reason], () => isAllowed() ? [] : [
     member() ? "Whoever is on call or an admin may halt; you are neither. From a terminal: " : "This browser has no enrolled key. From a terminal: ", typed(command("halt", "--reason", reason)),
-    ", or past governance, to this router alone: ", typed(command("halt", "--direct", location.origin, "--reason", reason)),
+    ", or past governance, to this router alone: ", typed(command("halt", "--direct", address, "--reason", reason)),
   ]);
 }
 

@@ -1,5 +1,6 @@
 // The key of the person at this browser: made by WebCrypto, not extractable, kept in IndexedDB. Nothing but this browser can sign with it, and nothing can copy it.
 
+import { subPath } from "../page/address.js";
 import { keyOf, kinds } from "./vkey.js";
 
 const store = "keys", slot = "member";
@@ -43,7 +44,7 @@ const signerOf = async ({ name, privateKey, publicKey }) => ({
 
 function transact(mode, act) {
   return new Promise((done, fail) => {
-    const opening = indexedDB.open("mesh", 1);
+    const opening = indexedDB.open(`mesh${subPath}`, 1);
     opening.onupgradeneeded = () => opening.result.createObjectStore(store);
     opening.onerror = () => fail(new Error("The browser keeps nothing for this page."));
     opening.onsuccess = () => {

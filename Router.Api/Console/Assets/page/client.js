@@ -1,8 +1,11 @@
 // Talks to the router: plain fetch, server-sent events read as they come.
 
+import { subPath, urlOf } from "./address.js";
+
+const keyName = `key${subPath}`;
 let key = "";
 try {
-  key = sessionStorage.getItem("key") ?? "";
+  key = sessionStorage.getItem(keyName) ?? "";
 } catch {
   // Without storage the key lasts as long as the page.
 }
@@ -12,7 +15,7 @@ export const getKey = () => key;
 export function setKey(value) {
   key = value;
   try {
-    sessionStorage.setItem("key", value);
+    sessionStorage.setItem(keyName, value);
   } catch {
     // As above.
   }
@@ -28,7 +31,7 @@ export class ApiError extends Error {
 
 export async function call(path, { type = "application/json", ...options } = {}) {
   const headers = { ...(options.body ? { "Content-Type": type } : {}), ...(key ? { Authorization: `Bearer ${key}` } : {}) };
-  const response = await fetch(path, { ...options, headers }).catch(error => {
+  const response = await fetch(urlOf(path), { ...options, headers }).catch(error => {
     throw error.name === "AbortError" ? error : new Error("The router cannot be reached.");
   });
   if (!response.ok)

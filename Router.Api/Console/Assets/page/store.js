@@ -1,6 +1,8 @@
 // What survives a reload. Storage may be full, forbidden, or hold what another program or an older page wrote: none of it may stop the page.
 
-const prefix = "mesh.";
+import { subPath } from "./address.js";
+
+const prefix = `mesh${subPath}.`;
 
 /** The value kept under a name; undefined when there is none or it cannot be read. */
 export function read(name) {
