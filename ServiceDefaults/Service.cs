@@ -1,5 +1,6 @@
 using Mesh.Contracts.Settings;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace ServiceDefaults;
@@ -11,7 +12,9 @@ public static class Service
     private static readonly string OwnFolder = $"--contentRoot={AppContext.BaseDirectory}";
 
     /// <summary>Builds it with <see cref="Defaults"/> and runs it until it is stopped.</summary>
-    /// <returns>The exit code: 0, or <see cref="SettingException.ExitCode"/> after one line a fault on standard error.</returns>
+    /// <returns>
+    /// The exit code: 0; <see cref="SettingException.ExitCode"/> when a setting or a file must be mended; 1 when another start may succeed. Each fault is a line on standard error.
+    /// </returns>
     public static async Task<int> RunAsync(string[] args, Action<WebApplicationBuilder> add, Action<WebApplication> map)
     {
         try
@@ -22,15 +25,19 @@ public static class Service
             MeshProxy.Install(PartAddresses.Read(builder.Configuration));
             builder.AddServiceDefaults();
             add(builder);
-            var app = builder.Build();
+            await using var app = builder.Build();
             map(app);
             app.MapDefaultEndpoints();
-            await app.RunAsync();
-            return Environment.ExitCode;
+            await app.StartAsync();
+            var background = app.Services.GetServices<IHostedService>().OfType<BackgroundService>().ToArray();
+            await app.WaitForShutdownAsync();
+            // The host only logs why a background service ended it, and LogLines leaves these faults out.
+            var said = background.Select(service => service.ExecuteTask?.Exception).OfType<Exception>().SelectMany(fault => SettingFault.Lines(fault) ?? []).ToArray();
+            return said.Length > 0 ? Fail(said) : Environment.ExitCode;
         }
         catch (Exception fault) when (SettingFault.Lines(fault) is { } lines)
         {
-            return Refuse(lines);
+            return SettingFault.MayPass(fault) ? Fail(lines) : Refuse(lines);
         }
     }
 
@@ -39,6 +46,14 @@ public static class Service
     {
         Environment.ExitCode = Refuse(SettingFault.Lines(fault)!);
         life.StopApplication();
+    }
+
+    /// <summary>Without the prefix of <see cref="Refuse"/>: the AppHost keeps such lines back until a service ends with the code of a wrong setting.</summary>
+    private static int Fail(IReadOnlyList<string> lines)
+    {
+        foreach (var line in lines)
+            Console.Error.WriteLine(line);
+        return 1;
     }
 
     private static int Refuse(IReadOnlyList<string> lines)

@@ -138,18 +138,18 @@ internal sealed partial class AuditBook
     /// <exception cref="InvalidDataException">The file is damaged: who was found wrong is not known.</exception>
     private static (ImmutableSortedDictionary<string, ExpertAudits>, DrawSeed) Read(string path, TimeProvider time)
     {
-        if (!File.Exists(path))
+        if (!Path.Exists(path))
             return (ImmutableSortedDictionary<string, ExpertAudits>.Empty, DrawSeed.New(time.GetUtcNow()));
         string? text = null;
         try
         {
             text = TextFile.Read(path);
-            var file = JsonSerializer.Deserialize<BookFile>(text, Json) ?? throw new JsonException("It is empty.");
+            var file = JsonFile.Parse<BookFile>(text, Json) ?? throw new JsonException("It is empty.");
             return file.Version == Version
                 ? (file.Experts.ToImmutableSortedDictionary(), file.Seed)
                 : throw new InvalidDataException($"{path} is of version {file.Version}; this build reads version {Version}.");
         }
-        catch (JsonException fault)
+        catch (Exception fault) when (fault is JsonException or ArgumentException)
         {
             throw new InvalidDataException($"{path} is damaged: {JsonFault.Of(fault, text)} Put it back, or remove it: then every expert has to prove itself anew.", fault);
         }

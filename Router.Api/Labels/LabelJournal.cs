@@ -69,7 +69,7 @@ internal sealed partial class LabelJournal(IConfiguration configuration, ILogger
     {
         try
         {
-            return JsonSerializer.Deserialize(line, LabelJson.Default.LabelRecord);
+            return JsonSerializer.Deserialize(line, LabelJson.Default.LabelRecord) is { Keys: { } keys } record && keys.All(key => key is not null) ? record : null;
         }
         catch (JsonException)
         {

@@ -1,6 +1,14 @@
 using System.CommandLine;
 using Mesh.Contracts.Settings;
 using Mesh.Tool;
+using Mesh.Tool.Verbs;
 
 MeshProxy.Install();
-return await MeshCommand.RunAsync(args, Terminal.System, new InvocationConfiguration());
+try
+{
+    return await MeshCommand.RunAsync(args, Terminal.System, new InvocationConfiguration { EnableDefaultExceptionHandler = false });
+}
+catch (Exception fault)
+{
+    return Faults.ReportUnexpected(Terminal.System.Error, fault);
+}

@@ -1,15 +1,15 @@
 """Talk that belongs to no field. A language model wrote the questions; the replies are the base's own, so a branch that learns them stays as the base was."""
-import json
-
+import texts
 from batches import Example
-from fields import wording
+from fields import own, wording
 
 SHARE = .08
 ABOUT_TEXT = ['Summarize this: {}', 'Is this true? {}', '{} Can you continue?', 'Rewrite more simply:\n{}', 'My friend said: "{}" What do you think?', '{}']
 
 
 def all_examples():
-    return [Example(**json.loads(line)) for line in (wording.FOLDER / 'general.jsonl').read_text('utf-8').splitlines()]
+    entries = texts.entries(wording.FOLDER / 'general.jsonl', 'example', own.EXAMPLE)
+    return [Example(entry.text('question'), entry.text('answer'), entry.flag('is_whole')) for entry in entries]
 
 
 def questions(random):

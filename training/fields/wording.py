@@ -1,6 +1,8 @@
 """The wordings in ../wordings, which a language model wrote, and the small ways in which people's typing differs."""
 from pathlib import Path
 
+import texts
+
 FOLDER = Path(__file__).resolve().parent.parent / 'wordings'
 OPENINGS = ['Quick question: ', 'Hi! ', 'Hey, ', 'Please help: ', 'One more thing. ', 'OK, and ', 'I forgot. ', 'Just curious: ', 'Thanks. ', 'Sorry to ask, but ', 'Q: ']
 CLOSINGS = [' Thanks!', ' Answer briefly.', ' Any idea?', ' Please.', ' I need it today.', " I can't remember.", ' Just the answer.']
@@ -9,16 +11,16 @@ CLOSINGS = [' Thanks!', ' Answer briefly.', ' Any idea?', ' Please.', ' I need i
 def sections(name):
     """A file of '# NAME' lines, each followed by its lines."""
     found = {}
-    for line in (FOLDER / name).read_text('utf-8').splitlines():
+    for line in texts.read(FOLDER / name).splitlines():
         if line.startswith('# '):
-            lines = found.setdefault(line[2:], [])
-        elif line:
+            lines = found.setdefault(line[2:].strip(), [])
+        elif line.strip():
             lines.append(line)
     return found
 
 
 def table(name):
-    return [line.split('\t') for line in (FOLDER / name).read_text('utf-8').splitlines() if line]
+    return [line.split('\t') for line in texts.read(FOLDER / name).splitlines() if line.strip()]
 
 
 def typed(random, question):

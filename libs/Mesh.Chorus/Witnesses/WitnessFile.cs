@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Chorus.Files;
+using Mesh.Contracts.Texts;
 
 namespace Mesh.Chorus.Witnesses;
 
@@ -19,13 +20,14 @@ public sealed class WitnessFile(string path) : IWitnessStore
     {
         try
         {
-            var kept = JsonSerializer.Deserialize(File.ReadAllText(path), WitnessJson.Default.Record) ?? throw new JsonException("It is null.");
+            var kept = JsonFile.Parse<Record>(TextFile.Read(path), WitnessJson.Default.Options) ?? throw new JsonException("It is null.");
             return kept.Sum == Sum(kept.Logs) ? kept.Logs : throw new JsonException("Its checksum is wrong.");
         }
-        catch (Exception fault) when (fault is JsonException or FileNotFoundException or DirectoryNotFoundException)
+        catch (Exception fault) when (fault is JsonException or InvalidDataException or FileNotFoundException or DirectoryNotFoundException)
         {
             throw new InvalidDataException(
-                $"{path}: what this witness signed is lost, so it signs no more, for it could sign a second history. Put the file back, or remove the node's key and let people admit the new one. {fault.Message}", fault);
+                $"{path}: what this witness signed is lost, so it signs no more, for it could sign a second history. Put the file back, or remove the node's key and let people admit the new one. "
+                + JsonFault.Of(fault), fault);
         }
     }
 

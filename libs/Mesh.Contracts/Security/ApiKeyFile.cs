@@ -99,7 +99,7 @@ public sealed class ApiKeyFile(string path)
             throw new ArgumentException($"This is an API key, not the name of one{(List().FirstOrDefault(k => k.Hash == HashOf(name)) is { } known ? $": its name is '{known.Name}'" : "")}.");
     }
 
-    private string[] Lines() => File.Exists(FilePath) ? TextFile.ReadLines(FilePath) : [];
+    private string[] Lines() => Path.Exists(FilePath) ? TextFile.ReadLines(FilePath) : [];
 
     /// <summary>Null for a line without a key.</summary>
     private ApiKey? Parse(string line, int index)

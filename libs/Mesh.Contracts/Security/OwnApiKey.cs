@@ -30,7 +30,7 @@ public sealed class OwnApiKey(string name, string file, string? keysFile, ApiKey
         lock (_making)
         {
             var keys = new ApiKeyFile(keysFile);
-            if (File.Exists(file) && ApiKeyFile.HashOf(Read()) is var hash && keys.List().Any(k => k.Hash == hash))
+            if (Path.Exists(file) && ApiKeyFile.HashOf(Read()) is var hash && keys.List().Any(k => k.Hash == hash))
                 return Read();
             keys.Revoke(name);
             Write(keys.Add(name, role));

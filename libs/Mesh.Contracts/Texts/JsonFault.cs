@@ -7,7 +7,6 @@ namespace Mesh.Contracts.Texts;
 public static partial class JsonFault
 {
     private const int MostShown = 40;
-    private static readonly JsonDocumentOptions Lenient = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
 
     /// <param name="fault">What the serializer or the reader threw.</param>
     /// <param name="json">What was read, if it is at hand.</param>
@@ -46,7 +45,7 @@ public static partial class JsonFault
     {
         try
         {
-            using var document = JsonDocument.Parse(json, Lenient);
+            using var document = JsonDocument.Parse(json, JsonFile.Syntax);
             var value = document.RootElement;
             foreach (Match step in Step().Matches(path))
                 value = step.Groups["index"] is { Success: true } index ? value[int.Parse(index.ValueSpan, null)] : value.GetProperty(step.Groups["name"].Value);

@@ -18,26 +18,19 @@ public static class TextFile
 
     /// <exception cref="InvalidDataException">It is too large, or no text in UTF-8 or UTF-16; the message names the file.</exception>
     /// <exception cref="IOException">It cannot be read.</exception>
-    public static string Read(string path, int most = MostBytes)
+    public static string Read(string path, int most = MostBytes) => Decode(ReadBytes(path, most), path);
+
+    /// <summary>The bytes as they are, for a file that is hashed or signed.</summary>
+    /// <inheritdoc cref="Read(string, int)"/>
+    public static byte[] ReadBytes(string path, int most)
     {
-        using var stream = File.OpenRead(path);
-        return Read(stream, path, most);
+        using var stream = Open(path);
+        return ReadBytes(stream, path, most);
     }
 
     /// <param name="name">Of where the text comes from, for messages.</param>
     /// <inheritdoc cref="Read(string, int)"/>
-    public static string Read(Stream stream, string name, int most = MostBytes)
-    {
-        using var bytes = new MemoryStream();
-        var buffer = new byte[81920];
-        for (int read; (read = stream.Read(buffer)) > 0;)   // a pipe has no length to ask for
-        {
-            bytes.Write(buffer, 0, read);
-            if (bytes.Length > most)
-                throw new InvalidDataException($"{name} is too large: at most {Size(most)} are read.");
-        }
-        return Decode(bytes.GetBuffer().AsSpan(0, (int)bytes.Length), name);
-    }
+    public static string Read(Stream stream, string name, int most = MostBytes) => Decode(ReadBytes(stream, name, most), name);
 
     /// <summary>Its lines without their ends; a last newline begins no other line.</summary>
     /// <inheritdoc cref="Read(string, int)"/>
@@ -57,17 +50,49 @@ public static class TextFile
         }
         catch (DecoderFallbackException fault)
         {
-            throw new InvalidDataException(encoding == Utf8 ? NoUtf8(bytes, mark + fault.Index, name) : $"{name} is damaged: it begins as text in UTF-16 and is none.");
+            throw new InvalidDataException(encoding == Utf8 ? NoUtf8(bytes, mark + fault.Index, name) : $"{name} is damaged: it begins as text in {(mark == 4 ? "UTF-32" : "UTF-16")} and is none.");
         }
     }
 
     /// <summary>A text in which every line counts, such as a signed note: without the blanks that a chat or an editor leaves at the ends of lines and of the text, and with the last newline that they take.</summary>
     public static string Tidy(string text) => string.Join('\n', text.Split('\n').Select(line => line.TrimEnd())).Trim('\n') + "\n";
 
+    /// <summary>The system says "access denied" of a folder too, which sends people the wrong way.</summary>
+    private static FileStream Open(string path)
+    {
+        try
+        {
+            return File.OpenRead(path);
+        }
+        catch (UnauthorizedAccessException fault)
+        {
+            throw new UnreadableFileException(Directory.Exists(path) ? $"{path} is a folder; it must be a file." : $"{path} cannot be read: permission denied.", fault);
+        }
+        catch (ArgumentException fault)
+        {
+            throw new UnreadableFileException($"'{path}' is no name of a file.", fault);
+        }
+    }
+
+    private static byte[] ReadBytes(Stream stream, string name, int most)
+    {
+        using var bytes = new MemoryStream();
+        var buffer = new byte[81920];
+        for (int read; (read = stream.Read(buffer)) > 0;)   // a pipe has no length to ask for
+        {
+            bytes.Write(buffer, 0, read);
+            if (bytes.Length > most)
+                throw new InvalidDataException($"{name} is too large: at most {Size(most)} are read.");
+        }
+        return bytes.ToArray();
+    }
+
     /// <returns>The encoding, and the length of its byte-order mark.</returns>
     private static (Encoding Encoding, int Mark) EncodingOf(ReadOnlySpan<byte> bytes) => bytes switch
     {
         [0xEF, 0xBB, 0xBF, ..] => (Utf8, 3),
+        [0xFF, 0xFE, 0, 0, ..] => (new UTF32Encoding(bigEndian: false, false, throwOnInvalidCharacters: true), 4),
+        [0, 0, 0xFE, 0xFF, ..] => (new UTF32Encoding(bigEndian: true, false, throwOnInvalidCharacters: true), 4),
         [0xFF, 0xFE, ..] => (LittleEndian, 2),
         [0xFE, 0xFF, ..] => (BigEndian, 2),
         // Text in UTF-8 has no zero bytes. In UTF-16 every space, digit and line end has one, all on the same side.

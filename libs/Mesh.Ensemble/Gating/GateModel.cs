@@ -94,7 +94,7 @@ public sealed class GateModel
         try
         {
             text = TextFile.Read(path, MostBytes);
-            var file = JsonSerializer.Deserialize<GateFile>(text, Json) ?? throw new InvalidDataException("it is empty");
+            var file = JsonFile.Parse<GateFile>(text, Json) ?? throw new InvalidDataException("it is empty");
             Check(file.Version is Version or QuestionVersion, $"it is of version {file.Version}; this build reads the versions {Version} and {QuestionVersion}");
             Check(file.Question is null || file.Version == QuestionVersion, $"it has a map of questions, which takes version {QuestionVersion}");
             Check(file.Weights.Length % 2 == 0, "its weights are cut off");

@@ -72,7 +72,7 @@ public sealed record PrintLimits(double Divergence, double Worst, double First, 
         try
         {
             text = TextFile.Read(path);
-            var file = JsonSerializer.Deserialize<LimitsFile>(text, Json) ?? throw new InvalidDataException("it is empty");
+            var file = JsonFile.Parse<LimitsFile>(text, Json) ?? throw new InvalidDataException("it is empty");
             if (file.Version != Version)
                 throw new InvalidDataException($"it is of version {file.Version}; this build reads version {Version}");
             foreach (var (name, value) in new[] { ("divergence", file.Divergence), ("worst", file.Worst), ("first", file.First), ("score", file.Score) })

@@ -37,7 +37,7 @@ public sealed record SessionEvidence(ExpertId Expert, SessionId Session, string?
         var text = TextFile.Read(path, MostBytes);
         try
         {
-            var file = JsonSerializer.Deserialize<EvidenceFile>(text, Json) ?? throw new InvalidDataException($"{path} is empty.");
+            var file = JsonFile.Parse<EvidenceFile>(text, Json) ?? throw new InvalidDataException($"{path} is empty.");
             if (file.Version != Version)
                 throw new InvalidDataException($"{path} is of version {file.Version}; this build reads version {Version}.");
             return new(ExpertId.Parse(file.Expert), new(file.Session), file.Note, [.. file.Steps.Select(s => new Exchange(s.Request, s.Reply))]);

@@ -26,7 +26,7 @@ public sealed class MeshAuthority : IDisposable
     /// <exception cref="IOException">It cannot be read or written.</exception>
     public static MeshAuthority Open(string path, string mesh, TimeProvider clock)
     {
-        if (!File.Exists(path))
+        if (!Path.Exists(path))
         {
             using var made = Make(mesh, clock);
             using var key = made.GetECDsaPrivateKey()!;

@@ -33,6 +33,10 @@ public sealed record ConfigurationReceipt(JsonElement Entry, string Proof)
         }
     }
 
+    /// <summary>The one that a node keeps. People may have put it back from a copy.</summary>
+    /// <exception cref="FormatException">It is no such receipt.</exception>
+    internal static ConfigurationReceipt Load(string path) => Parse(Encoding.UTF8.GetBytes(TextFile.Read(path)));
+
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, ReceiptJson.Default.ConfigurationReceipt);
 
     /// <summary>The version that it proves.</summary>

@@ -52,12 +52,12 @@ public static class GenesisFile
     /// <exception cref="IOException">It cannot be read.</exception>
     public static GenesisDocument? Read(string path)
     {
-        if (!File.Exists(path))
+        if (!Path.Exists(path))
             return null;
         var text = TextFile.Read(path, MostBytes);
         try
         {
-            return JsonSerializer.Deserialize(text, GenesisJson.Default.GenesisDocument)?.Checked() ?? throw new FormatException("It is null.");
+            return JsonFile.Parse<GenesisDocument>(text, GenesisJson.Default.Options)?.Checked() ?? throw new FormatException("It is null.");
         }
         catch (Exception fault) when (fault is JsonException or NotSupportedException or FormatException)
         {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 
 namespace Mesh.Governance.Http.Halts;
@@ -13,6 +14,8 @@ internal sealed class HaltRegister
 {
     /// <summary>Halts of one member in force that are kept apart; one more changes nothing, and nobody takes from anybody else the right to halt.</summary>
     public const int Most = 64;
+
+    private const int MaxBytes = 256 << 20;
 
     private readonly Action<byte[]> _write;
 
@@ -29,14 +32,16 @@ internal sealed class HaltRegister
     public HaltRegister(string path, Action<byte[]> write)
     {
         _write = write;
+        var text = Path.Exists(path) ? TextFile.Read(path, MaxBytes) : null;
         try
         {
-            var kept = File.Exists(path) ? JsonSerializer.Deserialize(File.ReadAllText(path), HaltJson.Default.HaltRecord) ?? throw new JsonException("It is null.") : new([], [], EndedHalts.None);
+            var kept = text is not null ? JsonFile.Parse<HaltRecord>(text, HaltJson.Default.Options) ?? throw new JsonException("It is null.") : new([], [], EndedHalts.None);
             _known = _saved = new([.. kept.Halts.Select(SignedAct.Parse<HaltOrder>)], [.. kept.Resumes], kept.Ended);
         }
         catch (Exception fault) when (fault is JsonException or ActRefusedException)
         {
-            throw new InvalidDataException($"{path} is damaged, so nobody knows whether this node is halted. Put it back, or remove it when no halt is in force. {fault.Message}", fault);
+            throw new InvalidDataException(
+                $"{path} is damaged, so nobody knows whether this node is halted: {JsonFault.Of(fault, text)} Put it back, or remove it when no halt is in force.", fault);
         }
     }
 

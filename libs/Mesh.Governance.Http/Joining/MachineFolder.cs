@@ -47,12 +47,12 @@ public sealed class MachineFolder : IDisposable
     /// <exception cref="InvalidDataException">Its file is damaged, or another process is this machine.</exception>
     public static MachineFolder? Open(string folder)
     {
-        if (!File.Exists(PathIn(folder)))
+        if (!Path.Exists(PathIn(folder)))
             return null;
         var text = TextFile.Read(PathIn(folder));
         try
         {
-            var joined = JsonSerializer.Deserialize(text, JoinedJson.Default.JoinedMesh) ?? throw new JsonException("It is null.");
+            var joined = JsonFile.Parse<JoinedMesh>(text, JoinedJson.Default.Options) ?? throw new JsonException("It is null.");
             return joined.Version == JoinedMesh.Format ? new(folder, joined) : throw new InvalidDataException($"{PathIn(folder)} is of version {joined.Version}; this build reads version {JoinedMesh.Format}.");
         }
         catch (JsonException fault)

@@ -91,7 +91,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
             if (_genesis is not null)
                 return;
             Keep(genesis);
-            var configuration = File.Exists(_files.Configuration) ? Kept(genesis) : genesis.Configuration;
+            var configuration = Path.Exists(_files.Configuration) ? Kept(genesis) : genesis.Configuration;
             _follower = new(genesis.LogKey, configuration.Witnesses, _lease);
             try
             {
@@ -227,7 +227,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     {
         try
         {
-            var kept = ConfigurationReceipt.Parse(File.ReadAllBytes(_files.Configuration)).Verify(genesis, WitnessPolicy.None);
+            var kept = ConfigurationReceipt.Load(_files.Configuration).Verify(genesis, WitnessPolicy.None);
             Lamport.Raise(kept.Lamport);
             return kept.Configuration;
         }

@@ -3,6 +3,7 @@ using System.Text;
 using Mesh.Chorus.Clocks;
 using Mesh.Chorus.Files;
 using Mesh.Chorus.Witnesses;
+using Mesh.Contracts.Texts;
 using Mesh.Ledger.Signing;
 
 namespace Mesh.Governance.Http.Nodes;
@@ -69,7 +70,7 @@ internal sealed class NodeFiles : IDisposable
     private SigningKey OpenKey(string name)
     {
         var path = PathOf("node.key");
-        if (!File.Exists(path))
+        if (!Path.Exists(path))
         {
             Witness.Create();
             var unfinished = path + ".new";
@@ -86,9 +87,12 @@ internal sealed class NodeFiles : IDisposable
     private LamportClock OpenClock()
     {
         var path = PathOf("lamport");
-        var start = 0L;
-        if (File.Exists(path) && !(long.TryParse(File.ReadAllText(path), NumberStyles.None, CultureInfo.InvariantCulture, out start) && start <= LamportClock.Most))
-            throw new InvalidDataException($"{path} is damaged; write a number there that is above every stamp of this node.");
+        var text = Path.Exists(path) ? TextFile.Read(path).Trim() : "0";
+        if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var start) || start > LamportClock.Most)
+        {
+            var cause = text.Length == 0 ? "it is empty" : text.All(char.IsAsciiDigit) ? "its number is too large" : "it holds something else than digits";
+            throw new InvalidDataException($"{path} is damaged: {cause}. Write a number there that is above every stamp of this node, and at most {LamportClock.Most}.");
+        }
         return new(start, reserved => Write(path, Encoding.ASCII.GetBytes(reserved.ToString(CultureInfo.InvariantCulture))));
     }
 

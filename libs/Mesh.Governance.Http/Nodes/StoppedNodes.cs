@@ -55,7 +55,7 @@ public sealed class StoppedNodes : IDisposable
     {
         var genesis = GenesisFile.Read(node.Genesis)!;
         return new(node.Key.Name, genesis.Mesh, Try(() => node.Witness.Read().Sum(l => l.Size)),
-            File.Exists(node.Configuration) ? Try(() => ConfigurationReceipt.Parse(File.ReadAllBytes(node.Configuration)).Verify(genesis, WitnessPolicy.None).Configuration.Version) : 1);
+            File.Exists(node.Configuration) ? Try(() => ConfigurationReceipt.Load(node.Configuration).Verify(genesis, WitnessPolicy.None).Configuration.Version) : 1);
     }
 
     private static long? Try(Func<long> read)

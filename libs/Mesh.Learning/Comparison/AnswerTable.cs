@@ -36,7 +36,7 @@ public sealed record AnswerTable(string[] Experts, string NewDomain, AnswerRow[]
         var text = TextFile.Read(path, MostBytes);
         try
         {
-            var table = JsonSerializer.Deserialize<AnswerTable>(text, Json);
+            var table = JsonFile.Parse<AnswerTable>(text, Json);
             return (table is null ? "It is empty." : table.Fault()) is { } fault ? throw new InvalidDataException($"'{path}' is no table of answers. {fault}") : table!;
         }
         catch (JsonException fault)

@@ -14,7 +14,16 @@ public sealed class TextFileTests
         { "UTF-8", new UTF8Encoding(false), "\n" }, { "UTF-8 with a mark", new UTF8Encoding(true), "\r\n" },
         { "UTF-16", new UnicodeEncoding(false, true), "\r\n" }, { "UTF-16 BE", new UnicodeEncoding(true, true), "\n" },
         { "UTF-16 without a mark", new UnicodeEncoding(false, false), "\r\n" }, { "UTF-16 BE without a mark", new UnicodeEncoding(true, false), "\r" },
+        { "UTF-32", new UTF32Encoding(false, true), "\r\n" },
     };
+
+    [Fact]
+    public void A_folder_in_place_of_a_file_is_called_one()
+    {
+        using var folder = new TemporaryFolder();
+        Assert.Equal($"{folder.Path} is a folder; it must be a file.", Assert.Throws<UnreadableFileException>(() => TextFile.Read(folder.Path)).Message);
+        Assert.Throws<UnreadableFileException>(() => TextFile.Read(""));
+    }
 
     [Theory, MemberData(nameof(Saved))]
     public void Text_is_the_same_however_it_was_saved(string name, Encoding encoding, string lineEnd)

@@ -1,3 +1,4 @@
+using System.Text;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Testing;
 
@@ -52,6 +53,37 @@ public sealed class NodeFilesTests : IDisposable
             Assert.True(files.Lamport.Tick() > last);
         _folder.Write("lamport", "x");
         Assert.Throws<InvalidDataException>(() => Open());
+    }
+
+    [Theory]
+    [InlineData("100000\n", "utf-8")]
+    [InlineData("\uFEFF 100000 \r\n", "utf-8")]
+    [InlineData("100000\r\n", "utf-16")]
+    public void The_number_of_the_clock_is_read_as_people_save_it(string text, string encoding)
+    {
+        File.WriteAllBytes(Path.Combine(_folder.Path, "lamport"), Encoding.GetEncoding(encoding).GetBytes(text));
+        using var files = Open();
+        Assert.True(files.Lamport.Tick() > 100_000);
+    }
+
+    [Theory]
+    [InlineData("\n", "it is empty")]
+    [InlineData("100,000", "something else than digits")]
+    [InlineData("9007199254740992", "too large")]
+    public void A_wrong_number_of_the_clock_is_refused_with_cause_and_limit(string text, string cause)
+    {
+        _folder.Write("lamport", text);
+        Assert.Matches($"{cause}.*at most 9007199254740991", Assert.Throws<InvalidDataException>(() => Open()).Message);
+    }
+
+    [Fact]
+    public void Files_that_were_put_back_in_another_encoding_are_read()
+    {
+        Open().Dispose();
+        foreach (var path in new[] { "witness.json", "node.key" }.Select(name => Path.Combine(_folder.Path, name)))
+            File.WriteAllBytes(path, Encoding.Unicode.GetBytes(File.ReadAllText(path).ReplaceLineEndings("\r\n")));
+        using var files = Open();
+        Assert.Empty(files.Witness.Read());
     }
 
     [Theory]

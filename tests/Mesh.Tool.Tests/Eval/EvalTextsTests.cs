@@ -15,7 +15,7 @@ public sealed class EvalTextsTests : IDisposable
     {
         var text = string.Join(' ', Enumerable.Range(0, 300).Select(i => $"word{i}"));
         _folder.Write("a.jsonl", $$"""{"domain": "a", "text": "{{text}}"}""");
-        var windows = EvalTexts.Load(_folder.Path, _tokenizer, window: 64, fold: 0);
+        var windows = EvalTexts.Cut(EvalTexts.Read(_folder.Path), _tokenizer, window: 64, fold: 0);
         var begin = _tokenizer.Encode("", addSpecial: true);
         Assert.All(windows, w => Assert.True(w.Tokens.Length <= 64 && w.Tokens.AsSpan().StartsWith(begin) && w.Unscored == begin.Length + 1));
         var whole = _tokenizer.Encode(text);
@@ -27,8 +27,8 @@ public sealed class EvalTextsTests : IDisposable
     {
         _folder.Write("a.jsonl", string.Join('\n', Enumerable.Range(0, 10).Select(i => $$"""{"domain": "a", "text": "{{new string((char)('a' + i), 400)}}"}""")));
         for (var fold = 0; fold < EvalText.Folds; fold++)
-            Assert.Equal([fold, fold + 5], EvalTexts.Load(_folder.Path, _tokenizer, 64, fold).Select(t => t.Source).Distinct());
-        Assert.Equal([1], EvalTexts.Load(_folder.Path, _tokenizer, 64, fold: 1, limit: 1).Select(t => t.Source).Distinct());
+            Assert.Equal([fold, fold + 5], EvalTexts.Cut(EvalTexts.Read(_folder.Path), _tokenizer, 64, fold).Select(t => t.Source).Distinct());
+        Assert.Equal([1], EvalTexts.Cut(EvalTexts.Read(_folder.Path), _tokenizer, 64, fold: 1, limit: 1).Select(t => t.Source).Distinct());
     }
 
     [Fact]
@@ -56,14 +56,17 @@ public sealed class EvalTextsTests : IDisposable
     public void A_line_that_is_no_text_is_named(string line)
     {
         var path = _folder.Write("bad.jsonl", "{\"domain\": \"a\", \"text\": \"fine\"}\n\n" + line);
-        Assert.StartsWith($"{path}:3:", Assert.Throws<EvalException>(() => EvalTexts.Load(_folder.Path, _tokenizer, 64, fold: 0)).Message);
+        Assert.StartsWith($"'{path}', line 3 is no text: ", Assert.Throws<InvalidDataException>(() => EvalTexts.Read(_folder.Path)).Message);
     }
+
+    [Fact]
+    public void A_fold_without_texts_has_none_that_switch() => Assert.Empty(EvalTexts.Switch([], 16, 64, seed: 3));
 
     [Fact]
     public void A_folder_without_texts_is_refused()
     {
-        Assert.Throws<EvalException>(() => EvalTexts.Load(_folder.Path, _tokenizer, 64, fold: 0));
-        Assert.Throws<EvalException>(() => EvalTexts.Load(Path.Combine(_folder.Path, "absent"), _tokenizer, 64, fold: 0));
+        Assert.Throws<EvalException>(() => EvalTexts.Read(_folder.Path));
+        Assert.Throws<EvalException>(() => EvalTexts.Read(Path.Combine(_folder.Path, "absent")));
     }
 
     public void Dispose()

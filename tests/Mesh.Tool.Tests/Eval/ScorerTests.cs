@@ -22,7 +22,7 @@ public sealed class ScorerTests : IDisposable
             {"domain": "verse", "text": "And God said unto Noah, This is the token of the covenant, which I have established between me and all flesh."}
             """);
         using var tokenizer = ModelTokenizer.Load(Specs[0].ModelPath);
-        EvalText[] texts = [.. EvalTexts.Load(_folder.Path, tokenizer, 256, fold: 0), .. EvalTexts.Load(_folder.Path, tokenizer, 256, fold: 1)];
+        EvalText[] texts = [.. EvalTexts.Cut(EvalTexts.Read(_folder.Path), tokenizer, 256, fold: 0), .. EvalTexts.Cut(EvalTexts.Read(_folder.Path), tokenizer, 256, fold: 1)];
         var scorer = new Scorer(Path.Combine(_folder.Path, "cache"));
         var tokens = 0;
         var table = await scorer.RunAsync(Specs, texts, (_, more) => Interlocked.Add(ref tokens, more), CancellationToken.None);

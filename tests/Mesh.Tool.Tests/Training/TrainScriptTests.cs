@@ -8,6 +8,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing;
 using Mesh.Tool.Learning;
+using Mesh.Tool.Tests.Texts;
 
 namespace Mesh.Tool.Tests.Training;
 
@@ -59,6 +60,30 @@ public sealed class TrainScriptTests : IDisposable
         Assert.Equal(2, code);
         Assert.Contains(cause, said);
         Assert.DoesNotContain("Traceback", said);
+    }
+
+    [SkippableFact]
+    public async Task Examples_are_read_and_refused_as_the_mesh_tool_does_it()
+    {
+        const string Program = """
+            import sys, texts
+            for path in sys.argv[1:]:
+                try:
+                    print([(e.text('question'), e.text('answer', True)) for e in texts.entries(path, 'example', '{}')])
+                except texts.Problem as fault:
+                    print(str(fault).replace(path, 'F'))
+            """;
+        (string Text, string Said)[] files =
+        [
+            .. JsonLinesTests.Readable.Cast<object[]>().Select(row => ((string)row[0], "[('a,]', '2'), ('b', '2')]")),
+            .. JsonLinesTests.Mistakes.Cast<object[]>().Select(row => (JsonLinesTests.Around((string)row[0]), $"'F', line 3 is no example: {row[1]}")),
+        ];
+        string[] paths = [.. files.Select((_, i) => Path.Combine(_folder.Path, $"{i}.jsonl"))];
+        foreach (var (path, file) in paths.Zip(files))
+            await File.WriteAllBytesAsync(path, Encoding.Unicode.GetBytes(file.Text));
+        var (code, said) = await RunAsync([$"PYTHONPATH={Folder}", Python, "-B", "-c", Program, .. paths]);
+        Assert.True(code == 0, said);
+        Assert.All(files.Zip(said.Split('\n')), pair => Assert.StartsWith(pair.First.Said, pair.Second));
     }
 
     [SkippableFact]

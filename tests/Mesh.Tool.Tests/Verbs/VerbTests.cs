@@ -30,6 +30,14 @@ public sealed class VerbTests : IDisposable
         Assert.Contains("does not exist", error);
     }
 
+    [Fact]
+    public async Task A_null_in_a_gate_file_is_named_in_one_line()
+    {
+        var gate = _folder.Write(new string('g', 200) + ".json", """{"version": 1, "weights": null}""");
+        var (code, _, error) = await RunAsync("eval", "--gate", gate);
+        Assert.Equal((1, $"'{gate}' is no usable gate file: 'weights' is null; it must have a value."), (code, error.TrimEnd()));
+    }
+
     [SkippableFact, Trait("Tier", "Full")]
     public async Task A_gate_is_trained_written_and_measured()
     {

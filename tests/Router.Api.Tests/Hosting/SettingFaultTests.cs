@@ -43,7 +43,8 @@ public sealed class SettingFaultTests
     [Fact]
     public void What_may_go_away_by_itself_is_no_fault_of_a_setting()
     {
-        Assert.Null(SettingFault.Lines(new IOException("address already in use")));
+        Assert.True(SettingFault.MayPass(new IOException("address already in use")));
+        Assert.False(SettingFault.MayPass(new UnauthorizedAccessException()));
         Assert.Null(SettingFault.Lines(new InvalidOperationException("The sidecar is not there.")));
     }
 }

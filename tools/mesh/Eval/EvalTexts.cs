@@ -1,6 +1,5 @@
-using System.Text.Json;
-using Mesh.Contracts.Texts;
 using Mesh.Inference.Tokenizer;
+using Mesh.Tool.Texts;
 using Mesh.Training.Scores;
 
 namespace Mesh.Tool.Eval;
@@ -23,22 +22,32 @@ internal static class EvalTexts
     public const int HeldOut = 0;
 
     /// <summary>A last window with fewer tokens than this is left out.</summary>
-    private const int LeastTokens = 16;
+    public const int LeastTokens = 16;
 
     private const int MostBytes = 64 << 20;
+    private const string Example = """{"domain": "sums", "text": "17 + 25 = 42"}""";
+
+    /// <param name="path">A folder of such files, or one file.</param>
+    /// <exception cref="EvalException">There is no text.</exception>
+    /// <exception cref="InvalidDataException">A line is no text; the message names it and says why.</exception>
+    public static IReadOnlyList<(string Domain, string Text)> Read(string path)
+    {
+        if (!Path.Exists(path))
+            throw new EvalException($"The folder '{path}' does not exist; --texts names one with .jsonl files.");
+        string[] files = Directory.Exists(path) ? [.. Directory.GetFileSystemEntries(path).Where(IsTexts).Order(StringComparer.Ordinal)] : [path];
+        var texts = files.SelectMany(file => JsonLines.Read(file, MostBytes, "text", Example, line => (line.Name("domain"), line.Text("text", mayBeEmpty: true)))).ToArray();
+        return texts.Length > 0 ? texts : throw new EvalException(files.Length > 0 ? $"'{path}' holds no text." : $"The folder '{path}' holds no text: it has no .jsonl file.");
+    }
 
     /// <summary>Every text of a fold cut into windows, one after the other.</summary>
     /// <param name="window">Tokens of a window.</param>
     /// <param name="limit">Most texts of each domain; 0 is no limit.</param>
-    /// <exception cref="EvalException">A file is missing or malformed; the message names it and the line.</exception>
-    public static IReadOnlyList<EvalText> Load(string folder, ModelTokenizer tokenizer, int window, int fold, int limit = 0)
+    public static IReadOnlyList<EvalText> Cut(IReadOnlyList<(string Domain, string Text)> all, ModelTokenizer tokenizer, int window, int fold, int limit = 0)
     {
-        if (!Directory.Exists(folder))
-            throw new EvalException($"The folder '{folder}' does not exist; --texts names one with .jsonl files.");
         int[] begin = tokenizer.Encode("", addSpecial: true);
         var texts = new List<EvalText>();
         var (number, perDomain) = (0, new Dictionary<string, int>());
-        foreach (var (domain, text) in Directory.GetFiles(folder, "*.jsonl").Order(StringComparer.Ordinal).SelectMany(Read))
+        foreach (var (domain, text) in all)
         {
             var source = number++;
             if (source % EvalText.Folds != fold)
@@ -50,12 +59,14 @@ internal static class EvalTexts
                 if (piece.Length >= LeastTokens)
                     texts.Add(new(domain, source, fold, [.. begin, .. piece], begin.Length + 1));
         }
-        return number > 0 ? texts : throw new EvalException($"The folder '{folder}' holds no text.");
+        return texts;
     }
 
     /// <summary>Windows of one fold's texts of which every <paramref name="segment"/> tokens come from another domain than those before; each piece is used once, all domains equally often.</summary>
     public static IReadOnlyList<EvalText> Switch(IReadOnlyList<EvalText> texts, int segment, int window, int seed)
     {
+        if (texts.Count == 0)
+            return [];
         var random = new Random(seed);
         var begin = texts[0].Tokens[..(texts[0].Unscored - 1)];
         var pieces = texts.GroupBy(t => t.Domain).Select(domain =>
@@ -85,30 +96,8 @@ internal static class EvalTexts
         }
     }
 
-    private static IEnumerable<(string Domain, string Text)> Read(string file)
-    {
-        var number = 0;
-        foreach (var line in TextFile.ReadLines(file, MostBytes))
-        {
-            number++;
-            if (!string.IsNullOrWhiteSpace(line))
-                yield return Parse(file, number, line);
-        }
-    }
-
-    private static (string, string) Parse(string file, int number, string line)
-    {
-        try
-        {
-            using var entry = JsonDocument.Parse(line);
-            if (entry.RootElement.GetProperty("domain").GetString() is { Length: > 0 } domain && entry.RootElement.GetProperty("text").GetString() is { } text)
-                return (domain, text);
-        }
-        catch (Exception fault) when (fault is JsonException or KeyNotFoundException or InvalidOperationException)
-        {
-        }
-        throw new EvalException($"{file}:{number}: not an object with the strings \"domain\" and \"text\".");
-    }
+    /// <summary>Not the files "._NAME", in which macOS keeps attributes on other file systems.</summary>
+    private static bool IsTexts(string file) => file.EndsWith(".jsonl", StringComparison.OrdinalIgnoreCase) && !Path.GetFileName(file).StartsWith("._", StringComparison.Ordinal);
 }
 
 /// <summary>The measurement cannot be made; the message says why and is for the user.</summary>

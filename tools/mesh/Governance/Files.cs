@@ -5,32 +5,20 @@ namespace Mesh.Tool.Governance;
 /// <summary>Files that the user names: one that cannot be read is a wrong argument.</summary>
 internal static class Files
 {
-    public static byte[] ReadBytes(string path, int most)
-    {
-        try
-        {
-            using var stream = File.OpenRead(path);
-            if (stream.Length > most)
-                throw ToolException.Usage($"{path} has {stream.Length} bytes; at most {most} are taken.");
-            var bytes = new byte[stream.Length];
-            stream.ReadExactly(bytes);
-            return bytes;
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
-        {
-            throw ToolException.Usage(fault.Message);
-        }
-    }
+    public static byte[] ReadBytes(string path, int most) => Read(() => TextFile.ReadBytes(path, most));
 
     /// <summary>Text, however it was saved.</summary>
     /// <param name="path">"-" is standard input.</param>
-    public static string ReadText(string path)
+    public static string ReadText(string path) => Read(() => path == "-" ? TextFile.Read(Console.OpenStandardInput(), "standard input") : TextFile.Read(path));
+
+    /// <summary>With any reader whose faults name the file.</summary>
+    public static T Read<T>(Func<T> read)
     {
         try
         {
-            return path == "-" ? TextFile.Read(Console.OpenStandardInput(), "standard input") : TextFile.Read(path);
+            return read();
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
+        catch (Exception fault) when (fault is IOException or InvalidDataException)
         {
             throw ToolException.Usage(fault.Message);
         }

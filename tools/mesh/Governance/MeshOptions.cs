@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Mesh.Contracts.Settings;
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Genesis;
 
 namespace Mesh.Tool.Governance;
@@ -60,7 +61,7 @@ internal sealed class MeshOptions
         {
             return GenesisFile.Read(file ?? GenesisPath(arguments)) ?? (file is null ? null : throw ToolException.Usage($"There is no file {file}."));
         }
-        catch (InvalidDataException fault)
+        catch (Exception fault) when (fault is InvalidDataException or UnreadableFileException)
         {
             throw ToolException.Usage(fault.Message);
         }

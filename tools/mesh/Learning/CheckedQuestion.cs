@@ -1,6 +1,5 @@
-using System.Text.Json;
 using System.Text.RegularExpressions;
-using Mesh.Contracts.Texts;
+using Mesh.Tool.Texts;
 
 namespace Mesh.Tool.Learning;
 
@@ -10,29 +9,15 @@ namespace Mesh.Tool.Learning;
 internal sealed record CheckedQuestion(string Domain, string Question, string[] Accept, string? Answer = null)
 {
     private const int MostBytes = 16 << 20;
-
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
+    private const string Example = """{"domain": "sums", "question": "What is 17 + 25?", "accept": ["42"]}""";
 
     /// <summary>A comma between digits only separates thousands.</summary>
     public bool IsRight(string reply) => Accept.Any(word => Regex.IsMatch(
-        Regex.Replace(reply, @"(?<=\d),(?=\d{3})", ""), $@"(?<![\w-]){Regex.Escape(word)}(?![\w-])", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant));
+        Regex.Replace(Nfc.Of(reply), @"(?<=\d),(?=\d{3})", ""), $@"(?<![\w-]){Regex.Escape(Nfc.Of(word))}(?![\w-])", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant));
 
-    /// <exception cref="ToolException">A line is no question; the message names it.</exception>
+    /// <exception cref="InvalidDataException">A line is no question; the message names it and says why.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
     public static CheckedQuestion[] Load(string path) =>
-        [.. TextFile.ReadLines(path, MostBytes).Index().Where(line => !string.IsNullOrWhiteSpace(line.Item)).Select(line => Parse(line.Item, $"'{path}', line {line.Index + 1}"))];
-
-    private static CheckedQuestion Parse(string line, string place)
-    {
-        try
-        {
-            var read = JsonSerializer.Deserialize<CheckedQuestion>(line, Json);
-            if (read is { Accept.Length: > 0 } && !read.Accept.Append(read.Domain).Append(read.Question).Any(string.IsNullOrWhiteSpace))
-                return read;
-        }
-        catch (JsonException)
-        {
-            // The one message below says more to people than the serializer's.
-        }
-        throw ToolException.Usage($$"""{{place}} is no question. Write {"domain": "sums", "question": "What is 17 + 25?", "accept": ["42"]}.""");
-    }
+        [.. JsonLines.Read(path, MostBytes, "question", Example, line => new CheckedQuestion(
+            line.Name("domain"), line.Text("question"), [.. line.List("accept").Select(word => word.Trim())], line.Optional("answer")))];
 }

@@ -1,6 +1,7 @@
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Tool.Governance;
+using Mesh.Tool.Texts;
 using Mesh.Tool.Verbs;
 using Mesh.Training.Questions;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -17,6 +18,7 @@ internal sealed class QuestionTraining(Terminal terminal, Members members, IRead
     /// <exception cref="ModelLoadException">The reader cannot run here.</exception>
     public async Task RunAsync(string path, CancellationToken cancellationToken)
     {
+        Names.WarnOfCase(terminal, questions.Select(q => q.Domain).Concat(members.Names));
         members.Check(questions);
         if (questions.Select(q => q.Domain).Distinct().Except(members.Names).Order(StringComparer.Ordinal).ToArray() is [_, ..] others)
             terminal.Say($"No expert is named after {string.Join(", ", others)}: these questions go to the reader, {members.Reader.Id}.");

@@ -3,6 +3,7 @@ using Mesh.Contracts.Settings;
 using Mesh.Tool.Answers;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Learning;
+using Mesh.Tool.Texts;
 using Spectre.Console;
 
 namespace Mesh.Tool.Verbs;
@@ -36,6 +37,7 @@ internal static class AnswersVerb
             if (arguments.GetValue(passes) is < 1 or > MostPasses)
                 throw ToolException.Usage($"--passes must be 1 to {MostPasses}.");
             var asked = Questions(arguments.GetValue(questions)!);
+            Names.WarnOfCase(terminal, asked.Select(question => question.Domain));
             using var router = mesh.Open(arguments);
             router.Service = "router";
             var (alone, root) = await ExpertsAsync(router, arguments.GetValue(experts), arguments.GetValue(baseName), cancellationToken);

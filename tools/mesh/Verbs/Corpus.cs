@@ -5,6 +5,7 @@ using Mesh.Hub;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Tool.Eval;
+using Mesh.Tool.Texts;
 using Mesh.Training.Scores;
 using Spectre.Console;
 
@@ -14,7 +15,7 @@ namespace Mesh.Tool.Verbs;
 internal sealed class Corpus
 {
     private readonly Option<string> _models = new("--models") { Description = "GGUF files, folders of them or catalogue files, separated by ';'.", DefaultValueFactory = _ => "models" };
-    private readonly Option<string> _texts = new("--texts") { Description = "Folder of .jsonl files, {\"domain\", \"text\"} a line.", DefaultValueFactory = _ => Path.Combine("..", "shared", "eval") };
+    private readonly Option<string> _texts = new("--texts") { Description = "A .jsonl file or a folder of them, {\"domain\", \"text\"} a line.", DefaultValueFactory = _ => Path.Combine("..", "shared", "eval") };
     private readonly Option<int> _window = new("--window") { Description = "Tokens that an expert reads at once; texts are cut into such windows. The embedded experts were trained on 256.", DefaultValueFactory = _ => 256 };
     private readonly Option<int> _segment = new("--segment") { Description = "Tokens after which the switching texts change domain.", DefaultValueFactory = _ => 64 };
     private readonly Option<int> _limit = new("--limit") { Description = "Most texts of each domain and fold, for a quick look; 0 takes all.", DefaultValueFactory = _ => 0 };
@@ -42,15 +43,15 @@ internal sealed class Corpus
     internal sealed record Scores(ScoreTable Table, string Fingerprint, int VocabularySize);
 
     /// <exception cref="EvalException">Something the user named is not there or does not fit; the message says what.</exception>
-    public async Task<Scores> ScoreAsync(ParseResult arguments, Part part, IAnsiConsole console, CancellationToken cancellationToken)
+    public async Task<Scores> ScoreAsync(ParseResult arguments, Part part, Terminal terminal, CancellationToken cancellationToken)
     {
         try
         {
             var specs = Experts(arguments);
             using var tokenizer = ModelTokenizer.Load(specs[0].ModelPath);
-            var texts = Texts(arguments, part, tokenizer);
+            var texts = Texts(arguments, part, tokenizer, terminal);
             var cache = arguments.GetValue(_cache) is { Length: > 0 } folder ? Path.GetFullPath(folder) : null;
-            var table = await ReadAsync(new(cache), specs, texts, console, cancellationToken);
+            var table = await ReadAsync(new(cache), specs, texts, terminal.Error, cancellationToken);
             return new(table, tokenizer.Fingerprint, tokenizer.VocabularySize);
         }
         catch (Exception fault) when (fault is CatalogException or ModelLoadException or IOException or UnauthorizedAccessException)
@@ -67,17 +68,19 @@ internal sealed class Corpus
     });
 
     /// <summary>The texts themselves, then those that switch, made from each fold on its own.</summary>
-    private IReadOnlyList<EvalText> Texts(ParseResult arguments, Part part, ModelTokenizer tokenizer)
+    private IReadOnlyList<EvalText> Texts(ParseResult arguments, Part part, ModelTokenizer tokenizer, Terminal terminal)
     {
         var (window, segment) = (arguments.GetValue(_window), arguments.GetValue(_segment));
+        var all = EvalTexts.Read(arguments.GetValue(_texts)!);
+        Names.WarnOfCase(terminal, all.Select(text => text.Domain));
         var made = new List<EvalText>();
         foreach (var fold in Enumerable.Range(0, EvalText.Folds).Where(f => part == Part.All || (f == EvalTexts.HeldOut) == (part == Part.HeldOut)))
         {
-            var texts = EvalTexts.Load(arguments.GetValue(_texts)!, tokenizer, window, fold, arguments.GetValue(_limit));
+            var texts = EvalTexts.Cut(all, tokenizer, window, fold, arguments.GetValue(_limit));
             made.AddRange(texts);
             made.AddRange(EvalTexts.Switch(texts, segment, window, seed: 1 + fold));
         }
-        return made.Count > 0 ? made : throw new EvalException($"The folder '{arguments.GetValue(_texts)}' holds no text long enough.");
+        return made.Count > 0 ? made : throw new EvalException($"'{arguments.GetValue(_texts)}' holds no text long enough: one needs {EvalTexts.LeastTokens} tokens.");
     }
 
     private static async Task<ScoreTable> ReadAsync(Scorer scorer, IReadOnlyList<ExpertSpec> specs, IReadOnlyList<EvalText> texts, IAnsiConsole console, CancellationToken cancellationToken)

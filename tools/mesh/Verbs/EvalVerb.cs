@@ -26,8 +26,8 @@ internal static class EvalVerb
             command.Options.Add(option);
         command.SetAction((arguments, cancellationToken) => Faults.ReportAsync(async () =>
         {
-            var model = File.Exists(arguments.GetValue(gate)) ? GateModel.Load(arguments.GetValue(gate)!) : null;
-            var scores = await corpus.ScoreAsync(arguments, arguments.GetValue(part), Consoles.Error, cancellationToken);
+            var model = Path.Exists(arguments.GetValue(gate)) ? GateModel.Load(arguments.GetValue(gate)!) : null;
+            var scores = await corpus.ScoreAsync(arguments, arguments.GetValue(part), terminal, cancellationToken);
             if (model is not null && model.Tokenizer != scores.Fingerprint)
                 throw new EvalException($"'{arguments.GetValue(gate)}' was trained for another tokenizer than these experts have.");
             var rows = EvalRows.Make(scores.Table, ModelOf(scores, model, arguments.GetValue(part), cancellationToken), arguments.GetValue(k), corpus.Segment(arguments));

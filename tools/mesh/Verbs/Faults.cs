@@ -22,12 +22,28 @@ internal static class Faults
         }
         catch (Exception fault) when (fault is ToolException or EvalException or InvalidDataException or ActRefusedException or IOException or UnauthorizedAccessException)
         {
-            error.MarkupLine($"[red]{Plain.Markup(fault.Message)}[/]");
+            Write(error, fault.Message);
             return fault is ToolException tool ? tool.Code : ExitCode.Refused;
         }
         catch (OperationCanceledException)
         {
             return ExitCode.Interrupted;
         }
+    }
+
+    /// <summary>A fault that no verb expects. The line says enough for a bug report.</summary>
+    public static int ReportUnexpected(IAnsiConsole error, Exception fault)
+    {
+        Write(error, $"The command failed: {fault.Message} ({fault.GetType().Name} in {fault.TargetSite?.DeclaringType?.Name}.{fault.TargetSite?.Name})");
+        return ExitCode.Refused;
+    }
+
+    /// <summary>In a pipe or a log the line is not wrapped, so that it can be searched.</summary>
+    private static void Write(IAnsiConsole error, string line)
+    {
+        if (error.Profile.Out.IsTerminal)
+            error.MarkupLine($"[red]{Plain.Markup(line)}[/]");
+        else
+            error.Profile.Out.Writer.WriteLine(Plain.Of(line));
     }
 }

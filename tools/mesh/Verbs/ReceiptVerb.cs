@@ -22,12 +22,13 @@ internal static class ReceiptVerb
         command.Does(terminal, (arguments, _) =>
         {
             var genesis = ledger.RequiredGenesis(arguments);
+            var text = Files.ReadText(arguments.GetValue(file)!);
             try
             {
-                using var json = JsonDocument.Parse(Files.ReadText(arguments.GetValue(file)!));
+                using var json = JsonDocument.Parse(text);
                 var receipt = AnswerReceipt.Parse(Find(json.RootElement) ?? throw new FormatException("There is no receipt in it. A request asks for one with \"mesh\": {\"receipt\": true}."));
                 var act = receipt.Verify(genesis);
-                var texts = Texts(json.RootElement);
+                var texts = Texts(text);
                 if (texts.Count > 0 && !texts.SequenceEqual(act.Texts))
                     throw ToolException.Unverified("The receipt is sound, and it is about another text than the one beside it.");
                 Print(terminal, act, texts.Count > 0, receipt.Ledger is not null);
@@ -35,7 +36,7 @@ internal static class ReceiptVerb
             }
             catch (Exception fault) when (fault is FormatException or JsonException or UnprovenReceiptException)
             {
-                throw ToolException.Unverified(fault is JsonException ? JsonFault.Of(fault) : fault.Message);
+                throw ToolException.Unverified(fault is JsonException ? $"{arguments.GetValue(file)}: {JsonFault.Of(fault, text)}" : fault.Message);
             }
         });
         return command;
@@ -48,9 +49,9 @@ internal static class ReceiptVerb
         : null;
 
     /// <summary>Hashes as an <see cref="AnswerStatement"/> has them, of a chat or text completion; none where the receipt stands alone.</summary>
-    private static List<string> Texts(JsonElement json)
+    private static List<string> Texts(string json)
     {
-        var answer = json.Deserialize(ReceivedAnswerJson.Default.AnswerTexts);
+        var answer = JsonFile.Parse<AnswerTexts>(json, ReceivedAnswerJson.Default.Options);
         return [.. (answer?.Choices ?? []).SelectMany(c =>
             (c.Message?.ToolCalls ?? []).SelectMany(call => new[] { call.Function?.Name, call.Function?.Arguments }).Prepend(c.Message?.Content ?? c.Text)).Select(text => ValueHash.Of(text ?? ""))];
     }

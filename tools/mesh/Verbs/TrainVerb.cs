@@ -57,7 +57,7 @@ internal static class TrainVerb
         {
             if (IsGiven(arguments, reader))
                 throw ToolException.Usage("--reader goes with --questions.");
-            var scores = await corpus.ScoreAsync(arguments, Part.All, Consoles.Error, cancellationToken);
+            var scores = await corpus.ScoreAsync(arguments, Part.All, terminal, cancellationToken);
             var (model, plan) = Fit(scores, EvalTexts.HeldOut, arguments.GetValue(epochs), cancellationToken);
             var heldOut = scores.Table.Only(scores.Table.Numbers(fold => fold == EvalTexts.HeldOut));
             var (learned, evidence) = (GateSearch.PerToken(heldOut, () => new LearnedGate(model)), GateSearch.PerToken(heldOut, EvalRows.Evidence));

@@ -27,11 +27,13 @@ internal static class ProposePolicy
         try
         {
             var merged = JsonSerializer.SerializeToNode(current, GovernanceJson.Default.TierPolicy)!.AsObject();
-            foreach (var (name, value) in JsonNode.Parse(text) as JsonObject ?? throw new JsonException("It is no object."))
+            foreach (var (name, value) in JsonNode.Parse(text, documentOptions: JsonFile.Syntax) as JsonObject ?? throw new JsonException("It is no object."))
                 merged[name] = value?.DeepClone();
-            return merged.Deserialize(GovernanceJson.Default.TierPolicy)!;
+            // From here on a fault is in the merged text, whose lines are not those of the file.
+            text = merged.ToJsonString();
+            return JsonFile.Parse<TierPolicy>(text, GovernanceJson.Default.Options)!;
         }
-        catch (Exception fault) when (fault is JsonException or ArgumentException)
+        catch (Exception fault) when (fault is JsonException or ArgumentException or InvalidOperationException)
         {
             throw ToolException.Usage($"{path} is no policy: {JsonFault.Of(fault, text)}");
         }

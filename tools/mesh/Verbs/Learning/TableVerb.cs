@@ -6,6 +6,7 @@ using Mesh.Inference.Tokenizer;
 using Mesh.Learning.Comparison;
 using Mesh.Templates;
 using Mesh.Tool.Learning;
+using Mesh.Tool.Texts;
 using Mesh.Training.Scores;
 using Spectre.Console;
 
@@ -31,10 +32,10 @@ internal static class TableVerb
         {
             try
             {
-                var (path, domain) = (Path.GetFullPath(arguments.GetValue(output)!), arguments.GetValue(newDomain)!);
+                var (path, domain) = (Path.GetFullPath(arguments.GetValue(output)!), Names.Of(arguments.GetValue(newDomain)!));
                 if (Directory.Exists(path) || !Directory.Exists(Path.GetDirectoryName(path)))
                     throw ToolException.Usage($"--out: '{path}' must be a file in a folder that exists.");
-                var (asked, specs) = (Questions(arguments.GetValue(questions)!, domain), Experts(arguments.GetValue(models)!));
+                var (asked, specs) = (Questions(terminal, arguments.GetValue(questions)!, domain), Experts(arguments.GetValue(models)!));
                 using var tokenizer = ModelTokenizer.Load(specs[0].ModelPath, specs[0].ChatTemplate);
                 foreach (var spec in specs.Skip(1))
                     CheckTokenizer(spec, tokenizer);
@@ -53,9 +54,10 @@ internal static class TableVerb
         return verb;
     }
 
-    private static CheckedQuestion[] Questions(string path, string newDomain)
+    private static CheckedQuestion[] Questions(Terminal terminal, string path, string newDomain)
     {
         var questions = CheckedQuestion.Load(Path.GetFullPath(path));
+        Names.WarnOfCase(terminal, questions.Select(question => question.Domain).Append(newDomain));
         if (!questions.Any(question => question.Domain == newDomain))
             throw ToolException.Usage($"--new-domain: '{path}' has no question of the domain '{newDomain}'.");
         return questions.Count(question => question.Domain != newDomain) >= EvalText.Folds

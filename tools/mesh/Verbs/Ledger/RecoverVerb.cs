@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Governance.Views;
@@ -50,7 +51,7 @@ internal static class RecoverVerb
         {
             return new(data);
         }
-        catch (IOException running)
+        catch (IOException running) when (running is not UnreadableFileException)
         {
             throw new ToolException(ExitCode.Refused, $"Stop the mesh first. {running.Message}");
         }

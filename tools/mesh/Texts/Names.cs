@@ -1,0 +1,24 @@
+using System.Text.RegularExpressions;
+
+namespace Mesh.Tool.Texts;
+
+/// <summary>Names in people's files, such as domains. Those that look the same are one.</summary>
+internal static partial class Names
+{
+    /// <summary>Without blanks at its ends or invisible marks, with one space between words, in NFC.</summary>
+    public static string Of(string written) => Nfc.Of(Blanks().Replace(Invisible().Replace(written, ""), " ").Trim());
+
+    /// <summary>A warning for each set of domains that differ only by case. They stay apart, because that may be meant.</summary>
+    public static void WarnOfCase(Terminal terminal, IEnumerable<string> domains)
+    {
+        foreach (var alike in domains.Distinct().GroupBy(domain => domain, StringComparer.OrdinalIgnoreCase).Where(alike => alike.Count() > 1))
+            terminal.Say($"[yellow]Warning:[/] {string.Join(" and ", alike.Select(domain => $"'{domain}'"))} differ only by case, and count as different domains.");
+    }
+
+    [GeneratedRegex(@"\s+")]
+    private static partial Regex Blanks();
+
+    // Soft hyphen, zero-width space, marks of direction, word joiner, byte-order mark. The joiners U+200C and U+200D change how a word looks, so they stay.
+    [GeneratedRegex(@"[\u00AD\u200B\u200E\u200F\u202A-\u202E\u2060\uFEFF]")]
+    private static partial Regex Invisible();
+}
