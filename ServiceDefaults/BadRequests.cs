@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Texts;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ServiceDefaults;
 
@@ -21,6 +22,14 @@ public static partial class BadRequests
             return missing.Groups["body"].Success ? "The request has no body." : $"'{missing.Groups["name"].Value}' is missing.";
         return fault.Message;
     }
+
+    /// <summary>Where the framework binds a body that is too large, it sets the status and throws nothing.</summary>
+    public static void NameBodyLimit(ProblemDetailsOptions options) => options.CustomizeProblemDetails = problem =>
+    {
+        if (problem.ProblemDetails.Status == StatusCodes.Status413PayloadTooLarge
+            && problem.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize is { } limit)
+            problem.ProblemDetails.Detail ??= $"The request body is too large. The limit is {limit} bytes.";
+    };
 
     [GeneratedRegex("""^Failed to bind parameter ".* (?<name>\S+)" from "(?<value>.*)"\.""", RegexOptions.Singleline)]
     private static partial Regex Value();

@@ -28,7 +28,7 @@ internal sealed class ActForwarder(GovernanceCalls governance) : IDisposable
         // The wait is bounded: each call ahead in the queue has a deadline.
         using var place = await _places.AcquireAsync(machine ?? "", cancellationToken: cancellationToken);
         if (!place.IsAcquired)
-            return Results.Problem("This gateway has too many requests.", statusCode: StatusCodes.Status429TooManyRequests);
+            return Results.Problem($"This gateway has too many requests: at most {MostAtOnce} run and {MostWaiting} wait.", statusCode: StatusCodes.Status429TooManyRequests);
         try
         {
             var (status, body) = await governance.PostAsync(path, Encoding.UTF8.GetString(note, 0, length), cancellationToken);

@@ -57,9 +57,13 @@ internal static class GovernanceServices
         services.AddHttpClient(MeshNodes.Routers).ConfigureHttpClient((provider, client) => client.DefaultRequestHeaders.Authorization = provider.GetRequiredService<RouterKey>().Header)
             .RemoveAllResilienceHandlers();
 #pragma warning restore EXTEXP0001
-        services.AddProblemDetails().AddExceptionHandler<Refusals>();
+        services.AddProblemDetails(BadRequests.NameBodyLimit).AddExceptionHandler<Refusals>();
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);   // else the answer does not say why
-        services.AddOpenApi("v1");
+        services.AddOpenApi("v1", options => options.AddDocumentTransformer((document, _, _) =>
+        {
+            document.Servers = [new() { Url = "../.." }];   // people reach it through the router, perhaps under a proxy's sub-path
+            return Task.CompletedTask;
+        }));
         services.ConfigureHttpJsonOptions(json => Shape(json.SerializerOptions));
         services.AddSingleton<ILedgerStore, DaprLedgerStore>().AddSingleton<StoreCheck>().AddSingleton<ArtifactStore>().AddSingleton<GovernanceLedger>().AddSingleton<ConfigurationWriter>();
         services.AddSingleton<RouterKey>().AddSingleton<MeshNodes>().AddSingleton<DevelopmentGenesis>().AddSingleton<GovernanceMeter>().AddSingleton<Announcements>().AddSingleton<WorkflowStarter>();

@@ -37,7 +37,9 @@ internal sealed class BackgroundPace(IOptions<RouterOptions> options, TimeProvid
     public void Begin()
     {
         lock (_gate)
-            _requests = _requests < _places + options.Value.MaxQueued ? _requests + 1 : throw Busy("Too much of the mesh's own work is running and waiting. Please try again later.");
+            _requests = _requests < _places + options.Value.MaxQueued ? _requests + 1 : throw Busy(
+                $"Too much of the mesh's own work is running and waiting. At most {_places} requests run (Mesh__Router__BackgroundShare) "
+                + $"and {options.Value.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.");
     }
 
     public void End()
@@ -131,6 +133,9 @@ internal sealed class BackgroundPace(IOptions<RouterOptions> options, TimeProvid
         }
     }
 
+    private ApiException WaitedTooLong() =>
+        Busy($"The mesh's own work waited too long for users. The limit is {options.Value.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.");
+
     private ApiException Busy(string message) => ApiErrors.Busy(message, options.Value.QueueTimeout, isBackground: true);
 
     /// <summary>One round's place; completed when it may begin.</summary>
@@ -152,7 +157,7 @@ internal sealed class BackgroundPace(IOptions<RouterOptions> options, TimeProvid
             if (cancelled.IsCancellationRequested)
                 SetCanceled(cancelled);
             else
-                SetException(_pace.Busy("The mesh's own work waited too long for users. Please try again later."));
+                SetException(_pace.WaitedTooLong());
         }
 
         public void Dispose() => _pace.Leave();

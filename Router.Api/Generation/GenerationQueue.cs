@@ -102,7 +102,9 @@ internal sealed class GenerationQueue(IOptions<RouterOptions> options, Backgroun
                 return lease;
             lease.Dispose();
             if (!comesBack && Waiting + completions > options.Value.MaxQueued)
-                throw ApiErrors.Busy("Too many requests are running and waiting. Please try again later.", Hint());
+                throw ApiErrors.Busy(
+                    $"Too many requests are running and waiting. At most {options.Value.MaxConcurrent} run (Mesh__Router__MaxConcurrent) "
+                    + $"and {options.Value.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.", Hint());
             place = _limiter.AcquireAsync(completions, deadline.Token);
         }
         try
@@ -111,7 +113,9 @@ internal sealed class GenerationQueue(IOptions<RouterOptions> options, Backgroun
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw ApiErrors.Busy("The request waited too long for its turn. Please try again later.", Hint());
+            throw ApiErrors.Busy(
+                $"The request waited too long for its turn. The limit is {options.Value.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.",
+                Hint());
         }
     }
 

@@ -40,7 +40,7 @@ internal static class AgentServices
         services.AddHttpClient(ModelKernels.Own).ConfigureHttpClient(client => client.Timeout = MeshClient.LongPatience).AddHttpMessageHandler<BackgroundHandler>().RemoveAllResilienceHandlers();
         services.AddHttpClient(ModelKernels.Other).ConfigureHttpClient(client => client.Timeout = MeshClient.LongPatience).RemoveAllResilienceHandlers();
 #pragma warning restore EXTEXP0001
-        services.AddProblemDetails().AddExceptionHandler<AgentRefusals>();
+        services.AddProblemDetails(BadRequests.NameBodyLimit).AddExceptionHandler<AgentRefusals>();
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);   // else the answer does not say why
         services.ConfigureHttpJsonOptions(json => AgentJson.Shape(json.SerializerOptions));
         services.AddSingleton<AgentKeys>().AddSingleton<MeshClient>().AddSingleton<MeshStanding>().AddSingleton<IMeshStanding>(provider => provider.GetRequiredService<MeshStanding>());

@@ -26,6 +26,7 @@ public sealed class QueueTests
         Assert.InRange(third.Headers.RetryAfter!.Delta!.Value.TotalSeconds, 1, 60);
         var error = await RouterHost.ErrorAsync(third, 429);
         Assert.Equal("rate_limit_exceeded", error.GetProperty("code").GetString());
+        Assert.Contains("1 run (Mesh__Router__MaxConcurrent) and 1 wait (Mesh__Router__MaxQueued)", error.GetProperty("message").GetString());
 
         release.SetResult();
         Assert.True((await first).IsSuccessStatusCode);

@@ -1,5 +1,9 @@
 using System.IO.Compression;
 using System.Text;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using ServiceDefaults;
 
 namespace Router.Api.Tests.Hosting;
 
@@ -34,6 +38,21 @@ public sealed class RequestLimitsTests
         for (var i = 0; i < headers; i++)
             request.Headers.Add($"x-{i}", new string('a', length));
         Assert.Contains(limit, (await RouterHost.ErrorAsync(await router.Client.SendAsync(request), status)).GetProperty("message").GetString());
+    }
+
+    [Fact]
+    public async Task A_service_whose_bodies_the_framework_binds_names_the_limit_too()
+    {
+        var builder = WebApplication.CreateSlimBuilder(["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=None"]);
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestBodySize = 10);
+        builder.Services.AddProblemDetails(BadRequests.NameBodyLimit);
+        await using var app = builder.Build();
+        app.UseStatusCodePages();
+        app.MapPost("/", (Dictionary<string, int> body) => body.Count);
+        await app.StartAsync();
+        using var client = new HttpClient();
+        using var response = await client.PostAsync(app.Urls.First(), new StringContent("""{"a":12345}""", Encoding.UTF8, "application/json"));
+        Assert.Contains("The limit is 10 bytes.", await response.Content.ReadAsStringAsync());
     }
 
     [Theory, InlineData("RequestsPerMinute", true), InlineData("WrongKeysPerMinute", false)]
