@@ -82,7 +82,7 @@ internal sealed class LlamaFormat(IReadOnlyList<string> prompts, bool listProbab
         json.WriteBoolean("truncated"u8, false);
         json.WriteString("stop_type"u8, choice.Finish != FinishReason.Stop ? "limit" : choice.StoppedBy.IsEmpty ? "eos" : "word");
         json.WriteString("stopping_word"u8, choice.StoppedBy);
-        json.WriteNumber("tokens_cached"u8, choice.CachedTokens);
+        json.WriteNumber("tokens_cached"u8, completion.PromptOf(choice).Length + choice.TokenCount);   // what the cache holds now, as in llama-server
         WriteTimings(json, completion, choice);
         AnswerLabelJson.Write(json, completion);
         json.WriteEndObject();

@@ -15,7 +15,6 @@ public sealed class CachedTokensTests
     [InlineData("/v1/responses", "input", "cached_tokens", "input_tokens", true)]
     [InlineData("/v1/messages", "messages", "cache_read_input_tokens", "input_tokens", false)]
     [InlineData("/completion", "prompt", "cache_n", "prompt_n", false)]
-    [InlineData("/completion", "prompt", "tokens_cached", "tokens_evaluated", true)]
     public async Task Every_api_says_what_the_expert_did_not_compute(string path, string field, string cached, string prompt, bool includesCached)
     {
         await using var router = await StartAsync("arithmetic");
