@@ -52,7 +52,7 @@ public sealed record EnsembleOptions
     [Setting("Deadline factor", "An expert is late that takes longer than its expected time, so many times.", Least = 1, IsLeastExcluded = true, Most = 1e6)]
     public double DeadlineFactor { get; init; } = 2;
 
-    [Setting("Least deadline (ms)", "The least time that an expert is given. A request may ask for one day at most.", IsLeastExcluded = true, MostInRequest = 86_400_000)]
+    [Setting("Least deadline (ms)", "The least time that an expert is given.", IsLeastExcluded = true)]
     public TimeSpan MinimumDeadline { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <remarks>

@@ -27,9 +27,6 @@ public sealed class SettingAttribute(string label, string help) : Attribute
     public double Least { get; init; }
     public double Most { get; init; } = double.PositiveInfinity;
 
-    /// <summary>A tighter bound than <see cref="Most"/> for requests alone: a ledger may hold a greater value, and must still verify.</summary>
-    public double MostInRequest { get; init; } = double.PositiveInfinity;
-
     /// <summary>Whether <see cref="Least"/> itself is too little.</summary>
     public bool IsLeastExcluded { get; init; }
 
@@ -98,10 +95,8 @@ public sealed class EnsembleSetting
     /// <summary>The least number that it may be.</summary>
     public double Least => !_said.IsLeastExcluded ? _said.Least : Math.BitIncrement(_said.Least);
 
-    /// <summary>The greatest number that a request may give.</summary>
-    public double Most => Math.Min(Greatest, _said.MostInRequest);
-
-    private double Greatest => Math.Min(!_said.IsMostExcluded ? _said.Most : Math.BitDecrement(_said.Most), Kind == SettingKind.Integer ? int.MaxValue : double.MaxValue);
+    /// <summary>The greatest number that it may be.</summary>
+    public double Most => Math.Min(!_said.IsMostExcluded ? _said.Most : Math.BitDecrement(_said.Most), Kind == SettingKind.Integer ? int.MaxValue : double.MaxValue);
 
     /// <summary>Null where it is unset.</summary>
     public object? Default { get; }
@@ -127,8 +122,8 @@ public sealed class EnsembleSetting
     {
         (SettingKind.Flag, bool) => true,
         (SettingKind.Name, string name) => Choices.Contains(name),
-        (SettingKind.Integer, double number) => number >= Least && number <= Greatest && number == Math.Floor(number),
-        (SettingKind.Number, double number) => number >= Least && number <= Greatest,
+        (SettingKind.Integer, double number) => number >= Least && number <= Most && number == Math.Floor(number),
+        (SettingKind.Number, double number) => number >= Least && number <= Most,
         _ => false,
     };
 

@@ -48,7 +48,6 @@ public sealed class ErrorTests
     [InlineData("\"mesh\":{\"evidence_weight\":-0.1}", "mesh.evidence_weight", "decimal_below_min_value")]
     [InlineData("\"mesh\":{\"deadline_factor\":1}", "mesh.deadline_factor", "decimal_below_min_value")]
     [InlineData("\"mesh\":{\"minimum_deadline_ms\":0}", "mesh.minimum_deadline_ms", "decimal_below_min_value")]
-    [InlineData("\"mesh\":{\"minimum_deadline_ms\":86400001}", "mesh.minimum_deadline_ms", "decimal_above_max_value")]
     [InlineData("\"mesh\":{\"negligible_weight\":1.01}", "mesh.negligible_weight", "decimal_above_max_value")]
     [InlineData("\"mesh\":{\"hysteresis\":1e400}", "mesh.hysteresis", "decimal_above_max_value")]
     [InlineData("\"mesh\":{\"refresh_interval\":2147483648}", "mesh.refresh_interval", "integer_above_max_value")]

@@ -45,6 +45,8 @@ public sealed class RealModelTests
     {
         await using var router = await RouterHost.StartRealAsync(["arithmetic"], new InferenceOptions(), new EnsembleOptions { MinimumDeadline = TimeSpan.FromDays(100) });
         await router.AskAsync("/v1/completions", new { prompt = Question, max_tokens = 2, mesh = new { deadline_factor = 1e6 } });
+        foreach (var milliseconds in new[] { 1e12, double.MaxValue })
+            await router.AskAsync("/v1/completions", new { prompt = Question, max_tokens = 2, mesh = new { minimum_deadline_ms = milliseconds } });
     }
 
     [Theory, InlineData("17 + 25 = "), InlineData("17 + 25 =")]

@@ -46,7 +46,7 @@ public sealed class CompareVerbTests : IDisposable
     [InlineData("{\"experts\": [", "no table of answers")]
     [InlineData("""{"experts": ["a", "a"], "newDomain": "d", "rows": []}""", "different experts")]
     [InlineData("""{"experts": ["a", "b"], "newDomain": "d", "rows": []}""", "no rows")]
-    [InlineData("""{"experts": ["a", "b"], "newDomain": "d", "rows": [null]}""", "Row 1")]
+    [InlineData("""{"experts": ["a", "b"], "newDomain": "d", "rows": [null]}""", "'rows[0]' is null")]
     [InlineData("""{"experts": ["a", "b"], "newDomain": "d", "rows": [{"domain": "d", "question": "q", "right": [1], "evidence": [0, 0], "without": []}]}""", "Row 1")]
     public async Task A_wrong_table_is_refused(string json, string message) => AssertRefused(await RunAsync(_folder.Write("wrong.json", json)), message);
 
