@@ -75,6 +75,8 @@ internal static class MeshApplication
         {
             foreach (var spec in ModelCatalog.Read(mesh.Models, Environment.CurrentDirectory).Where(s => ModelName.IsOfHub(s.ModelPath)))
                 HubName.Parse(spec.ModelPath);
+            foreach (var notice in ModelCatalog.Notices(mesh.Models, Environment.CurrentDirectory))
+                Console.WriteLine(notice);
         }
         catch (Exception fault) when (fault is CatalogException or HubException)
         {

@@ -1,3 +1,5 @@
+using Mesh.Contracts.Texts;
+
 namespace Mesh.Hub;
 
 /// <summary>Where the hub is, where its files are kept and who asks: by the variables of Hugging Face's own tools.</summary>
@@ -60,9 +62,9 @@ public sealed class HubSettings
         {
             if (new FileInfo(file) is not { Exists: true, Length: <= LongestToken })
                 return null;
-            return File.ReadAllText(file).Trim() is { Length: > 0 } token ? token : null;
+            return TextFile.Read(file).Trim() is { Length: > 0 } token ? token : null;
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             throw new HubException(HubFault.Wrong, $"The hub's token cannot be read: {fault.Message}");
         }

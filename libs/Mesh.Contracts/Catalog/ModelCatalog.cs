@@ -55,6 +55,18 @@ public static class ModelCatalog
         return Unique(specs);
     }
 
+    /// <summary>A line for each folder of the list that has models of its own, and more in sub-folders, which are then no experts.</summary>
+    public static IEnumerable<string> Notices(string models, string baseDirectory)
+    {
+        const int Shown = 5;
+        var folders = models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Select(entry => Path.TrimEndingDirectorySeparator(Path.GetFullPath(entry, baseDirectory))).Where(Directory.Exists).ToArray();
+        foreach (var folder in folders)
+            if (ModelFolder.LeftOut(folder).Where(below => !folders.Contains(Path.GetFullPath(below, folder))).ToArray() is { Length: > 0 } left)
+                yield return $"Only the models in '{folder}' itself are used. There are more in {string.Join(", ", left.Take(Shown))}{(left.Length > Shown ? ", ..." : "")}. "
+                    + "To use them, add their folders to Mesh__Models.";
+    }
+
     /// <summary>The folders under which models may lie when <c>Mesh:ModelRoots</c> does not say otherwise: those that hold the catalogue's files.</summary>
     public static IReadOnlyList<string> Roots(IEnumerable<ExpertSpec> specs) =>
     [

@@ -37,6 +37,21 @@ internal sealed class ModelFolder
         }
     }
 
+    /// <summary>The folders below that hold models which <see cref="Read"/> leaves out; none if they are too much to search.</summary>
+    public static IReadOnlyList<string> LeftOut(string folder)
+    {
+        try
+        {
+            var search = new ModelFolder(folder);
+            return !search.ModelsOf(Directory.GetFiles(folder)).Any() ? []
+                : [.. search.Below().Select(search.Relative).Where(path => path.Contains('/')).Select(path => path[..path.LastIndexOf('/')]).Distinct()];
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or CatalogException)
+        {
+            return [];
+        }
+    }
+
     /// <summary>Level by level, so a model that links lead to as well keeps its shortest path.</summary>
     private List<string> Below()
     {

@@ -30,6 +30,16 @@ public sealed class ModelFolderTests : IDisposable
     }
 
     [Fact]
+    public void Sub_folders_whose_models_are_left_out_are_named()
+    {
+        Touch("acme/Heron/a.gguf", "eyes/mmproj.gguf");
+        Assert.Empty(ModelCatalog.Notices(_folder, _folder));
+        Touch("b.gguf");
+        Assert.Contains("There are more in acme/Heron. ", Assert.Single(ModelCatalog.Notices(_folder, _folder)));
+        Assert.Empty(ModelCatalog.Notices(".;acme/Heron/", _folder));
+    }
+
+    [Fact]
     public void Equal_names_are_told_apart_by_their_folders_and_a_split_model_counts_once_and_only_whole()
     {
         Touch("ada/x/m.gguf", "bob/x/m.gguf", "bob/y/s-00001-of-00002.gguf", "bob/y/s-00002-of-00002.gguf", "bob/y/t-00001-of-00002.gguf");
