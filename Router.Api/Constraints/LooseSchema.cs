@@ -92,7 +92,8 @@ internal static class LooseSchema
         _ => [],
     };
 
-    private static bool IsWithin(string fault, string path) => fault.StartsWith(path, StringComparison.Ordinal) && (fault.Length == path.Length || fault[path.Length] is '.' or '[');
+    private static bool IsWithin(string fault, string path) =>
+        fault.StartsWith(path, StringComparison.Ordinal) && (fault.Length == path.Length || fault[path.Length] is '.' or '[');
 
     /// <summary>Of two properties with one name the last counts. A property whose schema is null may have any value.</summary>
     private static JsonNode? Editable(JsonElement value, bool isMap = false)

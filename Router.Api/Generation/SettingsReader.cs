@@ -79,7 +79,9 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
 
     /// <summary>The most tokens of an answer that a request may ask for, under the name its API has for it; -1 is as many as there is room for, and so is Ollama's -2.</summary>
     public int? ReadMaxTokens(in JsonFields body, string name, int least = 1) =>
-        new Field(body, name) is var field && (field.IsNoBound || (name == "num_predict" && field.Is(-2))) ? limits.Value.MaxTokens : (int?)body.Integer(name, least, limits.Value.MaxTokens);
+        new Field(body, name) is var field && (field.IsNoBound || (name == "num_predict" && field.Is(-2)))
+            ? limits.Value.MaxTokens
+            : (int?)body.Integer(name, least, limits.Value.MaxTokens);
 
     /// <summary>The expert that a model name stands for; null for the mixture.</summary>
     /// <exception cref="ApiException">404 when there is none, 503 when it cannot answer now.</exception>

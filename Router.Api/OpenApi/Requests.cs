@@ -133,7 +133,8 @@ public sealed record ResponsesRequest
     [JsonPropertyName("include"), Description("`message.output_text.logprobs` lists log-probabilities.")] public IReadOnlyList<string>? Include { get; init; }
     [JsonPropertyName("text"), Description("`format`: `text`, `json_object`, or `json_schema` with a name and a schema.")] public JsonElement? Text { get; init; }
     [JsonPropertyName("reasoning"), Description("`effort`, handed to the chat template. `none` is no thinking.")] public JsonElement? Reasoning { get; init; }
-    [JsonPropertyName("tools"), MaxLength(512), Description("Of the types `function`, `custom` and `namespace`. Hosted tools are left out.")] public IReadOnlyList<JsonElement>? Tools { get; init; }
+    [JsonPropertyName("tools"), MaxLength(512), Description("Of the types `function`, `custom` and `namespace`. Hosted tools are left out.")]
+    public IReadOnlyList<JsonElement>? Tools { get; init; }
     [JsonPropertyName("tool_choice"), Description("`none`, `auto`, `required`, a function by name, or `allowed_tools`.")] public JsonElement? ToolChoice { get; init; }
     [JsonPropertyName("parallel_tool_calls"), DefaultValue(true)] public bool? ParallelToolCalls { get; init; }
     [JsonPropertyName("truncation"), AllowedValues("auto", "disabled"), Description("`auto` leaves out the oldest turns where all would not fit.")] public string? Truncation { get; init; }
@@ -147,7 +148,8 @@ public record CountTokensRequest
     [JsonPropertyName("model"), Description("`mesh`, or an expert's name; `mesh` unless given.")] public string? Model { get; init; }
     [JsonPropertyName("messages"), Required, MinLength(1), Description("Of `user`, `assistant` and `system`. A last one of the assistant's is gone on from.")] public IReadOnlyList<MessageRequestItem> Messages { get; init; } = [];
     [JsonPropertyName("system"), Description("A string, or an array of blocks of type `text`.")] public JsonElement? System { get; init; }
-    [JsonPropertyName("tools"), MaxLength(512), Description("`name`, `description`, `input_schema`, `strict`. Hosted tools are left out.")] public IReadOnlyList<JsonElement>? Tools { get; init; }
+    [JsonPropertyName("tools"), MaxLength(512), Description("`name`, `description`, `input_schema`, `strict`. Hosted tools are left out.")]
+    public IReadOnlyList<JsonElement>? Tools { get; init; }
     [JsonPropertyName("tool_choice"), Description("`type` is `auto`, `any`, `none`, or `tool` with a `name`; `disable_parallel_tool_use`.")] public JsonElement? ToolChoice { get; init; }
     [JsonPropertyName("thinking"), Description("`type`: `disabled` tells the chat template that the model is not to think, any other that it is. `budget_tokens` is read past.")] public JsonElement? Thinking { get; init; }
     [JsonPropertyName("output_config"), Description("`format`: `json_schema` with a `schema`; the answer always fits.")] public JsonElement? OutputConfig { get; init; }

@@ -29,7 +29,8 @@ internal static class ResponseTools
             return new(Find(chosen, tools), ToolMode.Named, parallel);
         var forced = chosen.OneOf("mode", ("auto", ToolMode.Auto), ("required", ToolMode.Required)) ?? throw ApiErrors.Missing(chosen.Path("mode"));
         var path = chosen.Path("tools");
-        var listed = (chosen.Array("tools", ToolSet.MaxTools, minimum: 1) ?? throw ApiErrors.Missing(path)).EnumerateArray().Select((tool, i) => JsonFields.Of(tool, $"{path}[{i}]"));
+        var listed = (chosen.Array("tools", ToolSet.MaxTools, minimum: 1) ?? throw ApiErrors.Missing(path))
+            .EnumerateArray().Select((tool, i) => JsonFields.Of(tool, $"{path}[{i}]"));
         Tool[] allowed = [.. listed.Where(tool => !HostedTools.Has(tool.RequiredText("type", 64))).SelectMany(tool => Find(tool, tools)).Distinct()];
         if (allowed.Length == 0 && forced == ToolMode.Required)
             throw ApiErrors.Unsupported(path, $"Unsupported value: '{path}' has no tool that the client runs, and the mesh has none of its own.");

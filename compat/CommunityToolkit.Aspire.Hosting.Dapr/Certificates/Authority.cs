@@ -8,7 +8,10 @@ internal sealed record Identity(string Domain, string Space, string Id)
 {
     public Uri Uri { get; } = new($"spiffe://{Domain}/ns/{Space}/{Id}");
 
-    /// <summary>The scheduler does not start without the name that it has in a cluster. That ends in <c>cluster.local</c> up to Dapr 1.16, and in the trust domain from 1.17.</summary>
+    /// <summary>
+    /// The scheduler does not start without the name that it has in a cluster.
+    /// That ends in <c>cluster.local</c> up to Dapr 1.16, and in the trust domain from 1.17.
+    /// </summary>
     public IEnumerable<string> DnsNames =>
         Id == "dapr-scheduler" ? new[] { "cluster.local", Domain }.Distinct().Select(end => $"dapr-scheduler-server-0.dapr-scheduler-server.{Space}.svc.{end}") : [];
 }

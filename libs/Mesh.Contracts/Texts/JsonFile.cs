@@ -4,7 +4,10 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Mesh.Contracts.Texts;
 
-/// <summary>The JSON of a file that a person may have edited. Comments and trailing commas are read. A null is refused wherever the type allows none, and in lists and maps.</summary>
+/// <summary>
+/// The JSON of a file that a person may have edited. Comments and trailing commas are read.
+/// A null is refused wherever the type allows none, and in lists and maps.
+/// </summary>
 public static class JsonFile
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Tolerant = [];

@@ -50,7 +50,9 @@ public static class TextFile
         }
         catch (DecoderFallbackException fault)
         {
-            throw new InvalidDataException(encoding == Utf8 ? NoUtf8(bytes, mark + fault.Index, name) : $"{name} is damaged: it begins as text in {(mark == 4 ? "UTF-32" : "UTF-16")} and is none.");
+            throw new InvalidDataException(encoding == Utf8
+                ? NoUtf8(bytes, mark + fault.Index, name)
+                : $"{name} is damaged: it begins as text in {(mark == 4 ? "UTF-32" : "UTF-16")} and is none.");
         }
     }
 

@@ -28,7 +28,8 @@ public sealed class NamesTests : IDisposable
     public void Domains_that_look_the_same_are_one_in_every_kind_of_file()
     {
         var path = Write("caf\u00e9", "cafe\u0301", "caf\u00e9 ");
-        string[] domains = [.. EvalTexts.Read(path).Select(t => t.Domain), .. CheckedQuestion.Load(path).Select(q => q.Domain), .. LabelledQuestion.Load(path).Select(q => q.Domain)];
+        string[] domains =
+            [.. EvalTexts.Read(path).Select(t => t.Domain), .. CheckedQuestion.Load(path).Select(q => q.Domain), .. LabelledQuestion.Load(path).Select(q => q.Domain)];
         Assert.Equal(["caf\u00e9"], domains.Distinct());
     }
 

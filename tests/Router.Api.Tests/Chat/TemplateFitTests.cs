@@ -15,7 +15,8 @@ public sealed class TemplateFitTests
     private const string Look = """{"type":"object","properties":{"city":{"type":"string","description":"Where."}},"required":["city"]}""";
 
     /// <summary>A letter for each message: system, user, assistant, a call, and its result.</summary>
-    private static readonly string[] Shapes = ["s", "su", "ssu", "ssuu", "us", "sus", "suasu", "uasu", "usau", "suas", "sau", "suct", "sucts", "suctsu", "sucst", "ssuuctctasu", "uctu"];
+    private static readonly string[] Shapes =
+        ["s", "su", "ssu", "ssuu", "us", "sus", "suasu", "uasu", "usau", "suas", "sau", "suct", "sucts", "suctsu", "sucst", "ssuuctctasu", "uctu"];
 
     [SkippableFact, Trait("Tier", "CI")]
     public void Every_template_shows_every_system_message_and_fails_on_nothing()
@@ -50,7 +51,8 @@ public sealed class TemplateFitTests
         foreach (var file in SharedTemplates.Files())
         {
             using var tokenizer = Load(File.ReadAllText(file));
-            faults.AddRange(schemas.Select(schema => Fault(tokenizer, "suct", ToolsWith(schema)) is { } fault ? $"{Path.GetFileName(file)}, {schema}: {fault}" : null).OfType<string>());
+            faults.AddRange(schemas.Select(schema => Fault(tokenizer, "suct", ToolsWith(schema)) is { } fault ? $"{Path.GetFileName(file)}, {schema}: {fault}" : null)
+                .OfType<string>());
         }
         Assert.True(faults.Count == 0, string.Join('\n', faults));
     }

@@ -46,7 +46,8 @@ public sealed class LooseSchemaTests
     }
 
     [Theory, InlineData("""{"type":"string"}"""), InlineData("false"), InlineData("""{"$ref":"#"}"""), InlineData("""{"type":"object","type":"dict"}""")]
-    public void Arguments_are_an_object_whatever_the_schema_says(string schema) => Assert.Equal((true, false), (Grammar.Accepts(Compile(schema), "{}"), Grammar.Accepts(Compile(schema), "3")));
+    public void Arguments_are_an_object_whatever_the_schema_says(string schema) =>
+        Assert.Equal((true, false), (Grammar.Accepts(Compile(schema), "{}"), Grammar.Accepts(Compile(schema), "3")));
 
     [Theory]
     [InlineData("\\\\bx", ""","strict":false""", 200), InlineData("\\\\bx", "", 400), InlineData("\\\\bx", ""","strict":true""", 400), InlineData("(", ""","strict":false""", 400)]

@@ -34,7 +34,8 @@ public sealed class ServiceTests
 
     [Fact]
     public async Task A_service_whose_background_work_fails_on_a_file_does_not_end_as_a_success() =>
-        Assert.Equal(1, await Service.RunAsync(["--urls=http://127.0.0.1:0"], builder => builder.Services.AddHostedService<Failing>(), _ => { }).WaitAsync(TimeSpan.FromMinutes(2)));
+        Assert.Equal(1, await Service.RunAsync(["--urls=http://127.0.0.1:0"], builder => builder.Services.AddHostedService<Failing>(), _ => { })
+            .WaitAsync(TimeSpan.FromMinutes(2)));
 
     private sealed class Failing(IHostApplicationLifetime life) : BackgroundService
     {

@@ -17,7 +17,8 @@ public sealed class TextPartsTests
     [InlineData(Messages, $$"""  "messages":[{"role":"user","content":[{"type":"image"},{"type":"document"}]},{{Yes}},{{Hi}}]  """, Note)]
     [InlineData(Messages, """  "messages":[{"role":"user","content":[{"type":"tool_result","tool_use_id":"1","content":[{"type":"image"}]}]}]  """, Note)]
     [InlineData(Messages, """  "messages":[{"role":"user","content":[{"type":"document","source":{"type":"text","data":"The minutes."}}]}]  """, "The minutes.")]
-    [InlineData(Messages, """  "messages":[{"role":"user","content":[{"type":"tool_result","tool_use_id":"1","content":[{"type":"tool_reference","tool_name":"Grep"}]}]}]  """, "Grep")]
+    [InlineData(Messages,
+        """  "messages":[{"role":"user","content":[{"type":"tool_result","tool_use_id":"1","content":[{"type":"tool_reference","tool_name":"Grep"}]}]}]  """, "Grep")]
     public async Task An_attachment_does_not_end_a_conversation(string path, string fields, string read) => Assert.Contains(read, await PromptAsync(path, fields));
 
     [Theory]
@@ -28,7 +29,8 @@ public sealed class TextPartsTests
         Assert.Equal(FakeExperts.Tokenizer.Decode(FakeExperts.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "Hi")])), await PromptAsync(path, fields));
 
     [Fact]
-    public async Task A_user_may_ask_about_the_billing_line() => Assert.Contains(Billing, await PromptAsync(Chat, $$"""  "messages":[{"role":"user","content":"{{Billing}}"}]  """));
+    public async Task A_user_may_ask_about_the_billing_line() =>
+        Assert.Contains(Billing, await PromptAsync(Chat, $$"""  "messages":[{"role":"user","content":"{{Billing}}"}]  """));
 
     private static async Task<string> PromptAsync(string path, string fields)
     {

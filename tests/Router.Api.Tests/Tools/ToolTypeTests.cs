@@ -7,7 +7,8 @@ namespace Router.Api.Tests.Tools;
 public sealed class ToolTypeTests
 {
     private const string Responses = "/v1/responses", Chat = "/v1/chat/completions";
-    private const string Notes = """{"type":"namespace","name":"mcp__notes__","description":"My notes.","tools":[{"type":"function","name":"count"},{"type":"custom","name":"edit"}]}""";
+    private const string Notes =
+        """{"type":"namespace","name":"mcp__notes__","description":"My notes.","tools":[{"type":"function","name":"count"},{"type":"custom","name":"edit"}]}""";
     private const string Patch = "*** \"Köln\"\n\t\\ 😀";
     private const string PatchCall = """<tool_call>""" + "\n" + """{"name": "edit", "arguments": {"input": "*** \"K\u00f6ln\"\n\t\\ \ud83d\ude00"}}""" + "\n</tool_call>";
 
@@ -107,7 +108,8 @@ public sealed class ToolTypeTests
     public async Task The_many_tools_of_MCP_servers_are_taken_with_their_long_names_and_descriptions()
     {
         await using var router = await StartAsync("");
-        var tools = Enumerable.Range(0, 200).Select(i => new { name = $"mcp__{new string('a', 70)}.t{i}", description = new string('a', i == 0 ? 20_000 : 1), input_schema = new { } });
+        var tools = Enumerable.Range(0, 200)
+            .Select(i => new { name = $"mcp__{new string('a', 70)}.t{i}", description = new string('a', i == 0 ? 20_000 : 1), input_schema = new { } });
         var count = await router.AskAsync("/v1/messages/count_tokens", new { model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, tools });
         Assert.True(count.GetProperty("input_tokens").GetInt32() > 2000);
     }

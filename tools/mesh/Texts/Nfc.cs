@@ -61,7 +61,8 @@ internal static class Nfc
         static Table()
         {
             using var reader = new StreamReader(typeof(Nfc).Assembly.GetManifestResourceStream("nfc.txt")!);
-            foreach (var entry in reader.ReadToEnd().Split('\n').Where(line => !line.StartsWith('#')).SelectMany(line => line.Split([' ', '\r'], StringSplitOptions.RemoveEmptyEntries)))
+            foreach (var entry in reader.ReadToEnd().Split('\n').Where(line => !line.StartsWith('#'))
+                .SelectMany(line => line.Split([' ', '\r'], StringSplitOptions.RemoveEmptyEntries)))
             {
                 int[] numbers = [.. entry.Split(':', '=', '>', '+').Select(hex => int.Parse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture))];
                 if (entry.Contains(':'))

@@ -15,7 +15,11 @@ namespace Mesh.Tool.Verbs;
 internal sealed class Corpus
 {
     private readonly Option<string> _models = new("--models") { Description = "GGUF files, folders of them or catalogue files, separated by ';'.", DefaultValueFactory = _ => "models" };
-    private readonly Option<string> _texts = new("--texts") { Description = "A .jsonl file or a folder of them, {\"domain\", \"text\"} a line.", DefaultValueFactory = _ => Path.Combine("..", "shared", "eval") };
+    private readonly Option<string> _texts = new("--texts")
+    {
+        Description = "A .jsonl file or a folder of them, {\"domain\", \"text\"} a line.",
+        DefaultValueFactory = _ => Path.Combine("..", "shared", "eval"),
+    };
     private readonly Option<int> _window = new("--window") { Description = "Tokens that an expert reads at once; texts are cut into such windows. The embedded experts were trained on 256.", DefaultValueFactory = _ => 256 };
     private readonly Option<int> _segment = new("--segment") { Description = "Tokens after which the switching texts change domain.", DefaultValueFactory = _ => 64 };
     private readonly Option<int> _limit = new("--limit") { Description = "Most texts of each domain and fold, for a quick look; 0 takes all.", DefaultValueFactory = _ => 0 };
