@@ -8,6 +8,7 @@ const user = content => ({ role: "user", content });
 const ask = (content, more = {}) => ({ model: "mesh", temperature: 0, max_tokens: 40, messages: [user(content)], ...more });
 const add = { name: "add", description: "Adds two numbers.", strict: true, input_schema: {
   type: "object", properties: { a: { type: "integer", minimum: 0, maximum: 99 }, b: { type: "integer", minimum: 0, maximum: 99 } }, required: ["a", "b"], additionalProperties: false } };
+const promptTokens = ({ usage }) => usage.input_tokens + usage.cache_read_input_tokens;
 
 const checks = {
   async create() {
@@ -63,7 +64,7 @@ const checks = {
     assert.ok(Number.isInteger(call.input.a) && Number.isInteger(call.input.b) && call.input.a <= 99 && call.input.b <= 99);
     const next = await client.messages.create(ask("", { tools: [add], messages: [user("What is 17 + 25?"), { role: "assistant", content: first.content },
       user([{ type: "tool_result", tool_use_id: call.id, content: [{ type: "text", text: "42" }] }])] }));
-    assert.ok(next.usage.input_tokens > first.usage.input_tokens);
+    assert.ok(promptTokens(next) > promptTokens(first));
     assert.ok(["end_turn", "tool_use", "max_tokens"].includes(next.stop_reason));
   },
   async "tools streamed"() {
@@ -91,7 +92,7 @@ const checks = {
   async "count tokens"() {
     const { input_tokens } = await client.messages.countTokens({ model: "mesh", messages: [user("What is 17 + 25?")], tools: [add] });
     const message = await client.messages.create(ask("What is 17 + 25?", { tools: [add], max_tokens: 1 }));
-    assert.equal(input_tokens, message.usage.input_tokens);
+    assert.equal(input_tokens, promptTokens(message));
   },
   async errors() {
     const fails = async (promise, kind, type) => {
