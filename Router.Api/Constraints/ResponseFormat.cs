@@ -84,7 +84,7 @@ internal static class ResponseFormat
             "guided_json" or "json" when value.ValueKind == JsonValueKind.String => SchemaCompiler.Compile(Parsed(owner.RequiredText(name), path), path),
             "json_schema" or "format" or "guided_json" or "json" => SchemaCompiler.Compile(value, path),
             "regex" or "structural_tag" => throw ApiErrors.Unsupported(path, $"Unsupported parameter: '{path}'. Send a 'grammar' in GBNF instead."),
-            _ when body.HasSome("tools") => throw ApiErrors.Unsupported(path, $"Unsupported value: '{path}' cannot be kept together with 'tools'. Leave one of them out."),
+            _ when body.HasSome("tools") => throw ApiErrors.Unsupported(path, $"Unsupported value: '{path}' cannot be used together with 'tools'. Leave one of them out."),
             "guided_choice" or "choice" => GbnfCompiler.Compile("root ::= " + string.Join(" | ", owner.Array(name, MaxChoices)!.Value.EnumerateArray().Select(Literal)), path),
             _ => GbnfCompiler.Compile(owner.RequiredText(name), path),
         };

@@ -26,7 +26,7 @@ internal static class JsonSyntax
         if (Rune.DecodeFromUtf8(rest, out var found, out _) != OperationStatus.Done || found.Value == 0)
             return "it is not UTF-8.";
         if (before.EndsWith("\\"u8))
-            return @"this is no escape of JSON. Write a backslash as \\.";
+            return @"this is not a JSON escape. Write a backslash as \\.";
         return found.Value switch
         {
             < ' ' => @"a line break or control character is not allowed here. In a string, write it as an escape, such as \n.",

@@ -15,7 +15,8 @@ public record SamplingRequest
     [JsonPropertyName("top_k"), Range(-1, 1 << 20), Description("0 and -1 are no limit.")] public int? TopK { get; init; }
     [JsonPropertyName("min_p"), Range(0d, 0.999), Description("Share of the most probable token's probability; 0.05 unless this, top_p or top_k is given.")] public double? MinP { get; init; }
     [JsonPropertyName("typical_p"), Range(0d, 1d), Description("Locally typical sampling; 1 is neutral.")] public double? TypicalP { get; init; }
-    [JsonPropertyName("top_a"), Range(0d, 1d), Description("Share of the square of the greatest probability; 0 is neutral.")] public double? TopA { get; init; }
+    [JsonPropertyName("top_a"), Range(0d, 1d), Description("Drops tokens whose probability is below this times the square of the highest; 0 is off.")]
+    public double? TopA { get; init; }
     [JsonPropertyName("presence_penalty"), Range(-2d, 2d)] public double? PresencePenalty { get; init; }
     [JsonPropertyName("frequency_penalty"), Range(-2d, 2d)] public double? FrequencyPenalty { get; init; }
     [JsonPropertyName("repetition_penalty"), Range(0.01, 10d), Description("1 is neutral.")] public double? RepetitionPenalty { get; init; }

@@ -14,7 +14,7 @@ internal interface ISidecars
 /// <summary>The Dapr side of an application that is being built.</summary>
 internal sealed class DaprHost(IDistributedApplicationBuilder builder)
 {
-    private const string DataOfDaprd = "It keeps its state, and starts its reminders and workflows anew from it.";
+    private const string DataOfDaprd = "Your data is kept. Reminders and workflows restart from it.";
     private ISidecars? _sidecars;
     private IReadOnlyList<string>? _resources;
 

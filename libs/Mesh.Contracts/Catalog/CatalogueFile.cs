@@ -64,7 +64,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
 
     private string Checked(string name, string at) =>
         name.Length is > 0 and <= MaxNameLength && char.IsLetterOrDigit(name[0]) && !char.IsWhiteSpace(name[^1]) && !name.Any(char.IsControl) ? name : throw Wrong(at,
-            $"is no name. A name has 1 to {MaxNameLength} characters on one line, such as letters, digits and . _ - : /. " +
+            $"is not a valid name. A name has 1 to {MaxNameLength} characters on one line, such as letters, digits and . _ - : /. " +
             "It begins with a letter or digit, and does not end with a blank.");
 
     private string ModelOf(string? given, string at)

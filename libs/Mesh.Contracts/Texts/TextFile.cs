@@ -72,7 +72,7 @@ public static class TextFile
         }
         catch (ArgumentException fault)
         {
-            throw new UnreadableFileException($"'{path}' is no name of a file.", fault);
+            throw new UnreadableFileException($"'{path}' is not a valid file name.", fault);
         }
     }
 

@@ -15,7 +15,7 @@ public sealed class RequestBodyTests
     [InlineData("{\"a\":1,\n}", "line 2, column 1: a comma is not allowed before '}'.")]
     [InlineData("'{a:1}'", "line 1, column 1: names and strings need plain double quotes.")]
     [InlineData("{\"a\":1 // one\n}", "line 1, column 8: comments are not allowed.")]
-    [InlineData("{\"a\":\"C:\\Users\"}", @"line 1, column 10: this is no escape of JSON. Write a backslash as \\.")]
+    [InlineData("{\"a\":\"C:\\Users\"}", @"line 1, column 10: this is not a JSON escape. Write a backslash as \\.")]
     [InlineData("{\"a\":\"b\nc\"}", @"line 1, column 8: a line break or control character is not allowed here. In a string, write it as an escape, such as \n.")]
     [InlineData("{\u00A0}", "line 1, column 2: the character U+00A0 is not expected here.")]
     [InlineData("{}{}", "line 1, column 3: '{' is not expected here.")]
