@@ -18,7 +18,7 @@ internal static class SettingsPage
         ("Learning together", "Router.Api/Learning/Sharing/SharingOptions.cs", "Mesh:Learning:Sharing"),
         ("Workers", "Expert.Worker/Experts/WorkerOptions.cs", "Mesh:Worker"),
         ("Workers as gateways, where machines join", "Expert.Worker/Gateway/GatewayOptions.cs", "Mesh:Gateway"),
-        ("Models in a worker", "libs/Mesh.Inference/Loading/InferenceOptions.cs", "Mesh:Inference"),
+        ("Models in a worker", "libs/Mesh.Inference/InferenceOptions.cs", "Mesh:Inference"),
         ("Phases of a worker's experts", "libs/Mesh.Chorus/Phases/PhaseOptions.cs", "Mesh:Phases"),
         ("Governance, in every process", "libs/Mesh.Governance.Http/Hosting/GovernanceOptions.cs", "Mesh:Governance"),
         ("Governance service", "Governance.Workflows/Hosting/ServiceOptions.cs", "Mesh:Governance:Service"),
