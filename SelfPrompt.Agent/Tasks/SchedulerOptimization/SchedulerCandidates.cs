@@ -1,6 +1,6 @@
 using Mesh.Ensemble;
+using Mesh.Statistics;
 using SelfPrompt.Agent.Observing;
-using SelfPrompt.Agent.Statistics;
 
 namespace SelfPrompt.Agent.Tasks.SchedulerOptimization;
 

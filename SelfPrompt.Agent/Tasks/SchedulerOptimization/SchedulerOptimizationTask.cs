@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Mesh.Ensemble;
 using Mesh.Governance.Operations;
+using Mesh.Statistics;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Sandboxing;
-using SelfPrompt.Agent.Statistics;
 using SelfPrompt.Agent.Tasks.TestGeneration;
 using SelfPrompt.Agent.Tasks.Trials;
 using SelfPrompt.Agent.Texts;

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Mesh.Statistics;
 using SelfPrompt.Agent.Sandboxing;
-using SelfPrompt.Agent.Statistics;
 
 namespace SelfPrompt.Agent.Tasks.SchedulerOptimization;
 

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
+using Mesh.Statistics;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Sandboxing;
-using SelfPrompt.Agent.Statistics;
 using SelfPrompt.Agent.Tasks.Trials;
 
 namespace SelfPrompt.Agent.Tasks.SecurityLogAnalysis;

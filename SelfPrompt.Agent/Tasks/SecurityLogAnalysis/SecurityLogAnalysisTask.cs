@@ -3,10 +3,10 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Security;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
+using Mesh.Statistics;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Sandboxing;
-using SelfPrompt.Agent.Statistics;
 using SelfPrompt.Agent.Tasks.SchedulerOptimization;
 using SelfPrompt.Agent.Texts;
 

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Observations;
+using Mesh.Statistics;
 using SelfPrompt.Agent.Client;
 using SelfPrompt.Agent.Observing;
-using SelfPrompt.Agent.Statistics;
 
 namespace SelfPrompt.Agent.Tasks.SecurityLogAnalysis;
 

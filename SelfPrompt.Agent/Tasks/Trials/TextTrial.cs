@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Mesh.Ensemble;
 using Mesh.Governance.Operations;
+using Mesh.Statistics;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Sandboxing;
-using SelfPrompt.Agent.Statistics;
 
 namespace SelfPrompt.Agent.Tasks.Trials;
 

@@ -1,3 +1,5 @@
+using Mesh.Statistics;
+
 namespace Mesh.Learning.Comparison;
 
 /// <summary>Who answered the questions that a contender is judged on. Figures are shares, 0 to 1, over one domain or, for null, over all.</summary>

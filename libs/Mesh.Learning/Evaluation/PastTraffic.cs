@@ -1,7 +1,7 @@
 using Mesh.Learning.Choices;
-using Mesh.Learning.Comparison;
 using Mesh.Learning.Lessons;
 using Mesh.Learning.Regression;
+using Mesh.Statistics;
 
 namespace Mesh.Learning.Evaluation;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Mesh.Learning.Comparison;
+using Mesh.Statistics;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Learning;
 using Mesh.Tool.Verbs;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Mesh.Learning.Comparison;
+using Mesh.Statistics;
 using Mesh.Tool.Learning;
 using Spectre.Console;
 

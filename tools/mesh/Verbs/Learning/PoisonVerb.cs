@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using Mesh.Learning.Comparison;
 using Mesh.Learning.Pooling.Poisoning;
+using Mesh.Statistics;
 using Spectre.Console;
 
 namespace Mesh.Tool.Verbs.Learning;

@@ -1,6 +1,6 @@
 using MathNet.Numerics.Distributions;
 
-namespace SelfPrompt.Agent.Statistics;
+namespace Mesh.Statistics;
 
 /// <summary>How likely so many events or more are by chance.</summary>
 internal static class Tails

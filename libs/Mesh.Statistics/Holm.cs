@@ -1,4 +1,4 @@
-namespace SelfPrompt.Agent.Statistics;
+namespace Mesh.Statistics;
 
 /// <summary>Holm's step-down (1979): of several comparisons on the same data, those that stand when the chance of even one false one is bounded.</summary>
 internal static class Holm

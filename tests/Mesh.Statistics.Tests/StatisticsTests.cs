@@ -1,6 +1,6 @@
-using SelfPrompt.Agent.Statistics;
+using SelfPrompt.Agent.Tests;
 
-namespace SelfPrompt.Agent.Tests.Statistics;
+namespace Mesh.Statistics.Tests;
 
 public sealed class StatisticsTests
 {

@@ -1,4 +1,4 @@
-namespace Mesh.Learning.Comparison;
+namespace Mesh.Statistics;
 
 /// <summary>A mean with half of its 95 % interval.</summary>
 public readonly record struct Interval(double Mean, double Half)

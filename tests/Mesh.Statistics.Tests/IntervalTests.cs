@@ -1,6 +1,4 @@
-using Mesh.Learning.Comparison;
-
-namespace Mesh.Learning.Tests.Comparison;
+namespace Mesh.Statistics.Tests;
 
 public sealed class IntervalTests
 {

@@ -1,7 +1,7 @@
 using MathNet.Numerics.Distributions;
 using SelfPrompt.Agent.Findings;
 
-namespace SelfPrompt.Agent.Statistics;
+namespace Mesh.Statistics;
 
 /// <summary>A difference of pairs with its 95 % interval and how likely so large a one would be by chance, by Student's t.</summary>
 /// <param name="Chance">One-sided p value of a mean above 0; 1 with fewer than two pairs.</param>

@@ -1,6 +1,6 @@
 using MathNet.Numerics.Distributions;
 
-namespace SelfPrompt.Agent.Statistics;
+namespace Mesh.Statistics;
 
 /// <summary>A difference of two means that are no pairs, with degrees of freedom after Welch (1947): each side brings its own variance.</summary>
 internal static class Welch

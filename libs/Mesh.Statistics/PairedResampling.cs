@@ -1,4 +1,4 @@
-namespace SelfPrompt.Agent.Statistics;
+namespace Mesh.Statistics;
 
 /// <summary>Percentile bootstrap over whole prompts (Efron 1979) for what no mean says: how much smaller a quantile of all tokens is.</summary>
 internal static class PairedResampling
