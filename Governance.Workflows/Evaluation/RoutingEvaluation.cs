@@ -3,17 +3,16 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Governance.Workflows.Nodes;
 using Mesh.Ensemble;
-using Mesh.Governance.Canaries;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
+using Mesh.Statistics;
 
 namespace Governance.Workflows.Evaluation;
 
 /// <summary>Perplexity of short texts through a router, paired: each with the settings of now, and with those that are asked about.</summary>
 internal sealed class RoutingEvaluation(MeshNodes nodes, IHttpClientFactory clients, TimeProvider time)
 {
-    private const double Z = 1.96;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private static readonly string[] Texts =
@@ -28,16 +27,16 @@ internal sealed class RoutingEvaluation(MeshNodes nodes, IHttpClientFactory clie
     public async Task<string> MeasureAsync(EvaluateRouting operation, CancellationToken cancellationToken)
     {
         var router = nodes.Router ?? throw new HttpRequestException("There is no router to ask.");
-        var (now, then, difference, tokens) = (0.0, 0.0, default(Moments), 0);
+        var (now, then, gains, tokens) = (0.0, 0.0, new List<double>(), 0);
         foreach (var text in Texts)
         {
             var (a, b) = (await ScoreAsync(router, text, null, cancellationToken), await ScoreAsync(router, text, operation.Ensemble, cancellationToken));
             (now, then, tokens) = (now + a.Sum, then + b.Sum, tokens + a.Tokens);
-            difference = difference.With((b.Sum - a.Sum) / Math.Max(1, a.Tokens));
+            gains.Add((b.Sum - a.Sum) / Math.Max(1, a.Tokens));
         }
-        var half = Z * Math.Sqrt(difference.Variance / difference.Count);
+        var gain = Interval.OfMean(gains);
         return string.Create(CultureInfo.InvariantCulture,
-            $"Perplexity {Math.Exp(-now / tokens):0.##} now, {Math.Exp(-then / tokens):0.##} with it; {difference.Mean:+0.000;-0.000} nats a token ({difference.Mean - half:+0.000;-0.000} to {difference.Mean + half:+0.000;-0.000}, 95 %, {Texts.Length} texts).");
+            $"Perplexity {Math.Exp(-now / tokens):0.##} now, {Math.Exp(-then / tokens):0.##} with it; {gain.Mean:+0.000;-0.000} nats a token ({gain.Low:+0.000;-0.000} to {gain.High:+0.000;-0.000}, 95 %, {Texts.Length} texts).");
     }
 
     private async Task<(double Sum, int Tokens)> ScoreAsync(Uri router, string text, EnsembleSettings? settings, CancellationToken cancellationToken)

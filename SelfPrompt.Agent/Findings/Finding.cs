@@ -1,5 +1,6 @@
 using Mesh.Contracts.Labels;
 using Mesh.Governance.Operations;
+using Mesh.Statistics;
 using SelfPrompt.Agent.Tasks;
 
 namespace SelfPrompt.Agent.Findings;
@@ -38,3 +39,10 @@ public sealed record Estimate(string Metric, string Unit, double Now, double Wit
 /// <param name="Reason">For people, with the numbers.</param>
 /// <param name="Promise">What is promised from now on: the estimate on the held-out data.</param>
 public sealed record Validation(bool Holds, string Reason, Estimate? Promise = null);
+
+internal static class PairedEstimates
+{
+    /// <summary>A gain as something that can be promised.</summary>
+    public static Estimate Estimate(this Paired gain, string metric, string unit, double now, double with) =>
+        new(metric, unit, now, with, gain.Mean, gain.Low, gain.High, gain.Samples);
+}

@@ -1,10 +1,10 @@
 namespace Mesh.Statistics;
 
 /// <summary>Holm's step-down (1979): of several comparisons on the same data, those that stand when the chance of even one false one is bounded.</summary>
-internal static class Holm
+public static class Holm
 {
-    /// <param name="chances">P values.</param>
-    /// <param name="level">Most probability of any false one.</param>
+    /// <param name="chances">P values, 0 to 1.</param>
+    /// <param name="level">The largest probability of any false one, 0 to 1.</param>
     public static bool[] Passes(IReadOnlyList<double> chances, double level)
     {
         var passes = new bool[chances.Count];

@@ -1,19 +1,26 @@
+using System.Globalization;
+
 namespace Mesh.Statistics;
 
-/// <summary>A mean with half of its 95 % interval.</summary>
+/// <summary>The middle of a confidence interval and half of its width, in the unit of the values. The confidence is 95 % unless a caller names another.</summary>
 public readonly record struct Interval(double Mean, double Half)
 {
-    private const double Z = 1.96;
-
     public double Low => Mean - Half;
 
     public double High => Mean + Half;
 
+    /// <summary>Student's interval (1908) of a mean. Only finite values count. Half is NaN with fewer than two, and Mean with none.</summary>
+    public static Interval OfMean(IEnumerable<double> values)
+    {
+        var sample = Sample.Of([.. values.Where(double.IsFinite)]);
+        return new(sample.Count == 0 ? double.NaN : sample.Mean, Critical.T(sample.Count - 1) * Math.Sqrt(sample.SquaredError));
+    }
+
     /// <summary>
-    /// Values of one seed are alike, and so are values of one question: more seeds cannot make up for few questions. So the variance is the sum of the two
-    /// cluster-robust variances. That counts each value's own noise twice and errs on the wide side. Half is NaN with fewer than two seeds or questions.
+    /// Values of one seed are alike, and so are values of one question: more seeds cannot make up for few questions. So the variance is the sum of the two cluster-robust
+    /// variances (Liang and Zeger 1986). That counts each value's own noise twice and errs on the wide side. Half is NaN with fewer than two seeds or questions.
     /// </summary>
-    public static Interval Of(IReadOnlyList<(int Seed, int Question, double Value)> values)
+    public static Interval OfClusters(IReadOnlyList<(int Seed, int Question, double Value)> values)
     {
         if (values.Count == 0)
             return new(double.NaN, double.NaN);
@@ -23,23 +30,35 @@ public readonly record struct Interval(double Mean, double Half)
         double Square(Func<(int Seed, int Question, double Value), int> cluster)
         {
             var sums = values.AggregateBy(cluster, 0.0, (sum, v) => sum + v.Value - mean).Select(c => c.Value).ToArray();
-            return sums.Length < 2 ? double.NaN : Math.Pow(Student(sums.Length - 1), 2) * sums.Length / (sums.Length - 1) * sums.Sum(sum => sum * sum);
+            return Math.Pow(Critical.T(sums.Length - 1), 2) * sums.Length / (sums.Length - 1) * sums.Sum(sum => sum * sum);
         }
     }
 
-    /// <summary>Wilson's score interval (1927) for a share, 0 to 1, of <paramref name="count"/> trials. Its middle lies nearer to one half than the share.</summary>
-    public static Interval OfShare(double share, double count) =>
-        new((share + Z * Z / (2 * count)) / (1 + Z * Z / count), Z * Math.Sqrt(Math.Max(0, share * (1 - share)) / count + Z * Z / (4 * count * count)) / (1 + Z * Z / count));
+    /// <summary>Wilson's score interval (1927) for a share, 0 to 1. Its middle lies nearer to one half than the share.</summary>
+    /// <param name="count">Trials, above 0. An effective number need not be whole.</param>
+    public static Interval OfShare(double share, double count, double confidence = Critical.UsualConfidence)
+    {
+        var z = Critical.Z(confidence);
+        var pull = z * z / count;
+        return new((share + pull / 2) / (1 + pull), z * Math.Sqrt((Math.Max(0, share * (1 - share)) + pull / 4) / count) / (1 + pull));
+    }
 
-    /// <summary>The difference of two shares of the same <paramref name="count"/> trials, by Agresti and Min (2005): half a trial is added to each of the four outcomes.</summary>
+    /// <summary>The difference of two shares of the same trials, -1 to 1, by Agresti and Min (2005): half a trial is added to each of the four outcomes.</summary>
     /// <param name="won">Trials in which only the first succeeded.</param>
     /// <param name="lost">Those in which only the second did.</param>
     public static Interval OfPairs(int won, int lost, int count)
     {
         var (lead, trials) = ((double)(won - lost), count + 2);
-        return new(lead / trials, Z * Math.Sqrt(won + lost + 1 - lead * lead / trials) / trials);
+        return new(lead / trials, Critical.Z() * Math.Sqrt(won + lost + 1 - lead * lead / trials) / trials);
     }
 
-    /// <summary>The first terms of the 97.5 % quantile's expansion in 1 / degrees of freedom: within 1 % from 4 degrees on.</summary>
-    private static double Student(double degrees) => Z + 2.372 / degrees + 2.823 / (degrees * degrees) + 2.556 / (degrees * degrees * degrees);
+    /// <summary>About three digits of each number, and "-" without a mean.</summary>
+    public override string ToString() => double.IsNaN(Mean) ? "-" : double.IsNaN(Half) ? Short(Mean) : $"{Short(Mean)} ± {Short(Half)}";
+
+    /// <param name="sign">A plus before a mean above 0, for differences.</param>
+    public string ToString(string format, bool sign = false) => $"{Text(Mean, sign ? $"+{format};-{format};{format}" : format)} ± {Text(Half, format)}";
+
+    private static string Short(double value) => Text(value, Math.Abs(value) >= 100 ? "0" : Math.Abs(value) >= 10 ? "0.#" : "0.##");
+
+    private static string Text(double value, string format) => value.ToString(format, CultureInfo.InvariantCulture);
 }

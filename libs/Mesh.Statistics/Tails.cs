@@ -2,14 +2,16 @@ using MathNet.Numerics.Distributions;
 
 namespace Mesh.Statistics;
 
-/// <summary>How likely so many events or more are by chance.</summary>
-internal static class Tails
+/// <summary>Upper tails of exact distributions: the probability, 0 to 1, of so many events or more by chance.</summary>
+public static class Tails
 {
     private const int MostTrials = 100_000;
 
-    public static double Poisson(double expected, long events) => events <= 0 ? 1 : Math.Clamp(1 - new Poisson(Math.Max(expected, 1e-9)).CumulativeDistribution(events - 1), 0, 1);
+    /// <param name="expected">The mean number of events, 0 or more.</param>
+    public static double Poisson(double expected, long events) =>
+        events <= 0 ? 1 : Math.Clamp(1 - new Poisson(Math.Max(expected, 1e-9)).CumulativeDistribution(events - 1), 0, 1);
 
-    /// <param name="probability">Of an event in one trial, were nothing wrong.</param>
+    /// <param name="probability">Of an event in one trial, 0 to 1.</param>
     public static double Binomial(double probability, long trials, long events)
     {
         if (events <= 0 || trials <= 0)

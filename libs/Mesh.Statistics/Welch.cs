@@ -1,26 +1,15 @@
-using MathNet.Numerics.Distributions;
-
 namespace Mesh.Statistics;
 
-/// <summary>A difference of two means that are no pairs, with degrees of freedom after Welch (1947): each side brings its own variance.</summary>
-internal static class Welch
+/// <summary>Welch's t test (1947) of two means that are not paired: each side has its own variance.</summary>
+public static class Welch
 {
-    /// <param name="mean">Of the first side, which is known by its numbers alone.</param>
-    /// <param name="variance">Of one sample of it.</param>
-    /// <param name="samples">So many samples.</param>
-    /// <param name="second">The other side, sample by sample; what is told is how much smaller its mean is.</param>
-    public static Paired Of(double mean, double variance, long samples, IReadOnlyList<double> second)
+    /// <summary>How much smaller the second mean is. The result counts the samples of the second side.</summary>
+    /// <param name="confidence">Of the two-sided interval, above 0 and below 1.</param>
+    public static Paired Of(Sample first, Sample second, double confidence = Critical.UsualConfidence)
     {
-        var gain = mean - (second.Count == 0 ? 0 : second.Average());
-        if (samples < 2 || second.Count < 2)
-            return new(second.Count, gain, double.NegativeInfinity, double.PositiveInfinity, 1);
-        var average = second.Average();
-        var (a, b) = (variance / samples, second.Sum(s => (s - average) * (s - average)) / (second.Count - 1) / second.Count);
-        if (a + b == 0)
-            return new(second.Count, gain, gain, gain, gain > 0 ? 0 : 1);
-        var student = new StudentT(0, 1, (a + b) * (a + b) / (a * a / (samples - 1) + b * b / (second.Count - 1)));
-        var error = Math.Sqrt(a + b);
-        var half = student.InverseCumulativeDistribution((1 + Paired.Confidence) / 2) * error;
-        return new(second.Count, gain, gain - half, gain + half, 1 - student.CumulativeDistribution(gain / error));
+        var (a, b, fewest) = (first.SquaredError, second.SquaredError, Math.Min(first.Count, second.Count) - 1);
+        // Satterthwaite's degrees of freedom are never fewer than those of the smaller side, except by rounding.
+        var degrees = fewest >= 1 && a + b > 0 ? Math.Max(fewest, (a + b) * (a + b) / (a * a / (first.Count - 1) + b * b / (second.Count - 1))) : fewest;
+        return Paired.ByStudent(int.CreateSaturating(second.Count), first.Mean - second.Mean, Math.Sqrt(a + b), degrees, confidence);
     }
 }

@@ -2,6 +2,18 @@ namespace Mesh.Statistics.Tests;
 
 public sealed class IntervalTests
 {
+    [Fact]
+    public void A_mean_has_Students_interval()
+    {
+        var interval = Interval.OfMean([1, 2, 3, 4, double.NaN]);
+        Assert.Equal(3.182446 * Math.Sqrt(5.0 / 3 / 4), interval.Half, 1e-6);
+        Assert.Equal(("2.5 ± 2.05", "+2.5 ± 2.1"), (interval.ToString(), interval.ToString("0.0", sign: true)));
+        Assert.Equal(2.228, Interval.OfMean(Enumerable.Range(1, 11).Select(i => (double)i)).Half, 3);
+    }
+
+    [Fact]
+    public void No_value_has_no_mean_and_one_has_no_interval() => Assert.Equal(("-", "7"), (Interval.OfMean([double.NaN]).ToString(), Interval.OfMean([7]).ToString()));
+
     /// <summary>An example of Newcombe (1998), "Two-sided confidence intervals for the single proportion".</summary>
     [Fact]
     public void A_share_has_Wilsons_interval()
@@ -14,7 +26,8 @@ public sealed class IntervalTests
     [Fact]
     public void Pairs_that_always_agree_still_leave_doubt()
     {
-        Assert.Equal(new(0, 1.96 / 62), Interval.OfPairs(0, 0, 60));
+        Assert.Equal(0, Interval.OfPairs(0, 0, 60).Mean);
+        Assert.Equal(1.96 / 62, Interval.OfPairs(0, 0, 60).Half, 1e-6);
         Assert.True(Interval.OfPairs(12, 2, 60).Low > 0);
         Assert.True(Interval.OfPairs(7, 2, 60).Low < 0);
     }
@@ -44,8 +57,8 @@ public sealed class IntervalTests
     }
 
     [Fact]
-    public void One_seed_or_no_value_gives_no_interval() => Assert.Equal((double.NaN, double.NaN), (Of(1, 10, (_, question) => question).Half, Interval.Of([]).Half));
+    public void One_seed_or_no_value_gives_no_interval() => Assert.Equal((double.NaN, double.NaN), (Of(1, 10, (_, question) => question).Half, Interval.OfClusters([]).Half));
 
     private static Interval Of(int seeds, int questions, Func<int, int, double> value) =>
-        Interval.Of([.. from seed in Enumerable.Range(0, seeds) from question in Enumerable.Range(0, questions) select (seed, question, value(seed, question))]);
+        Interval.OfClusters([.. from seed in Enumerable.Range(0, seeds) from question in Enumerable.Range(0, questions) select (seed, question, value(seed, question))]);
 }

@@ -34,9 +34,9 @@ internal sealed record SpeedSample(IReadOnlyList<string> Prompts, IReadOnlyList<
     /// <summary>Per prompt the milliseconds of every token but the first, whose time is the prompt's.</summary>
     private IReadOnlyList<IReadOnlyList<double>> Milliseconds { get; } = [.. Answers.Select(a => (IReadOnlyList<double>)[.. a.Milliseconds.Skip(1)])];
 
-    public double Median => PairedResampling.Quantile(Milliseconds.SelectMany(m => m), 0.5);
+    public double Median => Milliseconds.SelectMany(m => m).Quantile(0.5, ifEmpty: 0);
 
-    public double P99 => PairedResampling.Quantile(Milliseconds.SelectMany(m => m), 0.99);
+    public double P99 => Milliseconds.SelectMany(m => m).Quantile(0.99, ifEmpty: 0);
 
     /// <summary>Share of the experts' answers that tokens were drawn without.</summary>
     public double Dropped => Answers.Sum(a => a.Dropped) / (double)Math.Max(1, Answers.Sum(a => a.Asked));
@@ -44,12 +44,12 @@ internal sealed record SpeedSample(IReadOnlyList<string> Prompts, IReadOnlyList<
     /// <summary>The prompts with their answers, as texts to be scored.</summary>
     public IReadOnlyList<string> Texts => [.. Prompts.Zip(Answers, (p, a) => $"{p} {a.Text}")];
 
-    public Paired MedianGain(SpeedSample with) => Paired.Of([.. Pairs(with).Select(p => PairedResampling.Quantile(p.Now, 0.5) - PairedResampling.Quantile(p.With, 0.5))]);
+    public Paired MedianGain(SpeedSample with) => Paired.Of([.. Pairs(with).Select(p => p.Now.Quantile(0.5, ifEmpty: 0) - p.With.Quantile(0.5, ifEmpty: 0))]);
 
     public Paired P99Gain(SpeedSample with)
     {
         var pairs = Pairs(with).ToArray();
-        return PairedResampling.OfQuantile([.. pairs.Select(p => p.Now)], [.. pairs.Select(p => p.With)], 0.99);
+        return Bootstrap.OfQuantile([.. pairs.Select(p => p.Now)], [.. pairs.Select(p => p.With)], 0.99);
     }
 
     public Paired DroppedGain(SpeedSample with) => Paired.Of([.. Answers.Zip(with.Answers, (a, b) => Share(a) - Share(b))]);

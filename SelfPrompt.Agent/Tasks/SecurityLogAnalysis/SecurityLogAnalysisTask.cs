@@ -64,7 +64,8 @@ internal sealed class SecurityLogAnalysisTask : ISelfTask
         // It is out now and cannot be asked: what is left is held against what was.
         var now = (await SpeedTrial.RunAsync(sandbox, HeldOutPrompts.Of(TextPart.Measure), [null], cancellationToken))[0];
         // Answers of one completion are late together: it is one sample, however many they were.
-        return Welch.Of(promise.Now, promise.Now * (1 - promise.Now), seen.Router.Traffic.Completions, [.. now.DroppedShares]).Estimate(promise.Metric, promise.Unit, promise.Now, now.Dropped);
+        return Welch.Of(new(seen.Router.Traffic.Completions, promise.Now, promise.Now * (1 - promise.Now)), Sample.Of([.. now.DroppedShares]))
+            .Estimate(promise.Metric, promise.Unit, promise.Now, now.Dropped);
     }
 
     private Finding? FindingOf(Suspicion of, MeshObservation seen) => of.Kind switch

@@ -37,5 +37,5 @@ internal sealed class AnswerSize(float floor)
 
     public double Most => _bytes.Max();
 
-    public string Columns => $"{_bytes.Average():0} | {_bytes.Percentile(0.99):0} | {_bytes.Max():0} | {_entries.Average():0} | {_tails.Average():0.000}";
+    public string Columns => $"{_bytes.Average():0} | {_bytes.Quantile(0.99):0} | {_bytes.Max():0} | {_entries.Average():0} | {_tails.Average():0.000}";
 }

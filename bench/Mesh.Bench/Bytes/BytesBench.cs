@@ -90,7 +90,7 @@ internal static class BytesBench
             random.Shuffle(ids);
             var exponent = 1 + 2 * random.NextDouble();
             for (var rank = 0; rank < ids.Length; rank++)
-                row[ids[rank]] = (float)(-exponent * Math.Log(1 + rank) + 0.5 * Normal(random));
+                row[ids[rank]] = (float)(-exponent * Math.Log(1 + rank) + 0.5 * random.NextNormal());
             var logSumExp = RowReduction.LogSumExp(row, out var max);
             with.Send(row, max, logSumExp);
             without.Send(row, max, logSumExp);
@@ -100,6 +100,4 @@ internal static class BytesBench
         Aim.AtMost("(c) 128,256 tokens, mean bytes", 300, with.Mean, "0");
         Aim.AtMost("(c) 128,256 tokens, most bytes", 1099, with.Most, "0");
     }
-
-    private static double Normal(Random random) => Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble());
 }

@@ -5,7 +5,6 @@ using Mesh.Chorus.Phases;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Simulation.Runs;
 using Microsoft.Extensions.Logging.Abstractions;
 using System.Diagnostics;
 
@@ -76,13 +75,13 @@ internal static class ClocksBench
             using (new PhaseLoop(field))
                 await decoupled.RoundAsync(Sessions, TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(2));
         }
-        var less = MeanInterval.Of([.. waiting.Milliseconds.Zip(decoupled.Milliseconds, (slow, fast) => 100 * (1 - fast / slow))]);
-        var more = MeanInterval.Of([.. decoupled.Rates.Zip(waiting.Rates, (fast, slow) => fast / slow)]);
+        var less = Interval.OfMean([.. waiting.Milliseconds.Zip(decoupled.Milliseconds, (slow, fast) => 100 * (1 - fast / slow))]);
+        var more = Interval.OfMean([.. decoupled.Rates.Zip(waiting.Rates, (fast, slow) => fast / slow)]);
         Console.WriteLine($"| {Sessions} sessions, N = {experts.Length}, one decoder of {Decode.TotalMilliseconds} ms a token | lock-step | decoupled | |");
         Console.WriteLine("| --- | --- | --- | --- |");
-        Console.WriteLine($"| ms a token | {MeanInterval.Of(waiting.Milliseconds).ToString("0")} | {MeanInterval.Of(decoupled.Milliseconds).ToString("0")} | {less.ToString("0.0")} % less |");
+        Console.WriteLine($"| ms a token | {Interval.OfMean(waiting.Milliseconds).ToString("0")} | {Interval.OfMean(decoupled.Milliseconds).ToString("0")} | {less.ToString("0.0")} % less |");
         Console.WriteLine($"| p99 | {waiting.P99:0} | {decoupled.P99:0} | |");
-        Console.WriteLine($"| tokens/s | {MeanInterval.Of(waiting.Rates).ToString("0.0")} | {MeanInterval.Of(decoupled.Rates).ToString("0.0")} | {more.ToString("0.00")} times |");
+        Console.WriteLine($"| tokens/s | {Interval.OfMean(waiting.Rates).ToString("0.0")} | {Interval.OfMean(decoupled.Rates).ToString("0.0")} | {more.ToString("0.00")} times |");
         Console.WriteLine("| the paper: ms, tokens/s | 1450, 45.2 | 320, 185.6 | 77.9 % less, 4.11 times |");
         Aim.AtLeast("(j) in the paper's shape, % less latency", 78, less.Mean, "0.0");
         Aim.AtLeast("(j) in the paper's shape, times the throughput", 4.1, more.Mean);

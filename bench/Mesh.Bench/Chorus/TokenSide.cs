@@ -17,7 +17,7 @@ internal sealed class TokenSide(EnsembleTokenLoop loop, IGenerationPace? pace)
     /// <summary>Tokens a second, by round.</summary>
     public List<double> Rates { get; } = [];
 
-    public double P99 => _all.Percentile(0.99);
+    public double P99 => _all.Quantile(0.99);
 
     /// <summary>Tokens of some sessions at once for a while, from when each has its first one: that is the prompt's.</summary>
     /// <param name="lead">Not counted: the caches get warm, and a queue fills.</param>

@@ -97,7 +97,7 @@ internal static class GovernanceBench
         HaltBench.Header($"halt, {HaltBench.Streams} endless streams");
         through.Print("through the router");
         direct.Print("`--direct`");
-        Aim.AtMost($"(h) halt through the router, {HaltBench.Streams} streams, `mesh_halted` read, p99 ms", HaltAim, through.Ends.Percentile(0.99), "0");
-        Aim.AtMost($"(h) halt with `--direct`, {HaltBench.Streams} streams, `mesh_halted` read, p99 ms", HaltAim, direct.Ends.Percentile(0.99), "0");
+        Aim.AtMost($"(h) halt through the router, {HaltBench.Streams} streams, `mesh_halted` read, p99 ms", HaltAim, through.Ends.Quantile(0.99), "0");
+        Aim.AtMost($"(h) halt with `--direct`, {HaltBench.Streams} streams, `mesh_halted` read, p99 ms", HaltAim, direct.Ends.Quantile(0.99), "0");
     }
 }

@@ -29,7 +29,7 @@ internal static class RowBench
         var random = new Random(1);
         var row = new float[vocabulary];
         foreach (ref var logit in row.AsSpan())
-            logit = spread * (float)(Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble()));
+            logit = spread * (float)random.NextNormal();
         var top = new TopTokens();
         var into = new SparseDistribution();
         for (var n = 0; n < 2000; n++)
@@ -43,10 +43,9 @@ internal static class RowBench
             times[n] = Stopwatch.GetElapsedTime(start).TotalMicroseconds;
         }
         var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
-        Array.Sort(times);
-        Console.WriteLine($"| {vocabulary:n0} | {name} | {times[times.Length / 2]:0.0} | {times[0]:0.0} | {bytes / (double)times.Length:0.#} | {into.Count} |");
+        Console.WriteLine($"| {vocabulary:n0} | {name} | {times.Median():0.0} | {times.Min():0.0} | {bytes / (double)times.Length:0.#} | {into.Count} |");
         if (vocabulary == 128_256)
-            Aim.AtMost($"(e) 128,256 logits, {name}, us", 120, times[times.Length / 2], "0");
+            Aim.AtMost($"(e) 128,256 logits, {name}, us", 120, times.Median(), "0");
 
         void Once()
         {

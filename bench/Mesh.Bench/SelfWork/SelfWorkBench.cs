@@ -56,7 +56,7 @@ internal static class SelfWorkBench
         await leave.CancelAsync();
         await other.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var all = gaps.SelectMany(g => g).ToList();
-        return (all.Average(), all.Percentile(0.99), made / (double)(made + Users * Tokens));
+        return (all.Average(), all.Quantile(0.99), made / (double)(made + Users * Tokens));
 
         async Task EndlessAsync()
         {

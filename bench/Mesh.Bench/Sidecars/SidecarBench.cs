@@ -51,26 +51,20 @@ internal static class SidecarBench
     {
         Console.WriteLine(results.Length == 2 ? "| | daprd 1.16 | embedded | ratio |\n|---|---|---|---|" : "| | embedded |\n|---|---|");
         if (what.Contains("workflows"))
-            Row("workflows of 3 activities, 64 at a time (per second)", r => Percentile(r.Workflows, 0.5), more: true);
+            Row("workflows of 3 activities, 64 at a time (per second)", r => r.Workflows.Quantile(0.5), more: true);
         if (what.Contains("actors"))
-            Row("actor calls, 64 at a time (per second)", r => Percentile(r.ActorCalls, 0.5), more: true);
+            Row("actor calls, 64 at a time (per second)", r => r.ActorCalls.Quantile(0.5), more: true);
         foreach (var p in what.Contains("invocation") ? new[] { 0.5, 0.99 } : [])
-            Row($"invocation, p{p * 100:0} (ms)", r => Percentile(r.Invocation, p), more: false);
+            Row($"invocation, p{p * 100:0} (ms)", r => r.Invocation.Quantile(p), more: false);
         foreach (var p in what.Contains("publish") ? new[] { 0.5, 0.99 } : [])
-            Row($"publish to handler, p{p * 100:0} (ms)", r => Percentile(r.Publish, p), more: false);
+            Row($"publish to handler, p{p * 100:0} (ms)", r => r.Publish.Quantile(p), more: false);
 
         void Row(string name, Func<Round, double> value, bool more)
         {
-            var medians = results.Select(rounds => Percentile([.. rounds.Select(value)], 0.5)).ToArray();
+            var medians = results.Select(rounds => rounds.Select(value).Median()).ToArray();
             var ratio = medians.Length < 2 ? "" : $" {(more ? medians[1] / medians[0] : medians[0] / medians[1]):0.00}x |";
             Console.WriteLine($"| {name} | {string.Join(" | ", medians.Select(m => m.ToString(m < 100 ? "0.00" : "0")))} |{ratio}");
         }
-    }
-
-    private static double Percentile(List<double> values, double p)
-    {
-        var sorted = values.Order().ToArray();
-        return sorted[Math.Min(sorted.Length - 1, (int)(p * sorted.Length))];
     }
 
     private sealed record Round(List<double> Workflows, List<double> ActorCalls, List<double> Invocation, List<double> Publish);

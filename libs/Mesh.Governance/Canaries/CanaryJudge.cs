@@ -1,4 +1,5 @@
 using System.Globalization;
+using Mesh.Statistics;
 
 namespace Mesh.Governance.Canaries;
 
@@ -19,7 +20,9 @@ public sealed record Judgement(Verdict Verdict, string Reason);
 /// </summary>
 public static class CanaryJudge
 {
-    private const double Z = 2.326;
+    /// <summary>Two-sided; a gate looks at one end only.</summary>
+    private const double Confidence = 0.98;
+    private static readonly double Z = Critical.Z(Confidence);
 
     /// <summary>It is looked at after every session, and the first few may be anybody's: their mean says nothing of a side yet. Feedback is rare, and meant.</summary>
     private const int LeastForMeans = 8;
@@ -68,16 +71,8 @@ public static class CanaryJudge
         if (n == 0 || m == 0)
             return 0;
         var (p, q) = ((double)errors / n, (double)moreErrors / m);
-        var (upper, lower) = (Wilson(p, n).Upper, Wilson(q, m).Lower);
+        var (upper, lower) = (Interval.OfShare(p, n, Confidence).High, Interval.OfShare(q, m, Confidence).Low);
         return q - p - Math.Sqrt((q - lower) * (q - lower) + (upper - p) * (upper - p));
-    }
-
-    internal static (double Lower, double Upper) Wilson(double p, long n)
-    {
-        var z2 = Z * Z;
-        var centre = (p + z2 / (2 * n)) / (1 + z2 / n);
-        var half = Z / (1 + z2 / n) * Math.Sqrt(p * (1 - p) / n + z2 / (4.0 * n * n));
-        return (Math.Max(0, centre - half), Math.Min(1, centre + half));
     }
 
     private static string? Slower(ArmReport control, ArmReport candidate)
@@ -110,19 +105,8 @@ public static class CanaryJudge
     {
         if (control.Count < Math.Max(2, least) || candidate.Count < Math.Max(2, least))
             return null;
-        var (a, b) = (control.Variance / control.Count, candidate.Variance / candidate.Count);
-        // Welch-Satterthwaite: of two or three sessions on a side that happen to be alike nothing follows.
-        var degrees = a + b > 0 ? (a + b) * (a + b) / (a * a / (control.Count - 1) + b * b / (candidate.Count - 1)) : Math.Min(control.Count, candidate.Count) - 1;
-        var error = Student(degrees) * Math.Sqrt(a + b);
-        var drop = control.Mean - candidate.Mean - error;
+        var drop = Welch.Of(new(control.Count, control.Mean, control.Variance), new(candidate.Count, candidate.Mean, candidate.Variance), Confidence).Low;
         return drop > margin ? Text($"{name}: mean {candidate.Mean:0.###} against {control.Mean:0.###}, at least {drop:0.###} {unit} lower").TrimEnd() : null;
-    }
-
-    /// <summary>The quantile of Student's t that <see cref="Z"/> is of the normal distribution: the first terms of its expansion in 1 / degrees of freedom (Fisher and Cornish 1960).</summary>
-    internal static double Student(double degrees)
-    {
-        const double z3 = Z * Z * Z, z5 = z3 * Z * Z, z7 = z5 * Z * Z;
-        return Z + (z3 + Z) / (4 * degrees) + (5 * z5 + 16 * z3 + 3 * Z) / (96 * degrees * degrees) + (3 * z7 + 19 * z5 + 17 * z3 - 15 * Z) / (384 * degrees * degrees * degrees);
     }
 
     private static string Summary(ArmReport control, ArmReport candidate) => Text(

@@ -1,3 +1,5 @@
+using Mesh.Statistics;
+
 namespace Mesh.Learning.Choices;
 
 /// <summary>An expert that could answer a question.</summary>
@@ -15,10 +17,7 @@ public readonly record struct Belief(float Mean, float Spread)
     public float Expected() => Bounded(Mean);
 
     /// <summary>Thompson sampling: one bonus, for one answer.</summary>
-    public float Draw(Random random) => Spread == 0 ? Expected() : Bounded(Mean + Spread * (float)Normal(random));
-
-    /// <summary>One draw of the standard normal distribution (Box and Muller).</summary>
-    internal static double Normal(Random random) => Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble());
+    public float Draw(Random random) => Spread == 0 ? Expected() : Bounded(Mean + Spread * (float)random.NextNormal());
 
     private static float Bounded(float nats) => float.IsNaN(nats) ? 0 : Math.Clamp(nats, -MostNats, MostNats);
 }

@@ -19,7 +19,7 @@ public sealed class Outcome(AnswerTable table, int[][] leads)
 
     private double IsRight(int seed, int row) => table.Rows[row].Right[leads[seed][row]];
 
-    private Interval Over(string? domain, Func<int, int, double> value) => Interval.Of(
+    private Interval Over(string? domain, Func<int, int, double> value) => Interval.OfClusters(
     [
         .. from seed in Enumerable.Range(0, leads.Length)
            from row in Enumerable.Range(0, table.Rows.Length)

@@ -3,6 +3,7 @@ using Mesh.Learning.Choices;
 using Mesh.Learning.Lessons;
 using Mesh.Learning.Questions;
 using Mesh.Learning.Regression;
+using Mesh.Statistics;
 
 namespace Mesh.Learning.Pooling;
 
@@ -51,7 +52,7 @@ public static class Contribution
     internal static ExpertSums Scaled(ExpertSums sums, double factor) => new([.. sums.Numbers.ToArray().Select(number => (long)Math.Round(number * factor))]);
 
     private static ExpertSums Noisy(ExpertSums sums, double noise, Random random) => new([.. sums.Numbers.ToArray().Select(number =>
-        number + (long)(ExpertSums.One * noise * Belief.Normal(random)))]);
+        number + (long)(ExpertSums.One * noise * random.NextNormal()))]);
 
     /// <summary>Noise makes sums impossible. They get just enough on the diagonal of A to be possible again, which acts like a larger ridge penalty.</summary>
     internal static ExpertSums Mended(ExpertSums sums)

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Statistics;
 
 namespace Mesh.Simulation.Priors;
 
@@ -13,16 +14,9 @@ internal sealed class PriorTally(TimeProvider time, long from, long change, long
     private double _nats, _natsAfter, _jain;
     private int _after;
 
-    public PriorResult Result
-    {
-        get
-        {
-            _waits.Sort();
-            return new(
-                Percentile(50), Percentile(99), _jain, _waits.Count / TimeSpan.FromTicks(until - from).TotalSeconds, _nats / _waits.Count,
-                _natsAfter / _after, _untils.Count > 0 ? _untils.Average() : double.NaN);
-        }
-    }
+    public PriorResult Result => new(
+        _waits.Median(), _waits.Quantile(0.99), _jain, _waits.Count / TimeSpan.FromTicks(until - from).TotalSeconds, _nats / _waits.Count,
+        _natsAfter / _after, _untils.Count > 0 ? _untils.Average() : double.NaN);
 
     public Session Begin(bool isConcerned) => new(this, isConcerned);
 
@@ -83,8 +77,6 @@ internal sealed class PriorTally(TimeProvider time, long from, long change, long
     private long Until => until;
     private long Change => change;
     private ExpertId ChangingExpert => changing;
-
-    private double Percentile(int percent) => _waits.Count > 0 ? _waits[_waits.Count * percent / 100] : double.NaN;
 
     private void Count(double wait, double nats)
     {

@@ -1,13 +1,11 @@
+using Mesh.Statistics;
+
 namespace Mesh.Simulation.Runs;
 
 /// <summary>Milliseconds of a token; NaN where there was none. A phase of a run has too few tokens for a p99.</summary>
 public readonly record struct Latency(double P50, double Slowest)
 {
-    internal static Latency Of(List<double> values)
-    {
-        values.Sort();
-        return values.Count == 0 ? new(double.NaN, double.NaN) : new(values[values.Count / 2], values[^1]);
-    }
+    internal static Latency Of(List<double> values) => new(values.Median(), values.Quantile(1));
 }
 
 /// <summary>What a run gave.</summary>

@@ -1,6 +1,7 @@
 using Mesh.Chorus.Phases;
 using Mesh.Chorus.Windows;
 using Mesh.Simulation.Events;
+using Mesh.Statistics;
 
 namespace Mesh.Simulation.Windows;
 
@@ -56,9 +57,9 @@ public sealed class WindowSimulation
         if (_policy == WindowPolicy.Phases || _film is not null)
             Turn();
         _events.RunUntil(milliseconds);
-        _latencies.Sort();
         return new(
-            _latencies.Count / (milliseconds - _counted) * 1000, Quantile(0.5), Quantile(0.99), _orders > 0 ? _order / _orders : 0, _batches > 0 ? (double)_batched / _batches : 0);
+            _latencies.Count / (milliseconds - _counted) * 1000, _latencies.Quantile(0.5, ifEmpty: 0), _latencies.Quantile(0.99, ifEmpty: 0),
+            _orders > 0 ? _order / _orders : 0, _batches > 0 ? (double)_batched / _batches : 0);
     }
 
     private void Choose(Session session)
@@ -154,8 +155,6 @@ public sealed class WindowSimulation
     }
 
     private double Jittered(double milliseconds) => milliseconds * (1 + _row.Jitter * (2 * _random.NextDouble() - 1));
-
-    private double Quantile(double share) => _latencies.Count > 0 ? _latencies[Math.Min(_latencies.Count - 1, (int)(share * _latencies.Count))] : 0;
 
     private sealed class Session(int number)
     {

@@ -117,10 +117,6 @@ public sealed class CanaryJudgeTests
         };
     }
 
-    /// <summary>One-sided 1 % of Student's t.</summary>
-    [Theory, InlineData(5, 3.365), InlineData(10, 2.764), InlineData(30, 2.457), InlineData(1000, 2.330)]
-    public void The_quantile_of_few_values_is_wider(double degrees, double expected) => Assert.Equal(expected, CanaryJudge.Student(degrees), 0.03);
-
     [Fact]
     public void Two_routers_add_up()
     {

@@ -49,7 +49,7 @@ internal static class EvalVerb
 
     private static void Print(EvalRows rows, ScoreTable table, int samples)
     {
-        var columns = table.Texts.Select(t => t.Domain).Distinct().Select(d => (Name: d, Bootstrap: new Bootstrap(table.Texts, d, samples, seed: 1))).ToArray();
+        var columns = table.Texts.Select(t => t.Domain).Distinct().Select(d => (Name: d, Bootstrap: new Perplexities(table.Texts, d, samples))).ToArray();
         var perplexities = Consoles.Table("perplexity [95 % interval]", columns.Select(c => $"{c.Name}\n{c.Bootstrap.Tokens:n0} tokens"));
         foreach (var row in rows.All)
             perplexities.AddRow([Markup.Escape(row.Name), .. columns.Select(c => Cell(c.Bootstrap.Perplexity(row.Sums), "f2"))]);

@@ -58,7 +58,7 @@ internal sealed class AppendBench : IDisposable
             }
             Progress.Say($"{name}, {clients} at a time: {appends.PerSecond:0} appends/s, {writes.PerSecond:0} writes/s");
             rows.Add(
-                $"| {name}, {clients} | {appends.Times.Count} | {appends.Times.Median():0.0} | {appends.Times.Percentile(0.99):0.0} | {appends.PerSecond:0} | " +
+                $"| {name}, {clients} | {appends.Times.Count} | {appends.Times.Median():0.0} | {appends.Times.Quantile(0.99):0.0} | {appends.PerSecond:0} | " +
                 $"{writes.Times.Median():0.00} | {writes.PerSecond:0} | {appends.Times.Median() / writes.Times.Median():0.0} | {appends.PerSecond / writes.PerSecond:0.00} |");
         }
         await AppendedAsync(before, left);
@@ -85,7 +85,7 @@ internal sealed class AppendBench : IDisposable
             sample.Add(await MeasureAsync(count, 1, Appends(count)));
             await AppendedAsync(before, left);
             Progress.Say($"{name}, one witness frozen: {sample.Times.Median():0} ms");
-            rows.Add($"| {name}, 1, a witness frozen | {count} | {sample.Times.Median():0.0} | {sample.Times.Percentile(0.99):0.0} | {sample.PerSecond:0.0} | | | | |");
+            rows.Add($"| {name}, 1, a witness frozen | {count} | {sample.Times.Median():0.0} | {sample.Times.Quantile(0.99):0.0} | {sample.PerSecond:0.0} | | | | |");
         }
         finally
         {

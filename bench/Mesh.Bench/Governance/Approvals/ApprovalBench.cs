@@ -63,7 +63,7 @@ internal sealed class ApprovalBench(LiveMesh mesh, People people)
         Console.WriteLine();
         Console.WriteLine($"| approvals | 1 open | {open:n0} open | ratio |\n| --- | --- | --- | --- |");
         Console.WriteLine($"| last vote to the workflow's end ({alone.Count} and {among.Count}), p50 ms | {alone.Median():0.0} | {among.Median():0.0} | {among.Median() / alone.Median():0.00} |");
-        Console.WriteLine($"| p99 ms | {alone.Percentile(0.99):0.0} | {among.Percentile(0.99):0.0} | {among.Percentile(0.99) / alone.Percentile(0.99):0.00} |");
+        Console.WriteLine($"| p99 ms | {alone.Quantile(0.99):0.0} | {among.Quantile(0.99):0.0} | {among.Quantile(0.99) / alone.Quantile(0.99):0.00} |");
         Console.WriteLine($"| opened by {Clients} clients, s | | {opened.TotalSeconds:0.0} ({open / opened.TotalSeconds:0} a second) | |");
         Console.WriteLine($"| until every workflow runs, s | | {running.TotalSeconds:0.0} | |");
         Console.WriteLine($"| the other {rest.Length:n0} decided at once, s | | {decidedAll.TotalSeconds:0.0} ({rest.Length / decidedAll.TotalSeconds:0} a second) | |");
@@ -73,7 +73,7 @@ internal sealed class ApprovalBench(LiveMesh mesh, People people)
         HaltBench.Header($"halt with {open - among.Count:n0} approvals open");
         halt.Print("through the router");
         Aim.AtMost($"(h) last vote to the workflow's end, {open:n0} open against 1, p50", 2, among.Median() / alone.Median());
-        Aim.AtMost($"(h) halt with {open - among.Count:n0} approvals open, `mesh_halted` read, p99 ms", GovernanceBench.HaltAim, halt.Ends.Percentile(0.99), "0");
+        Aim.AtMost($"(h) halt with {open - among.Count:n0} approvals open, `mesh_halted` read, p99 ms", GovernanceBench.HaltAim, halt.Ends.Quantile(0.99), "0");
     }
 
     private static void Row(string who, ProcessUse before, ProcessUse during)

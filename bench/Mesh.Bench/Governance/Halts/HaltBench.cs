@@ -55,7 +55,7 @@ internal sealed class HaltBench(LiveMesh mesh, People people)
     }
 
     private static void Row(string name, List<double> values) =>
-        Console.WriteLine($"| {name} | {values.Count} | {values.Median():0.0} | {values.Percentile(0.99):0.0} | {values.Max():0.0} |");
+        Console.WriteLine($"| {name} | {values.Count} | {values.Median():0.0} | {values.Quantile(0.99):0.0} | {values.Max():0.0} |");
 
     private async Task AskAsync(Mesh.Ledger.Signing.SignedNote note, long start, long startedAt)
     {

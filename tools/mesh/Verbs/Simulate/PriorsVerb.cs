@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Mesh.Simulation.Priors;
+using Mesh.Statistics;
 using Mesh.Tool.Governance.Views;
 using Spectre.Console;
 
@@ -58,5 +59,5 @@ internal static class PriorsVerb
 
     /// <summary>Of the runs that have something to show.</summary>
     private static string Mean(IEnumerable<double> values, string format, bool sign = false) =>
-        values.Where(double.IsFinite).ToArray() is { Length: > 1 } seen ? Interval.Of(seen, format, sign) : "none";
+        values.Where(double.IsFinite).ToArray() is { Length: > 1 } seen ? Interval.OfMean(seen).ToString(format, sign) : "none";
 }

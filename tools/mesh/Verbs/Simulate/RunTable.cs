@@ -1,6 +1,7 @@
 using Mesh.Simulation.Runs;
 using Mesh.Simulation.Scenarios;
 using Mesh.Simulation.Timelines;
+using Mesh.Statistics;
 using Mesh.Tool.Governance.Views;
 using Spectre.Console;
 
@@ -25,7 +26,7 @@ internal static class RunTable
     {
         var table = ProposalView.Table(["", .. results.Select(r => r.Scenario.Name)]);
         foreach (var (name, of) in Figures)
-            table.AddRow(ProposalView.Cells([name, .. results.Select(r => MeanInterval.Of(r.Runs.Select(run => of(run.Figures) ?? double.NaN)).ToString())]));
+            table.AddRow(ProposalView.Cells([name, .. results.Select(r => Interval.OfMean(r.Runs.Select(run => of(run.Figures) ?? double.NaN)).ToString())]));
         return table;
     }
 

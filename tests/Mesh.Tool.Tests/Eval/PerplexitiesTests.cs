@@ -2,14 +2,14 @@ using Mesh.Tool.Eval;
 
 namespace Mesh.Tool.Tests.Eval;
 
-public sealed class BootstrapTests
+public sealed class PerplexitiesTests
 {
     [Fact]
     public void An_interval_holds_the_value_and_a_paired_ratio_of_equals_is_one()
     {
         var texts = Enumerable.Range(0, 8).Select(n => Samples.Text(n % 2 == 0 ? "even" : "odd", n, new int[33])).ToArray();
         var sums = texts.Select(t => t.Scored * Math.Log(1 / 2.0)).ToArray();
-        var bootstrap = new Bootstrap(texts, "even", samples: 200, seed: 1);
+        var bootstrap = new Perplexities(texts, "even", samples: 200);
         Assert.Equal((4, 128), (bootstrap.Sources, bootstrap.Tokens));
         var same = bootstrap.Perplexity(sums);
         Assert.Equal((2, 2, 2), (same.Value, same.Low, same.High), (a, b) => Math.Abs(a.Item1 - b.Item1) + Math.Abs(a.Item2 - b.Item2) + Math.Abs(a.Item3 - b.Item3) < 1e-4);
