@@ -1,5 +1,5 @@
-using Mesh.Contracts.Settings;
 using Mesh.Hub;
+using Mesh.Platform.Paths;
 using Microsoft.Extensions.Configuration;
 
 namespace AppHost;

@@ -1,4 +1,6 @@
 using Mesh.Contracts.Settings;
+using Mesh.Platform.Network;
+using Mesh.Platform.Paths;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Settings;
 using Mesh.Contracts.Texts;
+using Mesh.Platform.Files;
 using Microsoft.Extensions.Options;
 
 namespace ServiceDefaults;

@@ -1,7 +1,7 @@
-using Mesh.Contracts.Settings;
 using Mesh.Hub;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Presets;
+using Mesh.Platform.Paths;
 
 namespace AppHost.Starting;
 

@@ -1,6 +1,6 @@
 using AppHost.Stopping;
-using Mesh.Contracts.Security;
-using Mesh.Contracts.Settings;
+using Mesh.Platform.Files;
+using Mesh.Platform.Paths;
 
 namespace AppHost.Starting;
 

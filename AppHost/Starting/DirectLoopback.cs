@@ -1,4 +1,4 @@
-using Mesh.Contracts.Settings;
+using Mesh.Platform.Network;
 
 namespace AppHost.Starting;
 

@@ -1,5 +1,5 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Hub;
+using Mesh.Platform.Catalog;
 
 namespace AppHost.Starting;
 

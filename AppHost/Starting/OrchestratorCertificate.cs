@@ -2,7 +2,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Mesh.Contracts.Security;
+using Mesh.Platform.Files;
 
 namespace AppHost.Starting;
 

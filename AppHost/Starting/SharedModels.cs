@@ -1,7 +1,7 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Hub;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Names;
+using Mesh.Platform.Catalog;
 
 namespace AppHost.Starting;
 

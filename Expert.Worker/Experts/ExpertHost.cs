@@ -1,6 +1,6 @@
 using Expert.Worker.Gateway;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
+using Mesh.Platform.Catalog;
 using Microsoft.Extensions.Options;
 
 namespace Expert.Worker.Experts;

@@ -1,9 +1,9 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Hub;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Names;
 using Mesh.Hub.Progress;
+using Mesh.Platform.Catalog;
 
 namespace Expert.Worker.Experts;
 

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using Mesh.Chorus.Phases;
 using Mesh.Chorus.Windows;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Inference;
+using Mesh.Platform.Catalog;
 
 namespace Expert.Worker.Experts;
 

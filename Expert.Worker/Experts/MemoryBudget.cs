@@ -1,5 +1,5 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
+using Mesh.Platform.Catalog;
 
 namespace Expert.Worker.Experts;
 

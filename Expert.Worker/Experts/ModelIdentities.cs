@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Mesh.Contracts.Catalog;
 using Mesh.Inference;
+using Mesh.Platform.Catalog;
 
 namespace Expert.Worker.Experts;
 

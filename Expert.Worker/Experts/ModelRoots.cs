@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Settings;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Paths;
 
 namespace Expert.Worker.Experts;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Expert.Worker.Experts;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 

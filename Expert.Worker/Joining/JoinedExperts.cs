@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Expert.Worker.Experts;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Members;
+using Mesh.Platform.Catalog;
 
 namespace Expert.Worker.Joining;
 

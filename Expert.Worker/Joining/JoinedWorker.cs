@@ -1,14 +1,14 @@
 using Expert.Worker.Experts;
 using Expert.Worker.Hosting;
 using Expert.Worker.Streams;
-using Mesh.Chorus.Leases;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Settings;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Http.Joining;
 using Mesh.Governance.Members;
+using Mesh.Ledger.Leases;
+using Mesh.Platform.Paths;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 

@@ -1,6 +1,6 @@
-using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
+using Mesh.Platform.Files;
 
 namespace Governance.Workflows.Errors;
 

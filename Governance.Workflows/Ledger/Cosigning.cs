@@ -2,13 +2,13 @@ using System.Collections.Concurrent;
 using Governance.Workflows.Hosting;
 using Governance.Workflows.Nodes;
 using Governance.Workflows.Overseeing;
-using Mesh.Chorus.Witnesses;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
 using Mesh.Governance.State;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Log;
 using Mesh.Ledger.Signing;
+using Mesh.Ledger.Witnesses;
 using Microsoft.Extensions.Options;
 
 namespace Governance.Workflows.Ledger;

@@ -3,15 +3,15 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Governance.Workflows.Hosting;
 using Governance.Workflows.Overseeing;
-using Mesh.Chorus.Clocks;
-using Mesh.Chorus.Quorums;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.State;
 using Mesh.Ledger.Checkpoints;
+using Mesh.Ledger.Clocks;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Log;
+using Mesh.Ledger.Quorums;
 using Microsoft.Extensions.Options;
 
 namespace Governance.Workflows.Ledger;

@@ -3,8 +3,6 @@ using System.Text.Json.Nodes;
 using Governance.Workflows.Hosting;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Machines;
-using Mesh.Chorus.Clocks;
-using Mesh.Chorus.Witnesses;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Http;
@@ -13,6 +11,8 @@ using Mesh.Governance.Http.Configurations;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
+using Mesh.Ledger.Clocks;
+using Mesh.Ledger.Witnesses;
 using Microsoft.Extensions.Options;
 
 namespace Governance.Workflows.Nodes;

@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using Governance.Workflows.Hosting;
-using Mesh.Contracts.Security;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Platform.Keys;
 using Microsoft.Extensions.Options;
 
 namespace Governance.Workflows.Nodes;

@@ -1,8 +1,7 @@
 using Governance.Workflows.Errors;
+using Governance.Workflows.Halting;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
-using Mesh.Chorus.Leases;
-using Governance.Workflows.Halting;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
@@ -11,6 +10,7 @@ using Mesh.Governance.Operations;
 using Mesh.Governance.Phases;
 using Mesh.Governance.State;
 using Mesh.Governance.Tiers;
+using Mesh.Ledger.Leases;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Governance.Workflows.Status;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Inference.Tokenizer;
+using Mesh.Platform.Catalog;
 using Microsoft.Extensions.Options;
 
 namespace Router.Api.Experts;

@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;

@@ -1,4 +1,3 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 
 namespace Router.Api.Experts;

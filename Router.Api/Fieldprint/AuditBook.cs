@@ -2,13 +2,13 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Mesh.Chorus.Files;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Texts;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Platform.Files;
 using Microsoft.Extensions.Options;
 
 namespace Router.Api.Fieldprint;

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Texts;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Fieldprint.Audits;

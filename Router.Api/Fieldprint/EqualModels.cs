@@ -1,5 +1,4 @@
 using System.Globalization;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Microsoft.Extensions.Options;

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Settings;
 using Mesh.Ensemble.Gating;
+using Mesh.Platform.Files;
 
 namespace Router.Api.Generation;
 
@@ -15,7 +16,7 @@ internal sealed class GateSource
             return;
         try
         {
-            Model = GateModel.Load(Path.GetFullPath(path));
+            Model = GateModel.Load(Path.GetFullPath(path), TextFile.Read);
         }
         catch (InvalidDataException fault)
         {

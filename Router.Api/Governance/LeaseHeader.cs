@@ -1,5 +1,5 @@
-using Mesh.Chorus.Leases;
 using Mesh.Governance.Http;
+using Mesh.Ledger.Leases;
 
 namespace Router.Api.Governance;
 

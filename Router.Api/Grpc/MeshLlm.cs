@@ -1,12 +1,12 @@
 using System.Text;
 using Grpc.Core;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
-using Router.Api.Experts;
+using Mesh.Platform.Catalog;
 using Router.Api.Errors;
+using Router.Api.Experts;
 using Router.Api.Governance;
 using Router.Api.Governance.Forwarding;
 using Router.Api.Security;

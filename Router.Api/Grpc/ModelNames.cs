@@ -1,4 +1,4 @@
-using Mesh.Contracts.Catalog;
+using Mesh.Platform.Catalog;
 using Microsoft.Extensions.Options;
 using Router.Api.Experts;
 

@@ -1,7 +1,7 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
-using Microsoft.AspNetCore.Http.HttpResults;
 using Mesh.Governance.Http;
+using Mesh.Platform.Catalog;
+using Microsoft.AspNetCore.Http.HttpResults;
 using Router.Api.Errors;
 using Router.Api.Experts;
 using Router.Api.Fieldprint;

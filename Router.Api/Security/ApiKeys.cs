@@ -1,6 +1,6 @@
-using Mesh.Contracts.Security;
 using Mesh.Contracts.Settings;
 using Mesh.Governance.Http;
+using Mesh.Platform.Keys;
 
 namespace Router.Api.Security;
 

@@ -1,4 +1,4 @@
-using Mesh.Contracts.Security;
+using Mesh.Platform.Keys;
 using Microsoft.Extensions.Options;
 using Router.Api.Errors;
 using Router.Api.Hosting;

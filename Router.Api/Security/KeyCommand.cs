@@ -1,5 +1,5 @@
-using Mesh.Contracts.Security;
-using Mesh.Contracts.Settings;
+using Mesh.Platform.Keys;
+using Mesh.Platform.Paths;
 
 namespace Router.Api.Security;
 

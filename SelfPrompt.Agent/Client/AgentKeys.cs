@@ -1,6 +1,6 @@
-using Mesh.Contracts.Security;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Ledger.Signing;
+using Mesh.Platform.Keys;
 using Microsoft.Extensions.Options;
 using SelfPrompt.Agent.Hosting;
 

@@ -1,6 +1,6 @@
-using Mesh.Chorus.Leases;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Genesis;
+using Mesh.Ledger.Leases;
 using Mesh.Ledger.Signing;
 
 namespace Mesh.Governance.Http;

@@ -1,4 +1,4 @@
-using Mesh.Contracts.Texts;
+using Mesh.Platform.Files;
 
 namespace Mesh.Hub;
 

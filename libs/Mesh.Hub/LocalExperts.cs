@@ -1,9 +1,9 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Settings;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Names;
 using Mesh.Hub.Presets;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Paths;
 
 namespace Mesh.Hub;
 

@@ -1,9 +1,9 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Http;
 using Mesh.Hub.Names;
 using Mesh.Hub.Presets;
 using Mesh.Hub.Progress;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Hub;
 

@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using AppHost.Starting;
-using Mesh.Contracts.Catalog;
 using Mesh.Hub;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Names;
 using Mesh.Hub.Presets;
+using Mesh.Platform.Catalog;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 using Microsoft.Extensions.Configuration;

@@ -1,6 +1,6 @@
 using AppHost.Starting;
-using Mesh.Contracts.Catalog;
 using Mesh.Hub;
+using Mesh.Platform.Catalog;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 

@@ -2,16 +2,17 @@ namespace Architecture.Tests;
 
 public sealed class ReferenceTests
 {
-    /// <summary>AppHost -> services -> libs -> compat, one way; tests, tools and benchmarks look at anything and nothing looks at them.</summary>
+    /// <summary>AppHost -> services -> labs -> libs -> compat, one way; tests, tools and benchmarks look at anything and nothing looks at them.</summary>
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
         ["AppHost"] = ["services", "libs", "compat"],
-        ["services"] = ["libs", "compat"],
+        ["services"] = ["labs", "libs", "compat"],
+        ["labs"] = ["labs", "libs"],
         ["libs"] = ["libs", "compat"],
         ["compat"] = ["compat"],
-        ["tools"] = ["services", "libs", "compat"],
-        ["bench"] = ["AppHost", "services", "libs", "compat"],
-        ["tests"] = ["AppHost", "services", "libs", "compat", "tests", "tools", "bench"],
+        ["tools"] = ["services", "labs", "libs", "compat"],
+        ["bench"] = ["AppHost", "services", "labs", "libs", "compat"],
+        ["tests"] = ["AppHost", "services", "labs", "libs", "compat", "tests", "tools", "bench"],
     };
 
     public static TheoryData<string> Paths => [.. Repository.Projects.Select(p => p.Path)];
@@ -46,7 +47,7 @@ public sealed class ReferenceTests
     public void Libraries_without_Dapr_workflows_or_HTTP_in_their_name_know_neither(string path)
     {
         var project = Repository.Projects.Single(p => p.Path == path);
-        if (project.Layer != "libs" || project.Name.Contains("Dapr") || project.Name.Contains("Workflows") || project.Name.Contains("Http"))
+        if (project.Layer is not ("libs" or "labs") || project.Name.Contains("Dapr") || project.Name.Contains("Workflows") || project.Name.Contains("Http"))
             return;
         Assert.False(project.UsesAspNet, $"{path} uses ASP.NET Core.");
         Assert.DoesNotContain(project.Packages, p => p.StartsWith("Dapr.") || p.StartsWith("Grpc.") || p.StartsWith("Microsoft.AspNetCore."));

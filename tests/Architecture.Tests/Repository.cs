@@ -20,7 +20,7 @@ internal static class Repository
 }
 
 /// <param name="Path">Relative to the root, with '/'.</param>
-/// <param name="Layer">The first folder of the path: "libs", "compat", "tests", "tools", "bench", else "services" or "AppHost".</param>
+/// <param name="Layer">The first folder of the path: "libs", "labs", "compat", "tests", "tools", "bench", else "services" or "AppHost".</param>
 /// <param name="References">Paths of the referenced projects; compat/ stand-ins included.</param>
 /// <param name="Packages">NuGet packages.</param>
 internal sealed record Project(string Path, string Layer, IReadOnlyList<string> References, IReadOnlyList<string> Packages, bool UsesAspNet)
@@ -42,7 +42,7 @@ internal sealed record Project(string Path, string Layer, IReadOnlyList<string> 
     public static string LayerOf(string path) => path.Split('/') switch
     {
         ["AppHost", ..] => "AppHost",
-        ["libs" or "compat" or "tests" or "tools" or "bench", ..] parts => parts[0],
+        ["libs" or "labs" or "compat" or "tests" or "tools" or "bench", ..] parts => parts[0],
         _ => "services",
     };
 

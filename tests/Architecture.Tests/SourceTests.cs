@@ -20,7 +20,7 @@ public sealed partial class SourceTests
     [Fact]
     public void Services_and_libraries_read_the_clock_through_TimeProvider() =>
         Assert.Empty(Sources()
-            .Where(f => Project.LayerOf(Relative(f)) is "libs" or "services")
+            .Where(f => Project.LayerOf(Relative(f)) is "libs" or "labs" or "services")
             .Where(f => Clock().IsMatch(File.ReadAllText(f))).Select(Relative));
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using Mesh.Chorus.Witnesses;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Configurations;
@@ -13,6 +12,7 @@ using Mesh.Ledger.Entries;
 using Mesh.Ledger.Proofs;
 using Mesh.Ledger.Signing;
 using Mesh.Ledger.Tree;
+using Mesh.Ledger.Witnesses;
 
 namespace Mesh.Governance.Http.Tests;
 

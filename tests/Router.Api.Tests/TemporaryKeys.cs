@@ -1,4 +1,4 @@
-using Mesh.Contracts.Security;
+using Mesh.Platform.Keys;
 
 namespace Router.Api.Tests;
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Mesh.Ensemble.Gating;
+using Mesh.Platform.Files;
 using Mesh.Testing;
 using Mesh.Training.Scores;
 using SelfPrompt.Agent.Policy;
@@ -138,7 +139,7 @@ internal sealed partial class SyntheticMesh(int seed = 1) : ISandbox, IDisposabl
     {
         var path = Path.Combine(_folder.Path, hash);
         File.WriteAllBytes(path, _kept[hash]);
-        return GateModel.Load(path);
+        return GateModel.Load(path, TextFile.Read);
     }
 
     private double Score(string expert, string text, int at) =>

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Mesh.Contracts.Settings;
+using Mesh.Platform.Network;
 using Mesh.Tool;
 using Mesh.Tool.Verbs;
 

@@ -1,7 +1,7 @@
-using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Operations;
+using Mesh.Platform.Files;
 using Router.Api.Errors;
 using Router.Api.Json;
 using Router.Api.Security;

@@ -1,7 +1,7 @@
-using Mesh.Chorus.Clocks;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Client;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Ledger.Clocks;
 using Microsoft.Extensions.Options;
 
 namespace Router.Api.Governance.Forwarding;

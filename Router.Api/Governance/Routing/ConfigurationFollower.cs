@@ -1,4 +1,4 @@
-using Mesh.Contracts.Catalog;
+using Mesh.Contracts.Experts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Router.Api.Experts;

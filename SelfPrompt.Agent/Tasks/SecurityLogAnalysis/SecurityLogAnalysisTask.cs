@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Security;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
+using Mesh.Platform.Keys;
 using Mesh.Statistics;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Observing;

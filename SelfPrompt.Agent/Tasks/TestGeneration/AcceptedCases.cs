@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Mesh.Chorus.Files;
-using Mesh.Contracts.Texts;
+using Mesh.Platform.Files;
 using Microsoft.Extensions.Options;
 
 namespace SelfPrompt.Agent.Tasks.TestGeneration;

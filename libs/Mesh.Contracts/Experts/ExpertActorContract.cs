@@ -13,7 +13,7 @@ public static class ExpertActorContract
     /// <summary>Of experts on machines that joined: only gateways host them, for machines dial nobody else.</summary>
     public const string MachineActorType = "MachineExpertActor";
 
-    public static string ActorTypeOf(ExpertSpec spec) => Catalog.MachineModel.MachineOf(spec.ModelPath) is null ? ActorType : MachineActorType;
+    public static string ActorTypeOf(ExpertSpec spec) => MachineModel.MachineOf(spec.ModelPath) is null ? ActorType : MachineActorType;
 
     /// <summary><c>ExpertSpec -> ExpertStatus</c>. Stores the specification in actor state, starts loading, returns at once.</summary>
     public const string Configure = "ConfigureAsync";

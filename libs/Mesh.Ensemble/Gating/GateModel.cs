@@ -87,13 +87,14 @@ public sealed class GateModel
     /// <exception cref="ArgumentException">The state is of another model.</exception>
     public QuestionScores Read(ReadOnlySpan<float> state) => (Question ?? throw new InvalidOperationException("This gate reads no questions.")).Read(Experts, state);
 
+    /// <param name="read">Gives the text of a file of at most so many bytes.</param>
     /// <exception cref="InvalidDataException">It is no gate file, of another version, or holds values out of range; the message names the file.</exception>
-    public static GateModel Load(string path)
+    public static GateModel Load(string path, Func<string, int, string> read)
     {
         string? text = null;
         try
         {
-            text = TextFile.Read(path, MostBytes);
+            text = read(path, MostBytes);
             var file = JsonFile.Parse<GateFile>(text, Json) ?? throw new InvalidDataException("it is empty");
             Check(file.Version is Version or QuestionVersion, $"it is of version {file.Version}; this build reads the versions {Version} and {QuestionVersion}");
             Check(file.Question is null || file.Version == QuestionVersion, $"it has a map of questions, which takes version {QuestionVersion}");

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Texts;
+using Mesh.Platform.Files;
 
 namespace Mesh.Fieldprint.Audits;
 

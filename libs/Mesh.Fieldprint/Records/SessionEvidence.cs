@@ -4,6 +4,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Texts;
 using Mesh.Ledger.Signing;
+using Mesh.Platform.Files;
 
 namespace Mesh.Fieldprint.Records;
 

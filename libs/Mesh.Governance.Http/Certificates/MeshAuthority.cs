@@ -1,8 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Mesh.Chorus.Files;
-using Mesh.Contracts.Texts;
+using Mesh.Platform.Files;
 
 namespace Mesh.Governance.Http.Certificates;
 

@@ -1,9 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Mesh.Chorus.Files;
-using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
+using Mesh.Platform.Files;
 
 namespace Mesh.Governance.Http.Certificates;
 

@@ -1,5 +1,5 @@
-using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
+using Mesh.Platform.Files;
 using Microsoft.AspNetCore.Http;
 
 namespace Mesh.Governance.Http.Chorus;

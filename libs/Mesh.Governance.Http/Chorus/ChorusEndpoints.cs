@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Mesh.Chorus.Witnesses;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Configurations;
@@ -8,6 +7,7 @@ using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Http.Pooling;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Signing;
+using Mesh.Ledger.Witnesses;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;

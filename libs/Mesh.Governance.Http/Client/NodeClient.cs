@@ -4,15 +4,15 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Mesh.Chorus.Clocks;
-using Mesh.Chorus.Witnesses;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Chorus;
 using Mesh.Governance.Http.Configurations;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Http.Pooling;
 using Mesh.Ledger.Checkpoints;
+using Mesh.Ledger.Clocks;
 using Mesh.Ledger.Signing;
+using Mesh.Ledger.Witnesses;
 
 namespace Mesh.Governance.Http.Client;
 

@@ -8,6 +8,7 @@ using Mesh.Governance.State;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Proofs;
+using Mesh.Platform.Files;
 
 namespace Mesh.Governance.Http.Configurations;
 

@@ -1,12 +1,12 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Mesh.Chorus.Files;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.Tiers;
 using Mesh.Ledger.Signing;
+using Mesh.Platform.Files;
 
 namespace Mesh.Governance.Http.Genesis;
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
+using Mesh.Platform.Files;
 
 namespace Mesh.Governance.Http.Halts;
 

@@ -1,9 +1,9 @@
-using Mesh.Chorus.Clocks;
 using Mesh.Governance.Http.Chorus;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Http.Topics;
 using Mesh.Governance.Members;
+using Mesh.Ledger.Clocks;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

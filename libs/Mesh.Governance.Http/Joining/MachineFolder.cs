@@ -1,11 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Mesh.Chorus.Files;
-using Mesh.Contracts.Security;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Ledger.Signing;
+using Mesh.Platform.Files;
 
 namespace Mesh.Governance.Http.Joining;
 

@@ -1,6 +1,6 @@
-using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
+using Mesh.Platform.Files;
 
 namespace Mesh.Governance.Http.Nodes;
 

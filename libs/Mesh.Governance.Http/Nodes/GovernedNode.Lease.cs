@@ -1,4 +1,4 @@
-using Mesh.Chorus.Leases;
+using Mesh.Ledger.Leases;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Governance.Http.Nodes;

@@ -1,7 +1,3 @@
-using Mesh.Chorus.Clocks;
-using Mesh.Chorus.Heads;
-using Mesh.Chorus.Leases;
-using Mesh.Chorus.Witnesses;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Configurations;
@@ -10,7 +6,11 @@ using Mesh.Governance.Http.Halts;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Checkpoints;
+using Mesh.Ledger.Clocks;
+using Mesh.Ledger.Heads;
+using Mesh.Ledger.Leases;
 using Mesh.Ledger.Signing;
+using Mesh.Ledger.Witnesses;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 

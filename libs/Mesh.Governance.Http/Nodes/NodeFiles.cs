@@ -1,10 +1,9 @@
 using System.Globalization;
 using System.Text;
-using Mesh.Chorus.Clocks;
-using Mesh.Chorus.Files;
-using Mesh.Chorus.Witnesses;
-using Mesh.Contracts.Texts;
+using Mesh.Ledger.Clocks;
 using Mesh.Ledger.Signing;
+using Mesh.Ledger.Witnesses;
+using Mesh.Platform.Files;
 
 namespace Mesh.Governance.Http.Nodes;
 

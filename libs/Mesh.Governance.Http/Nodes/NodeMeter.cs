@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Mesh.Chorus.Leases;
+using Mesh.Ledger.Leases;
 
 namespace Mesh.Governance.Http.Nodes;
 

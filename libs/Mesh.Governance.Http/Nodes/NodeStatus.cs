@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Mesh.Chorus.Leases;
 using Mesh.Governance.Http.Pooling;
 using Mesh.Governance.Members;
+using Mesh.Ledger.Leases;
 
 namespace Mesh.Governance.Http.Nodes;
 

@@ -1,7 +1,7 @@
-using Mesh.Chorus.Files;
 using Mesh.Governance.Http.Configurations;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Ledger.Checkpoints;
+using Mesh.Platform.Files;
 
 namespace Mesh.Governance.Http.Nodes;
 

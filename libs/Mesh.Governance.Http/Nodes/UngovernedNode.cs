@@ -1,5 +1,5 @@
-using Mesh.Chorus.Leases;
 using Mesh.Governance.Configurations;
+using Mesh.Ledger.Leases;
 
 namespace Mesh.Governance.Http.Nodes;
 

@@ -1,7 +1,5 @@
 using System.Text.Json;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Security;
 using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Members;
@@ -9,6 +7,8 @@ using Mesh.Governance.Phases;
 using Mesh.Governance.Tiers;
 using Mesh.Learning.Pooling;
 using Mesh.Ledger.Signing;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Keys;
 
 namespace Mesh.Governance.Configurations;
 

@@ -1,10 +1,10 @@
 using System.Text.Json.Serialization;
-using Mesh.Chorus.Quorums;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Governance.Members;
 using Mesh.Governance.Tiers;
 using Mesh.Ledger.Checkpoints;
+using Mesh.Ledger.Quorums;
 
 namespace Mesh.Governance.Configurations;
 

@@ -1,5 +1,5 @@
-using Mesh.Contracts.Security;
 using Mesh.Governance.Acts;
+using Mesh.Platform.Keys;
 
 namespace Mesh.Governance.Operations;
 

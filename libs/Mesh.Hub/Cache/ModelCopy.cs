@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
-using Mesh.Contracts.Catalog;
 using Mesh.Hub.Names;
 using Mesh.Hub.Presets;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Hub.Cache;
 

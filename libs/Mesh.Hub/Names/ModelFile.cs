@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Mesh.Contracts.Catalog;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Hub.Names;
 

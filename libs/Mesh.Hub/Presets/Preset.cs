@@ -1,6 +1,6 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Hub.Names;
 using Mesh.Hub.Progress;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Hub.Presets;
 

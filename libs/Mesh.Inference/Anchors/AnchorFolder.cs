@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using Mesh.Chorus.Files;
-using Mesh.Contracts.Security;
 using Mesh.Inference.Native;
+using Mesh.Platform.Files;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Inference.Anchors;

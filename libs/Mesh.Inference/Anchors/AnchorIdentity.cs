@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Inference.Anchors;
 

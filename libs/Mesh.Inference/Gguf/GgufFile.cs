@@ -1,4 +1,4 @@
-using Mesh.Contracts.Catalog;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Inference.Gguf;
 

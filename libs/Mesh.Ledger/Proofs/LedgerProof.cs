@@ -1,11 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
-using Mesh.Contracts.Texts;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Signing;
 using Mesh.Ledger.Tree;
+using Mesh.Platform.Files;
 
 namespace Mesh.Ledger.Proofs;
 

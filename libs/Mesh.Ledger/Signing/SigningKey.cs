@@ -1,6 +1,5 @@
 using System.Text;
-using Mesh.Contracts.Security;
-using Mesh.Contracts.Texts;
+using Mesh.Platform.Files;
 using NSec.Cryptography;
 
 namespace Mesh.Ledger.Signing;

@@ -8,7 +8,6 @@ public sealed class FolderTests
         "AppHost",
         "Expert.Worker",
         "Governance.Workflows",
-        "Mesh.Contracts",
         "Mesh.Ensemble",
         "Mesh.Governance",
         "Mesh.Governance.Http",

@@ -14,7 +14,7 @@ internal static class SettingsPage
         ("Router", "Router.Api/Hosting/RouterOptions.cs", "Mesh:Router"),
         ("Audits", "Router.Api/Fieldprint/FieldprintOptions.cs", "Mesh:Fieldprint"),
         ("Learning from feedback", "Router.Api/Learning/LearningOptions.cs", "Mesh:Learning"),
-        ("The swarm, in the router", "libs/Mesh.Swarm/SwarmOptions.cs", "Mesh:Swarm"),
+        ("The swarm, in the router", "labs/Mesh.Swarm/SwarmOptions.cs", "Mesh:Swarm"),
         ("Learning together", "Router.Api/Learning/Sharing/SharingOptions.cs", "Mesh:Learning:Sharing"),
         ("Workers", "Expert.Worker/Experts/WorkerOptions.cs", "Mesh:Worker"),
         ("Workers as gateways, where machines join", "Expert.Worker/Gateway/GatewayOptions.cs", "Mesh:Gateway"),

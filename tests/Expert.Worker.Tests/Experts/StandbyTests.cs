@@ -1,7 +1,7 @@
-using Mesh.Testing;
 using Expert.Worker.Experts;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
+using Mesh.Platform.Catalog;
+using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,7 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Mesh.Chorus.Clocks;
-using Mesh.Chorus.Witnesses;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
@@ -10,6 +8,8 @@ using Mesh.Governance.Http.Pooling;
 using Mesh.Governance.Members;
 using Mesh.Learning.Pooling;
 using Mesh.Ledger.Checkpoints;
+using Mesh.Ledger.Clocks;
+using Mesh.Ledger.Witnesses;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

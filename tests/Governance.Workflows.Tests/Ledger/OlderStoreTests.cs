@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
 using Governance.Workflows.Tests.Faults;
-using Mesh.Chorus.Leases;
+using Mesh.Ledger.Leases;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 

@@ -1,8 +1,8 @@
 using Governance.Workflows.Tests.Faults;
-using Mesh.Chorus.Leases;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
+using Mesh.Ledger.Leases;
 using Mesh.Testing.Sidecars;
 
 namespace Governance.Workflows.Tests.Ledger;

@@ -1,7 +1,7 @@
 using Governance.Workflows.Hosting;
 using Governance.Workflows.Nodes;
-using Mesh.Contracts.Security;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,4 +1,5 @@
 using Mesh.Ensemble.Gating;
+using Mesh.Platform.Files;
 
 namespace Mesh.Ensemble.Tests.Gating;
 
@@ -14,7 +15,7 @@ public sealed class GateModelTests : IDisposable
     public void What_is_saved_is_what_is_loaded()
     {
         Small().Save(_path, "three texts");
-        var loaded = GateModel.Load(_path);
+        var loaded = GateModel.Load(_path, TextFile.Read);
         Assert.Equal(("toy", 3, 0.5, 0.9, 0.7, "three texts"), (loaded.Tokenizer, loaded.VocabularySize, loaded.TokenDecay, loaded.EvidenceDecay, loaded.EvidenceWeight, loaded.TrainedOn));
         Assert.Equal(["left", "right"], loaded.Experts);
         Assert.Equal([0.25f, -0.25f], loaded.Biases);
@@ -28,7 +29,7 @@ public sealed class GateModelTests : IDisposable
     public void What_is_no_gate_file_is_refused_by_name(string text)
     {
         File.WriteAllText(_path, text);
-        Assert.Contains(_path, Assert.Throws<InvalidDataException>(() => GateModel.Load(_path)).Message);
+        Assert.Contains(_path, Assert.Throws<InvalidDataException>(() => GateModel.Load(_path, TextFile.Read)).Message);
     }
 
     [Theory]
@@ -46,7 +47,7 @@ public sealed class GateModelTests : IDisposable
         var text = File.ReadAllText(_path);
         Assert.Contains(old, text);
         File.WriteAllText(_path, text.Replace(old, replacement));
-        Assert.Contains(reason, Assert.Throws<InvalidDataException>(() => GateModel.Load(_path)).Message);
+        Assert.Contains(reason, Assert.Throws<InvalidDataException>(() => GateModel.Load(_path, TextFile.Read)).Message);
     }
 
     [Theory, InlineData(float.NaN), InlineData(float.PositiveInfinity), InlineData(17f)]
@@ -54,7 +55,7 @@ public sealed class GateModelTests : IDisposable
         Assert.Throws<InvalidDataException>(() => Small(weights: [1, weight, 0, 0, 0, 0]));
 
     [Fact]
-    public void A_missing_file_is_named() => Assert.Contains(_path, Assert.Throws<InvalidDataException>(() => GateModel.Load(_path)).Message);
+    public void A_missing_file_is_named() => Assert.Contains(_path, Assert.Throws<InvalidDataException>(() => GateModel.Load(_path, TextFile.Read)).Message);
 
     public void Dispose() => File.Delete(_path);
 }

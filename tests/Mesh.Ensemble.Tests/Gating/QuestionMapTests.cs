@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
+using Mesh.Platform.Files;
 
 namespace Mesh.Ensemble.Tests.Gating;
 
@@ -33,7 +34,7 @@ public sealed class QuestionMapTests : IDisposable
     {
         var gate = Gate("base", "unix");
         gate.Save(_path, null);
-        var loaded = GateModel.Load(_path);
+        var loaded = GateModel.Load(_path, TextFile.Read);
         Assert.Equal((0, "base", 0.9, gate.Hash), (loaded.VocabularySize, loaded.Question!.Reader, loaded.Question.AskedShare, loaded.Hash));
         Assert.Equal(gate.Read([0, 1]).Of("unix"), loaded.Read([0, 1]).Of("unix"));
         Assert.NotEqual(gate.Hash, Gate("base", "unix", "words").Hash);
@@ -60,7 +61,7 @@ public sealed class QuestionMapTests : IDisposable
             }
             """;
         File.WriteAllText(_path, Old);
-        var loaded = GateModel.Load(_path);
+        var loaded = GateModel.Load(_path, TextFile.Read);
         Assert.Equal((null, 1f, -2f), (loaded.Question, loaded.Of(0)[0], loaded.Of(1)[0]));
         Assert.Null(Gates.Create(new(), loaded, "toy").AskedShare);
         loaded.Save(_path, null);
@@ -80,7 +81,7 @@ public sealed class QuestionMapTests : IDisposable
         var text = File.ReadAllText(_path);
         Assert.Contains(old, text);
         File.WriteAllText(_path, text.Replace(old, replacement));
-        Assert.Contains(reason, Assert.Throws<InvalidDataException>(() => GateModel.Load(_path)).Message);
+        Assert.Contains(reason, Assert.Throws<InvalidDataException>(() => GateModel.Load(_path, TextFile.Read)).Message);
     }
 
     [Fact]

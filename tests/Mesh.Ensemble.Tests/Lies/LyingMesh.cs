@@ -5,6 +5,7 @@ using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
+using Mesh.Platform.Files;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -30,7 +31,7 @@ public sealed class LyingMesh : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _gate = GateModel.Load(Path.Combine(Checkout.Root, "models", "gate.json"));
+        _gate = GateModel.Load(Path.Combine(Checkout.Root, "models", "gate.json"), TextFile.Read);
         using var tokenizer = ModelTokenizer.Load(Checkout.Model("generalist"));
         foreach (var name in _gate.Experts)
             _experts[name] = await LlamaExpert.LoadAsync(new() { Id = ExpertId.Parse(name), ModelPath = Checkout.Model(name), Threads = 1 }, new(), NullLogger.Instance);

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Mesh.Chorus.Clocks;
 using Mesh.Governance.Http.Client;
 using Mesh.Governance.Http.Nodes;
+using Mesh.Ledger.Clocks;
 using Mesh.Ledger.Log;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,4 @@
-using Mesh.Chorus.Leases;
+using Mesh.Ledger.Leases;
 using Mesh.Testing;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,7 +1,7 @@
 using System.Net;
-using Mesh.Chorus.Witnesses;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Signing;
+using Mesh.Ledger.Witnesses;
 using Mesh.Testing;
 
 namespace Mesh.Governance.Http.Tests.Chorus;

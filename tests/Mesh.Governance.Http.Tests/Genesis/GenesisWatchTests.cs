@@ -1,6 +1,6 @@
-using Mesh.Chorus.Leases;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Members;
+using Mesh.Ledger.Leases;
 using Mesh.Testing;
 
 namespace Mesh.Governance.Http.Tests.Genesis;

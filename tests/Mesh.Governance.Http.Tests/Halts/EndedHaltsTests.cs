@@ -1,7 +1,7 @@
-using Mesh.Chorus.Files;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Halts;
 using Mesh.Ledger.Signing;
+using Mesh.Platform.Files;
 using Mesh.Testing;
 
 namespace Mesh.Governance.Http.Tests.Halts;

@@ -1,5 +1,5 @@
-using Mesh.Chorus.Leases;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Ledger.Leases;
 using Mesh.Testing;
 using Microsoft.Extensions.Options;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Mesh.Contracts.Security;
 using Mesh.Governance.Http.Joining;
+using Mesh.Platform.Keys;
 
 namespace Mesh.Governance.Http.Tests.Joining;
 

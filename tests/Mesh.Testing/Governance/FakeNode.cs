@@ -1,6 +1,6 @@
-using Mesh.Chorus.Leases;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
+using Mesh.Ledger.Leases;
 
 namespace Mesh.Testing.Governance;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using Mesh.Chorus.Leases;
 using Mesh.Governance;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
+using Mesh.Ledger.Leases;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -1,4 +1,3 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Ensemble.Gating;
 using Mesh.Inference.Tokenizer;
 using Mesh.Learning;
@@ -6,6 +5,8 @@ using Mesh.Learning.Choices;
 using Mesh.Learning.Lessons;
 using Mesh.Learning.Questions;
 using Mesh.Learning.Regression;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Files;
 using Mesh.Tool.Learning;
 
 namespace Mesh.Tool.Tests.Learning;
@@ -55,7 +56,7 @@ public sealed class ShippedMeshTests
 
     private static async Task<Decision[]> ReadAsync()
     {
-        var (specs, gate) = (ModelCatalog.Read("models", Samples.Root), GateModel.Load(Path.Combine(Samples.Root, "models", "gate.json")));
+        var (specs, gate) = (ModelCatalog.Read("models", Samples.Root), GateModel.Load(Path.Combine(Samples.Root, "models", "gate.json"), TextFile.Read));
         using var tokenizer = ModelTokenizer.Load(specs[0].ModelPath);
         var exchanges = Prompts.Select(prompt => tokenizer.EncodeChat([new("user", prompt.Text)]))
             .Select(tokens => new Exchange(Samples.Text("", 0, tokens), tokens.Length)).ToArray();

@@ -3,6 +3,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
+using Mesh.Platform.Files;
 using Mesh.Testing;
 using Mesh.Tool.Questions;
 using Mesh.Tool.Tests.Governance;
@@ -28,7 +29,7 @@ public sealed class QuestionTrainingTests : IDisposable
         Assert.True(ran.Code == 0, ran.Error);
         Assert.Contains("No expert is named after general: these questions go to the reader, generalist.", ran.Error);
         Assert.Matches(@"\| arithmetic +\| +arithmetic \| +12 \| +3 \| +100.0 %", ran.Output);
-        var gate = GateModel.Load(Gate);
+        var gate = GateModel.Load(Gate, TextFile.Read);
         using var tokenizer = ModelTokenizer.Load(Samples.Model("generalist"));
         await using var reader = await LlamaExpert.LoadAsync(Spec("generalist"), new(), NullLogger.Instance);
         Assert.Equal((tokenizer.Fingerprint, "generalist", 0), (gate.Tokenizer, gate.Question!.Reader, gate.VocabularySize));

@@ -1,6 +1,6 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Platform.Catalog;
 using Mesh.Testing;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;

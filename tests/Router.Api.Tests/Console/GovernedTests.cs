@@ -1,4 +1,4 @@
-using Mesh.Chorus.Leases;
+using Mesh.Ledger.Leases;
 using Router.Api.Tests.Governance;
 using static Microsoft.Playwright.Assertions;
 

@@ -1,4 +1,3 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;

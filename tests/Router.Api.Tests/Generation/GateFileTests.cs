@@ -1,7 +1,8 @@
-using Mesh.Contracts.Settings;
-using Mesh.Testing;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Mesh.Contracts.Settings;
+using Mesh.Platform.Files;
+using Mesh.Testing;
 
 namespace Router.Api.Tests.Generation;
 
@@ -30,7 +31,7 @@ public sealed class GateFileTests
     [Fact]
     public async Task The_shipped_gate_knows_the_shipped_experts()
     {
-        var model = Mesh.Ensemble.Gating.GateModel.Load(Shipped);
+        var model = Mesh.Ensemble.Gating.GateModel.Load(Shipped, TextFile.Read);
         var experts = new[] { "arithmetic", "code", "lexicon", "scripture" };
         await using var router = await RouterHost.StartRealAsync(experts, $"--Mesh:GateFile={Shipped}");
         Assert.Subset(model.Experts.ToHashSet(), experts.ToHashSet());

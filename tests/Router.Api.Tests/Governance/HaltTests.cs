@@ -3,9 +3,9 @@ using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using Mesh.Chorus.Leases;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Ledger.Leases;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Generation;
 

@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
-using Mesh.Contracts.Security;
 using Mesh.Governance.Configurations;
+using Mesh.Platform.Keys;
 
 namespace Router.Api.Tests.Governance;
 

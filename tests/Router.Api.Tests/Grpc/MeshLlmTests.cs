@@ -1,8 +1,8 @@
 using Grpc.Core;
 using Grpc.Net.Client;
-using Mesh.Chorus.Leases;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
+using Mesh.Ledger.Leases;
 using Mesh.Ledger.Signing;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Mesh.Contracts.Security;
 using Mesh.Learning.Evaluation;
+using Mesh.Platform.Keys;
 using Mesh.Testing;
 using Mesh.Tool;
 using Mesh.Tool.Learning;

@@ -1,6 +1,6 @@
 using System.Net.Http.Json;
-using Mesh.Contracts.Security;
 using Mesh.Learning.Evaluation;
+using Mesh.Platform.Keys;
 
 namespace Router.Api.Tests.Learning;
 

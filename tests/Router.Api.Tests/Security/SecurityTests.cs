@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
-using Mesh.Contracts.Security;
 using Mesh.Contracts.Settings;
+using Mesh.Platform.Keys;
 using Router.Api.Security;
 
 namespace Router.Api.Tests.Security;

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Mesh.Contracts.Settings;
-using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Genesis;
+using Mesh.Platform.Files;
+using Mesh.Platform.Paths;
 
 namespace Mesh.Tool.Governance;
 

@@ -1,6 +1,6 @@
-using Mesh.Contracts.Texts;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Tiles;
+using Mesh.Platform.Files;
 using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Ledger;

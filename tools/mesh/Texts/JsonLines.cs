@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Texts;
+using Mesh.Platform.Files;
 
 namespace Mesh.Tool.Texts;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Mesh.Contracts.Settings;
+using Mesh.Platform.Paths;
 using Mesh.Tool.Answers;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Learning;

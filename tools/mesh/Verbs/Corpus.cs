@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Hub;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
+using Mesh.Platform.Catalog;
 using Mesh.Tool.Eval;
 using Mesh.Tool.Texts;
 using Mesh.Training.Scores;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Gating;
+using Mesh.Platform.Files;
 using Mesh.Tool.Eval;
 using Mesh.Training.Gates;
 using Mesh.Training.Scores;
@@ -26,7 +27,7 @@ internal static class EvalVerb
             command.Options.Add(option);
         command.SetAction((arguments, cancellationToken) => Faults.ReportAsync(async () =>
         {
-            var model = Path.Exists(arguments.GetValue(gate)) ? GateModel.Load(arguments.GetValue(gate)!) : null;
+            var model = Path.Exists(arguments.GetValue(gate)) ? GateModel.Load(arguments.GetValue(gate)!, TextFile.Read) : null;
             var scores = await corpus.ScoreAsync(arguments, arguments.GetValue(part), terminal, cancellationToken);
             if (model is not null && model.Tokenizer != scores.Fingerprint)
                 throw new EvalException($"'{arguments.GetValue(gate)}' was trained for another tokenizer than these experts have.");

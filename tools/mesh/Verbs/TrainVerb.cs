@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
-using Mesh.Contracts.Catalog;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Gating;
 using Mesh.Inference;
+using Mesh.Platform.Catalog;
 using Mesh.Templates;
 using Mesh.Tool.Eval;
 using Mesh.Tool.Questions;

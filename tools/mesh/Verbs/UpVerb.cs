@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.Runtime.InteropServices;
-using Mesh.Contracts.Settings;
+using Mesh.Platform.Paths;
 
 namespace Mesh.Tool.Verbs;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
-using Mesh.Contracts.Security;
 using Mesh.Contracts.Texts;
+using Mesh.Platform.Keys;
 using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Verbs;

@@ -2,11 +2,11 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Mesh.Bench.Running;
-using Mesh.Chorus.Quorums;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Log;
 using Mesh.Ledger.Proofs;
+using Mesh.Ledger.Quorums;
 using Mesh.Ledger.Signing;
 using Mesh.Ledger.Verification;
 

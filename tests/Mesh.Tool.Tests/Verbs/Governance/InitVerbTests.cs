@@ -1,7 +1,7 @@
-using Mesh.Chorus.Leases;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
+using Mesh.Ledger.Leases;
 using Mesh.Ledger.Signing;
 using Mesh.Testing;
 using Mesh.Tool.Tests.Governance;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Mesh.Contracts.Settings;
+using Mesh.Platform.Paths;
 using Mesh.Tool.Tests.Governance;
 using Microsoft.AspNetCore.Http;
 

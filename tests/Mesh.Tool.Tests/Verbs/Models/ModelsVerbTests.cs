@@ -1,5 +1,5 @@
-using Mesh.Contracts.Catalog;
 using Mesh.Hub;
+using Mesh.Platform.Catalog;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 using Mesh.Tool.Tests.Governance;

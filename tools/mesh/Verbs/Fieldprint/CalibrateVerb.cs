@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
+using Mesh.Platform.Catalog;
 using Spectre.Console;
 
 namespace Mesh.Tool.Verbs.Fieldprint;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
@@ -11,6 +10,7 @@ using Mesh.Governance.State;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Ledger.Signing;
+using Mesh.Platform.Catalog;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Ledger;
 using Microsoft.Extensions.Logging.Abstractions;

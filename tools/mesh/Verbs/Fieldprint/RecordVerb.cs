@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Mesh.Contracts.Catalog;
 using Mesh.Inference;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Tool.Verbs.Fieldprint;
 

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Hub;
 using Mesh.Hub.Presets;
 using Mesh.Inference;
 using Mesh.Inference.Loading;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Tool.Verbs.Governance;
 

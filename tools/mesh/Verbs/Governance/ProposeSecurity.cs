@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Mesh.Contracts.Security;
 using Mesh.Governance.Operations;
+using Mesh.Platform.Keys;
 using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Verbs.Governance;

@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Mesh.Contracts.Catalog;
 using Mesh.Contracts.Experts;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Learning.Comparison;
+using Mesh.Platform.Catalog;
 using Mesh.Templates;
 using Mesh.Tool.Learning;
 using Mesh.Tool.Texts;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
-using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Nodes;
+using Mesh.Platform.Files;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Governance.Views;
 using Spectre.Console;

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using Expert.Worker.Joining;
-using Mesh.Contracts.Catalog;
-using Mesh.Contracts.Settings;
 using Mesh.Governance.Http.Joining;
 using Mesh.Hub;
 using Mesh.Hub.Presets;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Paths;
 using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Verbs.Machines;

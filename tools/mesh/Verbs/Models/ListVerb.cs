@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Mesh.Contracts.Catalog;
-using Mesh.Contracts.Settings;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Presets;
 using Mesh.Hub.Progress;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Paths;
 
 namespace Mesh.Tool.Verbs.Models;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Mesh.Contracts.Catalog;
 using Mesh.Hub.Cache;
 using Mesh.Hub.Names;
 using Mesh.Hub.Presets;
 using Mesh.Hub.Progress;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Tool.Verbs.Models;
 

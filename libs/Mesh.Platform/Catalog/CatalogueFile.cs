@@ -1,0 +1,126 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Texts;
+using Mesh.Platform.Files;
+
+namespace Mesh.Platform.Catalog;
+
+/// <summary>A JSON file that lists experts. Null in a field that may be left out means that it is left out.</summary>
+internal sealed class CatalogueFile(string file, string? endpoint)
+{
+    private const int MostTemplateBytes = 256 << 10;
+    private const int MaxNameLength = 128;
+
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        ReadCommentHandling = JsonCommentHandling.Skip,
+        AllowTrailingCommas = true,
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    };
+
+    private readonly string _folder = Path.GetDirectoryName(file)!;
+
+    /// <exception cref="CatalogException">It cannot be read or is malformed; the message names the file and the place.</exception>
+    public IReadOnlyList<ExpertSpec> Read()
+    {
+        var text = "";
+        try
+        {
+            text = TextFile.Read(file);
+            return JsonSerializer.Deserialize<Content>(text, Json)?.Experts is { Count: > 0 } entries
+                ? [.. entries.Select((entry, i) => SpecOf(entry, $"experts[{i}]"))]
+                : throw Wrong("experts", "lists no expert; it must be a list such as [ { \"path\": \"model.gguf\" } ].");
+        }
+        catch (JsonException fault)
+        {
+            throw new CatalogException($"The catalogue '{file}' is malformed: {JsonFault.Of(fault, text)}");
+        }
+        catch (Exception fault) when (IsUnreadable(fault))
+        {
+            throw new CatalogException($"The catalogue cannot be read: {fault.Message}");
+        }
+    }
+
+    private ExpertSpec SpecOf(Entry? entry, string at)
+    {
+        if (entry is null)
+            throw Wrong(at, "is null; it must be an object with a 'path'.");
+        var model = ModelOf(entry.Path, $"{at}.path");
+        var isId = ExpertId.TryParse(entry.Name, out var id);
+        return new()
+        {
+            Id = isId ? id : ExpertId.FromText(entry.Name is null ? ModelName.ExpertOf(model) : Checked(entry.Name, $"{at}.name")),
+            GivenName = isId ? null : entry.Name,
+            ModelPath = model,
+            DraftModelPath = entry.Draft is null ? null : ModelOf(entry.Draft, $"{at}.draft"),
+            Adapters = [.. (entry.Adapters ?? []).Select((adapter, i) => AdapterOf(adapter, $"{at}.adapters[{i}]"))],
+            Threads = entry.Threads,
+            GpuLayers = entry.GpuLayers,
+            ContextLength = entry.ContextLength,
+            Description = entry.Description,
+            ChatTemplate = entry.ChatTemplate is null ? null : TemplateOf(entry.ChatTemplate, $"{at}.chat_template"),
+        };
+    }
+
+    private string Checked(string name, string at) =>
+        name.Length is > 0 and <= MaxNameLength && char.IsLetterOrDigit(name[0]) && !char.IsWhiteSpace(name[^1]) && !name.Any(char.IsControl) ? name : throw Wrong(at,
+            $"is not a valid name. A name has 1 to {MaxNameLength} characters on one line, such as letters, digits and . _ - : /. " +
+            "It begins with a letter or digit, and does not end with a blank.");
+
+    private string ModelOf(string? given, string at)
+    {
+        var path = PathOf(given, at);
+        try
+        {
+            return ModelName.OfEntry(given!, path, endpoint);
+        }
+        catch (CatalogException fault)
+        {
+            throw Wrong(at, $"names no model. {fault.Message}");
+        }
+    }
+
+    private AdapterSpec AdapterOf(AdapterSpec? adapter, string at) =>
+        adapter is null ? throw Wrong(at, "is null; it must be an object with a 'path'.")
+        : !float.IsFinite(adapter.Scale) ? throw Wrong($"{at}.scale", "is out of range; it must be a number such as 0.7.")
+        : adapter with { Path = PathOf(adapter.Path, $"{at}.path") };
+
+    private string TemplateOf(string given, string at)
+    {
+        try
+        {
+            return TextFile.Read(PathOf(given, at), MostTemplateBytes);
+        }
+        catch (Exception fault) when (IsUnreadable(fault))
+        {
+            throw Wrong(at, $"cannot be read: {fault.Message}");
+        }
+    }
+
+    private string PathOf(string? given, string at) =>
+        string.IsNullOrWhiteSpace(given) ? throw Wrong(at, $"is {(given is null ? "null or missing" : "empty")}; it must name a file.")
+        : given.Contains('\0') ? throw Wrong(at, "has a zero character, which no path has.")
+        : Path.GetFullPath(given, _folder);
+
+    private CatalogException Wrong(string at, string why) => new($"The catalogue '{file}' is malformed: '{at}' {why}");
+
+    private static bool IsUnreadable(Exception fault) => fault is InvalidDataException or IOException or UnauthorizedAccessException;
+
+    private sealed record Content(IReadOnlyList<Entry?>? Experts);
+
+    private sealed record Entry
+    {
+        public string? Name { get; init; }
+        public required string? Path { get; init; }
+        public string? Draft { get; init; }
+        public IReadOnlyList<AdapterSpec?>? Adapters { get; init; }
+        public int? Threads { get; init; }
+        public int GpuLayers { get; init; }
+        public int? ContextLength { get; init; }
+        public string? Description { get; init; }
+
+        [JsonPropertyName("chat_template")]
+        public string? ChatTemplate { get; init; }
+    }
+}

@@ -1,0 +1,96 @@
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Settings;
+
+namespace Mesh.Platform.Catalog;
+
+/// <summary>
+/// The experts that <c>Mesh:Models</c> names: GGUF files, folders of them, names and addresses of the hub, and catalogue files, several separated by <c>;</c>.
+/// Names are unique; a second file of the same name gets <c>-2</c>, and so on. Order is that of the list, in a folder alphabetical.
+/// A model in several files (<see cref="SplitFile"/>) is one expert, listed by its first part.
+/// A missing <c>.gguf</c> file among others is listed all the same: its worker refuses it with the reason and the mesh runs on without it.
+/// </summary>
+public static class ModelCatalog
+{
+    /// <param name="variable">Of the environment; null: of this process.</param>
+    /// <exception cref="CatalogException">A path does not exist or a catalogue file is malformed: all faults, one a line.</exception>
+    public static IReadOnlyList<ExpertSpec> Read(string models, string baseDirectory, Func<string, string?>? variable = null)
+    {
+        var endpoint = (variable ?? Environment.GetEnvironmentVariable)(HubAddress.EndpointVariable);
+        var specs = new List<ExpertSpec>();
+        var faults = new List<string>();
+        var missing = new List<string>();
+        foreach (var entry in models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        {
+            if (ModelName.IsOfPreset(entry))
+            {
+                faults.Add($"'{entry}' is a name that only AppHost knows. Here give the models that `mesh models list --presets` shows under it, or their catalogue.");
+                continue;
+            }
+            try
+            {
+                var path = ModelName.OfEntry(entry, Path.GetFullPath(entry, baseDirectory), endpoint);
+                if (ModelName.IsOfHub(path))
+                    specs.Add(FromFile(SplitFile.First(path)));
+                else if (Directory.Exists(path))
+                    specs.AddRange(ModelFolder.Read(path));
+                else if (!File.Exists(path))
+                    (ModelFiles.IsGguf(path) ? missing : faults).Add(ModelFiles.IsGguf(path) ? path : $"'{path}' does not exist.");
+                else if (string.Equals(Path.GetExtension(path), ".json", StringComparison.OrdinalIgnoreCase))
+                    specs.AddRange(new CatalogueFile(path, endpoint).Read());
+                else
+                    specs.Add(FromFile(SplitFile.First(path)));
+            }
+            catch (CatalogException fault)
+            {
+                faults.Add(fault.Message);
+            }
+        }
+        if (specs.Count == 0)
+            faults.AddRange(missing.Select(path => $"'{path}' does not exist."));
+        specs.AddRange(missing.Select(FromFile));
+        if (specs.Count == 0 && faults.Count == 0)
+            faults.Add("Mesh:Models names no model: give a .gguf file, a folder of them or a catalogue file, several separated by ';'.");
+        if (faults.Count > 0)
+            throw new CatalogException(string.Join(Environment.NewLine, faults));
+        return Unique(specs);
+    }
+
+    /// <summary>A line for each folder of the list that has models of its own, and more in sub-folders, which are then no experts.</summary>
+    public static IEnumerable<string> Notices(string models, string baseDirectory)
+    {
+        const int Shown = 5;
+        var folders = models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Select(entry => Path.TrimEndingDirectorySeparator(Path.GetFullPath(entry, baseDirectory))).Where(Directory.Exists).ToArray();
+        foreach (var folder in folders)
+            if (ModelFolder.LeftOut(folder).Where(below => !folders.Contains(Path.GetFullPath(below, folder))).ToArray() is { Length: > 0 } left)
+                yield return $"Only the models in '{folder}' itself are used. There are more in {string.Join(", ", left.Take(Shown))}{(left.Length > Shown ? ", ..." : "")}. "
+                    + "To use them, add their folders to Mesh__Models.";
+    }
+
+    /// <summary>The folders under which models may lie when <c>Mesh:ModelRoots</c> does not say otherwise: those that hold the catalogue's files.</summary>
+    public static IReadOnlyList<string> Roots(IEnumerable<ExpertSpec> specs) =>
+    [
+        .. specs.SelectMany(s => s.Adapters.Select(a => a.Path).Prepend(s.ModelPath).Append(s.DraftModelPath ?? s.ModelPath)).Where(p => !ModelName.IsOfHub(p))
+            .Select(p => Path.GetDirectoryName(p)!).Distinct(),
+    ];
+
+    /// <summary>The name of a split model keeps its first part's number: clients and votes may know it by that.</summary>
+    internal static ExpertSpec FromFile(string path) => new() { Id = ExpertId.FromText(ModelName.ExpertOf(path)), ModelPath = path };
+
+    /// <summary>An id that was made of a given name yields to the others, so it never takes the name of another expert.</summary>
+    private static List<ExpertSpec> Unique(List<ExpertSpec> specs)
+    {
+        var (taken, names) = (new HashSet<ExpertId>(), new HashSet<string?>());
+        foreach (var (i, spec) in specs.Index().OrderBy(s => s.Item.GivenName is not null).ToArray())
+        {
+            var id = spec.Id;
+            for (var n = 2; !taken.Add(id); n++)
+                id = ExpertId.FromText($"{spec.Id.Value[..Math.Min(spec.Id.Value.Length, 60)]}-{n}");
+            specs[i] = spec with { Id = id, GivenName = names.Add(spec.GivenName) ? spec.GivenName : null };
+        }
+        return specs;
+    }
+}
+
+/// <summary>The catalogue cannot be read; the message lists every fault, one a line.</summary>
+public sealed class CatalogException(string message) : SettingException(message);
