@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using Dapr.Actors.Runtime;
 using Expert.Worker.Experts;
-using Expert.Worker.Hosting;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;

@@ -1,4 +1,4 @@
-using Expert.Worker.Gateway;
+using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Platform.Catalog;
 using Microsoft.Extensions.Options;

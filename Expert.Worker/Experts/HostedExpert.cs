@@ -1,4 +1,3 @@
-using Expert.Worker.Gateway;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 

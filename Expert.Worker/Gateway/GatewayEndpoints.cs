@@ -1,4 +1,4 @@
-using Expert.Worker.Hosting;
+using Expert.Worker.Tunnels;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;

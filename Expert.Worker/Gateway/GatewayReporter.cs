@@ -1,5 +1,6 @@
 using System.Security.Authentication;
 using System.Text.Json;
+using Expert.Worker.Tunnels;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;

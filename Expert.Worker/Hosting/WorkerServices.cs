@@ -3,6 +3,7 @@ using Expert.Worker.Experts;
 using Expert.Worker.Gateway;
 using Expert.Worker.Streams;
 using Expert.Worker.Swarm;
+using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;

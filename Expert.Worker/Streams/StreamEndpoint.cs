@@ -1,5 +1,4 @@
 using Expert.Worker.Experts;
-using Expert.Worker.Hosting;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
 using Mesh.Governance.Http;

@@ -1,6 +1,7 @@
 using Dapr.Workflow;
 using Governance.Workflows.Ledger;
-using Governance.Workflows.Overseeing;
+using Governance.Workflows.Nodes;
+using Governance.Workflows.Orchestration;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Members;

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Dapr.Workflow;
+using Governance.Workflows.Orchestration;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.State;
 

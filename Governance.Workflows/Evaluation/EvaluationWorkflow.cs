@@ -1,5 +1,6 @@
 using Dapr.Workflow;
 using Governance.Workflows.Ledger;
+using Governance.Workflows.Orchestration;
 using Mesh.Governance;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Governance.Workflows.Hosting;
 using Governance.Workflows.Ledger;
 using Mesh.Contracts.Settings;
 using Mesh.Governance;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
-using Governance.Workflows.Overseeing;
+using Governance.Workflows.Orchestration;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;

@@ -1,4 +1,5 @@
 using Dapr.Workflow;
+using Governance.Workflows.Orchestration;
 
 namespace Governance.Workflows.Halting;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Dapr.Client;
-using Governance.Workflows.Hosting;
+using Governance.Workflows.Settings;
 using Mesh.Ledger.Log;
 using Microsoft.Extensions.Options;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Governance.Workflows.Hosting;
-using Governance.Workflows.Overseeing;
+using Governance.Workflows.Settings;
+using Governance.Workflows.Telemetry;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;

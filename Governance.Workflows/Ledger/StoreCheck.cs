@@ -1,5 +1,5 @@
 using Dapr.Client;
-using Governance.Workflows.Hosting;
+using Governance.Workflows.Settings;
 using Mesh.Contracts.Settings;
 using Microsoft.Extensions.Options;
 

@@ -1,5 +1,7 @@
 using Governance.Workflows.Errors;
 using Governance.Workflows.Ledger;
+using Governance.Workflows.Nodes;
+using Governance.Workflows.Witnessing;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.State;
 using Microsoft.AspNetCore.Http.HttpResults;

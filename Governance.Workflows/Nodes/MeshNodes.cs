@@ -1,8 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Governance.Workflows.Hosting;
 using Governance.Workflows.Ledger;
-using Governance.Workflows.Machines;
+using Governance.Workflows.Settings;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Http;

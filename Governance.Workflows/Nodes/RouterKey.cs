@@ -1,5 +1,5 @@
 using System.Net.Http.Headers;
-using Governance.Workflows.Hosting;
+using Governance.Workflows.Settings;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Keys;
 using Microsoft.Extensions.Options;

@@ -1,8 +1,10 @@
 using Governance.Workflows.Approval;
 using Governance.Workflows.Deployment;
-using Governance.Workflows.Hosting;
 using Governance.Workflows.Ledger;
+using Governance.Workflows.Orchestration;
 using Governance.Workflows.Pooling;
+using Governance.Workflows.Settings;
+using Governance.Workflows.Telemetry;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Workflows;

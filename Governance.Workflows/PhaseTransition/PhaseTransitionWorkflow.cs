@@ -2,6 +2,7 @@ using Dapr.Workflow;
 using Governance.Workflows.Deployment;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
+using Governance.Workflows.Orchestration;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Phases;
 using Mesh.Governance.State;

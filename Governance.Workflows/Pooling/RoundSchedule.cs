@@ -1,6 +1,6 @@
-using Governance.Workflows.Hosting;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Proposals;
+using Governance.Workflows.Settings;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;

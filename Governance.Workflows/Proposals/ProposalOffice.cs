@@ -1,7 +1,8 @@
 using Dapr.Workflow;
 using Governance.Workflows.Approval;
 using Governance.Workflows.Ledger;
-using Governance.Workflows.Overseeing;
+using Governance.Workflows.Orchestration;
+using Governance.Workflows.Telemetry;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;

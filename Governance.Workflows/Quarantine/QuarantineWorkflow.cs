@@ -1,5 +1,6 @@
 using Dapr.Workflow;
 using Governance.Workflows.Deployment;
+using Governance.Workflows.Orchestration;
 using Mesh.Governance.State;
 
 namespace Governance.Workflows.Quarantine;

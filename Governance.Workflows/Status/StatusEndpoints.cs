@@ -2,6 +2,7 @@ using Governance.Workflows.Errors;
 using Governance.Workflows.Halting;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
+using Governance.Workflows.Witnessing;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;

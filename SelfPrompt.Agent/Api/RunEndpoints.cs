@@ -7,9 +7,10 @@ using Mesh.Governance.Operations;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;
 using SelfPrompt.Agent.Client;
-using SelfPrompt.Agent.Hosting;
+using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Runs;
+using SelfPrompt.Agent.Settings;
 using SelfPrompt.Agent.Tasks;
 
 namespace SelfPrompt.Agent.Api;

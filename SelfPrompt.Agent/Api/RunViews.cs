@@ -1,7 +1,7 @@
 using Mesh.Governance.Acts;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Runs;
-using SelfPrompt.Agent.Tasks;
+using SelfPrompt.Agent.RunState;
 
 namespace SelfPrompt.Agent.Api;
 

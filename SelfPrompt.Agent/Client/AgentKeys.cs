@@ -2,7 +2,7 @@ using Mesh.Governance.Http.Hosting;
 using Mesh.Ledger.Signing;
 using Mesh.Platform.Keys;
 using Microsoft.Extensions.Options;
-using SelfPrompt.Agent.Hosting;
+using SelfPrompt.Agent.Settings;
 
 namespace SelfPrompt.Agent.Client;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using SelfPrompt.Agent.Json;
 
 namespace SelfPrompt.Agent.Client;
 

@@ -1,7 +1,6 @@
 using Mesh.Contracts.Labels;
 using Mesh.Governance.Operations;
 using Mesh.Statistics;
-using SelfPrompt.Agent.Tasks;
 
 namespace SelfPrompt.Agent.Findings;
 

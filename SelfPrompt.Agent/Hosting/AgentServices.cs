@@ -3,12 +3,15 @@ using Mesh.Workflows;
 using Microsoft.Extensions.Options;
 using SelfPrompt.Agent.Api;
 using SelfPrompt.Agent.Client;
+using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Proposing;
 using SelfPrompt.Agent.Reviewing;
 using SelfPrompt.Agent.Runs;
 using SelfPrompt.Agent.Runs.Steps;
+using SelfPrompt.Agent.RunState;
+using SelfPrompt.Agent.Settings;
 using SelfPrompt.Agent.Tasks;
 using ServiceDefaults;
 

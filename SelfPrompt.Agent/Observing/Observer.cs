@@ -5,6 +5,7 @@ using Mesh.Ensemble;
 using Mesh.Governance;
 using Mesh.Governance.Configurations;
 using SelfPrompt.Agent.Client;
+using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Policy;
 
 namespace SelfPrompt.Agent.Observing;

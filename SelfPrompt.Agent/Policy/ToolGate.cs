@@ -4,6 +4,7 @@ using System.Text.Json;
 using Mesh.Contracts.Labels;
 using Mesh.Governance.Tiers;
 using Mesh.Ledger.Entries;
+using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Sandboxing;
 
 namespace SelfPrompt.Agent.Policy;

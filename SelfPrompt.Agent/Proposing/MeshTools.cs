@@ -3,8 +3,9 @@ using System.Diagnostics;
 using System.Text.Json;
 using Mesh.Contracts.Labels;
 using Microsoft.SemanticKernel;
-using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Client;
+using SelfPrompt.Agent.Findings;
+using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Sandboxing;
 

@@ -1,9 +1,9 @@
 using Microsoft.Extensions.Options;
 using Microsoft.SemanticKernel;
-using SelfPrompt.Agent.Findings;
-using SelfPrompt.Agent.Hosting;
 using SelfPrompt.Agent.Client;
+using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Policy;
+using SelfPrompt.Agent.Settings;
 
 namespace SelfPrompt.Agent.Proposing;
 

@@ -5,11 +5,12 @@ using Mesh.Contracts.Labels;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
 using SelfPrompt.Agent.Client;
+using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Proposing;
-using SelfPrompt.Agent.Runs;
 using SelfPrompt.Agent.Runs.Steps;
+using SelfPrompt.Agent.RunState;
 
 namespace SelfPrompt.Agent.Reviewing;
 

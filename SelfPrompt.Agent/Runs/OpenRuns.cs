@@ -2,7 +2,8 @@ using Dapr.Workflow;
 using Mesh.Governance.Acts;
 using Mesh.Workflows;
 using Microsoft.Extensions.Options;
-using SelfPrompt.Agent.Hosting;
+using SelfPrompt.Agent.RunState;
+using SelfPrompt.Agent.Settings;
 
 namespace SelfPrompt.Agent.Runs;
 

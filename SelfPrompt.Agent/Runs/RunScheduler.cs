@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Options;
 using SelfPrompt.Agent.Client;
-using SelfPrompt.Agent.Hosting;
+using SelfPrompt.Agent.Settings;
 
 namespace SelfPrompt.Agent.Runs;
 

@@ -8,9 +8,11 @@ using Mesh.Governance.Operations;
 using Mesh.Workflows;
 using Microsoft.Extensions.Options;
 using SelfPrompt.Agent.Client;
-using SelfPrompt.Agent.Hosting;
+using SelfPrompt.Agent.Findings;
+using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Policy;
-using SelfPrompt.Agent.Tasks;
+using SelfPrompt.Agent.RunState;
+using SelfPrompt.Agent.Settings;
 
 namespace SelfPrompt.Agent.Runs;
 

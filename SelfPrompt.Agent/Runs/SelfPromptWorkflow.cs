@@ -3,6 +3,7 @@ using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Proposing;
 using SelfPrompt.Agent.Runs.Steps;
+using SelfPrompt.Agent.RunState;
 
 namespace SelfPrompt.Agent.Runs;
 

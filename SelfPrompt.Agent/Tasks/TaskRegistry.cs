@@ -1,4 +1,5 @@
 using Mesh.Governance.Http.Hosting;
+using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Tasks.ConfigTuning;
 using SelfPrompt.Agent.Tasks.GovernanceProposalDraft;
 using SelfPrompt.Agent.Tasks.SchedulerOptimization;

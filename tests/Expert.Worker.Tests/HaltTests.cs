@@ -2,7 +2,7 @@ using System.Net;
 using Dapr.Actors;
 using Dapr.Actors.Runtime;
 using Expert.Worker.Actors;
-using Expert.Worker.Hosting;
+using Expert.Worker.Streams;
 using Expert.Worker.Tests.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;

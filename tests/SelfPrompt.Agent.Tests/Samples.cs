@@ -2,7 +2,6 @@ using Mesh.Ensemble;
 using Mesh.Governance.Operations;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Policy;
-using SelfPrompt.Agent.Tasks;
 
 namespace SelfPrompt.Agent.Tests;
 

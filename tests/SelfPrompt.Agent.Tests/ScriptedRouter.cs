@@ -4,7 +4,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using SelfPrompt.Agent.Client;
-using SelfPrompt.Agent.Hosting;
+using SelfPrompt.Agent.Settings;
 
 namespace SelfPrompt.Agent.Tests;
 

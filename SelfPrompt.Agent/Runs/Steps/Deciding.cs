@@ -8,11 +8,12 @@ using Mesh.Contracts.Labels;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
-using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Client;
+using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Proposing;
 using SelfPrompt.Agent.Reviewing;
+using SelfPrompt.Agent.RunState;
 using SelfPrompt.Agent.Tasks;
 
 namespace SelfPrompt.Agent.Runs.Steps;

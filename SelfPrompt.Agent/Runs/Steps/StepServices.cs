@@ -1,10 +1,11 @@
 using Grpc.Core;
 using Microsoft.Extensions.Options;
 using SelfPrompt.Agent.Client;
-using SelfPrompt.Agent.Hosting;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Policy;
+using SelfPrompt.Agent.RunState;
 using SelfPrompt.Agent.Sandboxing;
+using SelfPrompt.Agent.Settings;
 
 namespace SelfPrompt.Agent.Runs.Steps;
 

@@ -21,8 +21,8 @@ internal static class SettingsPage
         ("Models in a worker", "libs/Mesh.Inference/InferenceOptions.cs", "Mesh:Inference"),
         ("Phases of a worker's experts", "libs/Mesh.Chorus/Phases/PhaseOptions.cs", "Mesh:Phases"),
         ("Governance, in every process", "libs/Mesh.Governance.Http/Hosting/GovernanceOptions.cs", "Mesh:Governance"),
-        ("Governance service", "Governance.Workflows/Hosting/ServiceOptions.cs", "Mesh:Governance:Service"),
-        ("Agent", "SelfPrompt.Agent/Hosting/SelfPromptOptions.cs", "Mesh:SelfPrompt"),
+        ("Governance service", "Governance.Workflows/Settings/ServiceOptions.cs", "Mesh:Governance:Service"),
+        ("Agent", "SelfPrompt.Agent/Settings/SelfPromptOptions.cs", "Mesh:SelfPrompt"),
     ];
 
     public static string Write()

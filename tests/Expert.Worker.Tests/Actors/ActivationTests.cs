@@ -2,7 +2,7 @@ using System.Reflection;
 using Dapr.Actors;
 using Dapr.Actors.Runtime;
 using Expert.Worker.Actors;
-using Expert.Worker.Hosting;
+using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Expert.Worker.Gateway;
+using Expert.Worker.Tunnels;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;

@@ -1,3 +1,4 @@
+using Governance.Workflows.Orchestration;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Governance.Acts;

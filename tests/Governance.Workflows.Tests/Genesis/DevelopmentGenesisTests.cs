@@ -1,7 +1,7 @@
 using Governance.Workflows.Genesis;
-using Governance.Workflows.Hosting;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
+using Governance.Workflows.Settings;
 using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;

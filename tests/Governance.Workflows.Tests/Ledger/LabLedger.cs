@@ -1,5 +1,5 @@
-using Governance.Workflows.Hosting;
 using Governance.Workflows.Ledger;
+using Governance.Workflows.Settings;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.State;

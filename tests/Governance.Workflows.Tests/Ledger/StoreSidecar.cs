@@ -1,6 +1,6 @@
 using Dapr.Client;
-using Governance.Workflows.Hosting;
 using Governance.Workflows.Ledger;
+using Governance.Workflows.Settings;
 using Grpc.Net.Client;
 using Mesh.Ledger.Log;
 using Mesh.Testing.Sidecars;

@@ -1,5 +1,5 @@
-using Governance.Workflows.Hosting;
 using Governance.Workflows.Nodes;
+using Governance.Workflows.Settings;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Keys;
 using Mesh.Testing;

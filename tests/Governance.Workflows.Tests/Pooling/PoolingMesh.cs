@@ -1,6 +1,6 @@
-using Governance.Workflows.Hosting;
 using Governance.Workflows.Nodes;
 using Governance.Workflows.Pooling;
+using Governance.Workflows.Settings;
 using Governance.Workflows.Tests.Faults;
 using Governance.Workflows.Tests.Ledger;
 using Mesh.Governance.Configurations;

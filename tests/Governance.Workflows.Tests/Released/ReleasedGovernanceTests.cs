@@ -1,5 +1,5 @@
 using Governance.Workflows.Hosting;
-using Governance.Workflows.Overseeing;
+using Governance.Workflows.Telemetry;
 using Mesh.Governance.State;
 using Mesh.Testing;
 using Mesh.Testing.Released;

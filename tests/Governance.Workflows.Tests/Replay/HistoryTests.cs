@@ -2,6 +2,7 @@ using System.Reflection;
 using Dapr.Workflow;
 using Dapr.Workflow.Tests.Replay;
 using Governance.Workflows.Approval;
+using Governance.Workflows.Orchestration;
 
 namespace Governance.Workflows.Tests.Replay;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Observations;
+using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Observing;
 
 namespace SelfPrompt.Agent.Tests.Observing;

@@ -4,7 +4,6 @@ using Mesh.Governance.Operations;
 using SelfPrompt.Agent.Client;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Observing;
-using SelfPrompt.Agent.Tasks;
 using SelfPrompt.Agent.Tasks.SecurityLogAnalysis;
 
 namespace SelfPrompt.Agent.Tests.Tasks.SecurityLogAnalysis;

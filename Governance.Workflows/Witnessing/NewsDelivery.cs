@@ -1,0 +1,128 @@
+using System.Collections.Concurrent;
+using Governance.Workflows.Halting;
+using Governance.Workflows.Ledger;
+using Governance.Workflows.Nodes;
+using Mesh.Governance.Http;
+using Mesh.Governance.Http.Configurations;
+using Mesh.Governance.Http.Nodes;
+using Mesh.Governance.Members;
+using Mesh.Ledger.Checkpoints;
+using Mesh.Ledger.Log;
+using Mesh.Ledger.Signing;
+
+namespace Governance.Workflows.Witnessing;
+
+/// <summary>
+/// Hands the committed head to every node and machine. What one missed (a halt, a resume, a version of the configuration) comes to it, and what governance
+/// missed comes from it. Orders go round also while the store or the quorum is away.
+/// </summary>
+internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes nodes, Gateways gateways, IMeshNode node, ILedgerStore store, ILogger<NewsDelivery> log)
+{
+    private readonly ConcurrentDictionary<string, CoalescingRunner> _handingOut = [];
+    private volatile SignedCheckpoint? _committed;
+
+    /// <summary>Tells machines that have just dialled a gateway what they need to answer, now and not in the next round.</summary>
+    public void Greet(IReadOnlyCollection<string> machines)
+    {
+        foreach (var machine in Machines().Where(m => machines.Contains(m.Name)))
+            HandOut(machine, CancellationToken.None);
+    }
+
+    /// <summary>Every node is told of the newest head, and none is waited for: one that is slow hears of it when it has answered what it was told before.</summary>
+    public void HandOut(SignedCheckpoint? committed, CancellationToken cancellationToken)
+    {
+        _committed = committed;
+        foreach (var node in ledger.View.WitnessesAfter(ledger.Committed).Nodes.UnionBy(ledger.State.Configuration!.Nodes, n => n.Name).Concat(Machines()))
+            HandOut(node, cancellationToken);
+    }
+
+    private void HandOut(MeshNode to, CancellationToken cancellationToken) => _ = _handingOut.GetOrAdd(to.Name, _ => new()).RunAsync(() => HandOutAsync(to, cancellationToken));
+
+    /// <summary>Machines that are connected. They are told what nodes are told, and asked to cosign nothing.</summary>
+    private IEnumerable<MeshNode> Machines()
+    {
+        var connected = gateways.Known.SelectMany(g => g.Machines).ToHashSet();
+        return (ledger.State.Configuration!.Machines ?? []).Where(m => connected.Contains(m.Name))
+            .Select(m => new MeshNode(m.Name, m.Verifier.As(KeyKind.Cosignature).Text, NodeKind.Worker));
+    }
+
+    private async Task HandOutAsync(MeshNode to, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await TellAsync(to, _committed, cancellationToken);
+        }
+        catch (Exception fault)
+        {
+            if (!cancellationToken.IsCancellationRequested)
+                LogNotHandedOut(to.Name, fault.Message);
+        }
+    }
+
+    private async Task TellAsync(MeshNode to, SignedCheckpoint? head, CancellationToken cancellationToken)
+    {
+        var state = ledger.State;
+        var versions = ledger.View.Versions.Where(v => v.Index < head?.Checkpoint.Size).ToArray();
+        var acts = node.Acts;
+        var news = new HeadNews(head?.ToString(), [.. acts.Halts.Union(state.Halts.Values.Select(h => h.Note))], acts.Resumes, versions is [.., var last] ? last.Version : 1);
+        // Who does not know the newest witnesses refuses the head, and is given the versions that made them.
+        if (await nodes.TellAsync(to.Name, news, cancellationToken) is not { } status && (status = await nodes.StatusAsync(to.Name, cancellationToken)) is null)
+            return;
+        if (!status.Halts.ToHashSet().SetEquals(node.Halts))
+            await LearnAsync(to, cancellationToken);
+        if (head is null)
+            return;
+        // One after the other: each version is verified by the witnesses of the one before. So those that changed witnesses are needed, and the newest.
+        var changes = ledger.View.Witnesses.Where(w => w.Index > 0 && w.Index < head.Checkpoint.Size).Select(w => (w.Version, w.Index));
+        foreach (var (version, index) in changes.Union(versions.TakeLast(1)).Where(c => c.Version > Math.Max(1, status.Configuration)))
+        {
+            var entry = await ledger.Log.ReadEntryAsync(index, cancellationToken) ?? throw new LedgerAwayException($"The entry {index} is not there.");
+            var proof = await ledger.Log.ProveAsync(index, await HeadForAsync(index, head, cancellationToken), cancellationToken);
+            if (!await nodes.ConfigureAsync(to.Name, ConfigurationReceipt.Of(entry, proof), cancellationToken))
+            {
+                LogNotConfigured(to.Name, version);
+                return;
+            }
+        }
+    }
+
+    /// <summary>The head that the witnesses of the version before cosigned: the newest one, or the one that committed the change of witnesses which came next.</summary>
+    private async Task<SignedCheckpoint> HeadForAsync(long index, SignedCheckpoint newest, CancellationToken cancellationToken) =>
+        ledger.View.ChangesFrom(index).FirstOrDefault() is { } change
+        && await new CommittedHead(store, VerifierKey.Parse(ledger.State.Log)).ReadChangeAsync(change.Index, cancellationToken) is { } kept
+            ? kept : newest;
+
+    /// <summary>
+    /// Orders that a node was given while governance was away: this one verifies them like any, and what it takes <see cref="HaltCatchUp"/> writes to the ledger.
+    /// </summary>
+    private async Task LearnAsync(MeshNode from, CancellationToken cancellationToken)
+    {
+        if (await nodes.ActsAsync(from.Name, cancellationToken) is not { } theirs)
+            return;
+        foreach (var halt in theirs.Halts)
+            await TakeAsync(node.HaltAsync, halt);
+        foreach (var resume in theirs.Resumes)
+            await TakeAsync(node.ResumeAsync, resume);
+
+        async Task TakeAsync(Func<string, CancellationToken, Task<Acknowledgement>> act, string note)
+        {
+            try
+            {
+                await act(note, cancellationToken);
+            }
+            catch (NodeRefusedException refused)
+            {
+                LogNotLearned(from.Name, refused.Message);
+            }
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Node {Node} did not take version {Version} of the configuration; it is asked again.")]
+    private partial void LogNotConfigured(string node, long version);
+
+    [LoggerMessage(LogLevel.Warning, "Node {Node} was not told of the newest head, it is told of the next: {Fault}")]
+    private partial void LogNotHandedOut(string node, string fault);
+
+    [LoggerMessage(LogLevel.Debug, "An order that {Node} has is none here: {Reason}")]
+    private partial void LogNotLearned(string node, string reason);
+}

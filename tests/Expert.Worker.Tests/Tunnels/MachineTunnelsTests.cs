@@ -1,0 +1,100 @@
+using System.Net;
+using System.Net.Sockets;
+using Expert.Worker.Tunnels;
+using Mesh.Governance.Members;
+using Mesh.Testing.Governance;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Expert.Worker.Tests.Tunnels;
+
+/// <summary>A gateway with a machine that answers as a test says.</summary>
+public sealed class MachineTunnelsTests : IAsyncLifetime
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+    private static readonly Machine Sam = new("sam", "", [], Own: false);
+    private readonly FakeNode _node = new() { Configuration = new() { Mesh = "lab", Version = 2, Machines = [Sam] } };
+    private readonly FakeTimeProvider _time = new();
+    private readonly TaskCompletionSource<string?[]> _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TcpClient _line = new();
+    private readonly MachineTunnels _tunnels;
+    private readonly WebApplication _machine;
+
+    public MachineTunnelsTests()
+    {
+        _tunnels = new(_node, _time, NullLogger<MachineTunnels>.Instance);
+        var builder = WebApplication.CreateBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2));
+        _machine = builder.Build();
+        _machine.MapGet("/experts", (HttpRequest request) =>
+        {
+            _told.TrySetResult(request.Query["gateway"].ToArray());
+            return "[]";
+        });
+        _machine.MapGet("/much", () => new string('a', 2 << 20));
+        _machine.MapGet("/nothing", (CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken));
+    }
+
+    /// <summary>Else an expert that waits for its machine would take the dead one again and again.</summary>
+    [Fact]
+    public async Task A_tunnel_that_has_ended_is_found_no_more()
+    {
+        var held = HoldAsync();
+        var tunnel = _tunnels.Find("sam")!;
+        var found = tunnel;
+        tunnel.Ended.Register(() => found = _tunnels.Find("sam"));
+        tunnel.Close();
+        Assert.Null(found);
+        await held;
+    }
+
+    [Fact]
+    public async Task A_machine_that_was_revoked_while_it_dialled_is_not_held()
+    {
+        _node.Configuration = _node.Configuration! with { Machines = null };
+        await HoldAsync().WaitAsync(Limit);
+        Assert.Empty(_tunnels.Names);
+    }
+
+    [Fact]
+    public async Task A_machine_is_told_of_every_gateway()
+    {
+        _tunnels.Gateways = ["one.example:8443", "[2001:db8::1]:8444"];
+        _ = HoldAsync();
+        Assert.Equal<string?>(_tunnels.Gateways, await _told.Task.WaitAsync(Limit));
+    }
+
+    [Fact]
+    public async Task An_answer_is_neither_read_nor_awaited_without_end()
+    {
+        _ = HoldAsync();
+        var (tunnel, patience) = (_tunnels.Find("sam")!, TimeSpan.FromSeconds(1));
+        var refused = await Assert.ThrowsAsync<HttpRequestException>(() => tunnel.AskAsync("/much", null, patience, CancellationToken.None));
+        Assert.Equal(HttpRequestError.ConfigurationLimitExceeded, refused.HttpRequestError);
+        var asked = tunnel.AskAsync("/nothing", null, patience, CancellationToken.None);
+        _time.Advance(patience);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asked.WaitAsync(Limit));
+    }
+
+    public async Task InitializeAsync()
+    {
+        await _machine.StartAsync();
+        await _line.ConnectAsync(IPAddress.Loopback, new Uri(_machine.Urls.Single()).Port);
+    }
+
+    public async Task DisposeAsync()
+    {
+        _tunnels.Find("sam")?.Close();
+        _tunnels.Dispose();
+        _line.Dispose();
+        await _machine.DisposeAsync();
+    }
+
+    private Task HoldAsync() => _tunnels.HoldAsync(Sam, _line.GetStream(), CancellationToken.None);
+}
