@@ -1,7 +1,6 @@
 using Dapr.Workflow;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
-using Governance.Workflows.Orchestration;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Members;
@@ -46,8 +45,8 @@ internal sealed partial class RemindActivity(GovernanceLedger ledger, Announceme
 }
 
 /// <summary>Begins what follows from an approval; its own id makes a second beginning none.</summary>
-internal sealed class BeginActivity(GovernanceLedger ledger, WorkflowStarter starter) : WorkflowActivity<string, bool>
+internal sealed class BeginActivity(GovernanceLedger ledger, ProposalWorkflows workflows) : WorkflowActivity<string, bool>
 {
     public override async Task<bool> RunAsync(WorkflowActivityContext context, string hash) =>
-        await starter.BeginAsync(ledger.State.Find(hash), CancellationToken.None);
+        await workflows.BeginAsync(ledger.State.Find(hash), CancellationToken.None);
 }

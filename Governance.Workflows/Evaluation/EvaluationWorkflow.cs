@@ -39,11 +39,11 @@ internal sealed class EvaluateActivity(GovernanceLedger ledger, RoutingEvaluatio
 
 internal sealed class EvaluationReportActivity(GovernanceLedger ledger) : WorkflowActivity<EvaluationFinding, string>
 {
-    public const string Step = "evaluation";
-
     public override async Task<string> RunAsync(WorkflowActivityContext context, EvaluationFinding input)
     {
-        await ledger.AppendAsync(EntryTypes.Report, EntryIds.Report(input.Proposal, Step), new(input.Finding, Proposal: input.Proposal), GovernanceJson.Default.ReportBody, CancellationToken.None);
+        await ledger.AppendAsync(
+            EntryTypes.Report, EntryIds.Report(input.Proposal, ReportSteps.Evaluation), new(input.Finding, Proposal: input.Proposal),
+            GovernanceJson.Default.ReportBody, CancellationToken.None);
         return input.Finding;
     }
 }

@@ -63,11 +63,10 @@ internal sealed class HaltEffectActivity(GovernanceLedger ledger, MeshNodes node
 
 internal sealed class HaltReportActivity(GovernanceLedger ledger) : WorkflowActivity<HaltFinding, bool>
 {
-    public const string Step = "effect";
-
     public override async Task<bool> RunAsync(WorkflowActivityContext context, HaltFinding input)
     {
-        await ledger.AppendAsync(EntryTypes.Report, EntryIds.Report(input.Halt, Step), new(input.Report, Halt: input.Halt), GovernanceJson.Default.ReportBody, CancellationToken.None);
+        await ledger.AppendAsync(
+            EntryTypes.Report, EntryIds.Report(input.Halt, ReportSteps.Halt), new(input.Report, Halt: input.Halt), GovernanceJson.Default.ReportBody, CancellationToken.None);
         return true;
     }
 }
@@ -97,11 +96,10 @@ internal sealed class ResumeEffectActivity(GovernanceLedger ledger, MeshNodes no
 
 internal sealed class ResumeReportActivity(GovernanceLedger ledger) : WorkflowActivity<HaltFinding, bool>
 {
-    public const string Step = "resumed";
-
     public override async Task<bool> RunAsync(WorkflowActivityContext context, HaltFinding input)
     {
-        await ledger.AppendAsync(EntryTypes.Report, EntryIds.Report(input.Halt, Step), new(input.Report, Halt: input.Halt), GovernanceJson.Default.ReportBody, CancellationToken.None);
+        await ledger.AppendAsync(
+            EntryTypes.Report, EntryIds.Report(input.Halt, ReportSteps.Resume), new(input.Report, Halt: input.Halt), GovernanceJson.Default.ReportBody, CancellationToken.None);
         return true;
     }
 }

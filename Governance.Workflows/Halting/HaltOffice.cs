@@ -80,7 +80,7 @@ internal sealed partial class HaltOffice(IMeshNode node, MeshNodes nodes, Govern
         var resume = SignedAct.Parse<ResumeOrder>(note);
         var recorded = await ledger.AppendAsync(EntryTypes.Resume, EntryIds.Resume(resume.Hash), new(note), GovernanceJson.Default.NoteBody, cancellationToken);
         var told = await nodes.ResumeAsync(note, null, cancellationToken);
-        await starter.StartSoonAsync(WorkflowStarter.For(resume, note), cancellationToken);
+        await starter.StartSoonAsync(ResumeWorkflow.After(resume, note), cancellationToken);
         return new(resume.Hash, node.IsHalted, [.. told.Acknowledged.Select(a => a.Node)], told.Unreached, told.Acknowledged, recorded.Index, true);
     }
 
@@ -135,7 +135,7 @@ internal sealed partial class HaltOffice(IMeshNode node, MeshNodes nodes, Govern
     private async Task<Recorded> AppendHaltAsync(string note, string id, CancellationToken cancellationToken)
     {
         var recorded = await ledger.AppendAsync(EntryTypes.Halt, EntryIds.Halt(id), new(note), GovernanceJson.Default.NoteBody, cancellationToken);
-        await starter.StartSoonAsync(new(nameof(HaltWorkflow), HaltWorkflow.IdOf(id), new HaltInput(id)), cancellationToken);
+        await starter.StartSoonAsync(HaltWorkflow.After(id), cancellationToken);
         return recorded;
     }
 

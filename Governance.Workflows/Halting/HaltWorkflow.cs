@@ -9,7 +9,7 @@ public sealed record HaltInput(string Halt);
 /// <summary>What follows a halt, which itself waited for nobody: the ledger, those who were not reached, the last changes undone, and a look at the effect.</summary>
 internal sealed class HaltWorkflow : Workflow<HaltInput, string>
 {
-    public static string IdOf(string halt) => $"halt-{halt}";
+    public static DueWorkflow After(string halt) => new(nameof(HaltWorkflow), $"halt-{halt}", new HaltInput(halt));
 
     public override async Task<string> RunAsync(WorkflowContext context, HaltInput input)
     {

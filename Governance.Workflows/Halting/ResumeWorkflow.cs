@@ -1,5 +1,6 @@
 using Dapr.Workflow;
 using Governance.Workflows.Orchestration;
+using Mesh.Governance.Acts;
 
 namespace Governance.Workflows.Halting;
 
@@ -10,7 +11,8 @@ public sealed record ResumeInput(string Resume, string Note, IReadOnlyList<strin
 /// <summary>What follows a resume: every node is told until it goes on, and what was seen is reported under the first halt that it ended.</summary>
 internal sealed class ResumeWorkflow : Workflow<ResumeInput, string>
 {
-    public static string IdOf(string resume) => $"resume-{resume}";
+    public static DueWorkflow After(SignedAct<ResumeOrder> resume, string note) =>
+        new(nameof(ResumeWorkflow), $"resume-{resume.Hash}", new ResumeInput(resume.Hash, note, resume.Act.Halts));
 
     public override async Task<string> RunAsync(WorkflowContext context, ResumeInput input)
     {

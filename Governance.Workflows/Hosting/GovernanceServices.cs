@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Dapr.Workflow;
 using Governance.Workflows.Approval;
 using Governance.Workflows.Artifacts;
 using Governance.Workflows.Audits;
@@ -72,7 +73,7 @@ internal static class GovernanceServices
         services.AddSingleton<ILedgerStore, DaprLedgerStore>().AddSingleton<StoreCheck>().AddSingleton<ArtifactStore>().AddSingleton<GovernanceLedger>().AddSingleton<ConfigurationWriter>();
         services.AddSingleton<RouterKey>().AddSingleton<MeshNodes>().AddSingleton<DevelopmentGenesis>().AddSingleton<GovernanceMeter>().AddSingleton<Announcements>().AddSingleton<WorkflowStarter>();
         services.AddSingleton<Trials>().AddSingleton<Probing>().AddSingleton<RoutingEvaluation>().AddSingleton<Revisions>().AddSingleton<ProposalViews>().AddSingleton<Decider>().AddSingleton<ProposalOffice>().AddSingleton<HaltOffice>().AddSingleton<SelfRecorder>().AddSingleton<OverrideOffice>();
-        services.AddSingleton<AuditRecorder>().AddSingleton<RulingRecorder>().AddSingleton<Gateways>().AddSingleton<MachineOffice>();
+        services.AddSingleton<AuditRecorder>().AddSingleton<RulingRecorder>().AddSingleton<Gateways>().AddSingleton<MachineOffice>().AddSingleton<ProposalWorkflows>();
         services.AddHostedService<Beginning>();
         services.AddSingleton<NewsDelivery>().AddSingleton<Cosigning>().AddHostedService(provider => provider.GetRequiredService<Cosigning>());
         services.AddHostedService<HaltCatchUp>().AddSingleton<IRequiredWorkflows, DueWorkflows>();
@@ -80,7 +81,7 @@ internal static class GovernanceServices
         services.AddHealthChecks().AddCheck<LedgerHealth>("ledger");
         var store = builder.Configuration[$"{ServiceOptions.Section}:StateStore"] ?? new ServiceOptions().StateStore;
         // The package's generator registers the rest by the names of their classes.
-        services.AddMeshWorkflows(StoredActivityNames.Register, workflows => workflows.StateStore = store);
+        services.AddMeshWorkflows(RegisterStoredNames, workflows => workflows.StateStore = store);
     }
 
     public static void MapGovernance(this WebApplication app)
@@ -100,6 +101,12 @@ internal static class GovernanceServices
         app.MapArtifacts();
         app.MapLedger();
         app.MapOpenApi("/governance/openapi/{documentName}.json");
+    }
+
+    private static void RegisterStoredNames(WorkflowRuntimeOptions options)
+    {
+        options.RegisterActivity<EndDeploymentActivity>(StoredActivityNames.EndDeployment);
+        options.RegisterActivity<UndoChangesActivity>(StoredActivityNames.UndoChanges);
     }
 
     /// <summary>As <see cref="GovernanceJson"/> writes: what people sign and what they see have the same names.</summary>

@@ -1,7 +1,3 @@
-using Dapr.Workflow;
-using Governance.Workflows.Deployment;
-using Governance.Workflows.Halting;
-
 namespace Governance.Workflows.Orchestration;
 
 /// <summary>
@@ -10,10 +6,4 @@ namespace Governance.Workflows.Orchestration;
 internal static class StoredActivityNames
 {
     public const string EndDeployment = "EndActivity", UndoChanges = "UndoActivity";
-
-    public static void Register(WorkflowRuntimeOptions options)
-    {
-        options.RegisterActivity<EndDeploymentActivity>(EndDeployment);
-        options.RegisterActivity<UndoChangesActivity>(UndoChanges);
-    }
 }

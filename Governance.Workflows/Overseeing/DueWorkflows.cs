@@ -1,10 +1,12 @@
 using Governance.Workflows.Approval;
 using Governance.Workflows.Deployment;
+using Governance.Workflows.Halting;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Orchestration;
 using Governance.Workflows.Pooling;
 using Governance.Workflows.Settings;
 using Governance.Workflows.Telemetry;
+using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Workflows;
@@ -17,7 +19,7 @@ namespace Governance.Workflows.Overseeing;
 /// So one can be begun again by the same id: its steps are entries by their own ids, and are not done twice.
 /// </summary>
 internal sealed class DueWorkflows(
-    GovernanceLedger ledger, WorkflowStarter starter, Trials trials, GovernanceMeter meter, IOptions<ServiceOptions> options, TimeProvider time) : IRequiredWorkflows
+    GovernanceLedger ledger, ProposalWorkflows proposals, Trials trials, GovernanceMeter meter, IOptions<ServiceOptions> options, TimeProvider time) : IRequiredWorkflows
 {
     public async Task<IReadOnlyList<RequiredWorkflow>> ListAsync(CancellationToken cancellationToken)
     {
@@ -32,7 +34,7 @@ internal sealed class DueWorkflows(
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         var patience = options.Value.StuckAfter;
         foreach (var proposal in state.Unfinished.Select(hash => state.Proposals[hash]))
-            if (starter.For(proposal) is { } workflow)
+            if (proposals.For(proposal) is { } workflow)
                 yield return proposal.Status switch
                 {
                     ProposalStatus.Open => Require(workflow, "open", state.OutcomeAt(proposal, now) is not null, patience),
@@ -43,10 +45,17 @@ internal sealed class DueWorkflows(
         foreach (var awaited in ledger.View.FollowUps.Awaited.Values)
             if (awaited.Cause is EntryTypes.Halt or EntryTypes.Resume || (state.Proposals.TryGetValue(awaited.About, out var about) && !IsUndecided(about)))
             {
-                var due = starter.For(awaited, state);
+                var due = WriterOf(awaited, state);
                 yield return Require(due, $"{state.IsUndoPending}", true, patience + (due.Name == nameof(RoundWorkflow) ? 2 * Collector.Patience : EffectActivity.Patience));
             }
     }
+
+    private DueWorkflow WriterOf(FollowUp report, GovernanceState state) => report.Cause switch
+    {
+        EntryTypes.Halt => HaltWorkflow.After(report.About),
+        EntryTypes.Resume => ResumeWorkflow.After(SignedAct.Parse<ResumeOrder>(report.Note!), report.Note!),
+        _ => proposals.CarryingOut(state.Find(report.About)),
+    };
 
     /// <summary>A measurement that a text from outside asks for is done once somebody approved it, and else not at all.</summary>
     private static bool IsUndecided(ProposalState proposal) => proposal is { Act.Operation: EvaluateRouting or StartRound, Status: not ProposalStatus.Approved };

@@ -70,12 +70,10 @@ internal sealed class ProposePoolActivity(GovernanceLedger ledger, ProposalOffic
 
 internal sealed class RoundReportActivity(GovernanceLedger ledger) : WorkflowActivity<RoundResult, string>
 {
-    public const string Step = "round";
-
     public override async Task<string> RunAsync(WorkflowActivityContext context, RoundResult input)
     {
         var report = new ReportBody(input.Summary, Proposal: input.Round, Artifact: input.Pool);
-        await ledger.AppendAsync(EntryTypes.Report, EntryIds.Report(input.Round, Step), report, GovernanceJson.Default.ReportBody, CancellationToken.None);
+        await ledger.AppendAsync(EntryTypes.Report, EntryIds.Report(input.Round, ReportSteps.Round), report, GovernanceJson.Default.ReportBody, CancellationToken.None);
         return input.Summary;
     }
 }

@@ -9,8 +9,6 @@ namespace Governance.Workflows.Pooling;
 /// </summary>
 internal sealed class RoundWorkflow : Workflow<string, string>
 {
-    public static string IdOf(string round) => $"round-{round}";
-
     public override async Task<string> RunAsync(WorkflowContext context, string round)
     {
         // 1. Collect the members' sums and check each.

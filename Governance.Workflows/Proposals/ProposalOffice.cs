@@ -18,7 +18,9 @@ public sealed record ProposalReceipt(string Hash, Tier Tier, long Deadline, long
 /// Takes proposals, votes and withdrawals. What is answered with success is committed; the workflow that carries it on is begun by its id, here or, if this process dies, by the
 /// watchdog.
 /// </summary>
-internal sealed class ProposalOffice(GovernanceLedger ledger, IMeshNode node, Decider decider, WorkflowStarter starter, DaprWorkflowClient workflows, ProposalViews views, GovernanceMeter meter, TimeProvider time)
+internal sealed class ProposalOffice(
+    GovernanceLedger ledger, IMeshNode node, Decider decider, ProposalWorkflows next, WorkflowStarter starter, DaprWorkflowClient workflows, ProposalViews views,
+    GovernanceMeter meter, TimeProvider time)
 {
     public async Task<ProposalReceipt> ProposeAsync(string note, CancellationToken cancellationToken)
     {
@@ -27,8 +29,8 @@ internal sealed class ProposalOffice(GovernanceLedger ledger, IMeshNode node, De
         var tier = TierTable.Of(act.Act);
         var recorded = await ledger.AppendAsync(EntryTypes.Proposal, EntryIds.Proposal(act.Hash), new(note, act.Hash, tier), GovernanceJson.Default.ProposalBody, cancellationToken);
         var proposal = ledger.State.Find(act.Hash);
-        var due = starter.For(proposal);
-        await starter.WithoutFailingAsync(() => starter.BeginAsync(proposal, cancellationToken));
+        var due = next.For(proposal);
+        await starter.WithoutFailingAsync(() => next.BeginAsync(proposal, cancellationToken));
         return new(act.Hash, tier, act.Act.Deadline, recorded.Index, true, due?.Id);
     }
 

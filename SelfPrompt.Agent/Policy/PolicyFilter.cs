@@ -1,6 +1,5 @@
 using Mesh.Contracts.Labels;
 using Microsoft.SemanticKernel;
-using SelfPrompt.Agent.Sandboxing;
 
 namespace SelfPrompt.Agent.Policy;
 

@@ -16,3 +16,6 @@ public sealed record Budget(long Calls, long Tokens, double Seconds)
         : spent.Seconds > Seconds ? $"{Seconds:0} seconds of tools"
         : null;
 }
+
+/// <summary>A run may ask so much and no more.</summary>
+public sealed class BudgetSpentException(string message) : Exception(message);

@@ -5,7 +5,6 @@ using Mesh.Contracts.Labels;
 using Mesh.Governance.Tiers;
 using Mesh.Ledger.Entries;
 using SelfPrompt.Agent.Json;
-using SelfPrompt.Agent.Sandboxing;
 
 namespace SelfPrompt.Agent.Policy;
 

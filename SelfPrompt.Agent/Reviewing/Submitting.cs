@@ -9,10 +9,12 @@ using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Proposing;
-using SelfPrompt.Agent.Runs.Steps;
 using SelfPrompt.Agent.RunState;
 
 namespace SelfPrompt.Agent.Reviewing;
+
+/// <param name="Hash">The proposal's; null: it was not taken.</param>
+public sealed record Submission(string? Hash, string? Refusal = null);
 
 /// <summary>Hands proposals in, signed by the agent's member, which has no vote.</summary>
 internal sealed class Submitting(MeshClient mesh, AgentKeys keys, Observer observer)

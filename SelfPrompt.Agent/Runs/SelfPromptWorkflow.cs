@@ -2,6 +2,7 @@ using Dapr.Workflow;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Proposing;
+using SelfPrompt.Agent.Reviewing;
 using SelfPrompt.Agent.Runs.Steps;
 using SelfPrompt.Agent.RunState;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using SelfPrompt.Agent.Policy;
 
 namespace SelfPrompt.Agent.Sandboxing;
 
@@ -37,6 +38,3 @@ internal sealed record SandboxAnswer(string Text, double LogProbability, IReadOn
 
 /// <param name="Tokenizer">The fingerprint that a gate file names.</param>
 internal sealed record SandboxTokens(int[] Tokens, string Tokenizer, int VocabularySize);
-
-/// <summary>A run may ask so much and no more.</summary>
-public sealed class BudgetSpentException(string message) : Exception(message);

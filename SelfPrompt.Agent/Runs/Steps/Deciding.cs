@@ -18,9 +18,6 @@ using SelfPrompt.Agent.Tasks;
 
 namespace SelfPrompt.Agent.Runs.Steps;
 
-/// <param name="Hash">The proposal's; null: it was not taken.</param>
-public sealed record Submission(string? Hash, string? Refusal = null);
-
 public sealed record SubmitInput(RunInput Run, Finding Finding, Validation Validation, string Words, Spent Spent);
 
 /// <summary>5. A finding that holds is handed in for people to decide.</summary>

@@ -6,8 +6,6 @@ public sealed class FolderTests
     private static readonly string[] Excepted =
     [
         "AppHost",
-        "Expert.Worker",
-        "Governance.Workflows",
         "Mesh.Ensemble",
         "Mesh.Governance",
         "Mesh.Governance.Http",
@@ -19,7 +17,6 @@ public sealed class FolderTests
         "Mesh.Templates",
         "Mesh.Workflows",
         "Router.Api",
-        "SelfPrompt.Agent",
         "mesh",
     ];
 

@@ -1,6 +1,8 @@
 using Dapr.Workflow.Tests.Replay;
 using Dapr.Workflow.Worker;
+using Governance.Workflows.Approval;
 using Governance.Workflows.Hosting;
+using Governance.Workflows.Pooling;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -14,6 +16,9 @@ public sealed class StoredActivityNamesTests
         .. Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Histories")).SelectMany(file => History.Read(File.ReadAllText(file)).Last.PastEvents)
             .Select(e => e.TaskScheduled?.Name).OfType<string>().Distinct(),
     ];
+
+    [Fact]
+    public void A_round_is_started_by_the_name_of_its_workflow() => Assert.Equal(ProposalWorkflows.Round, typeof(RoundWorkflow).Name);
 
     [Fact]
     public async Task Each_step_of_a_recorded_history_is_there_under_its_name()
