@@ -1,6 +1,6 @@
 namespace Mesh.Workflows;
 
-/// <summary>Bounds and patience of <see cref="MeshWorkflows.AddMeshWorkflows"/>; the defaults are for daprd 1.16.</summary>
+/// <summary>Bounds and patience of <see cref="Hosting.MeshWorkflows.AddMeshWorkflows"/>; the defaults are for daprd 1.16.</summary>
 public sealed class MeshWorkflowOptions
 {
     /// <summary>The largest input, output or event in bytes of UTF-8. Four of them fit the default limit of a sidecar (4 MiB).</summary>

@@ -22,7 +22,7 @@ internal sealed class ActivityLedger(int limit)
         var step = _steps.GetOrAdd(key, mine);
         if (step != mine)
         {
-            MeshWorkflows.Joined.Add(1);
+            WorkflowMeter.Joined.Add(1);
             return step;
         }
         _order.Enqueue(key);

@@ -17,7 +17,7 @@ internal sealed class StoredResults(SidecarConnection sidecar, IDaprSerializer s
         var name = $"mesh-step:{key.InstanceId}:{key.ExecutionKey}";
         if (await sidecar.ReadStateAsync(store, name) is { } known)
         {
-            MeshWorkflows.Joined.Add(1);
+            WorkflowMeter.Joined.Add(1);
             return serializer.Deserialize(known, type);
         }
         var result = await run();

@@ -86,13 +86,13 @@ internal sealed partial class Watchdog(
         {
             _reopened = true;
             LogReopened(reason);
-            MeshWorkflows.Reopened.Add(1);
+            WorkflowMeter.Reopened.Add(1);
             streams.End();
             return;
         }
         _reopened = false;
         LogEnded(reason);
-        MeshWorkflows.Ended.Add(1);
+        WorkflowMeter.Ended.Add(1);
         try
         {
             await sidecar.ShutdownAsync(cancellationToken);
@@ -127,7 +127,7 @@ internal sealed partial class Watchdog(
             }
             await sidecar.Client.RaiseEventAsync(new() { InstanceId = workflow.Id, Name = WakeEvent }, SidecarConnection.Soon(cancellationToken));
             workflow.Woken(now);
-            MeshWorkflows.Woken.Add(1);
+            WorkflowMeter.Woken.Add(1);
             LogWoken(workflow.Id, answer.WorkflowState.WorkflowStatus, answer.WorkflowState.LastUpdatedTimestamp?.ToDateTimeOffset());
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
