@@ -1,5 +1,4 @@
 using AppHost.Starting;
-using AppHost.Stopping;
 using AppHost.Terminal;
 using Mesh.Contracts.Settings;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -1,4 +1,3 @@
-using AppHost.Stopping;
 using Mesh.Platform.Files;
 using Mesh.Platform.Paths;
 

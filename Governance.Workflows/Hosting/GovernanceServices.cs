@@ -35,6 +35,7 @@ using Mesh.Ledger.Artifacts;
 using Mesh.Ledger.Leases;
 using Mesh.Ledger.Log;
 using Mesh.Workflows;
+using Mesh.Workflows.Hosting;
 using ServiceDefaults;
 
 namespace Governance.Workflows.Hosting;

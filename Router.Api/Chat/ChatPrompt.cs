@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
+using Mesh.Templates.Refusals;
 using Router.Api.Errors;
 using Router.Api.Generation;
 using Router.Api.Thoughts;

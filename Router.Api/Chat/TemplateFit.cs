@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Mesh.Inference.Tokenizer;
-using Mesh.Templates;
+using Mesh.Templates.Refusals;
 using Router.Api.Tools;
 
 namespace Router.Api.Chat;

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Templates;
+using Mesh.Templates.Refusals;
 using Microsoft.AspNetCore.Http;
 
 namespace Router.Api.Errors;

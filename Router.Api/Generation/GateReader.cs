@@ -1,7 +1,7 @@
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Inference.Tokenizer;
-using Mesh.Templates;
+using Mesh.Templates.Refusals;
 using Microsoft.Extensions.Options;
 using Router.Api.Embeddings;
 using Router.Api.Errors;

@@ -1,6 +1,7 @@
 using Mesh.Governance.Configurations;
 using Mesh.Learning;
 using Mesh.Learning.Choices;
+using Mesh.Learning.Lessons;
 using Mesh.Learning.Questions;
 using Microsoft.Extensions.Options;
 

@@ -8,7 +8,7 @@ using Router.Api.Learning.Swarm;
 
 namespace Router.Api.Learning;
 
-/// <summary>Learning from feedback. Methods other than the regression are services of the type <see cref="Mesh.Learning.ILearner"/> with the method as their key.</summary>
+/// <summary>Learning from feedback. Methods other than the regression are services of the type <see cref="Mesh.Learning.Lessons.ILearner"/> with the method as their key.</summary>
 internal static class LearningServices
 {
     public static void AddLearning(this IServiceCollection services)

@@ -1,5 +1,4 @@
 using Mesh.Governance.Http;
-using Mesh.Learning;
 using Mesh.Learning.Lessons;
 using Router.Api.Learning.Storage;
 

@@ -5,6 +5,7 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
+using Mesh.Templates.Refusals;
 using Router.Api.Constraints;
 using Router.Api.Errors;
 using Router.Api.Experts;

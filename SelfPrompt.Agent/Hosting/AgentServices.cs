@@ -1,5 +1,6 @@
 using Mesh.Governance.Http.Hosting;
 using Mesh.Workflows;
+using Mesh.Workflows.Hosting;
 using Microsoft.Extensions.Options;
 using SelfPrompt.Agent.Api;
 using SelfPrompt.Agent.Client;

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Mesh.Templates.Builtins;
+using Mesh.Templates.Refusals;
 using Mesh.Templates.Syntax;
 using Mesh.Templates.Values;
 

@@ -1,3 +1,4 @@
+using AppHost.Starting;
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Configuration;
 

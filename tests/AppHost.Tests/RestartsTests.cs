@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using AppHost.Restarting;
+using AppHost.Starting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AppHost.Tests;

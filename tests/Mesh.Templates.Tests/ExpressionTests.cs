@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Templates.Refusals;
 
 namespace Mesh.Templates.Tests;
 

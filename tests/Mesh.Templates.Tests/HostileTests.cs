@@ -1,5 +1,6 @@
 using System.Text.Json;
 using CsCheck;
+using Mesh.Templates.Refusals;
 
 namespace Mesh.Templates.Tests;
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Mesh.Templates.Refusals;
 
 namespace Mesh.Templates.Tests;
 

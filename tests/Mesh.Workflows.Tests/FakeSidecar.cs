@@ -3,6 +3,7 @@ using Dapr.Workflow;
 using Dapr.Workflow.Wire;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
+using Mesh.Workflows.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -1,4 +1,5 @@
 using Mesh.Learning;
+using Mesh.Learning.Lessons;
 using Mesh.Swarm;
 using Mesh.Swarm.Learning;
 using Mesh.Swarm.Remote;

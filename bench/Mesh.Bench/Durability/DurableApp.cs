@@ -1,6 +1,6 @@
 using Dapr.Workflow;
 using Grpc.Core;
-using Mesh.Workflows;
+using Mesh.Workflows.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -6,7 +6,7 @@ using Dapr.Actors.Runtime;
 using Dapr.Client;
 using Dapr.Conformance.Tests.Workflows.Hosting;
 using Dapr.Workflow;
-using Mesh.Workflows;
+using Mesh.Workflows.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json.Nodes;
 using Mesh.Templates;
+using Mesh.Templates.Refusals;
 
 namespace Mesh.Inference.Tokenizer;
 

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Native;
 using Mesh.Templates;
+using Mesh.Templates.Refusals;
 
 namespace Mesh.Inference.Tokenizer;
 

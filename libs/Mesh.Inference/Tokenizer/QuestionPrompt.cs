@@ -1,4 +1,4 @@
-using Mesh.Templates;
+using Mesh.Templates.Refusals;
 
 namespace Mesh.Inference.Tokenizer;
 

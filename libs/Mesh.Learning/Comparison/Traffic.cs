@@ -1,3 +1,5 @@
+using Mesh.Learning.Lessons;
+
 namespace Mesh.Learning.Comparison;
 
 /// <summary>Which thumbs people give. They keep the others to themselves.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Mesh.Templates.Refusals;
 using Mesh.Templates.Values;
 
 namespace Mesh.Templates.Builtins;

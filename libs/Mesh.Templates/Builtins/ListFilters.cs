@@ -1,3 +1,4 @@
+using Mesh.Templates.Refusals;
 using Mesh.Templates.Values;
 
 namespace Mesh.Templates.Builtins;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Mesh.Templates.Refusals;
 
 namespace Mesh.Templates.Syntax;
 

@@ -1,4 +1,5 @@
 using Mesh.Templates.Builtins;
+using Mesh.Templates.Refusals;
 using Mesh.Templates.Values;
 
 namespace Mesh.Templates.Syntax;

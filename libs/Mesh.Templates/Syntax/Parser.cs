@@ -1,3 +1,5 @@
+using Mesh.Templates.Refusals;
+
 namespace Mesh.Templates.Syntax;
 
 /// <summary>Tags and what stands between them.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Mesh.Templates.Refusals;
 using Mesh.Templates.Values;
 
 namespace Mesh.Templates.Syntax;

@@ -1,3 +1,5 @@
+using Mesh.Templates.Refusals;
+
 namespace Mesh.Templates.Syntax;
 
 /// <summary>Walks over the tokens of a template.</summary>

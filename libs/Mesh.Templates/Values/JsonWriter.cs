@@ -1,4 +1,5 @@
 using System.Text;
+using Mesh.Templates.Refusals;
 
 namespace Mesh.Templates.Values;
 

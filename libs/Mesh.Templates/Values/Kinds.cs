@@ -1,3 +1,5 @@
+using Mesh.Templates.Refusals;
+
 namespace Mesh.Templates.Values;
 
 // A value is null (none), bool, long, double, string, a list, a dictionary, or one of these. They behave as Python's do, since templates are written for those.

@@ -1,3 +1,5 @@
+using Mesh.Templates.Refusals;
+
 namespace Mesh.Templates.Values;
 
 /// <summary><c>loop</c> inside of a loop.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Mesh.Templates.Refusals;
 
 namespace Mesh.Templates.Values;
 

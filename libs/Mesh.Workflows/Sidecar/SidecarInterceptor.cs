@@ -1,7 +1,7 @@
 using Dapr.DurableTask.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
-using Mesh.Workflows.Watching;
+using Mesh.Workflows.Tracking;
 
 namespace Mesh.Workflows.Sidecar;
 

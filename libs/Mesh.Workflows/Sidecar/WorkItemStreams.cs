@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Dapr.DurableTask.Protobuf;
 using Grpc.Core;
-using Mesh.Workflows.Watching;
+using Mesh.Workflows.Tracking;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Workflows.Sidecar;

@@ -2,6 +2,7 @@ using Dapr.DurableTask.Protobuf;
 using Grpc.Core;
 using Mesh.Workflows.Ledger;
 using Mesh.Workflows.Sidecar;
+using Mesh.Workflows.Tracking;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

@@ -5,17 +5,13 @@ public sealed class FolderTests
     /// <summary>Projects that still have a cycle. This list only shrinks.</summary>
     private static readonly string[] Excepted =
     [
-        "AppHost",
         "Mesh.Ensemble",
         "Mesh.Governance",
         "Mesh.Governance.Http",
         "Mesh.Hub",
         "Mesh.Inference",
-        "Mesh.Learning",
         "Mesh.Simulation",
         "Mesh.Swarm",
-        "Mesh.Templates",
-        "Mesh.Workflows",
         "Router.Api",
         "mesh",
     ];

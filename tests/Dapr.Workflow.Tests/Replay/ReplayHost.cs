@@ -3,7 +3,7 @@ using System.Threading.Channels;
 using Dapr.Workflow.Wire;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
-using Mesh.Workflows;
+using Mesh.Workflows.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

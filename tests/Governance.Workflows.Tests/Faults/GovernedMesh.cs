@@ -19,7 +19,7 @@ using Mesh.Ledger.Tiles;
 using Mesh.Ledger.Verification;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
-using Mesh.Workflows;
+using Mesh.Workflows.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

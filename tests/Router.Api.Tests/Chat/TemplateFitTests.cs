@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
+using Mesh.Templates.Refusals;
 using Mesh.Testing;
 using Router.Api.Chat;
 using Router.Api.Json;

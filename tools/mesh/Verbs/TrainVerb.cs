@@ -4,7 +4,7 @@ using Mesh.Ensemble;
 using Mesh.Ensemble.Gating;
 using Mesh.Inference;
 using Mesh.Platform.Catalog;
-using Mesh.Templates;
+using Mesh.Templates.Refusals;
 using Mesh.Tool.Eval;
 using Mesh.Tool.Questions;
 using Mesh.Training.Gates;

@@ -4,7 +4,7 @@ using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Learning.Comparison;
 using Mesh.Platform.Catalog;
-using Mesh.Templates;
+using Mesh.Templates.Refusals;
 using Mesh.Tool.Learning;
 using Mesh.Tool.Texts;
 using Mesh.Training.Scores;

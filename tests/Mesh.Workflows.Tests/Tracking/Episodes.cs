@@ -1,7 +1,7 @@
 using Dapr.DurableTask.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
-namespace Mesh.Workflows.Tests.Watching;
+namespace Mesh.Workflows.Tests.Tracking;
 
 internal static class Episodes
 {

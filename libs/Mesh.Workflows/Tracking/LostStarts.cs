@@ -1,6 +1,6 @@
 using Dapr.DurableTask.Protobuf;
 
-namespace Mesh.Workflows.Watching;
+namespace Mesh.Workflows.Tracking;
 
 /// <summary>
 /// Children whose start daprd 1.16 carried out but did not record, because it failed to set the child's reminder or was killed before it stored the episode. It gives the episode

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 
-namespace AppHost.Stopping;
+namespace AppHost.Starting;
 
 /// <summary>
 /// What a process belongs to, written into its environment, which its children inherit: so those are found too whose parents are dead. Linux alone shows the environment of

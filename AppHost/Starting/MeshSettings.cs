@@ -2,7 +2,7 @@ using Mesh.Hub;
 using Mesh.Platform.Paths;
 using Microsoft.Extensions.Configuration;
 
-namespace AppHost;
+namespace AppHost.Starting;
 
 /// <summary>The <c>Mesh</c> section, from the environment (<c>Mesh__Name</c>) or the command line (<c>--Mesh:Name=value</c>), handed on to every service.</summary>
 internal sealed class MeshSettings

@@ -6,11 +6,12 @@ using Grpc.Net.ClientFactory;
 using Mesh.Workflows.Ledger;
 using Mesh.Workflows.Payloads;
 using Mesh.Workflows.Sidecar;
+using Mesh.Workflows.Tracking;
 using Mesh.Workflows.Watching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
-namespace Mesh.Workflows;
+namespace Mesh.Workflows.Hosting;
 
 /// <summary>The official Dapr.Workflow, with what it lacks put around it.</summary>
 public static class MeshWorkflows

@@ -1,4 +1,4 @@
-namespace Mesh.Templates;
+namespace Mesh.Templates.Refusals;
 
 /// <summary>A template cannot be read or rendered. The message says why, for whoever chose the model.</summary>
 /// <param name="line">Of the template, from 1; 0 where it has none.</param>

@@ -1,6 +1,6 @@
 using Dapr.DurableTask.Protobuf;
 
-namespace Mesh.Workflows.Watching;
+namespace Mesh.Workflows.Tracking;
 
 /// <summary>What a workflow waits for after an episode.</summary>
 /// <param name="Steps">Activities and children that were asked for and have not answered.</param>

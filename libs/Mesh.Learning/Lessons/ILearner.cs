@@ -1,8 +1,7 @@
 using Mesh.Learning.Choices;
-using Mesh.Learning.Lessons;
 using Mesh.Learning.Questions;
 
-namespace Mesh.Learning;
+namespace Mesh.Learning.Lessons;
 
 /// <summary>Learns from feedback which experts to prefer for a question.</summary>
 public interface ILearner

@@ -1,7 +1,7 @@
-using Mesh.Workflows.Watching;
-using static Mesh.Workflows.Tests.Watching.Episodes;
+using Mesh.Workflows.Tracking;
+using static Mesh.Workflows.Tests.Tracking.Episodes;
 
-namespace Mesh.Workflows.Tests.Watching;
+namespace Mesh.Workflows.Tests.Tracking;
 
 public sealed class WatchedWorkflowTests
 {

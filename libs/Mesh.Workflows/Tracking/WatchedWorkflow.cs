@@ -1,6 +1,6 @@
 using Dapr.DurableTask.Protobuf;
 
-namespace Mesh.Workflows.Watching;
+namespace Mesh.Workflows.Tracking;
 
 /// <summary>What this process knows of a live workflow: what it last did, and what it may rightly wait for.</summary>
 internal sealed class WatchedWorkflow(string id, DateTimeOffset? start)

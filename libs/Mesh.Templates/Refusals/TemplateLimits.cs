@@ -1,4 +1,4 @@
-namespace Mesh.Templates;
+namespace Mesh.Templates.Refusals;
 
 /// <summary>What rendering may cost: templates come from files that strangers make.</summary>
 public sealed record TemplateLimits

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Dapr.DurableTask.Protobuf;
 
-namespace Mesh.Workflows.Watching;
+namespace Mesh.Workflows.Tracking;
 
 /// <summary>
 /// The live workflows that this process scheduled, waits for, or ran an episode of. What a killed process knew is known again when its successor waits for a workflow, or runs

@@ -1,6 +1,6 @@
-using Mesh.Templates.Values;
+using Mesh.Templates.Refusals;
 
-namespace Mesh.Templates;
+namespace Mesh.Templates.Values;
 
 /// <summary>One rendering: what it may cost, and the moment that it takes for now.</summary>
 internal sealed class Runtime(Budget budget, DateTimeOffset now)
