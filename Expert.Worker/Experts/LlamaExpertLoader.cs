@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using Mesh.Chorus.Phases;
-using Mesh.Chorus.Windows;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Experiments.Phases;
 using Mesh.Inference;
+using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
 
 namespace Expert.Worker.Experts;

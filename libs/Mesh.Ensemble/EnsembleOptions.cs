@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Gating;
-using Mesh.Ensemble.Gating.Priors;
 using Mesh.Ensemble.Mixing;
+using Mesh.Experiments.Priors;
 
 namespace Mesh.Ensemble;
 

@@ -1,5 +1,5 @@
-using Mesh.Chorus.Phases;
-using Mesh.Chorus.Windows;
+using Mesh.Experiments.Phases;
+using Mesh.Inference.Windows;
 
 namespace Mesh.Inference;
 

@@ -1,14 +1,13 @@
 using System.Text.Json;
-using Mesh.Chorus.Phases;
-using Mesh.Chorus.Windows;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Experiments.Positions;
 using Mesh.Inference.Anchors;
 using Mesh.Inference.Decoding;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
-using Mesh.Inference.Positions;
 using Mesh.Inference.Threads;
+using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Inference;

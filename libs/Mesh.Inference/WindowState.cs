@@ -1,4 +1,4 @@
-using Mesh.Chorus.Windows;
+using Mesh.Inference.Windows;
 
 namespace Mesh.Inference;
 

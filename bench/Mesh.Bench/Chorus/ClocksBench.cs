@@ -1,12 +1,12 @@
+using System.Diagnostics;
 using Mesh.Bench.Hosting;
 using Mesh.Bench.Running;
 using Mesh.Bench.Transports;
-using Mesh.Chorus.Phases;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Experiments.Phases;
 using Microsoft.Extensions.Logging.Abstractions;
-using System.Diagnostics;
 
 namespace Mesh.Bench.Chorus;
 

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using Mesh.Chorus.Phases;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Experiments.Phases;
 
 namespace Mesh.Bench.Chorus;
 

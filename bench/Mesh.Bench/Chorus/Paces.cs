@@ -1,5 +1,5 @@
-using Mesh.Chorus.Phases;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Experiments.Phases;
 
 namespace Mesh.Bench.Chorus;
 

@@ -1,7 +1,7 @@
 using Mesh.Bench.Transports;
-using Mesh.Chorus.Phases;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Experiments.Phases;
 
 namespace Mesh.Bench.Chorus;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using Mesh.Chorus.Windows;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Inference;
+using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Bench.Chorus;

@@ -1,5 +1,5 @@
 using Mesh.Bench.Running;
-using Mesh.Chorus.Windows;
+using Mesh.Inference.Windows;
 
 namespace Mesh.Bench.Chorus;
 

@@ -1,6 +1,6 @@
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Gating;
-using Mesh.Ensemble.Gating.Priors;
+using Mesh.Experiments.Priors;
 
 namespace Mesh.Simulation.Priors;
 

@@ -1,5 +1,5 @@
 using Mesh.Ensemble.Gating;
-using Mesh.Ensemble.Gating.Priors;
+using Mesh.Experiments.Priors;
 
 namespace Mesh.Simulation.Priors;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
-using Mesh.Chorus.Windows;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Windows;
 using Mesh.Simulation.Experts;
 using Mesh.Simulation.Nodes;
 using Mesh.Simulation.Runs;

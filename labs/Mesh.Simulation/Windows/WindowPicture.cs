@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Xml.Linq;
-using Mesh.Chorus.Windows;
+using Mesh.Inference.Windows;
 using static Mesh.Simulation.Pictures.Shapes;
 
 namespace Mesh.Simulation.Windows;

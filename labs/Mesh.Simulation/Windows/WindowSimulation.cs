@@ -1,5 +1,5 @@
-using Mesh.Chorus.Phases;
-using Mesh.Chorus.Windows;
+using Mesh.Experiments.Phases;
+using Mesh.Inference.Windows;
 using Mesh.Simulation.Events;
 using Mesh.Statistics;
 

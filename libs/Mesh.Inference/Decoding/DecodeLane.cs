@@ -1,9 +1,9 @@
-using Mesh.Chorus.Phases;
-using Mesh.Chorus.Windows;
 using Mesh.Contracts.Experts;
+using Mesh.Experiments.Phases;
 using Mesh.Inference.Anchors;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
+using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Inference.Decoding;

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
-using Mesh.Chorus.Phases;
-using Mesh.Chorus.Windows;
 using Mesh.Contracts.Steps;
+using Mesh.Experiments.Phases;
+using Mesh.Experiments.Positions;
 using Mesh.Inference.Anchors;
 using Mesh.Inference.Native;
-using Mesh.Inference.Positions;
+using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Inference.Decoding;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using Mesh.Chorus.Windows;
+using Mesh.Inference.Windows;
 
 namespace Mesh.Inference.Decoding;
 

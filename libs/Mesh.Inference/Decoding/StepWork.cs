@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Threading.Tasks.Sources;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Anchors;
-using Mesh.Inference.Positions;
 
 namespace Mesh.Inference.Decoding;
 

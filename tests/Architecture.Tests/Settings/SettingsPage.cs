@@ -19,7 +19,7 @@ internal static class SettingsPage
         ("Workers", "Expert.Worker/Experts/WorkerOptions.cs", "Mesh:Worker"),
         ("Workers as gateways, where machines join", "Expert.Worker/Gateway/GatewayOptions.cs", "Mesh:Gateway"),
         ("Models in a worker", "libs/Mesh.Inference/InferenceOptions.cs", "Mesh:Inference"),
-        ("Phases of a worker's experts", "libs/Mesh.Chorus/Phases/PhaseOptions.cs", "Mesh:Phases"),
+        ("Phases of a worker's experts", "labs/Mesh.Experiments/Phases/PhaseOptions.cs", "Mesh:Phases"),
         ("Governance, in every process", "libs/Mesh.Governance.Http/Hosting/GovernanceOptions.cs", "Mesh:Governance"),
         ("Governance service", "Governance.Workflows/Settings/ServiceOptions.cs", "Mesh:Governance:Service"),
         ("Agent", "SelfPrompt.Agent/Settings/SelfPromptOptions.cs", "Mesh:SelfPrompt"),

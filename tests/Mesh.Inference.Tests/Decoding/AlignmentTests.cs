@@ -1,6 +1,6 @@
-using Mesh.Chorus.Phases;
-using Mesh.Chorus.Windows;
 using Mesh.Contracts.Steps;
+using Mesh.Experiments.Phases;
+using Mesh.Inference.Windows;
 
 namespace Mesh.Inference.Tests.Decoding;
 

@@ -1,5 +1,5 @@
-using Mesh.Chorus.Windows;
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Windows;
 
 namespace Mesh.Inference.Tests.Decoding;
 

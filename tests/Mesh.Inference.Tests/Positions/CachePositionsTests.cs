@@ -1,6 +1,5 @@
-using Mesh.Chorus.Positions;
 using Mesh.Contracts.Steps;
-using Mesh.Inference.Positions;
+using Mesh.Experiments.Positions;
 using Mesh.Inference.Tests.Decoding;
 
 namespace Mesh.Inference.Tests.Positions;

@@ -1,5 +1,5 @@
 using System.Xml.Linq;
-using Mesh.Chorus.Windows;
+using Mesh.Inference.Windows;
 using Mesh.Simulation.Windows;
 
 namespace Mesh.Simulation.Tests.Windows;

@@ -1,4 +1,4 @@
-using Mesh.Chorus.Windows;
+using Mesh.Inference.Windows;
 using Mesh.Simulation.Windows;
 
 namespace Mesh.Simulation.Tests.Windows;

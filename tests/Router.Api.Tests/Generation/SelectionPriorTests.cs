@@ -1,7 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
-using Mesh.Ensemble.Gating.Priors;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Experiments.Priors;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Router.Api.Generation;

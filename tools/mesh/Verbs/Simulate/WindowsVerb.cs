@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Mesh.Chorus.Windows;
+using Mesh.Inference.Windows;
 using Mesh.Simulation.Windows;
 using Mesh.Statistics;
 using Mesh.Tool.Governance.Views;
