@@ -50,6 +50,7 @@ public static class RouterApi
         services.AddSingleton<GenerationQueue>();
         services.AddSingleton<FeedbackStore>();
         services.AddLearning();
+        services.AddLabs();
         services.AddFieldprint();
         services.AddSingleton<ObservationWindow>();
         services.AddSingleton<RouterMeter>();

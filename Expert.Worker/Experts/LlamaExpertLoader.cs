@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Experiments.Phases;
 using Mesh.Inference;
 using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
@@ -14,20 +13,18 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     private readonly ILoggerFactory _loggers;
     private readonly InferenceOptions _options;
     private readonly SpareMemory _spare;
-    private readonly PhaseLoop? _phases;
     private readonly ConcurrentDictionary<ExpertId, Prepared> _prepared = [];
 
+    /// <param name="startPhases">Called where batches may wait. What it gives ends with the loader.</param>
     /// <exception cref="ArgumentException">The options of <c>Mesh:Phases</c> are out of range; the message lists every fault.</exception>
-    public LlamaExpertLoader(IConfiguration configuration, IHostEnvironment environment, ILoggerFactory loggers)
+    public LlamaExpertLoader(IConfiguration configuration, IHostEnvironment environment, ILoggerFactory loggers, Func<IConfiguration, IPhases>? startPhases = null)
     {
         var catalogue = Catalogue(configuration, environment.ContentRootPath);
         var budget = configuration.GetValue<long>($"{WorkerOptions.Section}:{nameof(WorkerOptions.MemoryBudget)}");
         (_loggers, _spare) = (loggers, new(budget > 0 ? budget : MemoryBudget.Default, catalogue));
         _options = (configuration.GetSection("Mesh:Inference").Get<InferenceOptions>() ?? new()) with { Neighbours = Math.Max(1, catalogue.Count) };
-        if (_options.BatchWindow == WindowPolicy.AtOnce)
-            return;
-        _options = _options with { Phases = new(configuration.GetSection("Mesh:Phases").Get<PhaseOptions>() ?? new(), TimeProvider.System) };
-        _phases = new(_options.Phases);
+        if (_options.BatchWindow != WindowPolicy.AtOnce)
+            _options = _options with { Phases = startPhases?.Invoke(configuration) };
     }
 
     private sealed record Prepared(LlamaModel Model, FileStamp File);
@@ -67,7 +64,7 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
             prepared.Model.Dispose();
     }
 
-    public void Dispose() => _phases?.Dispose();
+    public void Dispose() => (_options.Phases as IDisposable)?.Dispose();
 
     /// <summary>Shows that it runs and, in a process that has hosted nothing yet, has the code of a step compiled.</summary>
     private async Task TryAsync(LlamaModel model, CancellationToken cancellationToken)

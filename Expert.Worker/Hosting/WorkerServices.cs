@@ -5,9 +5,11 @@ using Expert.Worker.Streams;
 using Expert.Worker.Swarm;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
+using Mesh.Experiments.Phases;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
+using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -48,7 +50,7 @@ internal static partial class WorkerServices
     {
         builder.Services.AddOptions<WorkerOptions>().BindConfiguration(WorkerOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         builder.Services.AddSingleton(services => Roots(builder, services.GetRequiredService<ILoggerFactory>().CreateLogger<ModelRoots>()));
-        builder.Services.AddSingleton<IExpertLoader, LlamaExpertLoader>();
+        builder.Services.AddSingleton<IExpertLoader, LlamaExpertLoader>().AddSingleton<Func<IConfiguration, IPhases>>(StartPhases);
         builder.Services.AddSingleton<ModelIdentities>();
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<HubModels>(services, Console.Out));
         builder.Services.AddSingleton(services => new MemoryBudget(services.GetRequiredService<IOptions<WorkerOptions>>().Value.MemoryBudget));
@@ -56,6 +58,9 @@ internal static partial class WorkerServices
         builder.Services.AddSingleton<MachineTunnels>();
         builder.Services.AddSingleton<ExpertHost>().AddHostedService(services => services.GetRequiredService<ExpertHost>());
     }
+
+    public static IPhases StartPhases(IConfiguration configuration) =>
+        new PhaseLoop(new(configuration.GetSection("Mesh:Phases").Get<PhaseOptions>() ?? new(), TimeProvider.System));
 
     private static bool IsGateway(WebApplicationBuilder builder) => builder.Configuration[$"{GatewayOptions.Section}:{nameof(GatewayOptions.Address)}"] is { Length: > 0 };
 

@@ -15,7 +15,8 @@ internal static class EnsembleServices
     {
         builder.Services.AddSingleton<ITokenLoop>(provider => new EnsembleTokenLoop(
             provider.GetRequiredService<IExpertPool>(), provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<TimeProvider>(),
-            provider.GetRequiredService<ILogger<EnsembleTokenLoop>>(), provider.GetServices<IGatePrior>(), provider.GetRequiredService<GateSource>().Model));
+            provider.GetRequiredService<ILogger<EnsembleTokenLoop>>(), provider.GetServices<IGatePrior>(), provider.GetRequiredService<GateSource>().Model,
+            provider.GetRequiredService<SelectionPriorSource>()(provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<TimeProvider>())));
     }
 
     /// <summary>Also for hosts that bring a token loop of their own: requests change single settings of these.</summary>

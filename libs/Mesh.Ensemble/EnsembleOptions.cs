@@ -1,8 +1,6 @@
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Steps;
-using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Mixing;
-using Mesh.Experiments.Priors;
 
 namespace Mesh.Ensemble;
 
@@ -95,12 +93,12 @@ public sealed record EnsembleOptions
     /// <remarks>Read when the token loop is made. The text then depends on what else the mesh does.</remarks>
     [Setting(
         "Fatigue", "By how many nats at most an expert that this router keeps busy falls back when experts are chosen; 0 is off.",
-        Scope = SettingScope.Router, Most = FatiguePrior.MostNats)]
+        Scope = SettingScope.Router, Most = 1)]
     public double Fatigue { get; init; }
 
     /// <remarks>Read when the token loop is made.</remarks>
     [Setting(
-        "Exploration", "By how many nats at most noise moves an expert forward when experts are chosen; 0 is off.", Scope = SettingScope.Router, Most = ExplorationPrior.MostNats)]
+        "Exploration", "By how many nats at most noise moves an expert forward when experts are chosen; 0 is off.", Scope = SettingScope.Router, Most = 1)]
     public double Exploration { get; init; }
 
     /// <remarks>
@@ -112,14 +110,6 @@ public sealed record EnsembleOptions
 
     /// <summary>These options with what <see cref="Deterministic"/> implies.</summary>
     internal EnsembleOptions Settled => Deterministic ? this with { OverSelection = 0, Speculation = 0, RefreshInterval = 0, MinimumDeadline = TokenTimeout } : this;
-
-    internal IEnumerable<IGatePrior> SelectionPriors(TimeProvider time)
-    {
-        if (Fatigue > 0)
-            yield return new FatiguePrior(time, Fatigue);
-        if (Exploration > 0)
-            yield return new ExplorationPrior(time, Exploration, Random.Shared.Next());
-    }
 
     /// <summary>Everything that is out of range, as sentences; empty when all is well.</summary>
     public IReadOnlyList<string> Faults() =>

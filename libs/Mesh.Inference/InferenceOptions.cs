@@ -1,4 +1,3 @@
-using Mesh.Experiments.Phases;
 using Mesh.Inference.Windows;
 
 namespace Mesh.Inference;
@@ -58,7 +57,7 @@ public sealed record InferenceOptions
     public WindowPolicy BatchWindow { get; init; } = WindowPolicy.AtOnce;
 
     /// <summary>The phases of the experts of a process, for those whose windows follow them and for who looks at them; null where nobody turns them. No setting: the host gives it.</summary>
-    public PhaseField? Phases { get; init; }
+    public IPhases? Phases { get; init; }
 
     /// <summary>In place of one by <see cref="BatchWindow"/>, for a single lane.</summary>
     internal BatchWindow? Window { get; init; }

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Experiments.Positions;
 using Mesh.Inference.Anchors;
 using Mesh.Inference.Decoding;
 using Mesh.Inference.Loading;
@@ -26,7 +25,6 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     private readonly DecodeLane[] _lanes;
     private readonly LaneTable _table;
     private readonly Embedder _embedder;
-    private CachePositions? _positions;
     private int _disposed;
 
     /// <param name="joins">Its lanes are members of the phases.</param>
@@ -114,12 +112,15 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
             if (_model.Options.BatchWindow == WindowPolicy.AtOnce || !Windows.Any())
                 return null;
             var window = Windows.First();
-            var phase = _model.Options.Phases?.Current.At(_lanes[0].Name, _model.Options.Phases.Clock);
+            var phase = _lanes[0].Phase?.Now;
             return new(
                 JsonNamingPolicy.SnakeCaseLower.ConvertName(window.Policy.ToString()), window.Trials > 0 ? window.Gain : null, window.MeanBatch,
                 phase?.Turn, phase?.Period.TotalMilliseconds, phase?.Order);
         }
     }
+
+    /// <exception cref="ObjectDisposedException">The weights may be gone.</exception>
+    internal LlamaModel Model => _disposed == 0 ? _model : throw new ObjectDisposedException(nameof(LlamaExpert));
 
     /// <summary>Bytes of managed memory that the decode threads ever took.</summary>
     internal long AllocatedBytes => _lanes.Sum(lane => lane.Loop.AllocatedBytes);
@@ -160,22 +161,9 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <exception cref="ArgumentException">No tokens, more than the context holds, an id outside the vocabulary, or a model that predicts no tokens.</exception>
     public Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken = default) => EmbedAsync(tokens, isLastState: true, cancellationToken);
 
-    /// <summary>How far what two sessions hold in the cache is apart, read from the rotation of their keys. A look for people and checks: it copies both sequences' state.</summary>
-    /// <returns>Null: the expert holds nothing of one of them.</returns>
-    /// <exception cref="NotSupportedException">The model's keys are not rotated plainly, or the cache does not hold them as they are; the message says which.</exception>
-    public async Task<CacheOffset?> CompareAsync(SessionId first, SessionId second, CancellationToken cancellationToken = default)
-    {
-        var positions = Positions();
-        return await ReadKeysAsync(first, cancellationToken) is { } a && await ReadKeysAsync(second, cancellationToken) is { } b ? positions.Compare(a, b) : null;
-    }
-
-    /// <summary>Whether the keys of a session's cache are rotated as its positions say.</summary>
-    /// <inheritdoc cref="CompareAsync"/>
-    public async Task<CacheCheck?> CheckPositionsAsync(SessionId session, CancellationToken cancellationToken = default)
-    {
-        var positions = Positions();
-        return await ReadKeysAsync(session, cancellationToken) is { } keys ? positions.Check(keys) : null;
-    }
+    /// <summary>A copy of what the cache holds of a session; null: nothing.</summary>
+    internal Task<SequenceState?> ReadStateAsync(SessionId session, CancellationToken cancellationToken) =>
+        _lanes[_table.LaneOf(session, begins: false)].Loop.ReadStateAsync(session).WaitAsync(cancellationToken);
 
     /// <summary>Refuses new sessions and waits until no step is under way.</summary>
     public async Task DrainAsync(CancellationToken cancellationToken = default)
@@ -200,17 +188,6 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
             throw new ArgumentException($"An embedding takes 1 to {Card.ContextLength} tokens of this vocabulary.", nameof(tokens));
         return _embedder.EmbedAsync(tokens, isLastState, cancellationToken);
     }
-
-    private CachePositions Positions()
-    {
-        ObjectDisposedException.ThrowIf(_disposed != 0, this);
-        if (_lanes.Length == 0)
-            throw new NotSupportedException("The model is for embeddings only: it has no sessions.");
-        return _positions ??= new(ModelRope.Of(_model.Weights, _model.Plan.Facts, _model.Plan.File), Card.ContextLength);
-    }
-
-    private Task<SequenceKeys?> ReadKeysAsync(SessionId session, CancellationToken cancellationToken) =>
-        _lanes[_table.LaneOf(session, begins: false)].Loop.ReadKeysAsync(session).WaitAsync(cancellationToken);
 
     private bool IsSound(StepRequest request) =>
         request.TokenCount > 0 && request.Position >= 0 && request.Session.Value != 0

@@ -6,7 +6,7 @@ namespace Mesh.Bench.Chorus;
 /// <param name="RunAsync">With the model that was named, if one was.</param>
 internal sealed record ChorusPart(string Name, string Help, Func<string?, Task> RunAsync);
 
-/// <summary>What the mechanisms of libs/Mesh.Chorus cost and bring.</summary>
+/// <summary>What the mechanisms of docs/chorus.md cost and bring.</summary>
 internal static class ChorusBench
 {
     private static readonly ChorusPart[] Parts =

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Mesh.Bench.Running;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Experiments.Positions;
 using Mesh.Inference;
 using Microsoft.Extensions.Logging.Abstractions;
 

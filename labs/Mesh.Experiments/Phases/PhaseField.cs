@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using Mesh.Inference.Windows;
 
 namespace Mesh.Experiments.Phases;
 
@@ -7,7 +8,7 @@ namespace Mesh.Experiments.Phases;
 /// The coupled phases of a changing set of members. Whoever decodes writes to a <see cref="CycleCounter"/> and reads <see cref="Current"/>; <see cref="Advance"/> reads the counters and writes the
 /// snapshot. The two sides share no lock, and neither waits for the other.
 /// </summary>
-public sealed class PhaseField
+public sealed class PhaseField : IPhases
 {
     private readonly Random _random;
     private ImmutableDictionary<string, ICycleCounter> _joined = ImmutableDictionary<string, ICycleCounter>.Empty, _followed;
@@ -33,6 +34,13 @@ public sealed class PhaseField
 
     /// <summary>The newest snapshot; one read.</summary>
     public PhaseSnapshot Current => Volatile.Read(ref _current);
+
+    public IPhase Join(string name)
+    {
+        var cycles = new CycleCounter(Clock);
+        Join(name, cycles);
+        return new LanePhase(this, name, cycles);
+    }
 
     /// <summary>From any thread. With another counter than before it is measured anew.</summary>
     public void Join(string name, ICycleCounter counter) => ImmutableInterlocked.AddOrUpdate(ref _joined, name, counter, (_, _) => counter);

@@ -1,9 +1,11 @@
+using Mesh.Inference.Windows;
+
 namespace Mesh.Experiments.Phases;
 
 /// <summary>
 /// The phase clock: a thread of its own that advances the phases every few milliseconds. A step that hangs, or a machine that has no time for it, costs the phases their newness and tokens nothing.
 /// </summary>
-public sealed class PhaseLoop : IDisposable
+public sealed class PhaseLoop : IPhases, IDisposable
 {
     /// <summary>A step that hangs in somebody's counter is not awaited for longer; the thread ends when it comes back.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
@@ -21,6 +23,8 @@ public sealed class PhaseLoop : IDisposable
     }
 
     public bool IsRunning => _thread.IsAlive;
+
+    public IPhase Join(string name) => _field.Join(name);
 
     public void Dispose()
     {

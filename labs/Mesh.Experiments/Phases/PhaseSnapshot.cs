@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Mesh.Inference.Windows;
 
 namespace Mesh.Experiments.Phases;
 
@@ -7,10 +8,6 @@ namespace Mesh.Experiments.Phases;
 /// <param name="Period">Of a cycle; zero while none is measured.</param>
 /// <param name="IsTurning">False: it stands idle, or no cycle of it is measured yet; its phase says nothing.</param>
 public readonly record struct MemberPhase(double Phase, TimeSpan Period, bool IsTurning);
-
-/// <param name="Turn">Share of a turn, 0 to below 1.</param>
-/// <param name="Order">r of all members that turn.</param>
-public readonly record struct PhaseNow(double Turn, TimeSpan Period, double Order);
 
 /// <summary>All phases at one moment. It never changes: whoever holds it reads without a lock and can tell what follows from phase and period.</summary>
 public sealed class PhaseSnapshot

@@ -8,3 +8,6 @@ public interface IGatePrior
     /// <summary>Adds to <paramref name="scores"/>, one for each of <paramref name="experts"/>, in nats; finite, 0 is neutral.</summary>
     void Add(ReadOnlySpan<int> prompt, ReadOnlySpan<ExpertPeer> experts, Span<double> scores);
 }
+
+/// <summary>The priors that <see cref="EnsembleOptions.Fatigue"/> and <see cref="EnsembleOptions.Exploration"/> turn on, new ones for each token loop.</summary>
+public delegate IEnumerable<IGatePrior> SelectionPriorSource(EnsembleOptions options, TimeProvider time);

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Experts;
-using Mesh.Experiments.Phases;
 using Mesh.Inference.Anchors;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
@@ -18,7 +17,6 @@ internal sealed class DecodeLane : IDisposable
     private readonly DecodeContext _context;
     private readonly DraftModel? _draft;
     private DecodeLoop? _loop;
-    private Action? _leave;
 
     /// <param name="name">Its own among the phases.</param>
     public DecodeLane(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, string name, ILogger logger, LlamaModel? draft = null)
@@ -41,6 +39,9 @@ internal sealed class DecodeLane : IDisposable
 
     public DecodeLoop Loop => _loop!;
 
+    /// <summary>Null where nobody turns the phases, or one session is computed at a time.</summary>
+    public IPhase? Phase { get; private set; }
+
     public void Start(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, AnchorFolder? folder, ILogger logger)
     {
         var vocabulary = Native.Vocabulary.llama_vocab_n_tokens(model.Vocabulary);
@@ -48,29 +49,19 @@ internal sealed class DecodeLane : IDisposable
         var anchors = folder is null ? null : new AnchorTable(folder, _context, sequences, _abort, vocabulary, options.Time);
         var batches = new BatchPlan(new(_context.BatchTokens), options, plan.IsExact, plan.MostOutputs, _context.Speed);
         var answer = new StepAnswer(_context, vocabulary, model, _draft);
-        _loop = new(_context, _abort, sequences, anchors, batches, answer, plan.ContextLength, Window(plan, options), Join(plan, options), spec.Id.Value, logger);
+        Phase = plan.IsExact ? null : options.Phases?.Join(Name);
+        _loop = new(_context, _abort, sequences, anchors, batches, answer, plan.ContextLength, Window(plan, options), Phase, spec.Id.Value, logger);
         _loop.Start();
     }
 
     /// <summary>None where one session is computed at a time.</summary>
-    private BatchWindow? Window(ModelPlan plan, InferenceOptions options) => plan.IsExact ? null : options.Window ?? new(
-        TimeProvider.System, plan.Sequences, options.BatchWindow, Gathering, options.Phases is { } phases ? new PhaseBoundary(phases, Name) : null);
-
-    /// <summary>From here on the lane's decodes are cycles of a member of the phases, until it is disposed.</summary>
-    private CycleCounter? Join(ModelPlan plan, InferenceOptions options)
-    {
-        if (plan.IsExact || options.Phases is not { } phases)
-            return null;
-        var cycles = new CycleCounter(phases.Clock);
-        phases.Join(Name, cycles);
-        _leave = () => phases.Leave(Name, cycles);
-        return cycles;
-    }
+    private BatchWindow? Window(ModelPlan plan, InferenceOptions options) =>
+        plan.IsExact ? null : options.Window ?? new(TimeProvider.System, plan.Sequences, options.BatchWindow, Gathering, Phase);
 
     /// <summary>The loop first, then the context: it uses it.</summary>
     public void Dispose()
     {
-        _leave?.Invoke();
+        Phase?.Dispose();
         _loop?.Dispose();
         _draft?.Dispose();
         _context.Dispose();

@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Steps;
-using Mesh.Experiments.Phases;
-using Mesh.Experiments.Positions;
 using Mesh.Inference.Anchors;
 using Mesh.Inference.Native;
 using Mesh.Inference.Windows;
@@ -30,7 +28,7 @@ internal sealed partial class DecodeLoop : IDisposable
     private readonly AbortFlag _abort;
     private readonly BatchWindow? _window;
     private readonly Gathering? _gathering;
-    private readonly CycleCounter? _cycles;
+    private readonly IPhase? _phase;
     private readonly DecodeMetrics _metrics;
     private readonly Thread _thread;
     private readonly Stall _stall = new(TimeProvider.System);
@@ -41,11 +39,11 @@ internal sealed partial class DecodeLoop : IDisposable
     private long _decodedTokens, _allocatedBytes;
 
     public DecodeLoop(
-        DecodeContext context, AbortFlag abort, SequenceTable sequences, AnchorTable? anchors, BatchPlan plan, StepAnswer answer, int contextLength, BatchWindow? window, CycleCounter? cycles, string name,
+        DecodeContext context, AbortFlag abort, SequenceTable sequences, AnchorTable? anchors, BatchPlan plan, StepAnswer answer, int contextLength, BatchWindow? window, IPhase? phase, string name,
         ILogger logger)
     {
         (_context, _abort, _sequences, _plan, _answer, _logger) = (context, abort, sequences, plan, answer, logger);
-        (_batch, _anchors, _window, _cycles) = (plan.Batch, anchors, window, cycles);
+        (_batch, _anchors, _window, _phase) = (plan.Batch, anchors, window, phase);
         _gathering = window is null ? null : new(window, _inbox.Signal);
         _admission = new(_sequences, anchors, contextLength);
         anchors?.Wake = () => _inbox.Signal.Set();
@@ -81,9 +79,9 @@ internal sealed partial class DecodeLoop : IDisposable
 
     public void Release(SessionId session) => Enqueue(new StepWork { Released = session });
 
-    public Task<SequenceKeys?> ReadKeysAsync(SessionId session)
+    public Task<SequenceState?> ReadStateAsync(SessionId session)
     {
-        var reading = new KeyReading(session);
+        var reading = new StateReading(session);
         Enqueue(new StepWork { Reading = reading });
         return reading.Done;
     }
@@ -231,7 +229,7 @@ internal sealed partial class DecodeLoop : IDisposable
         _abort.Lower(unless: _stopping);
         Volatile.Write(ref _liveInBatch, _plan.Works);
         _window?.BeginDecode(_plan.Works);
-        _cycles?.OnBegun();
+        _phase?.OnBegun();
         var begun = DecodeMetrics.Begin();
         var result = _context.Decode(_batch, _plan.Works, _running[0].Sequence!.Id);
         while (result == DecodeResult.NoRoom && _sequences.Evict())

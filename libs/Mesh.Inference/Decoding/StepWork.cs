@@ -25,7 +25,7 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
     public SessionId Released;
 
     /// <summary>Set for a message that only looks at a session's keys.</summary>
-    public KeyReading? Reading;
+    public StateReading? Reading;
 
     public Sequence? Sequence;
 

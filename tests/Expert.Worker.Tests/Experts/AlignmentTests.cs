@@ -1,4 +1,5 @@
 using Expert.Worker.Experts;
+using Expert.Worker.Hosting;
 using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -20,5 +21,6 @@ public sealed class AlignmentTests
         Assert.Contains("Coupling is -1", Assert.Throws<ArgumentException>(() => Loader(("Mesh:Inference:BatchWindow", "Auto"), ("Mesh:Phases:Coupling", "-1"))).Message);
 
     private static LlamaExpertLoader Loader(params (string Key, string? Value)[] settings) => new(
-        new ConfigurationBuilder().AddInMemoryCollection(settings.Select(s => KeyValuePair.Create(s.Key, s.Value))).Build(), new Here(), NullLoggerFactory.Instance);
+        new ConfigurationBuilder().AddInMemoryCollection(settings.Select(s => KeyValuePair.Create(s.Key, s.Value))).Build(), new Here(), NullLoggerFactory.Instance,
+        WorkerServices.StartPhases);
 }

@@ -4,6 +4,7 @@ using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Tests.Gating;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Experiments.Priors;
 using Mesh.Simulation.Experts;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -22,9 +23,10 @@ public sealed class AllocationTests
     public async Task A_token_allocates_next_to_nothing_once_warm(bool asynchronous, double priors, bool takesBack = false, bool isRead = false)
     {
         var experts = Enumerable.Range(0, 4).Select(i => new ConstantExpert($"e{i}", 512, i, asynchronous)).ToArray();
+        var options = new EnsembleOptions { K = 4, MinimumDeadline = TimeSpan.FromMinutes(1), Fatigue = priors, Exploration = priors };
         var loop = new EnsembleTokenLoop(
-            new SimulatedPool(experts.Select(e => new ExpertPeer(e.Card, e))), new() { K = 4, MinimumDeadline = TimeSpan.FromMinutes(1), Fatigue = priors, Exploration = priors }, TimeProvider.System,
-            NullLogger<EnsembleTokenLoop>.Instance);
+            new SimulatedPool(experts.Select(e => new ExpertPeer(e.Card, e))), options, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance,
+            selectionPriors: SelectionPriors.Of(options, TimeProvider.System));
         var (from, least, count) = (0L, long.MaxValue, 0);
         var request = new GenerationRequest { Prompt = new[] { 1 }, EndTokens = new HashSet<int>(), MaxTokens = 2100, Sampling = new() { Seed = 1, TopP = 0.9f } };
         var routing = isRead ? QuestionMapTests.Routing(new() { MinimumDeadline = TimeSpan.FromMinutes(1) }, ("e0", 0.5), ("e1", 0.5)) : null;

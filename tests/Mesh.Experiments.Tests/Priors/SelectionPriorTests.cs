@@ -26,11 +26,9 @@ public sealed class SelectionPriorTests
     public void Exploration_lets_each_expert_vote() => Assert.All(Shares(Options, time => new ExplorationPrior(time, bound: 1, seed: 3)), share => Assert.True(share > 0));
 
     [Fact]
-    public void Each_option_is_one_prior()
-    {
-        var loop = new EnsembleTokenLoop(new SimulatedPool(), Options with { Fatigue = 1, Exploration = 1 }, new VirtualTime(1), NullLogger<EnsembleTokenLoop>.Instance);
-        Assert.Collection(loop.SelectionPriors, prior => Assert.IsType<FatiguePrior>(prior), prior => Assert.IsType<ExplorationPrior>(prior));
-    }
+    public void Each_option_is_one_prior() => Assert.Collection(
+        SelectionPriors.Of(Options with { Fatigue = 1, Exploration = 1 }, new VirtualTime(1)),
+        prior => Assert.IsType<FatiguePrior>(prior), prior => Assert.IsType<ExplorationPrior>(prior));
 
     [Fact]
     public void A_deterministic_session_does_not_look_at_them() => Assert.Equal([1, 0, 0, 0], Shares(Options with { Fatigue = 1, Exploration = 1, Deterministic = true }));
@@ -46,7 +44,7 @@ public sealed class SelectionPriorTests
         }
         time.Run(async () =>
         {
-            var loop = new EnsembleTokenLoop(pool, options, time, NullLogger<EnsembleTokenLoop>.Instance, selectionPriors: prior is null ? null : [prior(time)]);
+            var loop = new EnsembleTokenLoop(pool, options, time, NullLogger<EnsembleTokenLoop>.Instance, selectionPriors: prior is null ? SelectionPriors.Of(options, time) : [prior(time)]);
             await Task.WhenAll(Enumerable.Range(0, Sessions).Select(ReadAsync));
 
             async Task ReadAsync(int seed)

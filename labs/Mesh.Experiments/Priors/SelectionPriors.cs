@@ -1,0 +1,16 @@
+using Mesh.Ensemble;
+using Mesh.Ensemble.Gating;
+
+namespace Mesh.Experiments.Priors;
+
+public static class SelectionPriors
+{
+    /// <inheritdoc cref="SelectionPriorSource"/>
+    public static IEnumerable<IGatePrior> Of(EnsembleOptions options, TimeProvider time)
+    {
+        if (options.Fatigue > 0)
+            yield return new FatiguePrior(time, options.Fatigue);
+        if (options.Exploration > 0)
+            yield return new ExplorationPrior(time, options.Exploration, Random.Shared.Next());
+    }
+}
