@@ -24,7 +24,7 @@ public sealed class ReferenceTests
         foreach (var reference in project.References)
         {
             var layer = Project.LayerOf(reference);
-            var shared = project.Layer == "services" && reference.StartsWith("ServiceDefaults/", StringComparison.Ordinal);
+            var shared = project.Layer is "services" or "labs" && reference.StartsWith("ServiceDefaults/", StringComparison.Ordinal);
             Assert.True(shared || Allowed[project.Layer].Contains(layer), $"{path} ({project.Layer}) references {reference} ({layer}).");
         }
     }

@@ -1,10 +1,10 @@
 using Dapr.Actors.Runtime;
 using Mesh.Swarm.Remote;
 
-namespace Expert.Worker.Swarm;
+namespace Mesh.Swarm.Dapr.Hosted;
 
 /// <summary>The actor types of the swarm. Nothing of them is in memory until a router calls one.</summary>
-internal static class SwarmActors
+public static class SwarmActors
 {
     /// <summary>
     /// The types get no options of their own: daprd 1.16 would call them invalid and take its defaults, such as a minute to drain an actor that moves.

@@ -3,7 +3,7 @@ using Dapr.Actors.Runtime;
 using Mesh.Swarm.Remote;
 using ServiceDefaults;
 
-namespace Expert.Worker.Swarm;
+namespace Mesh.Swarm.Dapr.Hosted;
 
 /// <summary>The method of <see cref="UnitActors"/>; Dapr finds it by name.</summary>
 public interface IUnitActor : IActor

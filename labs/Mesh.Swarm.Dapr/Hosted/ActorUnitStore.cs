@@ -2,7 +2,7 @@ using System.Text.Json;
 using Mesh.Swarm.Units;
 using ServiceDefaults;
 
-namespace Expert.Worker.Swarm;
+namespace Mesh.Swarm.Dapr.Hosted;
 
 /// <summary>
 /// A unit's state as actor state. Values are base64, because daprd rounds large numbers in JSON. The SDK's state manager is not used:
