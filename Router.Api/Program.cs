@@ -1,7 +1,6 @@
 using Router.Api;
-using Router.Api.Experts;
-using Router.Api.Generation;
-using Router.Api.Security;
+using Router.Api.Http.Security;
+using Router.Api.Workers;
 using ServiceDefaults;
 
 if (KeyCommand.IsMeant(args))

@@ -6,7 +6,7 @@ using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Mixing;
 using Mesh.Ensemble.TokenLoop;
 using Router.Api.Errors;
-using Router.Api.Governance.Routing;
+using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Completions;
 

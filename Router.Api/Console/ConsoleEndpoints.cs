@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Net.Http.Headers;
-using Router.Api.Hosting;
+using Router.Api.Http;
 
 namespace Router.Api.Console;
 

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Router.Api.Errors;
-using Router.Api.Governance.Routing;
+using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Embeddings;
 

@@ -1,7 +1,7 @@
 using Mesh.Ensemble.TokenLoop;
 using Microsoft.Extensions.Options;
 using Router.Api.Errors;
-using Router.Api.Hosting;
+using Router.Api.Settings;
 
 namespace Router.Api.Generation;
 

@@ -5,8 +5,8 @@ using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference.Tokenizer;
 using Router.Api.Constraints;
-using Router.Api.Governance.Routing;
-using Router.Api.Labels;
+using Router.Api.Features.Governance.Routing;
+using Router.Api.Features.Labels;
 using Router.Api.Thoughts;
 using Router.Api.Tools;
 

@@ -5,10 +5,10 @@ using Mesh.Inference.Tokenizer;
 using Mesh.Learning.Questions;
 using Microsoft.Extensions.Options;
 using Router.Api.Errors;
-using Router.Api.Governance.Routing;
-using Router.Api.Hosting;
-using Router.Api.Learning.Answers;
-using Router.Api.Text;
+using Router.Api.Features.Governance.Routing;
+using Router.Api.Features.Learning.Answers;
+using Router.Api.Settings;
+using Router.Api.Workers;
 
 namespace Router.Api.Generation;
 

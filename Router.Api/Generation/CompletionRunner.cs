@@ -2,11 +2,12 @@ using System.Runtime.CompilerServices;
 using Mesh.Ensemble.TokenLoop;
 using Router.Api.Completions;
 using Router.Api.Errors;
-using Router.Api.Governance.Routing;
+using Router.Api.Features.Governance.Routing;
+using Router.Api.Features.Learning.Answers;
+using Router.Api.Features.Observations;
 using Router.Api.Hosting;
-using Router.Api.Json;
-using Router.Api.Learning.Answers;
-using Router.Api.Observations;
+using Router.Api.Http.Sending;
+using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Generation;
 

@@ -2,8 +2,8 @@ using System.Text.Json.Nodes;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Sampling;
 using Router.Api.Constraints;
-using Router.Api.Governance.Routing;
-using Router.Api.Labels;
+using Router.Api.Features.Governance.Routing;
+using Router.Api.Features.Labels;
 using Router.Api.Thoughts;
 using Router.Api.Tools;
 

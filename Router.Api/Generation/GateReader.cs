@@ -5,9 +5,9 @@ using Mesh.Templates.Refusals;
 using Microsoft.Extensions.Options;
 using Router.Api.Embeddings;
 using Router.Api.Errors;
-using Router.Api.Governance.Routing;
-using Router.Api.Hosting;
-using Router.Api.Text;
+using Router.Api.Features.Governance.Routing;
+using Router.Api.Settings;
+using Router.Api.Workers;
 
 namespace Router.Api.Generation;
 

@@ -3,6 +3,7 @@ using Mesh.Governance.Http;
 using Microsoft.Extensions.Options;
 using Router.Api.Errors;
 using Router.Api.Hosting;
+using Router.Api.Settings;
 
 namespace Router.Api.Generation;
 

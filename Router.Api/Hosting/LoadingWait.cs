@@ -2,7 +2,8 @@ using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
 using Microsoft.Extensions.Options;
 using Router.Api.Errors;
-using Router.Api.Experts;
+using Router.Api.Settings;
+using Router.Api.Workers;
 
 namespace Router.Api.Hosting;
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Options;
+using Router.Api.Settings;
 
 namespace Router.Api.Hosting;
 

@@ -1,5 +1,5 @@
 using Mesh.Contracts.Experts;
-using Router.Api.Experts;
+using Router.Api.Workers;
 
 namespace Router.Api.Models;
 

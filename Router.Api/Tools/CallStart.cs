@@ -1,5 +1,3 @@
-using Router.Api.Text;
-
 namespace Router.Api.Tools;
 
 /// <summary>Tells byte by byte where text ends and calls begin. Whoever asks keeps the state, which is 0 before the first byte.</summary>

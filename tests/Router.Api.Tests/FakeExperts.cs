@@ -1,4 +1,3 @@
-using Mesh.Testing;
 using System.Collections.Immutable;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
@@ -6,8 +5,9 @@ using Mesh.Ensemble.Experts;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Simulation.Experts;
+using Mesh.Testing;
 using Router.Api.Embeddings;
-using Router.Api.Experts;
+using Router.Api.Workers;
 
 namespace Router.Api.Tests;
 

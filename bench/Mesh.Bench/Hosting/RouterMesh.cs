@@ -1,13 +1,13 @@
 using Expert.Worker.Experts;
+using Mesh.Bench.Running;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
 using Microsoft.Extensions.Logging.Abstractions;
-using Mesh.Bench.Running;
-using Router.Api.Experts;
-using Router.Api.Tests.Experts;
+using Router.Api.Tests.Workers;
+using Router.Api.Workers;
 
 namespace Mesh.Bench.Hosting;
 

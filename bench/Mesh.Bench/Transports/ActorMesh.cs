@@ -8,8 +8,9 @@ using Mesh.Ensemble.TokenLoop;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using Router.Api.Experts;
-using Router.Api.Tests.Experts;
+using Router.Api.Settings;
+using Router.Api.Tests.Workers;
+using Router.Api.Workers;
 
 namespace Mesh.Bench.Transports;
 

@@ -10,12 +10,12 @@ internal static class SettingsPage
 
     private static readonly (string Title, string File, string Section)[] Classes =
     [
-        ("Experts of the mesh", "Router.Api/Experts/RegistryOptions.cs", "Mesh"),
-        ("Router", "Router.Api/Hosting/RouterOptions.cs", "Mesh:Router"),
-        ("Audits", "Router.Api/Fieldprint/FieldprintOptions.cs", "Mesh:Fieldprint"),
-        ("Learning from feedback", "Router.Api/Learning/LearningOptions.cs", "Mesh:Learning"),
+        ("Experts of the mesh", "Router.Api/Settings/RegistryOptions.cs", "Mesh"),
+        ("Router", "Router.Api/Settings/RouterOptions.cs", "Mesh:Router"),
+        ("Audits", "Router.Api/Features/Audits/FieldprintOptions.cs", "Mesh:Fieldprint"),
+        ("Learning from feedback", "Router.Api/Features/Learning/Settings/LearningOptions.cs", "Mesh:Learning"),
         ("The swarm, in the router", "labs/Mesh.Swarm/SwarmOptions.cs", "Mesh:Swarm"),
-        ("Learning together", "Router.Api/Learning/Sharing/SharingOptions.cs", "Mesh:Learning:Sharing"),
+        ("Learning together", "Router.Api/Features/Learning/Sharing/SharingOptions.cs", "Mesh:Learning:Sharing"),
         ("Workers", "Expert.Worker/Experts/WorkerOptions.cs", "Mesh:Worker"),
         ("Workers as gateways, where machines join", "Expert.Worker/Gateway/GatewayOptions.cs", "Mesh:Gateway"),
         ("Models in a worker", "libs/Mesh.Inference/InferenceOptions.cs", "Mesh:Inference"),

@@ -9,7 +9,6 @@ using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Tiers;
-using Router.Api.Grpc;
 
 namespace Mesh.EndToEnd.Tests.SelfPrompt;
 

@@ -1,6 +1,6 @@
 using Mesh.Testing;
 using Mesh.Testing.Npm;
-using Router.Api.Security;
+using Router.Api.Http.Security;
 
 namespace Router.Api.Tests.Clients;
 
@@ -28,7 +28,7 @@ public sealed class NpmClients : IAsyncLifetime
         if (_runs.TryGetValue(script, out var known))
             return known;
         return _runs[script] = await NpmScript.RunAsync(_packages!, script, ("MESH_URL", _router!.Address.GetLeftPart(UriPartial.Authority)), ("MESH_KEY", _keys.Key),
-            ("MESH_GRPC", _router.GrpcAddress.Authority), ("MESH_PROTO", Path.Combine(Checkout.Root, "Router.Api", "Grpc", "mesh_llm.proto")));
+            ("MESH_GRPC", _router.GrpcAddress.Authority), ("MESH_PROTO", Path.Combine(Checkout.Root, "Router.Api", "Protocols", "Grpc", "mesh_llm.proto")));
     }
 
     public async Task DisposeAsync()

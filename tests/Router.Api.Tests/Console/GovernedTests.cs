@@ -1,5 +1,5 @@
 using Mesh.Ledger.Leases;
-using Router.Api.Tests.Governance;
+using Router.Api.Tests.Features.Governance;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;

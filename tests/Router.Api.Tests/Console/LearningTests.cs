@@ -1,6 +1,6 @@
 using Microsoft.Playwright;
-using Router.Api.Learning.Storage;
-using Router.Api.Tests.Learning;
+using Router.Api.Features.Learning.Storage;
+using Router.Api.Tests.Features.Learning;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;

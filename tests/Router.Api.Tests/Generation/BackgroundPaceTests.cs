@@ -2,7 +2,7 @@ using Mesh.Simulation.Time;
 using Microsoft.Extensions.Options;
 using Router.Api.Errors;
 using Router.Api.Generation;
-using Router.Api.Hosting;
+using Router.Api.Settings;
 
 namespace Router.Api.Tests.Generation;
 

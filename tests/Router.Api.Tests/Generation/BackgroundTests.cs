@@ -4,10 +4,10 @@ using Mesh.Ensemble;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference;
 using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Features.Governance.Canary;
+using Router.Api.Features.Governance.Routing;
 using Router.Api.Generation;
-using Router.Api.Governance.Canary;
-using Router.Api.Governance.Experts;
-using Router.Api.Tests.Governance;
+using Router.Api.Tests.Features.Governance;
 
 namespace Router.Api.Tests.Generation;
 

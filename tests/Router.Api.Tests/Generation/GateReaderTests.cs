@@ -7,9 +7,9 @@ using Mesh.Inference.Tokenizer;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Errors;
+using Router.Api.Features.Governance.Routing;
+using Router.Api.Features.Learning.Answers;
 using Router.Api.Generation;
-using Router.Api.Governance.Routing;
-using Router.Api.Learning.Answers;
 
 namespace Router.Api.Tests.Generation;
 

@@ -5,7 +5,7 @@ using Mesh.Testing;
 using Mesh.Testing.Released;
 using Mesh.Tool;
 using Mesh.Tool.Tests.Governance;
-using Router.Api.Security;
+using Router.Api.Http.Security;
 
 namespace Router.Api.Tests.Released;
 

@@ -2,7 +2,6 @@ using Google.Protobuf.Reflection;
 using Mesh.Testing.Released;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Grpc;
 
 namespace Router.Api.Tests.Released;
 

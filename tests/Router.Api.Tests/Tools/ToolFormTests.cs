@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Constraints;
 using Router.Api.Tests.Constraints;
 
 namespace Router.Api.Tests.Tools;

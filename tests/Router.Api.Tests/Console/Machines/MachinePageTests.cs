@@ -5,7 +5,7 @@ using Mesh.Governance.Members;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
-using Router.Api.Fieldprint;
+using Router.Api.Features.Audits;
 using Router.Api.Tests.Console.Governance;
 using static Microsoft.Playwright.Assertions;
 

@@ -1,0 +1,101 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Mesh.Contracts.Experts;
+using Mesh.Ensemble;
+using Mesh.Governance.Acts;
+using Mesh.Governance.Canaries;
+using Mesh.Governance.Http;
+using Router.Api.Features.Audits;
+using Router.Api.Features.Governance.Routing;
+using Router.Api.Workers;
+
+namespace Router.Api.Admin;
+
+/// <summary>An expert as the mesh API shows it.</summary>
+/// <param name="State">unknown, loading, ready, refused, draining, unreachable, offline when somebody took it out, quarantined when people decided it, canary while it is only tried, or halted while it is loaded and the mesh may not speak.</param>
+/// <param name="Reason">Why it does not answer, or how far its download is; for people.</param>
+/// <param name="Progress">Share of the model that is downloaded, or then loaded, 0 to 1.</param>
+/// <param name="Worker">The instance that hosts it.</param>
+/// <param name="Alignment">Null where its batches are not aligned.</param>
+/// <param name="Source">The name of its model on the hub, or of its file.</param>
+/// <param name="Audits">Null where it was not audited.</param>
+public sealed record ExpertView(
+    string Id, string State, string? Reason, float Progress, string? Worker, int ActiveSessions, ModelView? Model, Alignment? Alignment, string? Source, AuditView? Audits)
+{
+    internal static ExpertView Of(ExpertStatus status, IExpertDirectory experts, RoutingSource routing, IMeshNode node, AuditBook audits)
+    {
+        var (state, reason) = experts.IsOffline(status.Id) ? ("offline", audits.IsWrong(status.Id) ? "It answered otherwise than the model that it declares: see /mesh/audits." : "Taken offline by hand.")
+            : !node.MaySpeak && IsLoaded(status) ? ("halted", node.IsHalted ? "The mesh is halted; it stays loaded." : "This router has lost its lease; it stays loaded.")
+            : status.State == ExpertState.Ready && !routing.Current.Control.Experts.Admits(status.Id)
+            ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "Only the sessions of a canary have it.") : ("quarantined", "People took it out of every mixture; it stays loaded.")
+            : (status.State.ToString().ToLowerInvariant(), status.Reason);
+        return new(
+            status.Id.Value, state, reason,
+            status.Progress, status.Worker, status.ActiveSessions, status.Model is { } card ? ModelView.Of(card, status.Speed) : null, status.Alignment,
+            experts.ModelPathOf(status.Id) is { } path ? ModelSource.Of(path) : null,
+            audits.Of(status.Id) is { Sessions: > 0 } known ? AuditView.Of(status.Id, known, audits) : null);
+    }
+
+    /// <summary>A loaded one that is not connected has all of its model, and waits.</summary>
+    private static bool IsLoaded(ExpertStatus status) => status.State == ExpertState.Ready || status is { State: ExpertState.Loading, Progress: 1 };
+}
+
+/// <param name="Parameters">Number of weights.</param>
+/// <param name="MemoryBytes">Weights and cache.</param>
+/// <param name="TokensPerSecond">Of one session that is computed alone, as lately measured.</param>
+/// <param name="PromptTokensPerSecond">Of a prompt, as lately measured.</param>
+/// <param name="Threads">Of its last batch.</param>
+public sealed record ModelView(
+    string Name, string TokenizerFingerprint, int VocabularySize, int ContextLength, long Parameters, long MemoryBytes,
+    float TokensPerSecond, float PromptTokensPerSecond, int Threads, string? Description)
+{
+    internal static ModelView Of(ModelCard card, ExpertSpeed? speed) => new(
+        card.Name, card.TokenizerFingerprint, card.VocabularySize, card.ContextLength, card.Parameters, card.MemoryBytes,
+        speed?.TokensPerSecond ?? card.TokensPerSecond, speed?.PromptTokensPerSecond ?? card.PromptTokensPerSecond, speed?.Threads ?? card.Threads, card.Description);
+}
+
+public sealed record ExpertList(IReadOnlyList<ExpertView> Experts);
+
+/// <param name="Status">ready, or waiting while no expert is ready.</param>
+/// <param name="Running">Completions being generated.</param>
+/// <param name="Waiting">Completions in the queue.</param>
+/// <param name="Ensemble">How experts are chosen and mixed unless a request says otherwise.</param>
+/// <param name="GateReader">The expert that reads questions for the gate file in use; null where that chooses otherwise.</param>
+public sealed record MeshStatus(
+    string Status, int ExpertsReady, int ExpertsKnown, int Running, int Waiting, int MaxConcurrent, int MaxQueued, long UptimeSeconds, string? TokenizerFingerprint, EnsembleOptions Ensemble,
+    GovernanceView Governance, string? GateReader);
+
+/// <summary>What people decided, and how this router stands to it.</summary>
+/// <param name="Mesh">Its name, where there is a genesis.</param>
+/// <param name="Configuration">The version that runs.</param>
+/// <param name="Fault">Why a newer one, or its candidate, does not.</param>
+/// <param name="Lease">held, lost or none.</param>
+/// <param name="Halts">The ids of those in force.</param>
+public sealed record GovernanceView(
+    bool Enabled, string? Mesh, long Configuration, string? Fault, string Lease, bool Halted, IReadOnlyList<HaltView> Halts, PhaseView Phase, CanaryView? Canary);
+
+/// <summary>A halt in force.</summary>
+/// <param name="Requester">Null while this router has not its note.</param>
+/// <param name="Time">Unix seconds, as its requester says.</param>
+public sealed record HaltView(string Id, string? Requester, string? Reason, long? Time)
+{
+    internal static IReadOnlyList<HaltView> Of(IMeshNode node)
+    {
+        var orders = node.Acts.Halts.Select(SignedAct.Parse<HaltOrder>).ToDictionary(h => h.Hash, h => h.Act);
+        return [.. node.Halts.Select(id => orders.GetValueOrDefault(id) is { } act ? new HaltView(id, act.Requester, act.Reason, act.Time) : new HaltView(id, null, null, null))];
+    }
+}
+
+/// <param name="Set">What people decided: 0 one expert alone, 1 uniform weights, 2 the learned gate, 3 the learned gate that goes on learning; null: not in use.</param>
+/// <param name="Degraded">Too few experts are online, so that the best one answers alone.</param>
+public sealed record PhaseView(int? Set, int? Effective, bool Degraded, int ExpertsOnline, int Needed);
+
+/// <param name="Tried">Whether its candidate is in use here.</param>
+/// <param name="Report">Both sides, as far as this router measured them.</param>
+public sealed record CanaryView(string Proposal, double Share, bool Tried, CanaryReport? Report);
+
+[JsonSourceGenerationOptions(IgnoreReadOnlyProperties = true, PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
+[JsonSerializable(typeof(ExpertList))]
+[JsonSerializable(typeof(MeshStatus))]
+[JsonSerializable(typeof(AuditList))]
+internal sealed partial class MeshJson : JsonSerializerContext;

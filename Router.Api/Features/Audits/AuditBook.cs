@@ -1,0 +1,171 @@
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Texts;
+using Mesh.Fieldprint.Audits;
+using Mesh.Fieldprint.Records;
+using Mesh.Governance.Http;
+using Mesh.Governance.Http.Hosting;
+using Mesh.Platform.Files;
+using Microsoft.Extensions.Options;
+
+namespace Router.Api.Features.Audits;
+
+/// <summary>What the audits of one expert have shown so far.</summary>
+/// <param name="Sessions">Audited ones.</param>
+/// <param name="Passed">Of those, the ones since it was last found wrong.</param>
+public sealed record ExpertAudits(int Sessions, int Passed, AuditTest Test)
+{
+    public static ExpertAudits None { get; } = new(0, 0, new());
+}
+
+/// <summary>
+/// The audits of all experts and the secret seed that says which sessions come next, kept over restarts in the data folder: <c>nodes/ROUTER/audits.json</c>, version 1. Safe for concurrent use.
+/// </summary>
+internal sealed partial class AuditBook
+{
+    private const int Version = 1;
+    private const int MostExperts = 8192;
+    private static readonly TimeSpan SeedTime = TimeSpan.FromDays(1);
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web);
+    private readonly Lock _gate = new();
+    private readonly FieldprintOptions _options;
+    private readonly string _path;
+    private readonly ILogger _log;
+    private ImmutableSortedDictionary<string, ExpertAudits> _experts;
+    private DrawSeed _seed;
+    private DrawSeed? _next;
+
+    public AuditBook(IConfiguration configuration, IMeshNode node, IOptions<FieldprintOptions> options, TimeProvider time, ILogger<AuditBook> log)
+    {
+        (_options, _log) = (options.Value, log);
+        _path = Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", node.Name, "audits.json");
+        (_experts, _seed) = Read(_path, time);
+        Draw = _seed.Draw;
+    }
+
+    /// <summary>Says which sessions are audited.</summary>
+    public AuditDraw Draw { get; private set; }
+
+    public IReadOnlyDictionary<string, ExpertAudits> Experts => _experts;
+
+    public ExpertAudits Of(ExpertId expert) => _experts.GetValueOrDefault(expert.Value, ExpertAudits.None);
+
+    /// <summary>Whether it answered otherwise than the model that it declares.</summary>
+    public bool IsWrong(ExpertId expert) => Of(expert).Test.Verdict == AuditVerdict.Breach;
+
+    /// <summary>The share of an expert's sessions that are audited now.</summary>
+    public double ShareOf(ExpertId expert) => Of(expert).Sessions < _options.FirstAudits || IsWrong(expert) ? 1 : _options.AuditShare;
+
+    /// <summary>Of the audits that a new expert has to pass, the share that it has passed.</summary>
+    public float ProvenOf(ExpertId expert) => Math.Min(1, (float)Of(expert).Passed / _options.FirstAudits);
+
+    /// <summary>An audit has ended.</summary>
+    public ExpertAudits Add(ExpertId expert, IReadOnlyCollection<PrintComparison> session, PrintLimits limits) => Change(expert, known =>
+    {
+        var test = known.Test.Add(session, limits);
+        return new(known.Sessions + 1, test.Verdict == AuditVerdict.Breach ? 0 : known.Passed + 1, test);
+    });
+
+    /// <summary>Keeps the session in which an expert was found wrong, for whoever disputes it: <c>nodes/ROUTER/breaches/EXPERT.json</c>.</summary>
+    /// <returns>The file.</returns>
+    public string Keep(SessionEvidence session)
+    {
+        var file = Path.Combine(Path.GetDirectoryName(_path)!, "breaches", $"{session.Expert}.json");
+        Write(file, session.ToJson());
+        return file;
+    }
+
+    /// <summary>Its worker does not stand by what it answered: it has to prove itself anew.</summary>
+    public void OnRefused(ExpertId expert) => Change(expert, known => known with { Passed = 0 });
+
+    /// <summary>People let an expert back in: what it did before is not held against it.</summary>
+    public void Forgive(ExpertId expert) => Change(expert, _ => ExpertAudits.None);
+
+    /// <summary>The seed's commitment, and once a day another one with the seed before it, which is no secret any more when <see cref="OnTold"/> says so.</summary>
+    public (string Draw, string? Seed) Turn(DateTimeOffset now)
+    {
+        lock (_gate)
+        {
+            if (_next is null && now - _seed.Made > SeedTime)
+                _next = DrawSeed.New(now);
+            return _next is { } next ? (next.Draw.Commitment, Convert.ToHexStringLower(_seed.Bytes)) : (_seed.Draw.Commitment, null);
+        }
+    }
+
+    /// <summary>The ledger has a commitment: if it is the next seed's, that one counts from now on.</summary>
+    public void OnTold(string draw)
+    {
+        lock (_gate)
+        {
+            if (_next is not { } next || next.Draw.Commitment != draw)
+                return;
+            (_seed, _next, Draw) = (next, null, next.Draw);
+            Keep();
+        }
+    }
+
+    private ExpertAudits Change(ExpertId expert, Func<ExpertAudits, ExpertAudits> change)
+    {
+        lock (_gate)
+        {
+            var next = change(Of(expert));
+            if (_experts.Count >= MostExperts && !_experts.ContainsKey(expert.Value))
+                return next;
+            _experts = _experts.SetItem(expert.Value, next);
+            Keep();
+            return next;
+        }
+    }
+
+    /// <summary>To be called under the lock.</summary>
+    private void Keep() => Write(_path, JsonSerializer.SerializeToUtf8Bytes(new BookFile(Version, _seed, _experts), Json));
+
+    private void Write(string file, byte[] content)
+    {
+        try
+        {
+            DurableFile.Write(file, content);
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            LogNotKept(file, fault.Message);
+        }
+    }
+
+    /// <exception cref="InvalidDataException">The file is damaged: who was found wrong is not known.</exception>
+    private static (ImmutableSortedDictionary<string, ExpertAudits>, DrawSeed) Read(string path, TimeProvider time)
+    {
+        if (!Path.Exists(path))
+            return (ImmutableSortedDictionary<string, ExpertAudits>.Empty, DrawSeed.New(time.GetUtcNow()));
+        string? text = null;
+        try
+        {
+            text = TextFile.Read(path);
+            var file = JsonFile.Parse<BookFile>(text, Json) ?? throw new JsonException("It is empty.");
+            return file.Version == Version
+                ? (file.Experts.ToImmutableSortedDictionary(), file.Seed)
+                : throw new InvalidDataException($"{path} is of version {file.Version}; this build reads version {Version}.");
+        }
+        catch (Exception fault) when (fault is JsonException or ArgumentException)
+        {
+            throw new InvalidDataException($"{path} is damaged: {JsonFault.Of(fault, text)} Put it back, or remove it: then every expert has to prove itself anew.", fault);
+        }
+    }
+
+    /// <param name="Bytes">32 random ones.</param>
+    private sealed record DrawSeed([property: JsonRequired] byte[] Bytes, [property: JsonRequired] DateTimeOffset Made)
+    {
+        [JsonIgnore]
+        public AuditDraw Draw { get; } = new(Bytes);
+
+        public static DrawSeed New(DateTimeOffset now) => new(RandomNumberGenerator.GetBytes(32), now);
+    }
+
+    private sealed record BookFile([property: JsonRequired] int Version, [property: JsonRequired] DrawSeed Seed, [property: JsonRequired] IReadOnlyDictionary<string, ExpertAudits> Experts);
+
+    [LoggerMessage(LogLevel.Warning, "What audits have shown is not kept in {File}: {Reason}")]
+    private partial void LogNotKept(string file, string reason);
+}

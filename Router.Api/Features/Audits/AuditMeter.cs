@@ -1,0 +1,34 @@
+using System.Diagnostics.Metrics;
+using Mesh.Contracts.Experts;
+using Mesh.Fieldprint.Audits;
+
+namespace Router.Api.Features.Audits;
+
+/// <summary>Signed heads and audits, by expert. Meter <c>Mesh.Router.Audits</c>.</summary>
+internal sealed class AuditMeter : IDisposable
+{
+    private readonly Meter _meter = new("Mesh.Router.Audits");
+    private readonly Counter<long> _heads, _audits, _positions;
+
+    public AuditMeter()
+    {
+        _heads = _meter.CreateCounter<long>("mesh.audit.heads", "{session}", "Sessions by what their worker signed: signed, unsigned (nobody governs), wrong or missing");
+        _audits = _meter.CreateCounter<long>(
+            "mesh.audits", "{session}",
+            "Audited sessions by what the expert's audits say since: honest, undecided or breach; skipped ones by why. 'finds' is what they can tell from the declared model: "
+            + "another model, or any other quantisation as well, for which models of over 10 million parameters need limits from `mesh fieldprint calibrate`");
+        _positions = _meter.CreateCounter<long>("mesh.audit.positions", "{position}", "Answers that were compared with an equal model's");
+    }
+
+    public void OnHead(ExpertId expert, string result) => _heads.Add(1, new("expert", expert.Value), new("result", result));
+
+    /// <param name="limits">What was allowed; null: nothing was compared.</param>
+    public void OnAudit(ExpertId expert, string result, int positions = 0, PrintLimits? limits = null)
+    {
+        var finds = limits is null ? "nothing" : limits.HidesCopies ? "another model" : "another quantisation";
+        _audits.Add(1, new("expert", expert.Value), new("result", result), new("finds", finds));
+        _positions.Add(positions, new KeyValuePair<string, object?>("expert", expert.Value));
+    }
+
+    public void Dispose() => _meter.Dispose();
+}

@@ -1,0 +1,65 @@
+using System.Threading.Channels;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
+using Mesh.Fieldprint.Records;
+using Mesh.Governance.Http;
+using Mesh.Governance.Members;
+using Mesh.Ledger.Signing;
+using Microsoft.Extensions.Options;
+using Router.Api.Settings;
+
+namespace Router.Api.Features.Audits;
+
+/// <summary>Decides whose sessions are recorded and which of them are audited, and takes the signed heads in.</summary>
+internal sealed partial class AuditOffice(IOptions<RegistryOptions> registry, AuditBook book, AuditMeter meter, AuditReporter reporter, IMeshNode node, ILogger<AuditOffice> log)
+{
+    /// <summary>Sessions that wait for their audit; others drawn meanwhile are left out.</summary>
+    private const int MostWaiting = 64;
+
+    private readonly Channel<SessionEvidence> _cases = Channel.CreateBounded<SessionEvidence>(new BoundedChannelOptions(MostWaiting) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    public ChannelReader<SessionEvidence> Cases => _cases.Reader;
+
+    /// <summary>Null: nobody checks this one, for it is one's own, or makes an audit itself.</summary>
+    public SessionRecords? RecordsOf(ExpertId expert) => IsOwn(expert) || EqualModels.IsAuditor(expert) ? null : new(expert, this);
+
+    public bool Takes(ExpertId expert, SessionId session) => book.Draw.Takes(session, book.ShareOf(expert));
+
+    /// <param name="head">What this router has seen.</param>
+    /// <param name="note">What the worker has signed.</param>
+    public void OnSigned(ExpertId expert, SessionHead head, string note, IReadOnlyList<Exchange>? steps)
+    {
+        var workers = MachineOf(expert) is { } machine ? [machine.Verifier] : node.Configuration?.Nodes.Where(n => n.Kind == NodeKind.Worker).Select(n => n.Verifier.As(KeyKind.Note)) ?? [];
+        if (!head.IsIn(note, workers, out var signer) || (node.IsGoverned && signer is null))
+        {
+            meter.OnHead(expert, "wrong");
+            LogWrongHead(expert, head.Session);
+            book.OnRefused(expert);
+            return;
+        }
+        meter.OnHead(expert, signer is null ? "unsigned" : "signed");
+        reporter.Add(note);
+        Audit(new(expert, head.Session, note, steps ?? []));
+    }
+
+    /// <summary>Its worker did not sign the session, which is no way round an audit: this router knows what it was answered.</summary>
+    public void OnUnsigned(ExpertId expert, SessionId session, IReadOnlyList<Exchange>? steps)
+    {
+        meter.OnHead(expert, "missing");
+        Audit(new(expert, session, null, steps ?? []));
+    }
+
+    private bool IsOwn(ExpertId expert) => MachineOf(expert)?.Own ?? registry.Value.OwnWorkers;
+
+    /// <summary>Null: it is on a worker.</summary>
+    private Machine? MachineOf(ExpertId expert) => node.Configuration?.Machines?.FirstOrDefault(m => m.Experts.Contains(expert));
+
+    private void Audit(SessionEvidence session)
+    {
+        if (session.Steps.Count > 0)
+            _cases.Writer.TryWrite(session);
+    }
+
+    [LoggerMessage(LogLevel.Warning, "The worker of {Expert} signed something else than it answered in session {Session}, or with an unknown key")]
+    private partial void LogWrongHead(ExpertId expert, SessionId session);
+}

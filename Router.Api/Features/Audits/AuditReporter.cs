@@ -1,0 +1,161 @@
+using System.Text;
+using Mesh.Contracts.Experts;
+using Mesh.Governance.Acts;
+using Mesh.Governance.Http;
+using Mesh.Governance.State;
+using Mesh.Ledger.Tree;
+using Microsoft.Extensions.Options;
+using Router.Api.Http.Apps;
+using Router.Api.Settings;
+
+namespace Router.Api.Features.Audits;
+
+/// <summary>Where the ledger has a note.</summary>
+/// <param name="Entry">The id of the report's entry.</param>
+/// <param name="Index">Of the note in the report's tree.</param>
+/// <param name="Path">From it up to the root, in base64.</param>
+internal sealed record ReportedNote(string Entry, long Index, IReadOnlyList<string> Path);
+
+/// <summary>
+/// Tells the ledger what workers signed, which seed says who is audited, and what audits have shown: once a minute where there is news, at once after a breach.
+/// What governance does not take yet is told with the next report.
+/// </summary>
+internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, MeshApps apps, IOptions<FieldprintOptions> options, IOptions<RegistryOptions> registry, TimeProvider time,
+    ILogger<AuditReporter> log) : BackgroundService
+{
+    /// <summary>Heads of one report; what comes before it goes out is left to the next.</summary>
+    private const int MostHeads = 65_536;
+
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private readonly Lock _gate = new();
+    private readonly List<Hash> _heads = [];
+    private readonly Dictionary<int, TaskCompletionSource<ReportedNote>> _waiting = [];   // by the index of the head
+    private readonly Dictionary<ExpertId, AuditFinding> _findings = [];
+    private readonly SemaphoreSlim _urgent = new(0, 1);
+
+    /// <param name="note">What a worker has signed.</param>
+    public void Add(string note)
+    {
+        var leaf = MerkleTree.Leaf(Encoding.UTF8.GetBytes(note));
+        lock (_gate)
+            if (_heads.Count < MostHeads)
+                _heads.Add(leaf);
+    }
+
+    /// <summary>Has the next report, which comes at once, name a note of this router's.</summary>
+    /// <exception cref="InvalidOperationException">Too many wait for the ledger.</exception>
+    public Task<ReportedNote> ReportAsync(string note)
+    {
+        var told = new TaskCompletionSource<ReportedNote>(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            if (_heads.Count == MostHeads)
+                throw new InvalidOperationException("Too many notes wait for the ledger.");
+            _waiting[_heads.Count] = told;
+            _heads.Add(MerkleTree.Leaf(Encoding.UTF8.GetBytes(note)));
+            Hurry();
+        }
+        return told.Task;
+    }
+
+    /// <summary>An audit has ended.</summary>
+    public void Add(AuditFinding finding)
+    {
+        lock (_gate)
+        {
+            var known = _findings.GetValueOrDefault(finding.Expert, new(finding.Expert, 0, 0, false));
+            _findings[finding.Expert] = new(finding.Expert, known.Sessions + finding.Sessions, known.Positions + finding.Positions, known.Breach || finding.Breach);
+            if (finding.Breach)
+                Hurry();
+        }
+    }
+
+    /// <summary>To be called under the lock.</summary>
+    private void Hurry()
+    {
+        if (_urgent.CurrentCount == 0)
+            _urgent.Release();
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        for (var revision = node.Revision; !node.IsGoverned;)
+            revision = await node.WaitForChangeAsync(revision, stoppingToken);
+        // The seed is committed to as soon as it can be, unless nobody is audited.
+        for (var isFirst = !registry.Value.OwnWorkers; ; isFirst = false)
+        {
+            var isTold = (!isFirst && !HasNews) || await TryReportAsync(stoppingToken);
+            await _urgent.WaitAsync(isTold ? options.Value.ReportInterval : TimeSpan.FromSeconds(1), stoppingToken);
+        }
+    }
+
+    private bool HasNews
+    {
+        get
+        {
+            lock (_gate)
+                return _heads.Count > 0 || _findings.Count > 0;
+        }
+    }
+
+    private async Task<bool> TryReportAsync(CancellationToken cancellationToken)
+    {
+        Hash[] heads;
+        AuditFinding[] findings;
+        lock (_gate)
+            (heads, findings) = ([.. _heads], [.. _findings.Values.OrderByDescending(f => f.Breach).Take(AuditReport.MostFindings)]);
+        var (draw, seed) = book.Turn(time.GetUtcNow());
+        var act = new AuditReport(
+            node.Configuration!.Mesh, node.Name, time.GetUtcNow().ToUnixTimeMilliseconds(), heads.Length, MerkleTree.Root(heads).Hex, draw, findings, seed);
+        try
+        {
+            if (!await SendAsync(SignedAct.TextOf(act), cancellationToken))
+                return false;
+        }
+        catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or OperationCanceledException)
+        {
+            LogNotTold(fault.Message);
+            return false;
+        }
+        book.OnTold(draw);
+        lock (_gate)
+        {
+            Answer(heads, EntryIds.Audits(act));
+            _heads.RemoveRange(0, heads.Length);
+            foreach (var told in findings)
+                if (_findings[told.Expert] == told)
+                    _findings.Remove(told.Expert);
+        }
+        return true;
+    }
+
+    /// <summary>Tells whoever waits where the ledger has their note. To be called under the lock.</summary>
+    private void Answer(Hash[] heads, string entry)
+    {
+        foreach (var (index, told) in _waiting.ToArray())
+        {
+            _waiting.Remove(index);
+            if (index < heads.Length)
+                told.SetResult(new(entry, index, [.. MerkleTree.InclusionPath(index, heads.Length).Select(part => MerkleTree.Root(heads.AsSpan((int)part.Start..(int)part.End)).Base64)]));
+            else
+                _waiting[index - heads.Length] = told;
+        }
+    }
+
+    private async Task<bool> SendAsync(string text, CancellationToken cancellationToken)
+    {
+        if (node.Sign(text) is not { } note)
+            return false;
+        using var deadline = new CancellationTokenSource(Limit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"{MeshApp.Governance.Address}/governance/audits") { Content = new StringContent(note.ToString()) };
+        using var response = await apps.Client.SendAsync(request, either.Token);
+        if (response.IsSuccessStatusCode)
+            return true;
+        LogNotTold($"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync(either.Token)}");
+        return false;
+    }
+
+    [LoggerMessage(LogLevel.Information, "Governance does not take the report of audits yet: {Reason}")]
+    private partial void LogNotTold(string reason);
+}

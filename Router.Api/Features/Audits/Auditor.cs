@@ -1,0 +1,146 @@
+using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Fieldprint.Audits;
+using Mesh.Fieldprint.Records;
+using Mesh.Governance.Acts;
+using Microsoft.Extensions.Options;
+using Router.Api.Errors;
+using Router.Api.Features.Labels;
+using Router.Api.Generation;
+using Router.Api.Workers;
+
+namespace Router.Api.Features.Audits;
+
+/// <summary>
+/// Has the drawn sessions read again by an equal model on another worker, one after the other, where users leave time for it. An expert that answered otherwise
+/// than its model does is taken out of the mixture; people can put it back.
+/// </summary>
+internal sealed partial class Auditor(
+    AuditOffice office, AuditBook book, AuditReporter reporter, EqualModels models, AuditMeter meter, IExpertDirectory directory, IExpertPool pool, ITokenLoop loop, AnswerLabels answers, BackgroundPace pace,
+    IOptions<FieldprintOptions> options, TimeProvider time, ILogger<Auditor> log) : BackgroundService
+{
+    private readonly PrintLimits? _measured = options.Value.LimitsFile is { Length: > 0 } file ? PrintLimits.Load(file) : null;
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        if (loop is EnsembleTokenLoop own)
+            own.OnDisowned = Quarantine;
+        return Task.WhenAll(AuditAsync(stoppingToken), FollowAsync(stoppingToken));
+    }
+
+    /// <summary>What was made with the help of a false expert and cannot be undone any more is used by nobody without an override.</summary>
+    private void Quarantine(ExpertId expert, IReadOnlyList<string> completions)
+    {
+        foreach (var completion in completions)
+            answers.Quarantine(completion, $"The expert '{expert}' had a part in it, which answered otherwise than the model that it declares.");
+    }
+
+    private async Task AuditAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var next = office.Cases.WaitToReadAsync(cancellationToken).AsTask();
+            if (await Task.WhenAny(next, Task.Delay(models.Keep, time, cancellationToken)) != next)
+                await TryAsync(() => models.CloseAsync(cancellationToken), cancellationToken);
+            if (!await next)
+                return;
+            if (office.Cases.TryRead(out var drawn))
+                await TryAsync(() => AuditAsync(drawn, cancellationToken), cancellationToken, drawn.Expert);
+        }
+    }
+
+    /// <summary>An expert's standing outlives neither its connection nor this process; the book does.</summary>
+    private async Task FollowAsync(CancellationToken cancellationToken)
+    {
+        var away = new HashSet<string>();
+        while (true)
+        {
+            var peers = pool.Peers;
+            foreach (var (name, audits) in book.Experts)
+                if (audits.Test.Verdict == AuditVerdict.Breach && peers.All(p => p.Id.Value != name))
+                    away.Add(name);
+            foreach (var peer in peers)
+            {
+                if (away.Remove(peer.Id.Value))
+                    book.Forgive(peer.Id);   // people let it in again
+                peer.Standing.Proven = book.ProvenOf(peer.Id);
+            }
+            await pool.WaitForChangeAsync(peers, cancellationToken);
+        }
+    }
+
+    private async Task AuditAsync(SessionEvidence drawn, CancellationToken cancellationToken)
+    {
+        var comparisons = new List<PrintComparison>();
+        if (Read(drawn) is not { } replay)
+            return;
+        var equal = await models.OpenAsync(drawn.Expert, cancellationToken);
+        var limits = _measured ?? PrintLimits.For(equal.Parameters);
+        await using var reading = new ReplayReader(equal.Connection).CompareAsync(replay, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        while (await NextAsync(reading, cancellationToken))
+            comparisons.AddRange(reading.Current);
+        var audits = book.Add(drawn.Expert, comparisons, limits);
+        var verdict = audits.Test.Verdict;
+        meter.OnAudit(drawn.Expert, verdict.ToString().ToLowerInvariant(), comparisons.Count, limits);
+        reporter.Add(new AuditFinding(drawn.Expert, 1, comparisons.Count, verdict == AuditVerdict.Breach));
+        if (pool.Peers.FirstOrDefault(p => p.Id == drawn.Expert) is { } peer)
+            peer.Standing.Proven = book.ProvenOf(drawn.Expert);
+        if (verdict != AuditVerdict.Breach)
+            return;
+        try
+        {
+            await directory.SetOfflineAsync(drawn.Expert, offline: true, cancellationToken);
+        }
+        finally
+        {
+            loop.Disown(drawn.Expert);
+            LogBreach(drawn.Expert, audits.Sessions, book.Keep(drawn));
+        }
+    }
+
+    /// <summary>Null: what the expert answered cannot be read, which is as good as a refused audit.</summary>
+    private SessionReplay? Read(SessionEvidence drawn)
+    {
+        try
+        {
+            return SessionReplay.Read(drawn.Steps);
+        }
+        catch (InvalidDataException fault)
+        {
+            book.OnRefused(drawn.Expert);
+            meter.OnAudit(drawn.Expert, "unreadable");
+            LogSkipped(drawn.Expert, fault.Message);
+            return null;
+        }
+    }
+
+    private async Task<bool> NextAsync(IAsyncEnumerator<IReadOnlyList<PrintComparison>> reading, CancellationToken cancellationToken)
+    {
+        using (await pace.EnterAsync(ReplayReader.MostStepTokens, cancellationToken))
+            return await reading.MoveNextAsync();
+    }
+
+    /// <summary>An audit that cannot be made says nothing of the expert.</summary>
+    private async Task TryAsync(Func<Task> work, CancellationToken cancellationToken, ExpertId? expert = null)
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception fault) when (!cancellationToken.IsCancellationRequested &&
+            fault is NoEqualModelException or ExpertUnreachableException or ReplayException or InvalidDataException or SpecStoreException or ApiException)
+        {
+            if (expert is not { } audited)
+                return;
+            meter.OnAudit(audited, fault is NoEqualModelException none ? none.Reason : "failed");
+            LogSkipped(audited, fault.Message);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Error, "Expert {Expert} answers otherwise than the model that it declares, as {Sessions} audits show: it is taken out of the mixture. `mesh fieldprint judge {File}` reads the last one again")]
+    private partial void LogBreach(ExpertId expert, int sessions, string file);
+
+    [LoggerMessage(LogLevel.Information, "A session of {Expert} was not audited: {Reason}")]
+    private partial void LogSkipped(ExpertId expert, string reason);
+}

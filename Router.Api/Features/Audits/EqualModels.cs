@@ -1,0 +1,137 @@
+using System.Globalization;
+using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
+using Microsoft.Extensions.Options;
+using Router.Api.Workers;
+
+namespace Router.Api.Features.Audits;
+
+/// <summary>No equal model can be had, so an expert cannot be audited now; this says nothing of it.</summary>
+/// <param name="reason">In a word, for metrics.</param>
+internal sealed class NoEqualModelException(string reason, string message) : Exception(message)
+{
+    public string Reason { get; } = reason;
+}
+
+/// <param name="Parameters">Of the loaded file, which the audited expert cannot choose.</param>
+internal readonly record struct EqualModel(IExpertConnection Connection, long Parameters);
+
+/// <summary>
+/// Has the model of an audited expert loaded on another worker, as an expert of its own that is in no mixture, and keeps it for the next audit. For one audit at a time.
+/// </summary>
+internal sealed class EqualModels(IExpertActors actors, IExpertTransport transport, IExpertDirectory directory, IOptions<FieldprintOptions> options, TimeProvider time) : IAsyncDisposable
+{
+    private const string Prefix = "audit.";
+
+    /// <summary>Dapr places an expert by its name: one of so many names lies on another worker, if there is any.</summary>
+    private const int MostNames = 12;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), Pause = TimeSpan.FromMilliseconds(100);
+    private (ExpertId Audited, EqualModel Model)? _open;
+
+    public static bool IsAuditor(ExpertId expert) => expert.Value.StartsWith(Prefix, StringComparison.Ordinal);
+
+    /// <exception cref="NoEqualModelException">There is none.</exception>
+    /// <exception cref="ExpertUnreachableException">A worker did not answer.</exception>
+    public async Task<EqualModel> OpenAsync(ExpertId audited, CancellationToken cancellationToken)
+    {
+        if (_open is { } open && open.Audited == audited && !open.Model.Connection.Closed.IsCompleted)
+            return open.Model;
+        await CloseAsync(cancellationToken);
+        var spec = directory.SpecOf(audited) ?? throw new NoEqualModelException("gone", $"There is no expert '{audited}' any more.");
+        var isJoined = MachineModel.MachineOf(spec.ModelPath) is not null;
+        // A gateway only passes a machine's answers on, so it may audit them.
+        var host = isJoined ? null : directory.List().FirstOrDefault(e => e.Id == audited)?.Worker;
+        var identity = await (isJoined ? IdentityOfJoinedAsync(audited, cancellationToken) : IdentityOfAsync(audited, cancellationToken));
+        if (isJoined)
+            spec = await OwnFilesAsync(audited, identity, cancellationToken);
+        var status = await LoadAsync(spec with { Id = audited }, host, cancellationToken);
+        try
+        {
+            if (await IdentityOfAsync(status.Id, cancellationToken) != identity)
+                throw new NoEqualModelException("other-files", $"The worker '{status.Worker}' has other files than '{audited}' says to have, or another llama.cpp.");
+            var model = new EqualModel(await transport.ConnectAsync(status, cancellationToken), status.Model!.Parameters);
+            _open = (audited, model);
+            return model;
+        }
+        catch
+        {
+            await actors.RetireAsync(status.Id, CancellationToken.None);
+            throw;
+        }
+    }
+
+    /// <summary>Unloads it, if one is there.</summary>
+    public async Task CloseAsync(CancellationToken cancellationToken)
+    {
+        if (_open is not { } open)
+            return;
+        _open = null;
+        var id = open.Model.Connection.Expert;
+        await open.Model.Connection.DisposeAsync();
+        await actors.RetireAsync(id, cancellationToken);
+    }
+
+    public TimeSpan Keep => options.Value.KeepEqual;
+
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            await CloseAsync(CancellationToken.None);
+        }
+        catch (ExpertUnreachableException)
+        {
+            // Its worker unloads it when nobody asks for it.
+        }
+    }
+
+    /// <summary>A machine's files are its own: the mesh checks it where an expert of its own workers has the same.</summary>
+    private async Task<ExpertSpec> OwnFilesAsync(ExpertId audited, string identity, CancellationToken cancellationToken)
+    {
+        var experts = directory.List();
+        var model = experts.FirstOrDefault(e => e.Id == audited)?.Model;
+        foreach (var like in experts.Where(e => e.State == ExpertState.Ready && e.Model?.Parameters == model?.Parameters))
+            if (directory.SpecOf(like.Id) is { } spec && MachineModel.MachineOf(spec.ModelPath) is null && await IdentityOfAsync(like.Id, cancellationToken) == identity)
+                return spec;
+        throw new NoEqualModelException("no-files", $"No worker of this mesh has the files of '{audited}'.");
+    }
+
+    private async Task<ExpertStatus> LoadAsync(ExpertSpec spec, string? host, CancellationToken cancellationToken)
+    {
+        for (var number = 1; number <= MostNames; number++)
+        {
+            var id = NameOf(spec.Id, number);
+            if ((await actors.DescribeAsync(id, cancellationToken)).Worker is not { } worker || worker == host)
+                continue;
+            var status = await actors.ConfigureAsync(spec with { Id = id }, cancellationToken);
+            for (var since = time.GetTimestamp(); status.State == ExpertState.Loading && time.GetElapsedTime(since) < Patience; status = await actors.DescribeAsync(id, cancellationToken))
+                await Task.Delay(Pause, time, cancellationToken);
+            if (status is { State: ExpertState.Ready, Model: not null })
+                return status;
+            await actors.RetireAsync(id, cancellationToken);
+            throw new NoEqualModelException("not-loaded", $"The worker '{worker}' does not load the model of '{spec.Id}': {status.Reason ?? status.State.ToString()}");
+        }
+        throw new NoEqualModelException("one-worker", $"There is no other worker than '{host}', which cannot audit itself.");
+    }
+
+    private async Task<string> IdentityOfAsync(ExpertId expert, CancellationToken cancellationToken)
+    {
+        for (var since = time.GetTimestamp(); time.GetElapsedTime(since) < Patience; await Task.Delay(Pause, time, cancellationToken))
+            if (await actors.IdentifyAsync(expert, cancellationToken) is { Length: > 0 } identity)
+                return identity;
+        throw new NoEqualModelException("no-identity", $"What '{expert}' computes with was not found out within {Patience.TotalSeconds} s.");
+    }
+
+    /// <summary>A machine is asked once. It may be gone for good or keep silent, and all other audits wait behind this one.</summary>
+    private async Task<string> IdentityOfJoinedAsync(ExpertId expert, CancellationToken cancellationToken) =>
+        await actors.IdentifyAsync(expert, cancellationToken) is { Length: > 0 } identity
+            ? identity
+            : throw new NoEqualModelException("no-identity", $"The machine of '{expert}' has not said what it computes with. It is away, or still reads its files.");
+
+    private static ExpertId NameOf(ExpertId audited, int number)
+    {
+        var name = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{number}.{audited}");
+        return ExpertId.Parse(name.Length <= 64 ? name : name[..64].TrimEnd('.', '_', '-'));
+    }
+}

@@ -1,0 +1,49 @@
+using System.Text.Json;
+using Mesh.Governance.Acts;
+using Mesh.Governance.Http;
+using Mesh.Governance.Http.Receipts;
+using Router.Api.Generation;
+using Router.Api.Http.Apps;
+
+namespace Router.Api.Features.Audits;
+
+/// <summary>Makes receipts: the router signs what an answer was made of, and the ledger takes it in.</summary>
+internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshApps apps, AnswerParts answerParts, TimeProvider time)
+{
+    /// <summary>An answer waits so long for the ledger; then its receipt goes without.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>Null where people do not govern: nobody could check it. Null also for an answer of more texts than a statement takes.</summary>
+    public async Task<AnswerReceipt?> MakeAsync(Completion completion, CancellationToken cancellationToken)
+    {
+        if (node.Configuration is not { } configuration || completion.TextHashes.Count > AnswerStatement.MostTexts)
+            return null;
+        var parts = await answerParts.OfAsync(completion.Weights, cancellationToken);
+        using var deadline = new CancellationTokenSource(Patience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, completion.Label!.Label, [.. completion.TextHashes], parts);
+        if (node.Sign(SignedAct.TextOf(act))?.ToString() is not { } note)
+            return null;
+        try
+        {
+            var told = await reporter.ReportAsync(note).WaitAsync(either.Token);
+            var proof = await ReadAsync($"ledger/proof/{told.Entry}", either.Token);
+            var index = proof.Split('\n').First(line => line.StartsWith("index ", StringComparison.Ordinal))["index ".Length..];
+            using var entry = JsonDocument.Parse(await ReadAsync($"ledger/entry/{index}", either.Token));
+            return new(AnswerReceipt.Newest, note, new(told.Index, told.Path, entry.RootElement.Clone(), proof));
+        }
+        catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or OperationCanceledException or JsonException or InvalidOperationException)
+        {
+            return new(AnswerReceipt.Newest, note);
+        }
+    }
+
+    private async Task<string> ReadAsync(string path, CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{MeshApp.Governance.Address}/{path}");
+        using var response = await apps.Client.SendAsync(request, cancellationToken);
+        response.EnsureSuccessStatusCode();
+        await response.Content.LoadIntoBufferAsync(AnswerReceipt.MostBytes, cancellationToken);
+        return await response.Content.ReadAsStringAsync(cancellationToken);
+    }
+}

@@ -1,0 +1,102 @@
+using Mesh.Contracts.Experts;
+using Mesh.Governance.Configurations;
+using Mesh.Governance.Http;
+using Router.Api.Workers;
+
+namespace Router.Api.Features.Governance.Routing;
+
+/// <summary>
+/// Brings this router to the configuration that its node has: settings and quarantine at once, then the experts, gate files and pools, which take their time; a newer
+/// version does not wait for them.
+/// </summary>
+internal sealed partial class ConfigurationFollower(
+    IMeshNode node, RoutingSource routing, GateArtifacts gates, PoolArtifacts pools, IExpertDirectory experts, TimeProvider time, ILogger<ConfigurationFollower> log)
+    : BackgroundService
+{
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+
+    /// <summary>What the node knows at start holds from the first request on.</summary>
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        Apply(node.Configuration);
+        return base.StartAsync(cancellationToken);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            var revision = node.Revision;
+            var configuration = node.Configuration;
+            Apply(configuration);
+            using var superseded = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+            var work = configuration is null ? Task.CompletedTask : BringAsync(configuration, superseded.Token);
+            Task change = node.WaitForChangeAsync(revision, stoppingToken);
+            await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await superseded.CancelAsync();
+            await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Tries until everything is here.</summary>
+    private async Task BringAsync(MeshConfiguration configuration, CancellationToken cancellationToken)
+    {
+        var backoff = new Backoff(LongestPause, time);
+        var named = RoutingSource.PoolsOf(configuration);
+        while (true)
+        {
+            var done = await TryAsync(() => GovernAsync(configuration, cancellationToken), cancellationToken);
+            done &= await BringAsync(gates, [configuration.Routing.Gate, configuration.Canary?.Routing.Gate], configuration, cancellationToken);
+            // Every round makes a new pool, so old ones must go.
+            done &= await TryAsync(() => Task.Run(() => pools.KeepOnly(named), cancellationToken), cancellationToken);
+            done &= await BringAsync(pools, named, configuration, cancellationToken);
+            if (done)
+                return;
+            await backoff.WaitAsync(cancellationToken);
+        }
+    }
+
+    /// <returns>Whether all are here. Each is used as soon as it is.</returns>
+    private async Task<bool> BringAsync<T>(ArtifactCache<T> cache, IEnumerable<string?> hashes, MeshConfiguration configuration, CancellationToken cancellationToken)
+        where T : class
+    {
+        var done = true;
+        foreach (var hash in hashes.OfType<string>().Distinct())
+        {
+            var isNew = cache.Find(hash) is null;
+            done &= await TryAsync(() => cache.EnsureAsync(hash, cancellationToken), cancellationToken);
+            if (isNew && cache.Find(hash) is not null)
+                Apply(configuration);
+        }
+        return done;
+    }
+
+    private void Apply(MeshConfiguration? configuration) => routing.Apply(configuration, gates.Find, hash => pools.Find(hash) is not null);
+
+    /// <summary>Both sides' experts are loaded; who may vote for whom is the routing's.</summary>
+    private Task GovernAsync(MeshConfiguration configuration, CancellationToken cancellationToken)
+    {
+        var (control, tried) = (configuration.Routing.Experts, configuration.Canary?.Routing.Experts.Admitted ?? []);
+        // One name is one expert: a candidate that would replace another stands back until it is promoted.
+        var brought = tried.Where(t => control.Admitted.All(a => a.Id != t.Id)).ToList();
+        var joined = (configuration.Machines ?? []).SelectMany(m => m.Experts.Select(id => new JoinedExpert(new() { Id = id, ModelPath = MachineModel.Of(m.Name) }, m.Own)));
+        return experts.GovernAsync([.. control.Admitted, .. brought], [.. control.Removed.Where(r => brought.All(b => b.Id != r))], cancellationToken, [.. joined]);
+    }
+
+    private async Task<bool> TryAsync(Func<Task> step, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await step();
+            return true;
+        }
+        catch (Exception fault) when (!cancellationToken.IsCancellationRequested)
+        {
+            LogBehind(fault.Message);
+            return false;
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "The configuration is not all here yet, it is tried on: {Reason}")]
+    private partial void LogBehind(string reason);
+}

@@ -1,0 +1,28 @@
+using Mesh.Governance.Http.Pooling;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Router.Api.Features.Learning.Answers;
+using Router.Api.Features.Learning.Reports;
+using Router.Api.Features.Learning.Settings;
+using Router.Api.Features.Learning.Sharing;
+using Router.Api.Features.Learning.Storage;
+using Router.Api.Features.Learning.Swarm;
+using Router.Api.Features.Learning.Teaching;
+
+namespace Router.Api.Features.Learning;
+
+/// <summary>Learning from feedback. Methods other than the regression are services of the type <see cref="Mesh.Learning.Lessons.ILearner"/> with the method as their key.</summary>
+internal static class LearningServices
+{
+    public static void AddLearning(this IServiceCollection services)
+    {
+        services.AddOptions<LearningOptions>().BindConfiguration(LearningOptions.Section).ValidateDataAnnotations().ValidateOnStart();
+        services.TryAddSingleton<ILearningStore, DaprLearningStore>();
+        services.AddSingleton<LessonBook>().AddSingleton<DecisionLog>().AddSingleton<Regressions>();
+        services.AddSingleton<Learners>().AddSingleton<Guide>().AddSingleton<Teacher>().AddSingleton<LearningReports>();
+        services.AddOptions<SharingOptions>().BindConfiguration(SharingOptions.Section).ValidateDataAnnotations().ValidateOnStart();
+        services.AddSingleton<PoolArtifacts>().AddSingleton<IContributor, Contributor>();
+        services.AddHostedService(provider => provider.GetRequiredService<DecisionLog>());
+        services.AddHostedService<LessonFollower>();
+        services.AddSwarm();
+    }
+}

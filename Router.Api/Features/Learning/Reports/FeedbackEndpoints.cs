@@ -1,0 +1,72 @@
+using System.Buffers;
+using System.Text.Json;
+using Router.Api.Errors;
+using Router.Api.Features.Governance.Canary;
+using Router.Api.Features.Learning.Storage;
+using Router.Api.Features.Learning.Teaching;
+using Router.Api.Http.Json;
+using Router.Api.Http.OpenApi;
+using Router.Api.Http.Security;
+using Router.Api.Json;
+
+namespace Router.Api.Features.Learning.Reports;
+
+/// <summary><c>POST /mesh/feedback</c>: a thumb up or down for an answer, kept in a file and learned from.</summary>
+internal static class FeedbackEndpoints
+{
+    private const int MaxText = 64 << 10;
+    private const int MaxComment = 4000;
+    private const int MaxExperts = 64;
+
+    /// <summary>People accept answers that are poor and edit answers that are good, so it says less than a thumb.</summary>
+    private const float ImpliedWeight = 0.5f;
+
+    public static void MapFeedback(this IEndpointRouteBuilder app) =>
+        app.MapPost("/mesh/feedback", KeepAsync).Accepts<FeedbackRequest>("application/json").Produces(StatusCodes.Status204NoContent)
+            .Describe("Mesh", $"Keeps what a person thought of an answer, and learns from it. The header {Teacher.Header} says whether it could.");
+
+    private static async Task KeepAsync(HttpContext context, FeedbackStore store, CanaryMeter canary, Teacher teacher, TimeProvider time)
+    {
+        var line = new ArrayBufferWriter<byte>();
+        string completion;
+        bool up;
+        bool? implied;
+        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
+        {
+            var body = new JsonFields(document.RootElement);
+            var kind = body.Name("kind", "thumb", "check", "accepted", "edited") ?? "thumb";
+            implied = kind switch { "accepted" => true, "edited" => false, _ => null };
+            up = body.OneOf("vote", ("up", true), ("down", false)) ?? implied ?? throw ApiErrors.Missing("vote");
+            using var json = Writers.Create(line);
+            json.WriteStartObject();
+            json.WriteString("at", time.GetUtcNow());
+            json.WriteString("vote", up ? "up" : "down");
+            json.WriteString("kind", kind);
+            json.WriteString("completion_id", completion = body.RequiredText("completion_id", 64));
+            json.WriteString("model", body.Text("model", 256));
+            json.WriteString("prompt", body.Text("prompt", MaxText));
+            json.WriteString("answer", body.Text("answer", MaxText));
+            json.WriteString("comment", body.Text("comment", MaxComment));
+            json.WriteString("key", Authentication.KeyName(context));
+            WriteWeights(json, body);
+            json.WriteEndObject();
+        }
+        await store.AppendAsync(line.WrittenMemory, context.RequestAborted);
+        canary.OnFeedback(completion, up);
+        // What was begun is ended, also when the caller leaves: the file has it already.
+        var learned = await teacher.TakeAsync(completion, FeedbackChoice.CallerOf(context), up, implied is null ? 1 : ImpliedWeight, CancellationToken.None);
+        context.Response.Headers[Teacher.Header] = learned;
+        context.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    /// <summary>Mean share of each expert in the answer, as the client saw it.</summary>
+    private static void WriteWeights(Utf8JsonWriter json, in JsonFields body)
+    {
+        if (body.Object("weights") is not { } weights)
+            return;
+        json.WriteStartObject("weights");
+        foreach (var name in weights.PropertyNames(MaxExperts))
+            json.WriteNumber(name, weights.Number(name, 0, 1) ?? 0);
+        json.WriteEndObject();
+    }
+}

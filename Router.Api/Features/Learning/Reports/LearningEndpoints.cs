@@ -1,0 +1,90 @@
+using System.Text.Json;
+using Mesh.Learning.Evaluation;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Router.Api.Errors;
+using Router.Api.Features.Learning.Storage;
+using Router.Api.Features.Learning.Swarm;
+using Router.Api.Features.Learning.Teaching;
+using Router.Api.Http.OpenApi;
+using Router.Api.Http.Security;
+
+namespace Router.Api.Features.Learning.Reports;
+
+/// <summary><c>/mesh/learning</c>: what feedback changed, and people's own feedback, to read and to take back.</summary>
+internal static class LearningEndpoints
+{
+    private const string Query = " The query names it: person or all=true (admins), completion_id, since, until.";
+    private static readonly ReadOnlyMemory<byte> NewLine = "\n"u8.ToArray();
+
+    public static void MapLearning(this IEndpointRouteBuilder app)
+    {
+        app.MapGet("/mesh/learning", Status).Describe<LearningStatus>("Learning", "What feedback has changed.");
+        app.MapGet("/mesh/learning/evaluation", EvaluateAsync).ForAdmins()
+            .Describe<TrafficEvaluation>("Learning", "How often past answers would have been liked with and without learning, and without some feedback." + Query);
+        app.MapGet("/mesh/learning/feedback", ExportAsync).Produces<string>(contentType: "application/x-ndjson")
+            .Describe("Learning", "The caller's feedback as it is learned from, a JSON object a line." + Query);
+        app.MapGet("/mesh/feedback", ExportTextsAsync).Produces<string>(contentType: "application/x-ndjson")
+            .Describe("Learning", "The caller's feedback as this router took it, with its texts, a JSON object a line." + Query);
+        app.MapDelete("/mesh/learning/feedback", ForgetAsync).Describe<Forgotten>("Learning", "Removes the caller's feedback, and what was learned from it." + Query);
+        app.MapSwarm();
+    }
+
+    private static JsonHttpResult<LearningStatus> Status(HttpContext context, LearningReports reports) =>
+        TypedResults.Json(reports.Status(FeedbackChoice.CallerOf(context)), LearningJson.Default.LearningStatus);
+
+    private static async Task<JsonHttpResult<TrafficEvaluation>> EvaluateAsync(HttpContext context, LearningReports reports, LessonBook book)
+    {
+        var choice = FeedbackChoice.Read(context, otherwise: null);
+        await RefreshAsync(book, context.RequestAborted);
+        return TypedResults.Json(reports.Evaluate(context.Request.Query.Count == 0 ? null : choice, context.RequestAborted), LearningJson.Default.TrafficEvaluation);
+    }
+
+    private static async Task ExportAsync(HttpContext context, LessonBook book)
+    {
+        var choice = FeedbackChoice.Read(context, FeedbackChoice.CallerOf(context));
+        await RefreshAsync(book, context.RequestAborted);
+        context.Response.ContentType = "application/x-ndjson";
+        foreach (var lesson in book.Lessons.Where(choice.Holds))
+        {
+            await JsonSerializer.SerializeAsync(context.Response.Body, lesson, LearningJson.Default.Lesson, context.RequestAborted);
+            await context.Response.Body.WriteAsync(NewLine, context.RequestAborted);
+        }
+    }
+
+    private static async Task ExportTextsAsync(HttpContext context, FeedbackStore file)
+    {
+        var choice = FeedbackChoice.Read(context, FeedbackChoice.CallerOf(context));
+        context.Response.ContentType = "application/x-ndjson";
+        await foreach (var line in file.ReadAsync(choice.Holds, context.RequestAborted))
+            await context.Response.WriteAsync(line + "\n", context.RequestAborted);
+    }
+
+    private static async Task<JsonHttpResult<Forgotten>> ForgetAsync(HttpContext context, Teacher teacher, FeedbackStore file)
+    {
+        var choice = FeedbackChoice.Read(context, FeedbackChoice.CallerOf(context));
+        try
+        {
+            var lessons = await teacher.ForgetAsync(choice.Holds, context.RequestAborted);
+            return TypedResults.Json(new Forgotten(lessons, await file.RemoveAsync(choice.Holds, context.RequestAborted)), LearningJson.Default.Forgotten);
+        }
+        catch (LearningStoreException fault)
+        {
+            throw Unavailable("Not all is forgotten yet; ask again.", fault);
+        }
+    }
+
+    private static async Task RefreshAsync(LessonBook book, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await book.RefreshAsync(whole: false, cancellationToken);
+        }
+        catch (LearningStoreException fault)
+        {
+            throw Unavailable("The feedback cannot be read.", fault);
+        }
+    }
+
+    private static ApiException Unavailable(string what, LearningStoreException fault) =>
+        new(StatusCodes.Status503ServiceUnavailable, $"{what} {fault.Message}", ApiErrors.ServerError, code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
+}

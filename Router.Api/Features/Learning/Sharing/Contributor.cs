@@ -1,0 +1,25 @@
+using Mesh.Governance.Configurations;
+using Mesh.Governance.Http;
+using Mesh.Governance.Http.Pooling;
+using Mesh.Learning;
+using Mesh.Learning.Pooling;
+using Microsoft.Extensions.Options;
+using Router.Api.Features.Learning.Settings;
+using Router.Api.Features.Learning.Storage;
+using Router.Api.Features.Learning.Teaching;
+
+namespace Router.Api.Features.Learning.Sharing;
+
+/// <summary>This member's part in a round: the sums of the lessons that count. The node has checked before that governance asks, and in phase 3.</summary>
+internal sealed class Contributor(LessonBook book, IOptions<LearningOptions> learning, IOptions<SharingOptions> sharing) : IContributor
+{
+    public Pool? Contribute(LearningSettings? settings)
+    {
+        // Where learning is off, feedback changes nothing, also for others.
+        if (!sharing.Value.Enabled || (settings?.Method ?? learning.Value.Method) == LearningMethod.Off)
+            return null;
+        if (!book.IsLoaded)
+            throw new NodeRefusedException(StatusCodes.Status503ServiceUnavailable, "not_loaded", "This router has not read its feedback yet.");
+        return Pool.Empty.With(learning.Value.Member, Contribution.Of(Regressions.Counted(book.Lessons, settings), sharing.Value.Noise));
+    }
+}

@@ -1,0 +1,120 @@
+using Mesh.Learning.Lessons;
+
+namespace Router.Api.Features.Learning.Storage;
+
+/// <summary>
+/// All lessons of this member. The state store has them, and every router a copy: routers that have read the same pages have the same lessons in the same order.
+/// Methods throw <see cref="LearningStoreException"/>; what they changed is stored when they return.
+/// </summary>
+internal sealed class LessonBook(ILearningStore store) : IDisposable
+{
+    private const string IndexKey = "index";
+    private const int Attempts = 50;
+
+    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly LessonPage[] _pages = [.. Enumerable.Repeat(LessonPage.Empty, LessonPage.Pages)];
+    private readonly long[] _stamps = new long[LessonPage.Pages];
+
+    /// <summary>Another list is in <see cref="Lessons"/>. Whoever changed it waits for the listeners.</summary>
+    public event Action? Changed;
+
+    /// <summary>Oldest first. The same list as long as nothing changes.</summary>
+    public IReadOnlyList<Lesson> Lessons { get; private set; } = [];
+
+    /// <summary>See <see cref="KeptLesson.IsDue"/>.</summary>
+    public IReadOnlyList<Lesson> Due { get; private set; } = [];
+
+    /// <summary>The store has been read since the router began.</summary>
+    public bool IsLoaded { get; private set; }
+
+    public Task AddAsync(Lesson lesson, bool isDue, CancellationToken cancellationToken) =>
+        ChangeAsync([LessonPage.NumberOf(lesson.Answer)], page => page.With(new(lesson, isDue)), cancellationToken);
+
+    /// <summary>Its learner has had it. A newer one that took its place stays due.</summary>
+    public Task SettleAsync(Lesson lesson, CancellationToken cancellationToken) => ChangeAsync([LessonPage.NumberOf(lesson.Answer)], page => page with
+    {
+        Lessons = [.. page.Lessons.Select(k => k.Lesson.Replaces(lesson) && (k.Lesson.At, k.Lesson.Reward) == (lesson.At, lesson.Reward) ? k with { IsDue = false } : k)],
+    }, cancellationToken);
+
+    public Task RemoveAsync(IReadOnlyList<Lesson> lessons, CancellationToken cancellationToken)
+    {
+        var gone = lessons.Select(l => (l.Answer, l.Person)).ToHashSet();
+        return ChangeAsync(
+            [.. lessons.Select(l => LessonPage.NumberOf(l.Answer)).Distinct()],
+            page => page with { Lessons = [.. page.Lessons.Where(k => !gone.Contains((k.Lesson.Answer, k.Lesson.Person)))] }, cancellationToken);
+    }
+
+    /// <param name="whole">Every page is read, whatever the index says: a router may have died between writing the two.</param>
+    public async Task RefreshAsync(bool whole, CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken);
+        try
+        {
+            await ReadAsync(whole, cancellationToken);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    public void Dispose() => _turn.Dispose();
+
+    private async Task ChangeAsync(IReadOnlyList<int> numbers, Func<LessonPage, LessonPage> change, CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken);
+        try
+        {
+            // Before the first page: so there is no page without an index, and a mesh without feedback reads one key.
+            if (_stamps.All(stamp => stamp == 0))
+                await StampAsync(numbers, cancellationToken);
+            foreach (var number in numbers)
+                await UpdateAsync<LessonPage>(KeyOf(number), page => change(Checked(page)), cancellationToken);
+            await StampAsync(numbers, cancellationToken);
+            await ReadAsync(whole: false, cancellationToken);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private Task StampAsync(IReadOnlyList<int> numbers, CancellationToken cancellationToken) => UpdateAsync<LessonIndex>(
+        IndexKey, index => new([.. (index ?? LessonIndex.Empty).Stamps.Select((old, i) => numbers.Contains(i) ? Random.Shared.NextInt64(1, 1L << 52) : old)]), cancellationToken);
+
+    private async Task UpdateAsync<T>(string key, Func<T?, T> change, CancellationToken cancellationToken) where T : class
+    {
+        for (var attempt = 0; attempt < Attempts; attempt++)
+        {
+            var (value, tag) = await store.ReadAsync<T>(key, cancellationToken);
+            if (await store.TryWriteAsync(key, change(value), tag, cancellationToken))
+                return;
+        }
+        throw new LearningStoreException($"Other routers changed the feedback {Attempts} times meanwhile; try again.");
+    }
+
+    private async Task ReadAsync(bool whole, CancellationToken cancellationToken)
+    {
+        var (index, _) = await store.ReadAsync<LessonIndex>(IndexKey, cancellationToken);
+        var stamps = (index ?? LessonIndex.Empty).Stamps;
+        var read = new Dictionary<int, LessonPage>();
+        for (var number = 0; number < LessonPage.Pages; number++)
+            if (stamps[number] != _stamps[number] || (index is not null && (whole || !IsLoaded)))
+                read[number] = Checked((await store.ReadAsync<LessonPage>(KeyOf(number), cancellationToken)).Value);
+        foreach (var (number, page) in read)
+            (_pages[number], _stamps[number]) = (page, stamps[number]);
+        if (read.Count > 0)
+        {
+            var all = _pages.SelectMany(page => page.Lessons).OrderBy(kept => kept.Lesson.At).ToList();
+            (Lessons, Due) = ([.. all.Select(kept => kept.Lesson)], [.. all.Where(kept => kept.IsDue).Select(kept => kept.Lesson)]);
+            Changed?.Invoke();
+        }
+        IsLoaded = true;
+    }
+
+    private static LessonPage Checked(LessonPage? page) => page is null or { Format: LessonPage.OwnFormat }
+        ? page ?? LessonPage.Empty
+        : throw new LearningStoreException($"The stored feedback has format {page.Format}; this build reads format {LessonPage.OwnFormat}.");
+
+    private static string KeyOf(int number) => $"lessons-{number}";
+}

@@ -1,0 +1,36 @@
+using System.Security.Cryptography;
+using System.Text;
+using Mesh.Learning.Lessons;
+
+namespace Router.Api.Features.Learning.Storage;
+
+/// <param name="IsDue">The learner that advised the answer has not had it yet.</param>
+internal sealed record KeptLesson(Lesson Lesson, bool IsDue);
+
+/// <summary>One value of the state store: the lessons whose answers hash to it, oldest first.</summary>
+internal sealed record LessonPage(int Format, IReadOnlyList<KeptLesson> Lessons)
+{
+    public const int Pages = 64, MostLessons = 128;
+
+    /// <summary>The format that this build reads and writes. Format 1 of a mesh's data has no lessons.</summary>
+    public const int OwnFormat = 2;
+
+    public static LessonPage Empty { get; } = new(OwnFormat, []);
+
+    public static int NumberOf(string answer) => SHA256.HashData(Encoding.UTF8.GetBytes(answer))[0] % Pages;
+
+    /// <summary>A full page drops the oldest lesson of whoever has most in it: a flood pushes out nobody else's.</summary>
+    public LessonPage With(KeptLesson added)
+    {
+        List<KeptLesson> lessons = [.. Lessons.Where(kept => !added.Lesson.Replaces(kept.Lesson)), added];
+        if (lessons.Count > MostLessons)
+            lessons.Remove(lessons.GroupBy(kept => kept.Lesson.Person).MaxBy(person => person.Count())!.First());
+        return this with { Lessons = lessons };
+    }
+}
+
+/// <summary>A new random stamp for a page whenever it has changed, so that a router reads only those.</summary>
+internal sealed record LessonIndex(IReadOnlyList<long> Stamps)
+{
+    public static LessonIndex Empty { get; } = new(new long[LessonPage.Pages]);
+}

@@ -1,0 +1,48 @@
+using Mesh.Swarm;
+using Mesh.Swarm.Agents;
+using Mesh.Swarm.Units;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.Extensions.Options;
+using Router.Api.Errors;
+using Router.Api.Http.OpenApi;
+
+namespace Router.Api.Features.Learning.Swarm;
+
+/// <summary><c>GET /mesh/learning/swarm</c>. It only reads, so it starts no swarm.</summary>
+internal static class SwarmEndpoints
+{
+    private const int MostShown = 64;
+
+    public static void MapSwarm(this IEndpointRouteBuilder app) =>
+        app.MapGet("/mesh/learning/swarm", StatusAsync).Describe<SwarmStatus>("Learning", "The swarm's agents, their divisions and deaths, and how many memories it keeps.");
+
+    private static async Task<JsonHttpResult<SwarmStatus>> StatusAsync(HttpContext context, ISwarmUnits units, IOptions<SwarmOptions> options, TimeProvider time)
+    {
+        using var deadline = new CancellationTokenSource(options.Value.CallDeadline, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, context.RequestAborted);
+        try
+        {
+            return TypedResults.Json(await ReadAsync(units, options.Value, either.Token), SwarmStatusJson.Default.SwarmStatus);
+        }
+        catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException && !context.RequestAborted.IsCancellationRequested)
+        {
+            var reason = deadline.IsCancellationRequested ? $"It took more than {options.Value.CallDeadline.TotalSeconds:0.###} s." : fault.Message;
+            throw new ApiException(StatusCodes.Status503ServiceUnavailable, $"The swarm does not answer. {reason}", ApiErrors.ServerError, code: "state_unavailable")
+            {
+                RetryAfter = TimeSpan.FromSeconds(5),
+            };
+        }
+    }
+
+    private static async Task<SwarmStatus> ReadAsync(ISwarmUnits units, SwarmOptions options, CancellationToken cancellationToken)
+    {
+        var census = await units.Broker.CountAsync(cancellationToken);
+        var living = await units.Broker.SampleAsync(new(MostShown, 0), cancellationToken);
+        var profiles = await Task.WhenAll(living.Select(agent => units.Agent(agent.Place).DescribeAsync(agent, cancellationToken)));
+        var shards = await Task.WhenAll(Enumerable.Range(0, options.Shards).Select(shard => units.Shard(shard).CountAsync(cancellationToken)));
+        var agents = profiles.OfType<AgentProfile>().Select(p => new LivingAgent(p.Agent.Number, p.Generation, Math.Round(p.Fitness, 3), p.Interactions));
+        return new(
+            census.Living, census.Unborn.Count, census.Generation, census.Divisions, census.Displaced, census.Disused, [.. agents.OrderBy(agent => agent.Number)],
+            shards.Sum() / Math.Min(options.Copies, options.Shards), shards);
+    }
+}

@@ -1,0 +1,78 @@
+using System.Threading.Channels;
+using Mesh.Governance.Http;
+using Microsoft.Extensions.Options;
+using Router.Api.Features.Learning.Settings;
+using Router.Api.Features.Learning.Storage;
+using Router.Api.Workers;
+
+namespace Router.Api.Features.Learning.Teaching;
+
+/// <summary>Keeps this router's copy of the book up to date, and delivers the lessons that are due, also those that a router left when it died.</summary>
+internal sealed partial class LessonFollower(
+    LessonBook book, Teacher teacher, IMeshNode node, IOptions<LearningOptions> options, TimeProvider time, ILogger<LessonFollower> log) : BackgroundService
+{
+    private static readonly TimeSpan WholeInterval = TimeSpan.FromMinutes(10);
+
+    /// <summary>A sidecar takes its time to start; only a failure that lasts is worth a line.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private readonly Channel<bool> _news = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        book.Changed += () => _news.Writer.TryWrite(true);
+        return Task.WhenAll(RefreshAsync(stoppingToken), DeliverAsync(stoppingToken));
+    }
+
+    private async Task RefreshAsync(CancellationToken stoppingToken)
+    {
+        var (whole, worked) = (time.GetTimestamp(), time.GetTimestamp());
+        var starting = new Backoff(options.Value.RefreshInterval, time);
+        while (true)
+        {
+            try
+            {
+                var isWhole = time.GetElapsedTime(whole) >= WholeInterval;
+                await book.RefreshAsync(isWhole, stoppingToken);
+                worked = time.GetTimestamp();
+                whole = isWhole ? worked : whole;
+            }
+            catch (LearningStoreException fault)
+            {
+                if (time.GetElapsedTime(worked) >= Patience)
+                {
+                    LogBehind(fault.Message);
+                    worked = time.GetTimestamp();
+                }
+            }
+            _news.Writer.TryWrite(true);
+            await (book.IsLoaded ? Task.Delay(options.Value.RefreshInterval, time, stoppingToken) : starting.WaitAsync(stoppingToken));
+        }
+    }
+
+    private async Task DeliverAsync(CancellationToken stoppingToken)
+    {
+        var isFailing = false;
+        await foreach (var _ in _news.Reader.ReadAllAsync(stoppingToken))
+        {
+            try
+            {
+                while (!node.IsHalted && book.Due is [var lesson, ..])
+                    await teacher.DeliverAsync(lesson, stoppingToken);
+                isFailing = false;
+            }
+            catch (Exception fault) when (!stoppingToken.IsCancellationRequested)
+            {
+                if (!isFailing)
+                    LogUndelivered(fault.Message);
+                isFailing = true;
+            }
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Feedback that other routers took is not read: {Reason}")]
+    private partial void LogBehind(string reason);
+
+    [LoggerMessage(LogLevel.Warning, "Feedback waits for the swarm, and is tried again: {Reason}")]
+    private partial void LogUndelivered(string reason);
+}

@@ -1,0 +1,61 @@
+using System.Collections.Concurrent;
+using Mesh.Governance.Configurations;
+using Mesh.Governance.Phases;
+using Mesh.Learning.Lessons;
+using Mesh.Learning.Pooling;
+using Mesh.Learning.Regression;
+using Microsoft.Extensions.Options;
+using Router.Api.Features.Learning.Settings;
+using Router.Api.Features.Learning.Storage;
+
+namespace Router.Api.Features.Learning.Teaching;
+
+/// <summary>
+/// The regression of the book's lessons, as people's settings let them count. It is fitted anew from all lessons when they change, so a lesson that is forgotten or
+/// ignored leaves no trace. Answers use the old fit meanwhile. In phase 3 the other members' sums are added, once their pool is here.
+/// </summary>
+internal sealed class Regressions
+{
+    /// <summary>Both sides of a canary, before and after a change.</summary>
+    private const int MostKept = 4;
+
+    private static readonly LearningSettings None = new();
+
+    private readonly PoolArtifacts _pools;
+    private readonly string _member;
+    private Fits _fits;
+
+    public Regressions(LessonBook book, PoolArtifacts pools, IOptions<LearningOptions> options)
+    {
+        (_pools, _member) = (pools, options.Value.Member);
+        _fits = new(book.Lessons, []);
+        book.Changed += () => Refit(book.Lessons);
+    }
+
+    /// <summary>The lessons that count.</summary>
+    public static IReadOnlyList<Lesson> Counted(IReadOnlyList<Lesson> lessons, LearningSettings? settings) =>
+        settings?.Ignored is null ? lessons : [.. lessons.Where(lesson => !settings.Ignores(lesson.At))];
+
+    /// <param name="phase">The effective one.</param>
+    public RegressionModel For(LearningSettings? settings, int? phase)
+    {
+        var pool = phase == PhaseTable.Pooling && settings?.Pool is { } hash ? _pools.Find(hash) : null;
+        var (fits, key) = (Volatile.Read(ref _fits), new Key(settings ?? None, pool ?? Pool.Empty));
+        if (fits.Models.TryGetValue(key, out var model))
+            return model;
+        if (fits.Models.Count >= MostKept)
+            fits.Models.Clear();
+        return fits.Models[key] = Fit(fits.Lessons, key);
+    }
+
+    private void Refit(IReadOnlyList<Lesson> lessons) =>
+        Volatile.Write(ref _fits, new(lessons, new(Volatile.Read(ref _fits).Models.Keys.Select(key => KeyValuePair.Create(key, Fit(lessons, key))))));
+
+    /// <summary>This member's own lessons count as they are now, without a cap, and not a second time through the pool.</summary>
+    private RegressionModel Fit(IReadOnlyList<Lesson> lessons, Key key) =>
+        new(Sums.Of(Counted(lessons, key.Settings)).Plus(key.Pool.Without([_member, .. key.Settings.Expelled ?? []]).Total));
+
+    private readonly record struct Key(LearningSettings Settings, Pool Pool);
+
+    private sealed record Fits(IReadOnlyList<Lesson> Lessons, ConcurrentDictionary<Key, RegressionModel> Models);
+}

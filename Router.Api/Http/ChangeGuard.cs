@@ -1,0 +1,44 @@
+using Mesh.Governance.Http;
+using Router.Api.Errors;
+
+namespace Router.Api.Http;
+
+/// <summary>Whether shared state may change here, asked before every endpoint that does it.</summary>
+internal static class ChangeGuard
+{
+    /// <summary>Not while the mesh is halted, and where people govern with the lease alone.</summary>
+    public static RouteHandlerBuilder ChangesTheMesh(this RouteHandlerBuilder endpoint) => endpoint.Guard(static (context, node) => CheckAsync(node, context.RequestAborted));
+
+    /// <summary>The same; and where experts are registered by proposal, not here at all.</summary>
+    /// <param name="command">What to do instead, from the route's values.</param>
+    public static RouteHandlerBuilder RegistersExperts(this RouteHandlerBuilder endpoint, Func<HttpContext, string> command) =>
+        endpoint.Guard((context, node) => CheckRegistrationAsync(node, () => command(context), context.RequestAborted));
+
+    /// <summary>For a change that another service makes and refuses itself.</summary>
+    public static RouteHandlerBuilder WaitsForTheLease(this RouteHandlerBuilder endpoint) => endpoint.Guard(static (context, node) => node.WaitForLeaseAsync(context.RequestAborted));
+
+    /// <exception cref="ApiException">Nobody is registered here now; it says why.</exception>
+    public static async Task CheckRegistrationAsync(IMeshNode node, Func<string> command, CancellationToken cancellationToken)
+    {
+        await CheckAsync(node, cancellationToken);
+        if (node is { IsGoverned: true, Configuration.Policy.GovernedRegistration: true })
+            throw ApiErrors.ProposalRequired(command());
+    }
+
+    /// <exception cref="ApiException">Nothing is changed here now; it says why.</exception>
+    public static async Task CheckAsync(IMeshNode node, CancellationToken cancellationToken)
+    {
+        if (node.MaySpeak)
+            await node.WaitForLeaseAsync(cancellationToken);
+        if (node.IsHalted || !node.MaySpeak)
+            throw ApiErrors.Halted();
+        if (!node.MayChange)
+            throw ApiErrors.NoLease();
+    }
+
+    private static RouteHandlerBuilder Guard(this RouteHandlerBuilder endpoint, Func<HttpContext, IMeshNode, Task> check) => endpoint.AddEndpointFilter(async (context, next) =>
+    {
+        await check(context.HttpContext, context.HttpContext.RequestServices.GetRequiredService<IMeshNode>());
+        return await next(context);
+    });
+}

@@ -1,0 +1,59 @@
+using System.Text;
+using System.Text.Json;
+using Router.Api.Errors;
+using Router.Api.Json;
+
+namespace Router.Api.Http.Json;
+
+/// <summary>Reads the JSON object of a request, bounded in size (by the server) and depth.</summary>
+internal static class RequestBody
+{
+    /// <summary>A request that only announces a large body gets no more memory than this.</summary>
+    private const int MaxReservedBytes = 64 << 10;
+
+    private static readonly JsonDocumentOptions Options = new() { MaxDepth = 48 };
+
+    /// <exception cref="ApiException">It is no JSON object: 400, or 415 when it does not even say that it is JSON, or is in an unknown encoding.</exception>
+    public static async Task<JsonDocument> ReadAsync(HttpRequest request, CancellationToken cancellationToken)
+    {
+        // Also what keeps a page of another origin from posting here without being asked: browsers send this type only after a preflight.
+        if (!request.HasJsonContentType())
+            throw ApiErrors.NotJson();
+        // What the server knew to decode it has decoded, and taken the header away.
+        if (request.Headers.ContentEncoding is { Count: > 0 } coding && coding != "identity")
+            throw ApiErrors.UnknownEncoding(coding.ToString());
+        var document = Parse(await ReadBytesAsync(request, cancellationToken));
+        if (document.RootElement.ValueKind == JsonValueKind.Object)
+            return document;
+        var kind = JsonFields.Kind(document.RootElement);
+        document.Dispose();
+        throw ApiErrors.BadJson($"expected an object, but got {kind} instead.");
+    }
+
+    private static async Task<ReadOnlyMemory<byte>> ReadBytesAsync(HttpRequest request, CancellationToken cancellationToken)
+    {
+        using var body = new MemoryStream((int)Math.Min(request.ContentLength ?? 0, MaxReservedBytes));
+        try
+        {
+            await request.Body.CopyToAsync(body, cancellationToken);
+        }
+        catch (Exception e) when (e is InvalidDataException or InvalidOperationException)   // gzip and deflate, Brotli
+        {
+            throw ApiErrors.Invalid(null, "The request body is not in the encoding that its header 'Content-Encoding' names.", "invalid_encoding");
+        }
+        var bytes = body.GetBuffer().AsMemory(0, (int)body.Length);
+        return bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes;
+    }
+
+    private static JsonDocument Parse(ReadOnlyMemory<byte> body)
+    {
+        try
+        {
+            return JsonDocument.Parse(body, Options);
+        }
+        catch (JsonException e)
+        {
+            throw ApiErrors.BadJson(JsonSyntax.Describe(body.Span, e, Options.MaxDepth));
+        }
+    }
+}

@@ -1,0 +1,54 @@
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Router.Api.Errors;
+using Router.Api.Settings;
+
+namespace Router.Api.Http;
+
+/// <summary>The limits on a request's size and speed, and the refusals that name them.</summary>
+internal static class RequestLimits
+{
+    public const double MinBytesPerSecond = 240;   // Kestrel's
+    private const int MaxUrlBytes = 8 << 10, MaxHeaderBytes = 16 << 10, MaxHeaders = 64;
+
+    /// <summary>Kestrel refuses without a body. So it reads this many times the limit, and the router refuses.</summary>
+    private const int Margin = 4;
+
+    public static void Apply(KestrelServerLimits limits, RouterOptions options)
+    {
+        limits.MaxRequestBodySize = options.MaxBodyBytes;
+        limits.MaxRequestLineSize = Margin * MaxUrlBytes;
+        limits.MaxRequestHeadersTotalSize = Margin * MaxHeaderBytes;
+        limits.MaxRequestHeaderCount = Margin * MaxHeaders;
+    }
+
+    /// <exception cref="ApiException">414 or 431.</exception>
+    public static Task CheckAsync(HttpContext context, RequestDelegate next)
+    {
+        if (context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Length is > MaxUrlBytes and var length)
+            throw new ApiException(
+                StatusCodes.Status414UriTooLong, $"The URL has {length} bytes. The limit is {Size(MaxUrlBytes)}.", ApiErrors.InvalidRequest, code: "url_too_long");
+        var (count, bytes) = (0, 0);
+        foreach (var (name, values) in context.Request.Headers)
+            foreach (var value in values)
+                (count, bytes) = (count + 1, bytes + name.Length + ": \r\n".Length + (value?.Length ?? 0));
+        if (count > MaxHeaders)
+            throw Headers($"The request has {count} headers. The limit is {MaxHeaders}.");
+        if (bytes > MaxHeaderBytes)
+            throw Headers($"The request's headers have {bytes} bytes, cookies included. The limit is {Size(MaxHeaderBytes)}.");
+        return next(context);
+
+        static ApiException Headers(string message) => new(StatusCodes.Status431RequestHeaderFieldsTooLarge, message, ApiErrors.InvalidRequest, code: "headers_too_large");
+    }
+
+    public static ApiException BodyTooLarge(RouterOptions options) => new(
+        StatusCodes.Status413PayloadTooLarge,
+        $"The request body is too large. The limit is {Size(options.MaxBodyBytes)}, also after decompression. Mesh__Router__MaxBodyBytes sets it.",
+        ApiErrors.InvalidRequest, code: "body_too_large");
+
+    public static ApiException BodyTooSlow() => new(
+        StatusCodes.Status408RequestTimeout, $"The request body came too slowly. The minimum is {MinBytesPerSecond} bytes a second.", ApiErrors.InvalidRequest);
+
+    private static string Size(int bytes) =>
+        bytes % (1 << 20) == 0 ? $"{bytes >> 20} MiB ({bytes} bytes)" : bytes % (1 << 10) == 0 ? $"{bytes >> 10} KiB ({bytes} bytes)" : $"{bytes} bytes";
+}

@@ -1,0 +1,82 @@
+using Mesh.Platform.Keys;
+using Microsoft.Extensions.Options;
+using Router.Api.Errors;
+using Router.Api.Settings;
+using ServiceDefaults;
+
+namespace Router.Api.Http.Security;
+
+/// <summary>Asks for a key on everything but health, where keys are in use: as <c>Authorization: Bearer</c>, or in a header of its own as Anthropic's and Azure's clients send it.</summary>
+internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKeys wrong, Origins origins, IOptions<RouterOptions> options, IConfiguration configuration)
+{
+    public const string ForeignHost = "foreign_host", ForeignOrigin = "foreign_origin", WrongKey = "invalid_api_key";
+    private const string Scheme = "Bearer ";
+
+    /// <summary>Without keys only this machine may ask, also when a name that someone else controls points here (DNS rebinding).</summary>
+    private readonly bool _localNamesOnly = !keys.Required && configuration["AllowedHosts"] is null or "*";
+    private readonly SidecarToken _sidecar = new(configuration);
+
+    public Task InvokeAsync(HttpContext context)
+    {
+        if (_localNamesOnly && !ForeignPages.IsLocalName(context.Request.Host))
+            throw new ApiException(StatusCodes.Status403Forbidden, "Without API keys this router answers to localhost, 127.0.0.1 and [::1] alone. Set 'AllowedHosts' to allow other names.", ApiErrors.InvalidRequest, code: ForeignHost);
+        // Without keys a browser would let any page it shows act here.
+        if (!keys.Required)
+            origins.Check(context.Request);
+        if (IsOfSidecar(context.Request.Path))
+            return _sidecar.IsShownBy(context.Request)
+                ? next(context)
+                : throw ApiErrors.Unauthorized("This is for the router's Dapr sidecar, which shows APP_API_TOKEN.", WrongKey);
+        if (!keys.Required || IsOpen(context.Request))
+            return next(context);
+        var key = KeyOf(context.Request.Headers) ?? throw ApiErrors.Unauthorized("You didn't provide an API key. Send it as 'Authorization: Bearer YOUR_KEY' or 'x-api-key: YOUR_KEY'.", null);
+        if (keys.Find(key) is not { } known)
+        {
+            // Keys are 256 random bits, which nobody guesses: the right one never waits for others who share its address.
+            var address = context.Connection.RemoteIpAddress;
+            if (wrong.WaitOf(address) is { } wait)
+                throw ApiErrors.Busy(
+                    $"Too many wrong API keys came from this address. The limit is {options.Value.WrongKeysPerMinute} a minute (Mesh__Router__WrongKeysPerMinute). "
+                    + "Please try again later.", wait);
+            wrong.OnWrong(address);
+            throw ApiErrors.Unauthorized("Incorrect API key provided.", WrongKey);
+        }
+        context.Items[typeof(Authentication)] = known;
+        if (context.GetEndpoint()?.Metadata.GetMetadata<AdminOnlyAttribute>() is not null)
+            RequireAdmin(context);
+        return next(context);
+    }
+
+    /// <exception cref="ApiException">403: keys are in use, and this one is a user's.</exception>
+    public static void RequireAdmin(HttpContext context)
+    {
+        if (context.Items[typeof(Authentication)] is ApiKey { IsAdmin: false } known)
+            throw new ApiException(
+                StatusCodes.Status403Forbidden, $"The API key '{known.Name}' may not do this: it needs the role admin. Whoever runs the router can give it: keys role {known.Name} admin",
+                ApiErrors.InvalidRequest, code: "admin_required");
+    }
+
+    /// <summary>Whose key it was; null where none is needed.</summary>
+    public static string? KeyName(HttpContext context) => (context.Items[typeof(Authentication)] as ApiKey)?.Name;
+
+    /// <summary>The first key that is shown: others are not looked at.</summary>
+    private static string? KeyOf(IHeaderDictionary headers)
+    {
+        var authorization = headers.Authorization.ToString();
+        if (authorization.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase))
+            return authorization[Scheme.Length..].Trim();
+        foreach (var name in (ReadOnlySpan<string>)["x-api-key", "api-key"])
+            if (headers[name].ToString().Trim() is { Length: > 0 } key)
+                return key;
+        return null;
+    }
+
+    /// <summary>Which topics the router takes, and their messages.</summary>
+    private static bool IsOfSidecar(PathString path) => path.StartsWithSegments("/dapr") || path.StartsWithSegments("/chorus/topics");
+
+    /// <summary>
+    /// Probes of the host, the page itself, which holds no data and asks the person for the key, and what other nodes say, who sign it. Not why somebody halted the mesh.
+    /// </summary>
+    private static bool IsOpen(HttpRequest request) => request.Path.Value is "/health" or "/alive" or "/" || request.Path.StartsWithSegments("/console")
+        || request.Path.StartsWithSegments("/chorus") && !(HttpMethods.IsGet(request.Method) && request.Path.StartsWithSegments("/chorus/halt"));
+}

@@ -1,0 +1,65 @@
+using System.Text.Json.Nodes;
+using Mesh.Inference.Tokenizer;
+using Router.Api.Constraints;
+using Router.Api.Errors;
+using Router.Api.Features.Labels;
+using Router.Api.Generation;
+using Router.Api.Json;
+using Router.Api.Protocols.Reading;
+using Router.Api.Thoughts;
+
+namespace Router.Api.Protocols.Anthropic;
+
+/// <summary>A request of <c>POST /v1/messages</c> or of its count of tokens, read and checked.</summary>
+/// <param name="Parts">The values that the turns are made of.</param>
+/// <param name="End">Open when the last message is the assistant's: the answer goes on from it.</param>
+internal sealed record MessageRequest(CompletionSettings Settings, IReadOnlyList<ChatTurn> Turns, IReadOnlyList<RequestPart> Parts, ChatEnd End)
+{
+    private const int MaxStops = 64, LeastThinking = 1024;   // the budget's least is Anthropic's
+
+    /// <param name="isAnswered">False when its tokens are only counted: then it may leave out how many to generate.</param>
+    public static MessageRequest Read(in JsonFields body, SettingsReader reader, bool isAnswered = true)
+    {
+        foreach (var missing in (ReadOnlySpan<string>)["container", "mcp_servers"])
+            if (body.HasSome(missing))
+                throw ApiErrors.Unsupported(missing, $"Unsupported parameter: '{missing}'. The mesh runs no tools of its own; send 'tools' for the client to run.");
+        var settings = reader.ReadCommon(body);
+        if (settings.Trace)
+            throw ApiErrors.Unsupported("mesh.trace", "Unsupported value: 'mesh.trace' is for /v1/chat/completions and /v1/completions.");
+        var maxTokens = reader.ReadMaxTokens(body, "max_tokens");
+        if (isAnswered && maxTokens is null)
+            throw ApiErrors.Missing("max_tokens");
+        _ = body.Object("metadata")?.Text("user_id", 512);
+        var (turns, parts, end) = MessageTurns.Read(body);
+        var grammar = ReadGrammar(body);
+        if (grammar is not null && end == ChatEnd.Open)
+            throw ApiErrors.Unsupported("output_config.format", "Unsupported value: with 'output_config.format' the answer is whole; it cannot go on from a last message of the assistant's.");
+        settings = settings with
+        {
+            MaxTokens = maxTokens,
+            Stops = SettingsReader.ReadStops(body, "stop_sequences", MaxStops),
+            Tools = MessageTools.Read(body),
+            Grammar = grammar,
+            Template = ReadThinking(body),
+        };
+        return new(settings, turns, parts, end);
+    }
+
+    /// <summary>Whether to think goes to the chat template. For how long is the model's own affair: the budget is only checked.</summary>
+    private static JsonObject? ReadThinking(in JsonFields body)
+    {
+        if (body.Object("thinking") is not { } thinking)
+            return null;
+        var thinks = thinking.OneOf("type", ("enabled", true), ("disabled", false), ("adaptive", true), ("between_tools", true)) ?? throw ApiErrors.Missing("thinking.type");
+        _ = thinking.Integer("budget_tokens", LeastThinking, int.MaxValue);
+        return TemplateVariables.Think(thinks);
+    }
+
+    private static Rule? ReadGrammar(in JsonFields body)
+    {
+        if (body.Object("output_config") is not { } output || output.Object("format") is not { } format)
+            return null;
+        _ = format.OneOf("type", ("json_schema", true)) ?? throw ApiErrors.Missing(format.Path("type"));
+        return format.TryGet("schema", out var schema) ? SchemaCompiler.Compile(schema, format.Path("schema")) : throw ApiErrors.Missing(format.Path("schema"));
+    }
+}

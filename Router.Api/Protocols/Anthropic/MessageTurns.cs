@@ -1,0 +1,120 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using Mesh.Contracts.Labels;
+using Mesh.Inference.Tokenizer;
+using Router.Api.Chat;
+using Router.Api.Errors;
+using Router.Api.Features.Labels;
+using Router.Api.Json;
+using Router.Api.Text;
+
+namespace Router.Api.Protocols.Anthropic;
+
+/// <summary>Reads the conversation of a request: <c>system</c> and <c>messages</c>, as the turns that models know.</summary>
+internal static class MessageTurns
+{
+    private const int MaxMessages = 2048, MaxBlocks = 1024, MaxId = 256;
+    private const string User = "user", Assistant = "assistant", System = "system", Tool = "tool";
+    private static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public static (IReadOnlyList<ChatTurn> Turns, IReadOnlyList<RequestPart> Parts, ChatEnd End) Read(in JsonFields body)
+    {
+        var turns = new List<GrowingTurn>();
+        var parts = new List<RequestPart>();
+        if (body.HasSome(System))
+            Take([new(System, TextParts.Read(body, System, required: true, TextPlace.System, "text"))], Label.Trusted);
+        var messages = body.Array("messages", MaxMessages, minimum: 1) ?? throw ApiErrors.Missing("messages");
+        var (endsInCall, question) = (false, Attachments.QuestionIn(body, messages));
+        foreach (var (index, element) in messages.EnumerateArray().Index())
+        {
+            var message = JsonFields.Of(element, $"messages[{index}]");
+            (var said, endsInCall) = ReadContent(message, ReadRole(message), index == question);
+            Take(said, LabelFields.ReadOf(message));
+        }
+        if (endsInCall)
+            throw ApiErrors.Invalid("messages", "Invalid 'messages': the last one ends in a 'tool_use' block. Send its 'tool_result' after it.");
+        return ([.. turns.Select(t => t.Turn)], parts, turns[^1].Role == Assistant ? ChatEnd.Open : ChatEnd.NewAnswer);
+
+        void Take(IReadOnlyList<ChatTurn> said, Label named)
+        {
+            foreach (var turn in said)
+            {
+                Add(turns, turn);
+                parts.AddRange(RequestPart.Of(turn, named));
+            }
+        }
+    }
+
+    private static string ReadRole(in JsonFields message) => message.RequiredText("role") switch
+    {
+        var role and (User or Assistant or System) => role,
+        _ => throw ApiErrors.Invalid(message.Path("role"), $"Invalid value for '{message.Path("role")}'. Supported values are: 'user', 'assistant', and 'system'."),
+    };
+
+    /// <summary>One speaker's messages in a row are one turn; results of tools are the user's, but turns of their own.</summary>
+    private static void Add(List<GrowingTurn> turns, ChatTurn turn)
+    {
+        var before = turns.LastOrDefault();
+        if (before?.Role == turn.Role && turn.Role != Tool)
+            before.Add(turn, "\n");
+        else
+            turns.Add(new(turn with { IsMore = before?.Role is User or Tool && turn.Role is User or Tool }));
+    }
+
+    /// <summary>The turns of one message: one, and one more for each result of a tool.</summary>
+    private static (IReadOnlyList<ChatTurn> Turns, bool EndsInCall) ReadContent(in JsonFields message, string role, bool isQuestion)
+    {
+        var path = message.Path("content");
+        if (!message.TryGet("content", out var content))
+            throw ApiErrors.Missing(path);
+        if (content.ValueKind == JsonValueKind.String)
+            return ([new(role, JsonFields.TextOf(content, path))], false);
+        if (content.ValueKind != JsonValueKind.Array)
+            throw ApiErrors.WrongType(path, "a string or an array of content blocks", JsonFields.Kind(content));
+        var turns = new List<GrowingTurn>();
+        var last = "";
+        foreach (var (index, element) in message.Array("content", MaxBlocks)!.Value.EnumerateArray().Index())
+        {
+            var block = JsonFields.Of(element, $"{path}[{index}]");
+            var type = block.RequiredText("type", 64);
+            if (ReadBlock(block, type, role, isQuestion && role == User) is not { } read)
+                continue;
+            if (turns.LastOrDefault() is { } before && before.Role == read.Role && read.Role != Tool)
+                before.Add(read, (type, last) == ("text", "text") ? "" : "\n");
+            else
+                turns.Add(new(read));
+            if (type != "thinking")
+                last = type;
+        }
+        return (turns.Count > 0 ? [.. turns.Select(t => t.Turn)] : [new(role, "")], last == "tool_use");
+    }
+
+    /// <summary>Null for what is no part of the conversation.</summary>
+    private static ChatTurn? ReadBlock(in JsonFields block, string type, string role, bool isQuestion)
+    {
+        switch (type, role)
+        {
+            case ("text", _):
+                return new(role, block.RequiredText("text"));
+            case ("thinking", Assistant):
+                return block.Text("thinking") is { Length: > 0 } thought ? new(role, "", thought) : null;
+            case ("redacted_thinking" or "server_tool_use" or "mcp_tool_use", Assistant):
+            case (_, Assistant) when type.EndsWith("_tool_result", StringComparison.Ordinal):   // of a hosted tool, in an answer of another server
+                return null;
+            case ("tool_use", Assistant):
+                var id = block.RequiredText("id", MaxId);
+                _ = block.Object("input") ?? throw ApiErrors.Missing(block.Path("input"));
+                block.TryGet("input", out var input);
+                var arguments = JsonSerializer.Serialize(JsonCopy.Of(input, block.Path("input")), Plain);
+                return new(role, "") { Calls = [new(id, block.RequiredText("name", Tools.Tool.MaxName), arguments)] };
+            case ("tool_result", User):
+                var answered = block.RequiredText("tool_use_id", MaxId);
+                var result = TextParts.Read(block, "content", required: false, TextPlace.History, "text");
+                return new(Tool, block.Flag("is_error") ? "Error: " + result : result) { CallId = answered };
+            default:
+                return new(role, Attachments.Read(block, type, isQuestion) ?? throw ApiErrors.Unsupported(block.Path("type"),
+                    $"Unsupported value for '{block.Path("type")}' of the {role}'s: '{type}'. " +
+                    "Supported values are: 'text', the assistant's 'tool_use' and 'thinking', and the user's 'tool_result'."));
+        }
+    }
+}

@@ -1,0 +1,131 @@
+using System.Text.Json;
+using Router.Api.Errors;
+using Router.Api.Generation;
+using Router.Api.Http.Json;
+using Router.Api.Http.Sending;
+using Router.Api.Protocols.Writing;
+using Router.Api.Tools;
+
+namespace Router.Api.Protocols.Anthropic;
+
+/// <summary>One message, whole or as Anthropic's events: blocks of thoughts, of text and of calls, opened and closed one after the other.</summary>
+internal sealed class MessagesFormat(HttpContext context) : ICompletionFormat
+{
+    private int _blocks;
+    private Block _open;
+
+    private enum Block { None, Thought, Text, Call }
+
+    public void Begin(EventStream events, Completion completion)
+    {
+        var json = Begin(events, "message_start"u8);
+        json.WritePropertyName(Names.Message);
+        MessageJson.Write(json, completion, isOver: false);
+        End(events);
+        events.Ping = () =>
+        {
+            Begin(events, "ping"u8);
+            End(events);
+        };
+        events.Ping();
+    }
+
+    public void Open(EventStream events, Completion completion, CompletionChoice choice)
+    {
+    }
+
+    public void Add(EventStream events, Completion completion, CompletionChoice choice)
+    {
+        if (!choice.Thought.IsEmpty)
+        {
+            if (_open != Block.Thought)
+                OpenBlock(events, Block.Thought);
+            AddToBlock(events, "thinking_delta"u8, "thinking"u8, choice.Thought);
+        }
+        if (choice.Text.Length > 0)
+        {
+            if (_open != Block.Text)
+                OpenBlock(events, Block.Text);
+            AddToBlock(events, "text_delta"u8, "text"u8, choice.Text);
+        }
+        foreach (var call in choice.Calls)
+        {
+            if (call.IsNew)
+                OpenBlock(events, Block.Call, call);
+            if (call.Arguments.Length > 0)
+                AddToBlock(events, "input_json_delta"u8, "partial_json"u8, call.Arguments);
+        }
+    }
+
+    public void Close(EventStream events, Completion completion, CompletionChoice choice) => CloseBlock(events);
+
+    public void End(EventStream events, Completion completion)
+    {
+        var json = Begin(events, "message_delta"u8);
+        json.WriteStartObject(Names.Delta);
+        MessageJson.WriteStop(json, completion.Choices[0]);
+        json.WriteEndObject();
+        MessageJson.WriteUsage(json, completion);
+        End(events);
+        Begin(events, "message_stop"u8);
+        End(events);
+    }
+
+    public void Fail(EventStream events, Completion completion, ApiException error)
+    {
+        MessageErrors.WriteFields(Begin(events, "error"u8), context, error);
+        End(events);
+    }
+
+    public void WriteWhole(Utf8JsonWriter json, Completion completion) => MessageJson.Write(json, completion, isOver: true);
+
+    private void OpenBlock(EventStream events, Block kind, ToolCall? call = null)
+    {
+        CloseBlock(events);
+        _open = kind;
+        var json = Begin(events, "content_block_start"u8);
+        json.WriteNumber(Names.Index, _blocks);
+        json.WritePropertyName("content_block"u8);
+        if (call is not null)
+            MessageJson.WriteCall(json, call, "{}"u8);
+        else if (kind == Block.Thought)
+            MessageJson.WriteThought(json, default);
+        else
+            MessageJson.WriteText(json, default);
+        End(events);
+    }
+
+    private void AddToBlock(EventStream events, ReadOnlySpan<byte> type, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
+    {
+        var json = Begin(events, "content_block_delta"u8);
+        json.WriteNumber(Names.Index, _blocks);
+        json.WriteStartObject(Names.Delta);
+        json.WriteString(Names.Type, type);
+        json.WriteString(name, value);
+        json.WriteEndObject();
+        End(events);
+    }
+
+    private void CloseBlock(EventStream events)
+    {
+        if (_open == Block.None)
+            return;
+        _open = Block.None;
+        Begin(events, "content_block_stop"u8).WriteNumber(Names.Index, _blocks++);
+        End(events);
+    }
+
+    private static Utf8JsonWriter Begin(EventStream events, ReadOnlySpan<byte> type)
+    {
+        var json = events.Begin(type);
+        json.WriteStartObject();
+        json.WriteString(Names.Type, type);
+        return json;
+    }
+
+    private static void End(EventStream events)
+    {
+        events.Writer.WriteEndObject();
+        events.End();
+    }
+}

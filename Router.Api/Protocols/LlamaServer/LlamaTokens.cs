@@ -1,0 +1,80 @@
+using System.Text.Json;
+using System.Text.Unicode;
+using Mesh.Inference.Tokenizer;
+using Router.Api.Errors;
+using Router.Api.Http.Json;
+using Router.Api.Json;
+using Router.Api.Protocols.Reading;
+using Router.Api.Workers;
+
+namespace Router.Api.Protocols.LlamaServer;
+
+/// <summary>llama-server's <c>/tokenize</c> and <c>/detokenize</c>.</summary>
+internal static class LlamaTokens
+{
+    private const int MaxTokens = 131_072;
+
+    public static async Task TokenizeAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers)
+    {
+        int[] tokens;
+        bool withPieces;
+        ModelTokenizer tokenizer;
+        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
+        {
+            var body = new JsonFields(document.RootElement);
+            tokenizer = tokenizers.For(reader.Resolve(SettingsReader.ReadModel(body)));
+            withPieces = body.Flag("with_pieces");
+            tokens = tokenizer.Encode(body.Text("content") ?? "", body.Flag("add_special"), body.Flag("parse_special", otherwise: true));
+        }
+        await context.SendJsonAsync(json =>
+        {
+            json.WriteStartObject();
+            json.WriteStartArray(Names.Tokens);
+            foreach (var token in tokens)
+                if (withPieces)
+                    WritePiece(json, tokenizer, token);
+                else
+                    json.WriteNumberValue(token);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        });
+    }
+
+    public static async Task DetokenizeAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers)
+    {
+        string text;
+        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
+        {
+            var body = new JsonFields(document.RootElement);
+            var tokenizer = tokenizers.For(reader.Resolve(SettingsReader.ReadModel(body)));
+            var tokens = body.Array("tokens", MaxTokens) ?? throw ApiErrors.Missing("tokens");
+            text = tokenizer.DecodeWhole(TokenIds.Read(tokens, "tokens", tokenizer.VocabularySize));
+        }
+        await context.SendJsonAsync(json =>
+        {
+            json.WriteStartObject();
+            json.WriteString(Names.Content, text);
+            json.WriteEndObject();
+        });
+    }
+
+    /// <summary>As text, or as bytes where they are no whole character.</summary>
+    private static void WritePiece(Utf8JsonWriter json, ModelTokenizer tokenizer, int token)
+    {
+        json.WriteStartObject();
+        json.WriteNumber(Names.Id, token);
+        var piece = tokenizer.Piece(token);
+        if (piece.IsEmpty)
+            json.WriteString("piece"u8, tokenizer.DecodeWhole([token]));
+        else if (Utf8.IsValid(piece))
+            json.WriteString("piece"u8, piece);
+        else
+        {
+            json.WriteStartArray("piece"u8);
+            foreach (var next in piece)
+                json.WriteNumberValue(next);
+            json.WriteEndArray();
+        }
+        json.WriteEndObject();
+    }
+}

@@ -1,0 +1,124 @@
+using System.Numerics.Tensors;
+using System.Security.Cryptography;
+using System.Text.Json;
+using Mesh.Ensemble.Experts;
+using Router.Api.Embeddings;
+using Router.Api.Errors;
+using Router.Api.Features.Governance.Routing;
+using Router.Api.Generation;
+using Router.Api.Http.Json;
+using Router.Api.Http.OpenApi;
+using Router.Api.Http.Sending;
+using Router.Api.Json;
+using Router.Api.Protocols.Reading;
+using Router.Api.Workers;
+
+namespace Router.Api.Protocols.OpenAI.Embeddings;
+
+/// <summary>
+/// <c>POST /v1/rerank</c>, as Jina, Cohere and vLLM have it: documents by the cosine of their vectors with the query's. The score is <c>(1 + cosine) / 2</c>, 0 to 1.
+/// A reranker reads each document together with the query and scores it itself.
+/// A request with <c>texts</c> in place of <c>documents</c> has the form of Text Embeddings Inference (TEI), which llama-server takes too. Its answer is a bare array.
+/// </summary>
+internal static class RerankEndpoint
+{
+    private const int MaxDocuments = 255;
+
+    public static void MapRerank(this IEndpointRouteBuilder app) =>
+        app.MapPost("/v1/rerank", RankAsync).Describe<RerankRequest, RerankResponse>("Mesh", "Documents by their nearness to a query, best first.");
+
+    private static async Task RankAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers, MeshSessions sessions, IEmbedder embedder, GenerationQueue queue, AnswerBuffers buffers)
+    {
+        string model, field;
+        ExpertPeer expert;
+        string[] documents;
+        int[][] texts;
+        int most;
+        bool repeat, isTei, raw;
+        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
+        {
+            var body = new JsonFields(document.RootElement);
+            model = SettingsReader.ReadModel(body);
+            expert = EmbeddingExpert.Choose(reader.Resolve(model), sessions);
+            var query = body.RequiredText("query");
+            isTei = body.Has("texts") && !body.Has("documents");
+            field = isTei ? "texts" : "documents";
+            documents = [.. (body.Array(field, MaxDocuments, minimum: 1) ?? throw ApiErrors.Missing(field)).EnumerateArray().Select((text, i) => Read(text, $"{field}[{i}]"))];
+            most = (int)(body.Integer("top_n", 1, int.MaxValue) ?? documents.Length);
+            repeat = isTei ? body.Flag("return_text") : body.Flag("return_documents", otherwise: true);
+            raw = isTei && body.Flag("raw_scores");
+            var tokenizer = tokenizers.Of(expert);
+            texts = expert.Card.Ranks
+                ? [.. documents.Select(text => tokenizer.EncodePair(query, text))]
+                : [.. documents.Prepend(query).Select(text => tokenizer.Encode(text, addSpecial: true))];
+        }
+        if (!expert.Card.Ranks)
+            EmbeddingExpert.Check(expert, texts[..1], "query");
+        EmbeddingExpert.Check(expert, expert.Card.Ranks ? texts : texts[1..], field);
+
+        IReadOnlyList<float[]> vectors;
+        using var slot = await queue.EnterAsync(1, context.RequestAborted);
+        using (var stop = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, slot.Halted))
+            vectors = await embedder.EmbedAsync(expert, texts, stop.Token);
+        slot.Leave();   // a slow reader holds no place, and is halted all the same
+        var ranked = Enumerable.Range(0, documents.Length).Select(i => (Index: i, Score: expert.Card.Ranks ? Relevance(vectors[i], raw) : Score(vectors[0], vectors[i + 1], raw)))
+            .OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);
+        var shown = repeat ? documents : null;
+        await buffers.SendWholeAsync(context, isTei ? json => WriteTei(json, ranked, shown) : json => Write(json, model, ranked, shown, texts.Sum(t => t.Length)), slot.Halted);
+    }
+
+    private static string Read(JsonElement document, string name) => document.ValueKind == JsonValueKind.Object
+        ? JsonFields.Of(document, name).RequiredText("text")
+        : JsonFields.TextOf(document, name);
+
+    private static float Score(float[] query, float[] document, bool raw)
+    {
+        var cosine = Math.Clamp(TensorPrimitives.CosineSimilarity<float>(query, document), -1, 1);
+        return raw ? cosine : (1 + cosine) / 2;
+    }
+
+    /// <summary>One class is scored by its logit; of several, the model gives probabilities, that of the relevant first.</summary>
+    private static float Relevance(float[] scores, bool raw) => raw ? scores[0] : scores.Length == 1 ? 1 / (1 + MathF.Exp(-scores[0])) : Math.Clamp(scores[0], 0, 1);
+
+    private static void WriteTei(Utf8JsonWriter json, IEnumerable<(int Index, float Score)> ranked, string[]? texts)
+    {
+        json.WriteStartArray();
+        foreach (var (index, score) in ranked)
+        {
+            json.WriteStartObject();
+            json.WriteNumber(Names.Index, index);
+            json.WriteNumber("score"u8, score);
+            if (texts is not null)
+                json.WriteString(Names.Text, texts[index]);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
+
+    private static void Write(Utf8JsonWriter json, string model, IEnumerable<(int Index, float Score)> ranked, string[]? documents, int tokens)
+    {
+        json.WriteStartObject();
+        json.WriteString(Names.Id, "rerank-" + RandomNumberGenerator.GetHexString(24, lowercase: true));
+        json.WriteString(Names.Model, model);
+        json.WriteStartObject(Names.Usage);
+        json.WriteNumber(Names.PromptTokens, tokens);
+        json.WriteNumber(Names.TotalTokens, tokens);
+        json.WriteEndObject();
+        json.WriteStartArray("results"u8);
+        foreach (var (index, score) in ranked)
+        {
+            json.WriteStartObject();
+            json.WriteNumber(Names.Index, index);
+            json.WriteNumber("relevance_score"u8, score);
+            if (documents is not null)
+            {
+                json.WriteStartObject("document"u8);
+                json.WriteString(Names.Text, documents[index]);
+                json.WriteEndObject();
+            }
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+}

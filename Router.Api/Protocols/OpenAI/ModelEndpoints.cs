@@ -1,0 +1,66 @@
+using System.Text.Json;
+using Mesh.Ensemble.Experts;
+using Router.Api.Errors;
+using Router.Api.Http;
+using Router.Api.Http.Json;
+using Router.Api.Http.OpenApi;
+using Router.Api.Models;
+using Router.Api.Protocols.Reading;
+using Router.Api.Workers;
+
+namespace Router.Api.Protocols.OpenAI;
+
+/// <summary><c>GET /v1/models</c>: the mixture, and each expert that answers now.</summary>
+internal static class ModelEndpoints
+{
+    public static void MapModels(this IEndpointRouteBuilder app)
+    {
+        app.MapGet("/v1/models", ListAsync).Describe<ModelList>("OpenAI", "The mixture, and each expert that answers now.");
+        app.MapGet("/v1/models/{id}", GetAsync).Describe<ModelInfo>("OpenAI", "One model.");
+        // Some clients do not escape the slashes of a name such as acme/Heron-4B.
+        app.MapGet("/v1/models/{owner}/{name}/{**rest}",
+            (HttpContext context, string owner, string name, string? rest, IExpertDirectory experts, IExpertPool pool, RouterClock clock) =>
+                GetAsync(context, $"{owner}/{name}/{rest}".TrimEnd('/'), experts, pool, clock)).ExcludeFromDescription();
+    }
+
+    private static Task ListAsync(HttpContext context, IExpertDirectory experts, IExpertPool pool, RouterClock clock) => context.SendJsonAsync(json =>
+    {
+        json.WriteStartObject();
+        json.WriteString(Names.Object, Names.List);
+        json.WriteStartArray(Names.Data);
+        WriteModel(json, null, experts, pool, clock);
+        foreach (var peer in pool.Peers)
+            WriteModel(json, peer, experts, pool, clock);
+        json.WriteEndArray();
+        json.WriteEndObject();
+    });
+
+    private static Task GetAsync(HttpContext context, string id, IExpertDirectory experts, IExpertPool pool, RouterClock clock)
+    {
+        // The server leaves an escaped slash as it came.
+        var expert = experts.Named(id.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase));
+        var peer = pool.Peers.FirstOrDefault(p => p.Id == expert?.Id);
+        if (peer is null && id != SettingsReader.MixtureName)
+            throw ApiErrors.ModelNotFound(id.Length <= 64 ? id : id[..64]);
+        return context.SendJsonAsync(json => WriteModel(json, peer, experts, pool, clock));
+    }
+
+    /// <param name="peer">Null for the mixture.</param>
+    private static void WriteModel(Utf8JsonWriter json, ExpertPeer? peer, IExpertDirectory experts, IExpertPool pool, RouterClock clock)
+    {
+        json.WriteStartObject();
+        json.WriteString(Names.Id, peer is null ? SettingsReader.MixtureName : experts.NameOf(peer.Id));
+        json.WriteString(Names.Object, Names.Model);
+        json.WriteNumber(Names.Created, clock.StartedUnixSeconds);
+        json.WriteString(Names.OwnedBy, Names.Mesh);
+        // What other servers and their clients call it; a text that all experts can hold.
+        if ((peer?.Card.ContextLength ?? pool.Peers.Where(p => p.Writes).Select(p => (int?)p.Card.ContextLength).Min()) is { } length)
+        {
+            json.WriteNumber("context_length"u8, length);
+            json.WriteNumber("max_model_len"u8, length);
+        }
+        if (peer?.Card.Description is { Length: > 0 } description)
+            json.WriteString("description"u8, description);
+        json.WriteEndObject();
+    }
+}

@@ -1,0 +1,162 @@
+using System.Text.Json;
+using Mesh.Contracts.Labels;
+using Router.Api.Errors;
+using Router.Api.Features.Labels;
+using Router.Api.Http.Json;
+using Router.Api.Json;
+using Router.Api.Text;
+using Router.Api.Tools;
+
+namespace Router.Api.Protocols.OpenAI.Responses;
+
+internal enum ItemKind
+{
+    Message,
+    FunctionCall,
+    FunctionCallOutput,
+    /// <summary>What a model thought before the item that follows.</summary>
+    Reasoning,
+    /// <summary>The id of an item that is stored already.</summary>
+    Reference,
+    /// <summary>What a hosted tool did in an answer of another server. The model does not read it.</summary>
+    Hosted,
+}
+
+/// <summary>One item of a conversation, as a client sent it or as it was stored.</summary>
+/// <param name="Role">Of a message: system, user or assistant.</param>
+/// <param name="Text">What was said or thought, the arguments of a call or its output.</param>
+/// <param name="Name">Of a call's tool, as the model knows it.</param>
+/// <param name="Source">The item's JSON; a text alone is a user's message.</param>
+internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role, string Text, string? Name, JsonElement Source)
+{
+    private const int MaxId = 128;
+
+    /// <summary>Of a call and its output.</summary>
+    public string? CallId { get; init; }
+
+    /// <summary>It is the call of a custom tool, or its output.</summary>
+    public bool IsCustom { get; init; }
+
+    /// <summary>What the item says of itself; a kept one goes on saying it.</summary>
+    public Label Named { get; init; }
+
+    /// <summary>A user's message that is nothing but its text.</summary>
+    public static ConversationItem OfText(JsonElement text, string path) => new(ItemKind.Message, null, "user", JsonFields.TextOf(text, path), null, text.Clone());
+
+    /// <param name="isQuestion">See <see cref="Attachments.QuestionIn"/>.</param>
+    public static ConversationItem Read(JsonElement element, string path, bool isQuestion = false)
+    {
+        var item = JsonFields.Of(element, path);
+        return ReadSaid(element, item, path, isQuestion) with { Named = LabelFields.ReadOf(item) };
+    }
+
+    private static ConversationItem ReadSaid(JsonElement element, in JsonFields item, string path, bool isQuestion)
+    {
+        var type = item.Text("type");
+        var isCustom = type is "custom_tool_call" or "custom_tool_call_output";
+        var kind = type switch
+        {
+            "message" => ItemKind.Message,
+            null => item.Has("role") ? ItemKind.Message : item.Has("id") ? ItemKind.Reference : throw ApiErrors.Missing(item.Path("type")),
+            "function_call" or "custom_tool_call" => ItemKind.FunctionCall,
+            "function_call_output" or "custom_tool_call_output" => ItemKind.FunctionCallOutput,
+            "reasoning" => ItemKind.Reasoning,
+            "item_reference" => ItemKind.Reference,
+            "web_search_call" or "file_search_call" or "code_interpreter_call" or "image_generation_call" or "mcp_list_tools" or "mcp_call" => ItemKind.Hosted,
+            "tool_search_call" or "tool_search_output" => ItemKind.Hosted,
+            var other => throw ApiErrors.Unsupported(item.Path("type"),
+                $"Unsupported value: '{(other.Length <= 64 ? other : other[..64])}'. Supported values are: 'message', 'function_call', 'function_call_output', " +
+                "'custom_tool_call', 'custom_tool_call_output', 'item_reference', and 'reasoning'."),
+        };
+        var id = item.Text("id", MaxId);
+        var source = JsonCopy.Of(element, path);
+        switch (kind)
+        {
+            case ItemKind.Message:
+                var role = ReadRole(item);
+                var place = role == "system" ? TextPlace.System : isQuestion && role == "user" ? TextPlace.Question : TextPlace.History;
+                return new(kind, id, role, TextParts.Read(item, "content", !item.Has("content"), place, "input_text", "output_text", "text", "refusal"), null, source);
+            case ItemKind.FunctionCall:
+                var call = item.RequiredText("call_id", MaxId);
+                var given = item.RequiredText(isCustom ? "input" : "arguments");
+                var name = Tool.NameIn(item.HasSome("namespace") ? item.Text("namespace", Tool.MaxName) : null, item.RequiredText("name", Tool.MaxName));
+                return new(kind, id, null, given, name, source) { CallId = call, IsCustom = isCustom };
+            case ItemKind.FunctionCallOutput:
+                var answered = item.RequiredText("call_id", MaxId);
+                var output = TextParts.Read(item, "output", !item.Has("output"), TextPlace.History, "input_text", "output_text", "text");
+                return new(kind, id, null, output, null, source) { CallId = answered, IsCustom = isCustom };
+            case ItemKind.Hosted:
+                return new(kind, id, null, "", null, source);
+            case ItemKind.Reference:
+                return new(kind, item.RequiredText("id", MaxId), null, "", null, source);
+            default:
+                // Where the thoughts themselves are kept back, there may be a summary.
+                var thoughts = TextParts.Read(item, "content", required: false, TextPlace.History, "reasoning_text", "text");
+                return new(kind, id, null, thoughts.Length > 0 ? thoughts : TextParts.Read(item, "summary", required: false, TextPlace.History, "summary_text"), null, source);
+        }
+    }
+
+    /// <summary>As it is stored and listed: with an id, its type, and a message's content in parts.</summary>
+    public void Write(Utf8JsonWriter json, string id)
+    {
+        json.WriteStartObject();
+        json.WriteString(Names.Id, Id ?? id);
+        json.WriteString(Names.Type, TypeName);
+        if (Source.ValueKind == JsonValueKind.String)
+            json.WriteString(Names.Role, Role);
+        else
+            foreach (var property in Source.EnumerateObject())
+                if (property.Name is not ("id" or "type" or "status") && !(Kind == ItemKind.Message && property.Name == "content"))
+                    property.WriteTo(json);
+        if (Kind == ItemKind.Message)
+            WriteContent(json);
+        json.WriteString(ResponseNames.Status, ResponseNames.Completed);
+        json.WriteEndObject();
+    }
+
+    private static string ReadRole(in JsonFields item) => item.RequiredText("role") switch
+    {
+        "developer" => "system",
+        var role and ("user" or "assistant" or "system") => role,
+        _ => throw ApiErrors.Invalid(item.Path("role"), $"Invalid value for '{item.Path("role")}'. Supported values are: 'user', 'assistant', 'system', and 'developer'."),
+    };
+
+    /// <summary>How the ids of its kind begin.</summary>
+    public string IdPrefix => Kind switch
+    {
+        ItemKind.FunctionCall => IsCustom ? "ctc_" : "fc_",
+        ItemKind.FunctionCallOutput => IsCustom ? "ctco_" : "fco_",
+        ItemKind.Reasoning => "rs_",
+        _ => "msg_",
+    };
+
+    private string TypeName => Kind switch
+    {
+        ItemKind.FunctionCall => IsCustom ? "custom_tool_call" : "function_call",
+        ItemKind.FunctionCallOutput => IsCustom ? "custom_tool_call_output" : "function_call_output",
+        ItemKind.Hosted => Source.GetProperty("type").GetString()!,
+        ItemKind.Reasoning => "reasoning",
+        _ => "message",
+    };
+
+    private void WriteContent(Utf8JsonWriter json)
+    {
+        json.WritePropertyName(Names.Content);
+        if (Source.ValueKind == JsonValueKind.Object && Source.GetProperty("content") is { ValueKind: JsonValueKind.Array } parts)
+        {
+            parts.WriteTo(json);
+            return;
+        }
+        json.WriteStartArray();
+        json.WriteStartObject();
+        json.WriteString(Names.Type, Role == "assistant" ? "output_text" : "input_text");
+        json.WriteString(Names.Text, Text);
+        if (Role == "assistant")
+        {
+            json.WriteStartArray(ResponseNames.Annotations);
+            json.WriteEndArray();
+        }
+        json.WriteEndObject();
+        json.WriteEndArray();
+    }
+}

@@ -1,0 +1,94 @@
+using System.Buffers;
+using System.Text.Json;
+using Router.Api.Generation;
+using Router.Api.Http.Json;
+using Router.Api.Protocols.Writing;
+using Router.Api.Tools;
+
+namespace Router.Api.Protocols.OpenAI.Responses;
+
+internal enum ItemStatus
+{
+    InProgress,
+    Completed,
+    /// <summary>The most tokens were reached.</summary>
+    Incomplete,
+}
+
+/// <summary>An item of an answer in the making.</summary>
+/// <param name="Kind">A message, a thought, or a call of a function.</param>
+/// <param name="Index">Its place in the answer.</param>
+/// <param name="Call">Of a call: its id and its tool.</param>
+internal sealed record OutputItem(ItemKind Kind, int Index, string Id, ToolCall? Call = null)
+{
+    /// <summary>UTF-8: what is said or thought, or the call's arguments.</summary>
+    public ArrayBufferWriter<byte> Text { get; } = new();
+
+    /// <summary>Of a message, when log-probabilities were asked for.</summary>
+    public List<ListedToken> Tokens { get; } = [];
+
+    public ItemStatus Status { get; set; }
+
+    public void Write(Utf8JsonWriter json, Completion completion)
+    {
+        json.WriteStartObject();
+        json.WriteString(Names.Id, Id);
+        if (Call is not null)
+        {
+            json.WriteString(Names.Type, Call.IsCustom ? "custom_tool_call"u8 : "function_call"u8);
+            json.WriteString(ResponseNames.Status, StatusName);
+            json.WriteString(Call.IsCustom ? ResponseNames.Input : Names.Arguments, Text.WrittenSpan);
+            json.WriteString(ResponseNames.CallId, Call.Id);
+            json.WriteString(Names.FunctionName, Call.Name);
+            if (Call.Namespace is not null)
+                json.WriteString("namespace"u8, Call.Namespace);
+        }
+        else
+        {
+            var isMessage = Kind == ItemKind.Message;
+            json.WriteString(Names.Type, isMessage ? "message"u8 : "reasoning"u8);
+            json.WriteString(ResponseNames.Status, StatusName);
+            if (!isMessage)
+            {
+                json.WriteStartArray("summary"u8);   // thoughts come whole
+                json.WriteEndArray();
+            }
+            json.WriteStartArray(Names.Content);
+            if (Status != ItemStatus.InProgress)
+                WritePart(json, completion);
+            json.WriteEndArray();
+            if (isMessage)
+                json.WriteString(Names.Role, Names.Assistant);
+        }
+        json.WriteEndObject();
+    }
+
+    private JsonEncodedText StatusName => Status switch
+    {
+        ItemStatus.InProgress => ResponseNames.InProgress,
+        ItemStatus.Completed => ResponseNames.Completed,
+        _ => ResponseNames.Incomplete,
+    };
+
+    /// <summary>The one part of the content of a message or a thought.</summary>
+    public void WritePart(Utf8JsonWriter json, Completion completion)
+    {
+        json.WriteStartObject();
+        json.WriteString(Names.Type, Kind == ItemKind.Message ? ResponseNames.OutputText : ResponseNames.ReasoningText);
+        if (Kind == ItemKind.Message)
+        {
+            json.WriteStartArray(ResponseNames.Annotations);
+            json.WriteEndArray();
+            WriteLogProbabilities(json, completion, Tokens);
+        }
+        json.WriteString(Names.Text, Text.WrittenSpan);
+        json.WriteEndObject();
+    }
+
+    public static void WriteLogProbabilities(Utf8JsonWriter json, Completion completion, IEnumerable<ListedToken> tokens)
+    {
+        json.WriteStartArray(Names.LogProbs);
+        LogProbabilityJson.WriteTokens(json, completion, tokens);
+        json.WriteEndArray();
+    }
+}

@@ -1,0 +1,90 @@
+using System.Text.Json;
+using Router.Api.Errors;
+using Router.Api.Json;
+using Router.Api.Tools;
+
+namespace Router.Api.Protocols.OpenAI.Responses;
+
+/// <summary>Reads <c>tools</c> and <c>tool_choice</c> in the flat form of the Responses API.</summary>
+internal static class ResponseTools
+{
+    private const string Types = "'function', 'custom' and 'namespace'";
+
+    /// <summary>Null when there are none, or none may be called.</summary>
+    public static ToolSet? Read(in JsonFields body)
+    {
+        var tools = ReadTools(body);
+        var parallel = body.Flag("parallel_tool_calls", otherwise: true);
+        if (!body.TryGet("tool_choice", out var choice))
+            return tools.Length == 0 ? null : new(tools, ToolMode.Auto, parallel);
+        if (choice.ValueKind == JsonValueKind.String)
+        {
+            var mode = body.OneOf<int>("tool_choice", ("none", 0), ("auto", 1), ("required", 2));
+            if (mode == 2 && tools.Length == 0)
+                throw ApiErrors.Invalid("tool_choice", "'tool_choice' may be 'required' only when 'tools' has one that the client runs.");
+            return mode == 0 || tools.Length == 0 ? null : new(tools, mode == 1 ? ToolMode.Auto : ToolMode.Required, parallel);
+        }
+        var chosen = body.Object("tool_choice")!.Value;
+        if (chosen.RequiredText("type", 64) != "allowed_tools")
+            return new(Find(chosen, tools), ToolMode.Named, parallel);
+        var forced = chosen.OneOf("mode", ("auto", ToolMode.Auto), ("required", ToolMode.Required)) ?? throw ApiErrors.Missing(chosen.Path("mode"));
+        var path = chosen.Path("tools");
+        var listed = (chosen.Array("tools", ToolSet.MaxTools, minimum: 1) ?? throw ApiErrors.Missing(path))
+            .EnumerateArray().Select((tool, i) => JsonFields.Of(tool, $"{path}[{i}]"));
+        Tool[] allowed = [.. listed.Where(tool => !HostedTools.Has(tool.RequiredText("type", 64))).SelectMany(tool => Find(tool, tools)).Distinct()];
+        if (allowed.Length == 0 && forced == ToolMode.Required)
+            throw ApiErrors.Unsupported(path, $"Unsupported value: '{path}' has no tool that the client runs, and the mesh has none of its own.");
+        return allowed.Length == 0 ? null : new(allowed, forced, parallel);
+    }
+
+    private static Tool[] ReadTools(in JsonFields body)
+    {
+        var tools = new List<Tool>();
+        foreach (var tool in Listed(body))
+            if (tool.RequiredText("type", 64) != "namespace")
+                Add(tool, null, null);
+            else
+                // What a namespace says of itself is told once, with its first tool.
+                foreach (var (index, member) in Listed(tool).Index())
+                    Add(member, Tool.ReadName(tool), index == 0 ? tool.Text("description") : null);
+        return [.. tools];
+
+        void Add(JsonFields tool, string? space, string? preface)
+        {
+            var type = tool.RequiredText("type", 64);
+            if (HostedTools.Has(type))
+                return;
+            if (tools.Count == ToolSet.MaxTools)
+                throw ApiErrors.Invalid("tools", $"Invalid 'tools': with those in namespaces there are more than {ToolSet.MaxTools}.", "array_above_max_length");
+            var read = type switch
+            {
+                "function" => ToolSet.ReadFunction(tool, "parameters", ToolDefinition.Of(tool, "parameters", space, preface)),
+                "custom" => CustomTool.Read(tool, space, preface),
+                _ => throw HostedTools.Refusal(tool.Path("type"), type, Types),
+            };
+            read = read with { Name = Tool.NameIn(space, read.OwnName), Namespace = space };
+            if (tools.Exists(other => other.Name == read.Name && other.Namespace != space))
+                throw ApiErrors.Invalid(tool.Path("name"), $"Invalid '{tool.Path("name")}': the model would know two tools as '{read.Name}'.");
+            tools.Add(read);
+        }
+    }
+
+    private static JsonFields[] Listed(in JsonFields owner)
+    {
+        var path = owner.Path("tools");
+        return [.. owner.Array("tools", ToolSet.MaxTools)?.EnumerateArray().Select((tool, i) => JsonFields.Of(tool, $"{path}[{i}]")) ?? []];
+    }
+
+    /// <summary>One tool, or all of a namespace. Without a <c>namespace</c> a name means the tool outside of all, else the first.</summary>
+    private static Tool[] Find(in JsonFields chosen, Tool[] tools)
+    {
+        var type = chosen.RequiredText("type", 64);
+        if (type is not ("function" or "custom" or "namespace"))
+            throw HostedTools.Refusal(chosen.Path("type"), type, Types);
+        var (name, space) = (chosen.RequiredText("name", Tool.MaxName), chosen.Text("namespace", Tool.MaxName));
+        Tool[] found = type == "namespace"
+            ? [.. tools.Where(t => t.Namespace == name)]
+            : [.. tools.Where(t => t.OwnName == name && (space is null || t.Namespace == space)).OrderBy(t => t.Namespace is not null).Take(1)];
+        return found.Length > 0 ? found : throw ApiErrors.Invalid(chosen.Path("name"), $"Tool choice '{name}' not found in 'tools' parameter.");
+    }
+}

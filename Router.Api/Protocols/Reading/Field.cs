@@ -1,0 +1,34 @@
+using System.Text.Json;
+using Router.Api.Json;
+
+namespace Router.Api.Protocols.Reading;
+
+/// <summary>A setting of a request under the name and in the place where the client put it, so that an error names what was sent.</summary>
+internal readonly record struct Field(JsonFields Owner, string Name)
+{
+    public bool IsGiven => Owner.Has(Name);
+
+    /// <summary>Other servers' word for "no bound", which their clients send.</summary>
+    public bool IsNoBound => Is(-1);
+
+    /// <summary>The first of these names that the body has, else the first that Ollama's <c>options</c> has.</summary>
+    public static Field In(in JsonFields body, params ReadOnlySpan<string> names)
+    {
+        foreach (var name in names)
+            if (body.Has(name))
+                return new(body, name);
+        if (Options(body) is { } options)
+            foreach (var name in names)
+                if (options.Has(name))
+                    return new(options, name);
+        return new(body, names[0]);
+    }
+
+    public static JsonFields? Options(in JsonFields body) => body.TryGet("options", out var options) && options.ValueKind == JsonValueKind.Object ? body.Object("options") : null;
+
+    public bool Is(long number) => Owner.TryGet(Name, out var value) && value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var given) && given == number;
+
+    public double? Number(double minimum, double maximum) => Owner.Number(Name, minimum, maximum);
+
+    public long? Integer(long minimum, long maximum) => Owner.Integer(Name, minimum, maximum);
+}

@@ -1,0 +1,77 @@
+using System.Globalization;
+using System.Text.Json;
+using Mesh.Ensemble.Sampling;
+using Router.Api.Errors;
+using Router.Api.Json;
+
+namespace Router.Api.Protocols.Reading;
+
+/// <summary>Reads how tokens are drawn, under the names that OpenAI, llama-server, vLLM and Ollama have for it.</summary>
+internal static class SamplingReader
+{
+    private const int MaxBiases = 1024;
+    private const double LeastRepetitionPenalty = 0.01;
+    private const long AnySeed = -1;   // llama-server's word for "draw one"
+    private const double LeastTopP = 1e-6;   // OpenAI allows 0; it means the most probable token alone
+
+    /// <param name="defaultMinP">For a request that does not say which tokens to leave out.</param>
+    public static SamplingOptions Read(in JsonFields body, double defaultMinP)
+    {
+        var (topP, topK, window, seed) = (Field.In(body, "top_p"), Field.In(body, "top_k"), Field.In(body, "repeat_last_n"), Field.In(body, "seed"));
+        return new()
+        {
+            Temperature = (float)(Field.In(body, "temperature").Number(0, 2) ?? 1),
+            TopP = (float)Math.Max(topP.Number(0, 1) ?? 1, LeastTopP),
+            TopK = topK.IsNoBound ? 0 : (int)(topK.Integer(0, 1 << 20) ?? 0),
+            // Whoever does not say which tokens to leave out does not want those that are one in a thousand: small models say nonsense with them.
+            MinP = (float)(Field.In(body, "min_p").Number(0, 0.999) ?? (topP.IsGiven || topK.IsGiven ? 0 : defaultMinP)),
+            TypicalP = (float)(Field.In(body, "typical_p", "typ_p", "typical").Number(0, 1) ?? 1),
+            TopA = (float)(Field.In(body, "top_a").Number(0, 1) ?? 0),
+            Seed = seed.Integer(long.MinValue, long.MaxValue) is { } given && given != AnySeed ? given : null,
+            PresencePenalty = (float)(Field.In(body, "presence_penalty").Number(-2, 2) ?? 0),
+            FrequencyPenalty = (float)(Field.In(body, "frequency_penalty").Number(-2, 2) ?? 0),
+            RepetitionPenalty = (float)(Field.In(body, "repetition_penalty", "repeat_penalty").Number(LeastRepetitionPenalty, 10) ?? 1),
+            PenaltyWindow = window.IsNoBound ? null : (int?)window.Integer(0, 1 << 20),
+            LogitBias = ReadBias(body),
+        };
+    }
+
+    /// <summary>Token ids are property names, as OpenAI has them; those outside the vocabulary are refused once it is known.</summary>
+    private static Dictionary<int, float>? ReadBias(in JsonFields body)
+    {
+        if (body.TryGet("logit_bias", out var given) && given.ValueKind == JsonValueKind.Array)
+            return ReadBiasPairs(body);
+        if (body.Object("logit_bias") is not { } bias)
+            return null;
+        var read = new Dictionary<int, float>();
+        foreach (var name in bias.PropertyNames(MaxBiases))
+        {
+            if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var token))
+                throw ApiErrors.Invalid("logit_bias", "Invalid key in 'logit_bias': expected token ids as property names.");
+            if (bias.Number(name, -100, 100) is { } value)
+                read[token] = (float)value;
+        }
+        return read.Count > 0 ? read : null;
+    }
+
+    /// <summary>As llama-server has them: <c>[[15043, 1.5], [2, false]]</c>, where false bans the token.</summary>
+    private static Dictionary<int, float>? ReadBiasPairs(in JsonFields body)
+    {
+        var read = new Dictionary<int, float>();
+        foreach (var (i, pair) in body.Array("logit_bias", MaxBiases)!.Value.EnumerateArray().Index())
+        {
+            if (pair.ValueKind != JsonValueKind.Array || pair.GetArrayLength() != 2 || pair[0].ValueKind != JsonValueKind.Number
+                || !pair[0].TryGetInt32(out var token) || token < 0 || BiasOf(pair[1]) is not { } bias)
+                throw ApiErrors.Invalid($"logit_bias[{i}]", $"Invalid 'logit_bias[{i}]': expected a token id and a bias of -100 to 100, or false.");
+            read[token] = bias;
+        }
+        return read.Count > 0 ? read : null;
+    }
+
+    private static float? BiasOf(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.False => -100,
+        JsonValueKind.Number when value.GetDouble() is >= -100 and <= 100 and var bias => (float)bias,
+        _ => null,
+    };
+}

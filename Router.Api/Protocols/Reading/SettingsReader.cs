@@ -1,0 +1,183 @@
+using System.Text;
+using System.Text.Json;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
+using Mesh.Ensemble;
+using Mesh.Ensemble.Mixing;
+using Microsoft.Extensions.Options;
+using Router.Api.Errors;
+using Router.Api.Features.Governance.Routing;
+using Router.Api.Features.Labels;
+using Router.Api.Generation;
+using Router.Api.Json;
+using Router.Api.Models;
+using Router.Api.Settings;
+using Router.Api.Workers;
+
+namespace Router.Api.Protocols.Reading;
+
+/// <summary>Reads <see cref="CompletionSettings"/> from a request's body.</summary>
+internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOptions> limits, RoutingSource routing)
+{
+    public const string MixtureName = "mesh";
+    private const int MaxStops = 4, MaxStopTokens = 256;
+    private const int MaxStopLength = 256;
+    private const int MostProbabilities = 20;
+    private const int MostHold = 256;   // for so many tokens the answers of the experts are kept
+
+    /// <summary>What chat and text completions share.</summary>
+    /// <param name="also">See <see cref="RequestFields.Check"/>.</param>
+    public CompletionSettings Read(in JsonFields body, int leastTokens = 1, params ReadOnlySpan<string> also)
+    {
+        var settings = ReadCommon(body);
+        var stream = settings.Stream;
+        var streamOptions = body.Object("stream_options");
+        if (streamOptions is not null && !stream)
+            throw ApiErrors.Invalid("stream_options", "The 'stream_options' parameter is only allowed when 'stream' is enabled.");
+        RefuseWhatWouldBeMissed(body);
+        RequestFields.Check(body, also);
+        var choices = (int)(Field.In(body, "n", "n_cmpl").Integer(1, limits.Value.MaxChoices) ?? 1);
+        var (stop, most) = (Field.In(body, "stop"), Field.In(body, "max_tokens", "n_predict", "max_new_tokens", "num_predict"));
+        return settings with
+        {
+            IncludeUsage = streamOptions?.Flag("include_usage") ?? false,
+            Events = body.Object("mesh")?.Flag("events") ?? false,
+            Choices = choices,
+            Candidates = choices,
+            Stops = ReadStops(stop.Owner, stop.Name, MaxStops),
+            KeepsStop = body.Flag("include_stop_str_in_output"),
+            StopTokens = body.Array("stop_token_ids", MaxStopTokens) is { } ids ? TokenIds.Read(ids, "stop_token_ids", int.MaxValue) : [],
+            ShowsControlTokens = !body.Flag("skip_special_tokens", otherwise: true),
+            MaxTokens = ReadMaxTokens(body, "max_completion_tokens") ?? ReadMaxTokens(most.Owner, most.Name, leastTokens),
+            LeastTokens = body.Flag("ignore_eos") ? int.MaxValue : (int)(Field.In(body, "min_tokens", "min_new_tokens").Integer(0, limits.Value.MaxTokens) ?? 0),
+            Probabilities = body.Integer("n_probs", 0, MostProbabilities) is > 0 and var listed ? (int)listed : null,
+        };
+    }
+
+    /// <summary>What every API's request may say: the model, whether to stream, how to sample, and <c>mesh</c>.</summary>
+    public CompletionSettings ReadCommon(in JsonFields body)
+    {
+        var model = ReadModel(body);
+        var mesh = body.Object("mesh");
+        return new()
+        {
+            Model = model,
+            Only = Resolve(model),
+            Stream = body.Flag("stream"),
+            Sampling = SamplingReader.Read(body, limits.Value.MinP),
+            Trace = mesh?.Flag("trace") ?? false,
+            Background = mesh?.Flag("background") ?? false,
+            Receipt = mesh?.Flag("receipt") ?? false,
+            Labels = mesh is { } labels ? LabelFields.Read(labels) : new(),
+            Hold = (int)(mesh?.Integer("hold", 0, MostHold) ?? 0),
+            Ensemble = mesh is { } overrides ? ReadEnsemble(overrides) : null,
+            User = body.Text("user", 512),
+        };
+    }
+
+    /// <summary>The model's name; the mixture's where the request has none.</summary>
+    public static string ReadModel(in JsonFields body) => body.Has("model") ? body.RequiredText("model", 256) : MixtureName;
+
+    /// <summary>The most tokens of an answer that a request may ask for, under the name its API has for it; -1 is as many as there is room for, and so is Ollama's -2.</summary>
+    public int? ReadMaxTokens(in JsonFields body, string name, int least = 1) =>
+        new Field(body, name) is var field && (field.IsNoBound || (name == "num_predict" && field.Is(-2)))
+            ? limits.Value.MaxTokens
+            : (int?)body.Integer(name, least, limits.Value.MaxTokens);
+
+    /// <summary>The expert that a model name stands for; null for the mixture.</summary>
+    /// <exception cref="ApiException">404 when there is none, 503 when it cannot answer now.</exception>
+    public ExpertId? Resolve(string model)
+    {
+        if (model == MixtureName)
+            return experts.IsStarting ? throw ApiErrors.NoExperts("The experts are still being loaded. GET /mesh/experts says how far they are.", new(null)) : null;
+        if (experts.Named(model) is not { Id: var id } status)
+            throw ApiErrors.ModelNotFound(model.Length <= 64 ? model : model[..64] + "...");
+        if (experts.IsOffline(id))
+            throw ApiErrors.NoExperts($"The expert '{id}' was taken offline.");
+        if (!routing.Current.Control.Experts.Admits(id))
+            throw ApiErrors.NoExperts($"The expert '{id}' was quarantined or removed by people, or is only being tried.");
+        return status.State == ExpertState.Ready
+            ? id
+            : throw ApiErrors.NoExperts($"The expert '{id}' is {status.State.ToString().ToLowerInvariant()}{(status.Reason is { } why ? $": {why}" : ".")}", new(id));
+    }
+
+    /// <summary>Fields that a client must not believe to have had an effect; those that only describe the request are read past.</summary>
+    private static void RefuseWhatWouldBeMissed(in JsonFields body)
+    {
+        foreach (var old in (ReadOnlySpan<string>)["functions", "function_call"])
+            if (body.Has(old))
+                throw ApiErrors.Unsupported(old, $"Unsupported parameter: '{old}' is deprecated. Use 'tools' and 'tool_choice' instead.");
+        if (body.Has("audio") || body.Array("modalities", 8)?.EnumerateArray().Any(m => JsonFields.TextOf(m, "modalities") != "text") == true)
+            throw ApiErrors.Unsupported("modalities", "Unsupported value: 'modalities' may be 'text' alone.");
+    }
+
+    /// <summary>A string or an array of them, as UTF-8.</summary>
+    public static IReadOnlyList<byte[]> ReadStops(in JsonFields body, string name, int most)
+    {
+        if (!body.TryGet(name, out var value))
+            return [];
+        if (value.ValueKind == JsonValueKind.String)
+            return [Stop(value, name)];
+        if (value.ValueKind != JsonValueKind.Array)
+            throw ApiErrors.WrongType(name, "a string or an array of strings", JsonFields.Kind(value));
+        return [.. body.Array(name, most)!.Value.EnumerateArray().Select((element, i) => Stop(element, $"{name}[{i}]"))];
+
+        static byte[] Stop(JsonElement element, string path)
+        {
+            var text = JsonFields.TextOf(element, path);
+            return text.Length is > 0 and <= MaxStopLength
+                ? Encoding.UTF8.GetBytes(text)
+                : throw ApiErrors.Invalid(path, $"Invalid '{path}': expected 1 to {MaxStopLength} characters, but got {text.Length} instead.");
+        }
+    }
+
+    /// <summary>The settings that the request names instead of the mesh's.</summary>
+    public EnsembleOverrides ReadEnsemble(in JsonFields mesh)
+    {
+        var gate = ReadGate(mesh);
+        var settings = gate is null ? new EnsembleSettings() : new() { ["gate"] = GateKind.Learned };
+        foreach (var setting in EnsembleSetting.All)
+            if (setting.Scope != SettingScope.Router && ReadSetting(mesh, setting) is { } value)
+                settings = settings.With(new() { [setting.Name] = value });
+        return new()
+        {
+            Settings = settings,
+            Experts = ReadExperts(mesh),
+            GateHash = gate,
+            SkipsLearning = !mesh.Flag("learning", otherwise: true),
+        };
+    }
+
+    private static object? ReadSetting(in JsonFields mesh, EnsembleSetting setting) => setting.Kind switch
+    {
+        SettingKind.Integer => (int?)mesh.Integer(setting.Name, (long)setting.Least, (long)setting.Most),
+        SettingKind.Number => mesh.Number(setting.Name, setting.Least, setting.Most),
+        SettingKind.Name => mesh.Name(setting.Name, [.. setting.Choices]),
+        _ => mesh.Has(setting.Name) ? mesh.Flag(setting.Name) : null,
+    };
+
+    private static string? ReadGate(in JsonFields mesh)
+    {
+        if (mesh.Text("gate_hash", 64) is not { } hash)
+            return null;
+        if (!GateArtifacts.IsHash(hash))
+            throw ApiErrors.Invalid(mesh.Path("gate_hash"), $"Invalid '{mesh.Path("gate_hash")}': expected the SHA-256 of a gate file that governance keeps, 64 lower hex digits.");
+        return mesh.Text("gate") is null or "learned" ? hash : throw ApiErrors.Invalid(mesh.Path("gate"), $"Invalid '{mesh.Path("gate")}': a trained gate, '{mesh.Path("gate_hash")}', is used by 'learned' alone.");
+    }
+
+    /// <summary>Those that may answer, of the ones that can.</summary>
+    private IReadOnlyList<ExpertId>? ReadExperts(JsonFields mesh) =>
+        mesh.Array("experts", Mixture.MostExperts, minimum: 1)?.EnumerateArray().Select((name, i) => Named(JsonFields.TextOf(name, mesh.Path($"experts[{i}]")), mesh.Path($"experts[{i}]"))).ToList();
+
+    private ExpertId Named(string name, string path)
+    {
+        try
+        {
+            return Resolve(name) ?? throw ApiErrors.Invalid(path, $"Invalid '{path}': '{MixtureName}' is all of them. Name experts, or leave 'experts' out.");
+        }
+        catch (ApiException unknown) when (unknown.Status == StatusCodes.Status404NotFound)
+        {
+            throw ApiErrors.Invalid(path, $"Invalid '{path}': there is no expert '{(name.Length <= 64 ? name : name[..64] + "...")}'. GET /mesh/experts lists them.", "expert_not_found");
+        }
+    }
+}

@@ -1,0 +1,31 @@
+using Mesh.Ensemble.Experts;
+using Mesh.Governance.Http;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Router.Api.Embeddings;
+using Router.Api.Features.Audits;
+using Router.Api.Settings;
+
+namespace Router.Api.Workers;
+
+/// <summary>The experts, as one line of <c>Program.cs</c>: <see cref="IExpertDirectory"/> and <see cref="IExpertPool"/>, both of one registry.</summary>
+internal static class ExpertServices
+{
+    public static void AddExperts(this IHostApplicationBuilder builder)
+    {
+        var services = builder.Services;
+        services.AddOptions<RegistryOptions>().BindConfiguration(RegistryOptions.Section).ValidateDataAnnotations().ValidateOnStart();
+        services.TryAddSingleton(TimeProvider.System);
+        services.AddDaprClient();
+        services.AddSingleton<ExpertMetrics>().AddSingleton<IdlePace>();
+        services.TryAddSingleton<ISpecStore, DaprSpecStore>();
+        services.TryAddSingleton<IExpertActors, DaprExpertActors>();
+        services.TryAddSingleton<IEmbedder, ActorEmbedder>();
+        services.AddSingleton<DirectTransport>().AddSingleton<ActorTransport>().AddSingleton<ChosenTransport>();
+        services.TryAddSingleton<IExpertTransport>(provider => new GovernedTransport(provider.GetRequiredService<ChosenTransport>(), provider.GetRequiredService<IMeshNode>()));
+        services.AddAudits();
+        services.AddSingleton<ExpertRegistry>();
+        services.AddSingleton<IExpertDirectory>(provider => provider.GetRequiredService<ExpertRegistry>());
+        services.AddSingleton<IExpertPool>(provider => provider.GetRequiredService<ExpertRegistry>());
+        services.AddHostedService(provider => provider.GetRequiredService<ExpertRegistry>());
+    }
+}

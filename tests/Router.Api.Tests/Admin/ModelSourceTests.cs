@@ -1,0 +1,14 @@
+using Router.Api.Admin;
+
+namespace Router.Api.Tests.Admin;
+
+public sealed class ModelSourceTests
+{
+    [Theory]
+    [InlineData("/srv/models/code.gguf", "code.gguf")]
+    [InlineData(@"C:\models\code.gguf", "code.gguf")]
+    [InlineData("/home/me/hub/models--Qwen--Qwen2.5-1.5B-Instruct-GGUF/snapshots/91ca/q4_k_m.gguf", "hf:Qwen/Qwen2.5-1.5B-Instruct-GGUF/q4_k_m.gguf")]
+    [InlineData(@"D:\hub\models--a--b\snapshots\91ca\Q8_0\part.gguf", "hf:a/b/Q8_0/part.gguf")]
+    [InlineData("hf:a/b:Q8_0", "hf:a/b:Q8_0")]
+    public void A_model_is_named_as_people_know_it(string path, string source) => Assert.Equal(source, ModelSource.Of(path));
+}

@@ -1,0 +1,31 @@
+using Mesh.Contracts.Experts;
+using Microsoft.Extensions.Time.Testing;
+using Router.Api.Features.Audits;
+using Router.Api.Tests.Workers;
+
+namespace Router.Api.Tests.Features.Audits;
+
+public sealed class AnswerPartsTests
+{
+    [Fact]
+    public async Task A_model_that_still_loads_on_its_new_worker_is_waited_for_but_not_for_ever()
+    {
+        var loaded = new TaskCompletionSource();
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loaded.Task });
+        var spec = WorkerHost.Spec("lexicon");
+        await worker.ConfigureAsync(spec, default);
+        var weights = new Dictionary<ExpertId, double> { [spec.Id] = 3 };
+        var time = new FakeTimeProvider();
+        var parts = new AnswerParts(time, worker);
+
+        var givenUp = parts.OfAsync(weights, default);
+        time.Advance(TimeSpan.FromSeconds(10));
+        Assert.Equal(new(spec.Id, 10_000), Assert.Single(await givenUp));
+
+        var waiting = parts.OfAsync(weights, default);
+        loaded.SetResult();
+        await worker.LoadAsync(spec);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Matches("^[0-9a-f]{64}$", Assert.Single(await waiting).Model);
+    }
+}

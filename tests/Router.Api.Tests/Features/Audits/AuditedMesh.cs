@@ -1,0 +1,160 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using Expert.Worker.Experts;
+using Mesh.Contracts.Experts;
+using Mesh.Fieldprint.Records;
+using Mesh.Governance.Http;
+using Mesh.Testing;
+using Mesh.Testing.Governance;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Router.Api.Features.Learning.Storage;
+using Router.Api.Tests.Features.Learning;
+using Router.Api.Tests.Workers;
+using Router.Api.Workers;
+
+namespace Router.Api.Tests.Features.Audits;
+
+/// <summary>The whole router over two real workers in this process: a stranger's, which hosts the experts, and another one, which has room for audits.</summary>
+internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
+{
+    private readonly TemporaryFolder _data = new();
+    private readonly WorkerHost _stranger, _other;
+    private WebApplication _router = null!;
+    private HttpClient _client = null!;
+
+    private AuditedMesh(WorkerHost stranger, WorkerHost other) => (_stranger, _other) = (stranger, other);
+
+    /// <param name="loader">The stranger's; null: it is honest.</param>
+    /// <param name="unsigned">See <see cref="WorkerHost.Unsigned"/>.</param>
+    /// <param name="settings">Of the router and both workers.</param>
+    public static async Task<AuditedMesh> StartAsync(IExpertLoader? loader, string? unsigned = null, params string[] settings)
+    {
+        var mesh = new AuditedMesh(
+            await WorkerHost.StartAsync(loader, ["--Mesh:Worker:Name=stranger", .. settings]),
+            await WorkerHost.StartAsync(null, ["--Mesh:Worker:Name=other", .. settings]));
+        mesh._stranger.Unsigned = unsigned;
+        var builder = WebApplication.CreateBuilder(
+            ["--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings]);
+        builder.Services.AddSingleton<IExpertActors>(mesh).AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
+        builder.AddExperts();
+        builder.AddEnsemble();
+        builder.AddRouterApi();
+        builder.Services.AddSingleton<IMeshNode>(new FakeNode());
+        builder.Logging.ClearProviders();
+        mesh._router = builder.Build();
+        mesh._router.MapRouterApi();
+        await mesh._router.StartAsync();
+        mesh._client = new() { BaseAddress = new(mesh._router.Urls.First()), Timeout = TimeSpan.FromMinutes(2) };
+        // For all of them: one that is not there yet has no part in the first session, and so no audit.
+        var experts = mesh._router.Services.GetRequiredService<ExpertRegistry>();
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (experts.Peers is var peers && peers.Length < experts.List().Count)
+            await experts.WaitForChangeAsync(peers, patience.Token);
+        return mesh;
+    }
+
+    /// <returns>The answer's id.</returns>
+    public async Task<string> AskAsync(int seed)
+    {
+        using var answer = await SendAsync(seed);
+        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        return (await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString()!;
+    }
+
+    /// <summary>Asks until the expert is taken out, at most so many times.</summary>
+    public async Task AskUntilOfflineAsync(int most)
+    {
+        var offline = ReachesAsync("offline");
+        for (var seed = 100; seed < 100 + most && await Task.WhenAny(offline, SendAsync(seed)) != offline; seed++)
+        {
+        }
+        await offline;
+    }
+
+    /// <summary>Waits until an answer is known as quarantined.</summary>
+    public async Task IsQuarantinedAsync(string answer)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        while (true)
+        {
+            using var known = await _client.PostAsJsonAsync("/mesh/labels", new { completions = new[] { answer } }, patience.Token);
+            if ((await known.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("labels").EnumerateArray().Any(l => l.GetProperty("label").GetString() == "quarantined"))
+                return;
+            await Task.Delay(20, patience.Token);
+        }
+    }
+
+    /// <summary>Waits until the expert has a state.</summary>
+    public async Task ReachesAsync(string state)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        while ((await ExpertAsync()).GetProperty("state").GetString() != state)
+            await Task.Delay(20, patience.Token);
+    }
+
+    public Task<HttpResponseMessage> PostAsync(string path) => _client.PostAsync(path, null);
+
+    /// <summary>What audits say of an expert, once so many sessions were audited.</summary>
+    public async Task<JsonElement> AuditsAsync(int sessions, string of = "code")
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        while (true)
+        {
+            foreach (var expert in (await GetAsync("/mesh/audits")).GetProperty("data").EnumerateArray())
+                if (expert.GetProperty("expert").GetString() == of && expert.GetProperty("sessions").GetInt32() >= sessions)
+                    return expert;
+            await Task.Delay(50, patience.Token);
+        }
+    }
+
+    private Task<HttpResponseMessage> SendAsync(int seed) => _client.PostAsJsonAsync(
+        "/v1/completions", new { model = "mesh", prompt = "def mean(values):\n    ", max_tokens = 40, seed, logit_bias = new Dictionary<string, int> { ["2"] = -100 } });
+
+    /// <summary>What is kept for whoever disputes a breach.</summary>
+    public async Task<SessionEvidence> EvidenceAsync()
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        while (true)
+        {
+            if (Directory.GetFiles(_data.Path, "code.json", SearchOption.AllDirectories) is [var file])
+                return SessionEvidence.Load(file);
+            await Task.Delay(20, patience.Token);
+        }
+    }
+
+    /// <summary>The expert "code", as <c>/mesh/experts</c> shows it.</summary>
+    public async Task<JsonElement> ExpertAsync() => (await GetAsync("/mesh/experts")).GetProperty("experts").EnumerateArray().First(e => e.GetProperty("id").GetString() == "code");
+
+    private async Task<JsonElement> GetAsync(string path) => await _client.GetFromJsonAsync<JsonElement>(path);
+
+    public async ValueTask DisposeAsync()
+    {
+        _client.Dispose();
+        await _router.StopAsync();
+        await _router.DisposeAsync();
+        await _stranger.DisposeAsync();
+        await _other.DisposeAsync();
+        _data.Dispose();
+    }
+
+    /// <summary>As Dapr would place them, if its hash fell so.</summary>
+    private WorkerHost WorkerOf(ExpertId expert) => expert.Value.StartsWith("audit.", StringComparison.Ordinal) && !expert.Value.StartsWith("audit.1.", StringComparison.Ordinal) ? _other : _stranger;
+
+    Task<ExpertStatus> IExpertActors.ConfigureAsync(ExpertSpec spec, CancellationToken cancellationToken) => WorkerOf(spec.Id).ConfigureAsync(spec, cancellationToken);
+
+    Task<ExpertStatus> IExpertActors.DescribeAsync(ExpertId expert, CancellationToken cancellationToken) => WorkerOf(expert).DescribeAsync(expert, cancellationToken);
+
+    Task<StreamAdmission> IExpertActors.AdmitAsync(ExpertId expert, CancellationToken cancellationToken) => WorkerOf(expert).AdmitAsync(expert, cancellationToken);
+
+    Task<byte[]> IExpertActors.StepAsync(ExpertId expert, byte[] batch, CancellationToken cancellationToken) => WorkerOf(expert).StepAsync(expert, batch, cancellationToken);
+
+    Task IExpertActors.ReleaseAsync(ExpertId expert, byte[] sessions, CancellationToken cancellationToken) => WorkerOf(expert).ReleaseAsync(expert, sessions, cancellationToken);
+
+    Task<byte[]> IExpertActors.EmbedAsync(ExpertId expert, byte[] texts, CancellationToken cancellationToken) => WorkerOf(expert).EmbedAsync(expert, texts, cancellationToken);
+
+    Task<string> IExpertActors.IdentifyAsync(ExpertId expert, CancellationToken cancellationToken) => WorkerOf(expert).IdentifyAsync(expert, cancellationToken);
+
+    Task IExpertActors.RetireAsync(ExpertId expert, CancellationToken cancellationToken) => WorkerOf(expert).RetireAsync(expert, cancellationToken);
+}

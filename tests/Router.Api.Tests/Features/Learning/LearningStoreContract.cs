@@ -1,0 +1,69 @@
+using Mesh.Learning.Choices;
+using Mesh.Testing.Sidecars;
+using Microsoft.Extensions.Options;
+using Router.Api.Features.Learning.Settings;
+using Router.Api.Features.Learning.Storage;
+using Router.Api.Settings;
+using Router.Api.Tests.Workers.Sidecars;
+
+namespace Router.Api.Tests.Features.Learning;
+
+public abstract class LearningStoreContract : StateStoreTest
+{
+    private protected LearningStoreContract(SidecarProcesses? sidecar, string? missing) : base(sidecar, missing)
+    {
+    }
+
+    // One test, as a sidecar takes seconds to start.
+    [SkippableFact]
+    public async Task Routers_that_write_at_once_lose_nothing_and_other_members_see_none_of_it()
+    {
+        Skip.If(Missing is not null, Missing);
+        var store = Store("one");
+        Assert.True(await store.TryWriteAsync("key", LessonIndex.Empty, (await store.ReadAsync<LessonIndex>("key", default)).Tag, default));
+        Assert.False(await store.TryWriteAsync("key", LessonIndex.Empty, "", default));
+
+        var decision = LessonBookTests.LessonOf("a").Decision;
+        await store.PutAsync([KeyValuePair.Create("d1", decision), KeyValuePair.Create("d2", decision)], TimeSpan.FromHours(1), default);
+        Assert.Equal(decision.Parts, (await Store("one").ReadAsync<Decision>("d2", default)).Value!.Parts);
+
+        await store.PutAsync([KeyValuePair.Create("d3", decision)], TimeSpan.FromSeconds(1), default);
+        await LearningRouter.UntilAsync(async () => this is LearningStoreInMemoryTests || (await store.ReadAsync<Decision>("d3", default)).Value is null);
+
+        using LessonBook first = new(Store("one")), second = new(Store("one")), stranger = new(Store("other"));
+        // The same answers, so the same pages.
+        await Task.WhenAll(new[] { first, second }.SelectMany(
+            (book, i) => Enumerable.Range(0, 8).Select(n => book.AddAsync(LessonBookTests.LessonOf($"a{n % 4}", $"p{i}-{n}"), false, default))));
+        foreach (var book in new[] { first, second, stranger })
+            await book.RefreshAsync(whole: false, default);
+        Assert.Equal((16, 0), (first.Lessons.Count, stranger.Lessons.Count));
+        Assert.Equal(first.Lessons.Select(l => l.Person), second.Lessons.Select(l => l.Person));
+    }
+
+    private protected virtual ILearningStore Store(string member) =>
+        new DaprLearningStore(Client, Options.Create(new RegistryOptions()), Options.Create(new LearningOptions { Member = member }), TimeProvider.System);
+}
+
+public sealed class LearningStoreOnTheEmbeddedSidecarTests() : LearningStoreContract(new EmbeddedProcesses { ApiToken = "token" }, null);
+
+[Trait("Tier", "CI")]
+public sealed class LearningStoreOnDaprdTests() : LearningStoreContract(DaprdProcesses.Missing is null ? new DaprdProcesses { ApiToken = "token" } : null, DaprdProcesses.Missing);
+
+[Trait("Tier", "Full")]
+public sealed class LearningStoreOnRedisTests() : LearningStoreContract(null, DaprdProcesses.Missing ?? StoreServer.MissingFor(StoreServer.Redis))
+{
+    protected override string Server => StoreServer.Redis;
+}
+
+[Trait("Tier", "Full")]
+public sealed class LearningStoreOnPostgresTests() : LearningStoreContract(null, DaprdProcesses.Missing ?? StoreServer.MissingFor(StoreServer.Postgres))
+{
+    protected override string Server => StoreServer.Postgres;
+}
+
+public sealed class LearningStoreInMemoryTests() : LearningStoreContract(null, null)
+{
+    private readonly Dictionary<string, MemoryLearningStore> _members = new() { ["one"] = new(), ["other"] = new() };
+
+    private protected override ILearningStore Store(string member) => _members[member];
+}

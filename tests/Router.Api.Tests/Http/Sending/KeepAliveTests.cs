@@ -1,0 +1,50 @@
+using System.Net.Http.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+using Router.Api.Http.Sending;
+
+namespace Router.Api.Tests.Http.Sending;
+
+public sealed class KeepAliveTests
+{
+    [Theory]
+    [InlineData("/v1/chat/completions", "messages", ": keep-alive", ": keep-alive", "[DONE]")]
+    [InlineData("/completion", "prompt", ": keep-alive", ": keep-alive", "stop_type")]
+    [InlineData("/v1/messages", "messages", "event: message_start", "event: ping", "message_stop")]
+    [InlineData("/v1/responses", "input", "event: response.created", "event: response.in_progress", "response.completed")]
+    public async Task A_stream_gives_signs_of_life_while_the_prompt_is_read(string path, string field, string first, string sign, string end)
+    {
+        var (time, reading, read) = (new FakeTimeProvider(), new TaskCompletionSource(), new TaskCompletionSource());
+        var loop = new ScriptedLoop
+        {
+            Before = (_, token) =>
+            {
+                reading.TrySetResult();
+                return read.Task.WaitAsync(token);
+            },
+        };
+        await using var router = await RouterHost.StartAsync(loop, builder => builder.Services.AddSingleton<TimeProvider>(time));
+        var body = new Dictionary<string, object>
+        {
+            ["stream"] = true,
+            [field == "input" ? "max_output_tokens" : "max_tokens"] = 99,
+            [field] = field == "messages" ? new[] { new { role = "user", content = "Hi" } } : "Hi",
+        };
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = JsonContent.Create(body) };
+        var sending = router.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
+        await reading.Task.WaitAsync(limit.Token);
+        time.Advance(KeepAlive.Interval);
+        using var response = await sending;
+        using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(limit.Token));
+        Assert.Equal(first, await lines.ReadLineAsync(limit.Token));
+        time.Advance(KeepAlive.Interval);
+        // Where the stream begins with events, the first of these signs is part of its beginning.
+        for (var signs = first == sign ? 1 : 0; signs < (first == sign ? 2 : 3);)
+            signs += (await lines.ReadLineAsync(limit.Token) ?? throw new EndOfStreamException()) == sign ? 1 : 0;
+        read.SetResult();
+        var rest = await lines.ReadToEndAsync(limit.Token);
+        Assert.Contains(end, rest);
+        Assert.DoesNotContain(first, rest);
+    }
+}

@@ -1,0 +1,48 @@
+using System.Diagnostics;
+using Mesh.Contracts.Settings;
+using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using ServiceDefaults;
+
+namespace Router.Api.Tests.Http;
+
+public sealed class ServiceTests
+{
+    [Theory, Trait("Tier", "CI")]
+    [InlineData("lamport", null, "is a folder")]
+    [InlineData("halt.json", """{"halts": [null]}""", "'halts[0]' is null")]
+    public async Task A_damaged_file_ends_the_start_with_one_line_that_names_it(string name, string? text, string cause)
+    {
+        using var data = new TemporaryFolder();
+        var path = Path.Combine(Directory.CreateDirectory(Path.Combine(data.Path, "nodes", "router")).FullName, name);
+        if (text is null)
+            Directory.CreateDirectory(path);
+        else
+            File.WriteAllText(path, text);
+        string[] arguments = [Path.Combine(AppContext.BaseDirectory, "Router.Api.dll"), $"--Mesh:Data={data.Path}", "--Mesh:Governance:Enabled=true", "--urls=http://127.0.0.1:0"];
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        using var process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var kill = deadline.Token.Register(() => process.Kill());
+        var said = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(deadline.Token), process.StandardError.ReadToEndAsync(deadline.Token));
+        await process.WaitForExitAsync(deadline.Token);
+        Assert.Equal(SettingException.ExitCode, process.ExitCode);
+        Assert.StartsWith($"error: {path}", Assert.Single(said[1].TrimEnd().Split('\n')));
+        Assert.Contains(cause, said[1]);
+        Assert.DoesNotContain("Exception", said[0]);
+    }
+
+    [Fact]
+    public async Task A_service_whose_background_work_fails_on_a_file_does_not_end_as_a_success() =>
+        Assert.Equal(1, await Service.RunAsync(["--urls=http://127.0.0.1:0"], builder => builder.Services.AddHostedService<Failing>(), _ => { })
+            .WaitAsync(TimeSpan.FromMinutes(2)));
+
+    private sealed class Failing(IHostApplicationLifetime life) : BackgroundService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            await Task.Delay(Timeout.Infinite, life.ApplicationStarted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw new InvalidDataException("A file of this test is damaged.");
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
+using Mesh.Testing;
+using Router.Api.Settings;
+
+namespace Router.Api.Tests.Workers;
+
+/// <summary>One expert whose worker dies, whose actor moves or whose sidecar is lost.</summary>
+public sealed class ExpertSupervisorTests
+{
+    [Theory, InlineData(TransportKind.Direct), InlineData(TransportKind.Actor)]
+    public async Task When_its_worker_dies_a_running_step_fails_at_once_and_the_expert_comes_up_on_another(TransportKind transport)
+    {
+        var never = new TaskCompletionSource();
+        var first = await WorkerHost.StartAsync(new InstantLoader { StepGate = never.Task });
+        await using var second = await WorkerHost.StartAsync(new InstantLoader(), "--Mesh:Worker:Name=second");
+        await using var host = await RegistryHost.StartAsync(first, Checkout.Model("unix"), transport: transport);
+        await host.HasPeersAsync("unix");
+        var lost = host.Registry.Peers;
+        var running = host.StepAsync("unix");
+        host.Actors.Worker = second;
+        first.Lost = "its sidecar is gone";
+        await first.Experts.RemoveAsync(ExpertId.Parse("unix"));
+        // A turn that was under way may still say that its worker refuses it.
+        var ended = await Record.ExceptionAsync(() => running);
+        Assert.True(ended is ExpertUnreachableException || (await running).Status == StepStatus.Refused, $"{ended}");
+        await host.Registry.WaitForChangeAsync(lost, default).WaitAsync(TimeSpan.FromMinutes(1));
+        await host.HasPeersAsync("unix");
+        await host.ReachesAsync("unix", ExpertState.Ready);
+        Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
+        Assert.Equal("second", host.Status("unix").Worker);
+        await first.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task An_expert_that_moves_is_used_at_its_old_place_until_the_new_one_is_ready()
+    {
+        var loading = new TaskCompletionSource();
+        var answering = new TaskCompletionSource();
+        var loader = new InstantLoader { StepGate = answering.Task };
+        await using var first = await WorkerHost.StartAsync(loader, "--Mesh:Worker:Name=first");
+        await using var second = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loading.Task }, "--Mesh:Worker:Name=second");
+        // The old stream is cut one call's time after the move, whatever is still asked there.
+        await using var host = await RegistryHost.StartAsync(first, Checkout.Model("unix"), callTimeout: TimeSpan.FromMinutes(1));
+        await host.HasPeersAsync("unix");
+        var (unix, old) = (ExpertId.Parse("unix"), host.Registry.Peers);
+        host.Actors.Worker = second;
+        // Its actor leaves as placement has it: the stream stays.
+        await first.Experts.LeaveAsync(unix);
+        await RegistryHost.EventuallyAsync(() => second.Experts.Find(unix) is { State: ExpertState.Loading }, () => "the second worker loads");
+        Assert.True(old == host.Registry.Peers);
+        var running = host.StepAsync("unix");
+        loading.SetResult();
+        await host.Registry.WaitForChangeAsync(old, default).WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(["unix"], host.Registry.Peers.Select(p => p.Id.Value));
+        Assert.Equal("second", host.Status("unix").Worker);
+        // What was asked there is answered there, and then it is gone.
+        Assert.NotNull(first.Experts.Find(unix));
+        answering.SetResult();
+        Assert.Equal(StepStatus.Ok, (await running).Status);
+        await RegistryHost.EventuallyAsync(() => first.Experts.Find(unix) is null, () => "it has left the first worker");
+        Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
+    }
+
+    [Theory, InlineData(10, ExpertState.Ready, 1), InlineData(0, ExpertState.Loading, 0)]
+    public async Task Behind_the_actor_an_expert_that_moves_stays_ready_while_it_loads_until_the_grace_is_over(int graceMinutes, ExpertState meanwhile, int peers)
+    {
+        var loading = new TaskCompletionSource();
+        await using var first = await WorkerHost.StartAsync(new InstantLoader(), "--Mesh:Worker:Name=first");
+        await using var second = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loading.Task }, "--Mesh:Worker:Name=second");
+        await using var host = await RegistryHost.StartAsync(first, Checkout.Model("unix"), transport: TransportKind.Actor, moveGrace: TimeSpan.FromMinutes(graceMinutes));
+        await host.HasPeersAsync("unix");
+        host.Actors.Worker = second;
+        await RegistryHost.EventuallyAsync(() => second.Experts.Find(ExpertId.Parse("unix")) is { State: ExpertState.Loading }, () => "the second worker loads");
+        // The second question shows that the first answer was taken in.
+        var asked = host.Actors.Descriptions;
+        await RegistryHost.EventuallyAsync(() => host.Actors.Descriptions >= asked + 2, () => "the actor was asked twice more");
+        Assert.Equal((meanwhile, peers), (host.Status("unix").State, host.Registry.Peers.Length));
+        loading.SetResult();
+        await RegistryHost.EventuallyAsync(() => host.Status("unix") is { State: ExpertState.Ready, Worker: "second" }, () => "it is ready on the second worker");
+        await host.HasPeersAsync("unix");
+        Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
+    }
+
+    [Fact]
+    public async Task A_stream_that_works_outlives_the_sidecar()
+    {
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader());
+        await using var host = await RegistryHost.StartAsync(worker, Checkout.Model("unix"));
+        await host.HasPeersAsync("unix");
+        var peers = host.Registry.Peers;
+        worker.Lost = "the sidecar is gone";
+        for (var i = 0; i < 20; i++)
+        {
+            Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
+            await Task.Delay(10);
+        }
+        Assert.True(peers == host.Registry.Peers);
+    }
+
+    [Fact]
+    public async Task Behind_the_actor_a_lost_sidecar_is_a_lost_expert_until_it_is_back()
+    {
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader());
+        await using var host = await RegistryHost.StartAsync(worker, Checkout.Model("unix"), transport: TransportKind.Actor);
+        await host.HasPeersAsync("unix");
+        worker.Lost = "the sidecar is gone";
+        Assert.Contains("the sidecar is gone", (await host.ReachesAsync("unix", ExpertState.Unreachable)).Reason);
+        await host.HasPeersAsync();
+        worker.Lost = null;
+        await host.HasPeersAsync("unix");
+    }
+}

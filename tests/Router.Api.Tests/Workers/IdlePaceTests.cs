@@ -1,0 +1,23 @@
+using Router.Api.Workers;
+
+namespace Router.Api.Tests.Workers;
+
+public sealed class IdlePaceTests
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    [Theory, InlineData(1), InlineData(6), InlineData(280)]
+    public void An_idle_mesh_has_at_most_one_check_and_one_heartbeat_a_second_whatever_its_size(int experts)
+    {
+        var pace = new IdlePace { Experts = experts };
+        Assert.InRange(experts / (Interval + pace.Rest(Interval, hasStream: true)).TotalSeconds, 0, 1);
+        Assert.InRange((double)experts / pace.IdleBeats, 0, 1);
+    }
+
+    [Fact]
+    public void Without_streams_few_experts_do_not_rest_and_many_for_at_most_a_minute()
+    {
+        Assert.Equal(TimeSpan.Zero, new IdlePace { Experts = 6 }.Rest(Interval, hasStream: false));
+        Assert.Equal(TimeSpan.FromMinutes(1), new IdlePace { Experts = 5000 }.Rest(Interval, hasStream: false));
+    }
+}

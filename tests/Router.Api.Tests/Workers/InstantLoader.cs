@@ -1,0 +1,73 @@
+using Expert.Worker.Experts;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
+
+namespace Router.Api.Tests.Workers;
+
+/// <summary>Experts that answer at once; each test says which tokenizer a name has.</summary>
+internal sealed class InstantLoader : IExpertLoader
+{
+    public Func<ExpertId, string> Tokenizer { get; set; } = _ => "common";
+
+    /// <summary>What they have in common where their tokenizers are not quite the same.</summary>
+    public string? OrdinaryTokens { get; set; }
+
+    public Func<ExpertId, bool> IsEncoder { get; set; } = _ => false;
+
+    /// <summary>Awaited by every step and every load.</summary>
+    public Task StepGate { get; set; } = Task.CompletedTask;
+
+    /// <summary>Of its experts, as lately measured.</summary>
+    public ExpertSpeed? Speed { get; set; }
+
+    /// <summary>Of a load while it waits at its gate.</summary>
+    public float Progress { get; set; }
+
+    public Func<ExpertId, Task> LoadGate { get; set; } = _ => Task.CompletedTask;
+
+    public async Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken)
+    {
+        progress.Report(Progress);
+        await LoadGate(spec.Id).WaitAsync(cancellationToken);
+        return new Backend(this, spec);
+    }
+
+    private sealed class Backend(InstantLoader loader, ExpertSpec spec) : IExpertBackend
+    {
+        public ModelCard Card { get; } = new()
+        {
+            Name = spec.Id.Value,
+            ModelPath = spec.ModelPath,
+            TokenizerFingerprint = loader.Tokenizer(spec.Id),
+            OrdinaryTokens = loader.OrdinaryTokens,
+            VocabularySize = 100,
+            ContextLength = 100,
+            Parameters = 1,
+            MemoryBytes = 1,
+            TokensPerSecond = 1,
+            PromptTokensPerSecond = 1,
+            EmbeddingsOnly = loader.IsEncoder(spec.Id),
+        };
+
+        public ExpertSpeed? Speed => loader.Speed;
+
+        public int ActiveSessions => 0;
+
+        public async ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
+        {
+            await loader.StepGate.WaitAsync(cancellationToken);
+            reply.Reset(request.Session, request.Turn);
+            reply.AddDistribution().Add(request.Tokens[^1], 0f);
+        }
+
+        public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => Task.FromResult<float[]>([1f, 0f]);
+
+        public void Release(SessionId session)
+        {
+        }
+
+        public Task DrainAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public ValueTask DisposeAsync() => default;
+    }
+}

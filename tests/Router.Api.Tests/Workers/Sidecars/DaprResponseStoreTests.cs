@@ -1,0 +1,61 @@
+using System.Text.Json;
+using Mesh.Testing.Sidecars;
+using Microsoft.Extensions.Options;
+using Router.Api.Protocols.OpenAI.Responses;
+using Router.Api.Settings;
+
+namespace Router.Api.Tests.Workers.Sidecars;
+
+/// <summary>Responses in the state store of a real sidecar.</summary>
+public abstract class ResponseStoreContract : StateStoreTest
+{
+    private protected ResponseStoreContract(SidecarProcesses? sidecar, string? missing) : base(sidecar, missing)
+    {
+    }
+
+    [SkippableFact]
+    public async Task A_response_is_there_for_the_next_router_until_it_is_forgotten()
+    {
+        Skip.If(Missing is not null, Missing);
+        Assert.Null(await Store().LoadAsync("resp_1", default));
+        var response = new StoredResponse("ann", ["resp_0"], [Json("""{"id":"a","type":"message","content":"Köln 😀"}""")], Json("""{"id":"resp_1","temperature":0.5,"output":[{"id":"b"}]}"""));
+        await Store().SaveAsync("resp_1", response, default);
+        var stored = await Store().LoadAsync("resp_1", default);
+        Assert.Equal("ann", stored?.Owner);
+        Assert.Equal(["resp_0"], stored!.Before);
+        Assert.Equal("Köln 😀", Assert.Single(stored.Input).GetProperty("content").GetString());
+        Assert.Equal(0.5, stored.Response.GetProperty("temperature").GetDouble());
+        Assert.Equal("b", Assert.Single(stored.Output).GetProperty("id").GetString());
+        await Store().DeleteAsync("resp_1", default);
+        Assert.Null(await Store().LoadAsync("resp_1", default));
+    }
+
+    [SkippableFact]
+    public async Task A_response_is_forgotten_in_time()
+    {
+        Skip.If(Missing is not null, Missing);
+        await Store(ttl: TimeSpan.FromSeconds(1)).SaveAsync("resp_2", new(null, [], [], Json("""{"output":[]}""")), default);
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (await Store().LoadAsync("resp_2", limit.Token) is not null)
+            await Task.Delay(100, limit.Token);
+    }
+
+    [SkippableFact]
+    public async Task What_cannot_be_kept_is_told()
+    {
+        Skip.If(Missing is not null, Missing);
+        var large = new StoredResponse(null, [], [Json($"\"{new string('x', 2 << 20)}\"")], Json("""{"output":[]}"""));
+        await Assert.ThrowsAsync<ResponseStoreException>(() => Store().SaveAsync("resp_3", large, default));
+        Assert.Contains("'nowhere'", (await Assert.ThrowsAsync<ResponseStoreException>(() => Store("nowhere").LoadAsync("resp_3", default))).Message);
+    }
+
+    private static JsonElement Json(string text) => JsonDocument.Parse(text).RootElement;
+
+    private DaprResponseStore Store(string name = "statestore", TimeSpan? ttl = null) =>
+        new(Client, Options.Create(new RegistryOptions { StateStore = name }),
+            Options.Create(new RouterOptions { ResponseTtl = ttl ?? TimeSpan.FromDays(1) }), TimeProvider.System);
+}
+
+public sealed class ResponseStoreOnTheEmbeddedSidecarTests() : ResponseStoreContract(new EmbeddedProcesses(), null);
+
+public sealed class ResponseStoreOnDaprdTests() : ResponseStoreContract(DaprdProcesses.Missing is null ? new DaprdProcesses() : null, DaprdProcesses.Missing);
