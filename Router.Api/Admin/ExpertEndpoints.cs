@@ -50,7 +50,7 @@ internal static class ExpertEndpoints
         var status = await ReachAsync(() => experts.RegisterAsync(spec, cancellationToken));
         return status.State != ExpertState.Refused
             ? TypedResults.Json(ExpertView.Of(status, experts, routing, node, audits), MeshJson.Default.ExpertView, statusCode: StatusCodes.Status202Accepted)
-            : throw new ApiException(StatusCodes.Status422UnprocessableEntity, $"The expert '{spec.Id}' was refused: {status.Reason}", ApiErrors.InvalidRequest, code: "expert_refused");
+            : throw new HttpException(StatusCodes.Status422UnprocessableEntity, $"The expert '{spec.Id}' was refused: {status.Reason}", code: "expert_refused");
     }
 
     private static async Task<NoContent> RemoveAsync(string id, IExpertDirectory experts, CancellationToken cancellationToken) =>

@@ -2,15 +2,28 @@ using Mesh.Contracts.Experts;
 
 namespace Router.Api.Errors;
 
-/// <summary>A request that is answered with an OpenAI error object instead of a result.</summary>
-/// <param name="status">HTTP status code, 400 to 599.</param>
-/// <param name="type">OpenAI's class of error, such as <c>invalid_request_error</c>.</param>
+/// <summary>Why a request gets no result. Each protocol has its own words and numbers for these.</summary>
+public enum ErrorKind
+{
+    /// <summary>The request is at fault, and will be refused again.</summary>
+    Invalid,
+    NotFound,
+    /// <summary>The model cannot do it.</summary>
+    NotSupported,
+    /// <summary>Too many requests run and wait.</summary>
+    Busy,
+    /// <summary>Something that the request needs is not there now.</summary>
+    Unavailable,
+    /// <summary>A defect of the mesh.</summary>
+    Internal,
+}
+
+/// <summary>A request that is answered with an error instead of a result. The message is for the client.</summary>
 /// <param name="parameter">The field of the request that is at fault, if one is.</param>
 /// <param name="code">What programs look at, such as <c>model_not_found</c>.</param>
-public sealed class ApiException(int status, string message, string type, string? parameter = null, string? code = null) : Exception(message)
+public class ApiException(ErrorKind kind, string message, string? parameter = null, string? code = null) : Exception(message)
 {
-    public int Status { get; } = status;
-    public string Type { get; } = type;
+    public ErrorKind Kind { get; } = kind;
     public string? Parameter { get; } = parameter;
     public string? Code { get; } = code;
 
@@ -23,7 +36,7 @@ public sealed class ApiException(int status, string message, string type, string
     /// <summary>Set where the prompt is too long.</summary>
     public Overflow? Overflow { get; init; }
 
-    /// <summary>When it is worth trying again; sent as <c>Retry-After</c> in whole seconds.</summary>
+    /// <summary>When it is worth trying again.</summary>
     public TimeSpan? RetryAfter { get; init; }
 }
 

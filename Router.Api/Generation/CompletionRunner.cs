@@ -227,7 +227,7 @@ internal sealed partial class CompletionRunner(
             }
             End(completion, failed: false);
         }
-        catch (Exception e) when (e is not OperationCanceledException && Describe(e, completion, slot) is null or { Status: >= 500 })
+        catch (Exception e) when (e is not OperationCanceledException && Describe(e, completion, slot) is null or { Kind: ErrorKind.Unavailable or ErrorKind.Internal })
         {
             End(completion, failed: true);
             throw;
@@ -260,7 +260,7 @@ internal sealed partial class CompletionRunner(
     {
         OperationCanceledException when slot.Halted.IsCancellationRequested => ApiErrors.Halted(),
         OperationCanceledException when shutdown.Over.IsCancellationRequested => ApiErrors.Stopping(),
-        _ => ApiErrors.FromGeneration(e, completion.PromptParameter, completion.Session.Peers.MinBy(p => p.Card.ContextLength)?.Card.ContextLimit ?? default),
+        _ => GenerationErrors.FromGeneration(e, completion.PromptParameter, completion.Session.Peers.MinBy(p => p.Card.ContextLength)?.Card.ContextLimit ?? default),
     };
 
     [LoggerMessage(LogLevel.Error, "Completion {Id} failed in mid-stream")]

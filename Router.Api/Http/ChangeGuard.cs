@@ -22,7 +22,7 @@ internal static class ChangeGuard
     {
         await CheckAsync(node, cancellationToken);
         if (node is { IsGoverned: true, Configuration.Policy.GovernedRegistration: true })
-            throw ApiErrors.ProposalRequired(command());
+            throw HttpErrors.ProposalRequired(command());
     }
 
     /// <exception cref="ApiException">Nothing is changed here now; it says why.</exception>

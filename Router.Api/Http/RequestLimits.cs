@@ -26,8 +26,8 @@ internal static class RequestLimits
     public static Task CheckAsync(HttpContext context, RequestDelegate next)
     {
         if (context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Length is > MaxUrlBytes and var length)
-            throw new ApiException(
-                StatusCodes.Status414UriTooLong, $"The URL has {length} bytes. The limit is {Size(MaxUrlBytes)}.", ApiErrors.InvalidRequest, code: "url_too_long");
+            throw new HttpException(
+                StatusCodes.Status414UriTooLong, $"The URL has {length} bytes. The limit is {Size(MaxUrlBytes)}.", code: "url_too_long");
         var (count, bytes) = (0, 0);
         foreach (var (name, values) in context.Request.Headers)
             foreach (var value in values)
@@ -38,16 +38,15 @@ internal static class RequestLimits
             throw Headers($"The request's headers have {bytes} bytes, cookies included. The limit is {Size(MaxHeaderBytes)}.");
         return next(context);
 
-        static ApiException Headers(string message) => new(StatusCodes.Status431RequestHeaderFieldsTooLarge, message, ApiErrors.InvalidRequest, code: "headers_too_large");
+        static ApiException Headers(string message) => new HttpException(StatusCodes.Status431RequestHeaderFieldsTooLarge, message, code: "headers_too_large");
     }
 
-    public static ApiException BodyTooLarge(RouterOptions options) => new(
+    public static ApiException BodyTooLarge(RouterOptions options) => new HttpException(
         StatusCodes.Status413PayloadTooLarge,
-        $"The request body is too large. The limit is {Size(options.MaxBodyBytes)}, also after decompression. Mesh__Router__MaxBodyBytes sets it.",
-        ApiErrors.InvalidRequest, code: "body_too_large");
+        $"The request body is too large. The limit is {Size(options.MaxBodyBytes)}, also after decompression. Mesh__Router__MaxBodyBytes sets it.", code: "body_too_large");
 
-    public static ApiException BodyTooSlow() => new(
-        StatusCodes.Status408RequestTimeout, $"The request body came too slowly. The minimum is {MinBytesPerSecond} bytes a second.", ApiErrors.InvalidRequest);
+    public static ApiException BodyTooSlow() => new HttpException(
+        StatusCodes.Status408RequestTimeout, $"The request body came too slowly. The minimum is {MinBytesPerSecond} bytes a second.");
 
     private static string Size(int bytes) =>
         bytes % (1 << 20) == 0 ? $"{bytes >> 20} MiB ({bytes} bytes)" : bytes % (1 << 10) == 0 ? $"{bytes >> 10} KiB ({bytes} bytes)" : $"{bytes} bytes";

@@ -4,7 +4,7 @@ using Router.Api.Errors;
 namespace Router.Api.Json;
 
 /// <summary>Copies of what a client sent that outlive its document and can be written again: JSON admits half a surrogate pair, text does not.</summary>
-internal static class JsonCopy
+public static class JsonCopy
 {
     public static JsonElement Of(JsonElement element, string path)
     {

@@ -10,7 +10,7 @@ namespace Router.Api.Json;
 /// </summary>
 /// <param name="element">The object.</param>
 /// <param name="path">Where it is in the body, with a trailing dot; empty for the body itself.</param>
-internal readonly struct JsonFields(JsonElement element, string path = "")
+public readonly struct JsonFields(JsonElement element, string path = "")
 {
     /// <summary>The object at <paramref name="path"/>, which is a field's name without a dot.</summary>
     public static JsonFields Of(JsonElement element, string path) =>

@@ -35,5 +35,5 @@ internal sealed record MeshApp(string Id, string AwayCode, string AwayMessage)
     /// <summary>Addresses under it are the app's own.</summary>
     public string Address { get; } = $"http://{Id}";
 
-    public ApiException Away() => new(StatusCodes.Status503ServiceUnavailable, AwayMessage, ApiErrors.ServerError, code: AwayCode) { RetryAfter = TimeSpan.FromSeconds(5) };
+    public ApiException Away() => new(ErrorKind.Unavailable, AwayMessage, code: AwayCode) { RetryAfter = TimeSpan.FromSeconds(5) };
 }

@@ -29,7 +29,7 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
 
     private ApiException Translate(HttpContext context, Exception e)
     {
-        var known = ApiErrors.FromGeneration(e, "prompt");
+        var known = GenerationErrors.FromGeneration(e, "prompt");
         // A halted mesh connects no experts, so after a restart none is known: that is not the reason.
         if (!node.MaySpeak && (e is OperationCanceledException || known?.Code == ApiErrors.NoneReady))
             return ApiErrors.Halted();
@@ -40,7 +40,7 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
             {
                 StatusCodes.Status408RequestTimeout => RequestLimits.BodyTooSlow(),
                 StatusCodes.Status413PayloadTooLarge => RequestLimits.BodyTooLarge(options.Value),
-                _ => new(bad.StatusCode, BadRequests.Describe(bad), ApiErrors.InvalidRequest),
+                _ => new HttpException(bad.StatusCode, BadRequests.Describe(bad)),
             };
         LogDefect(e, context.Request.Method, context.Request.Path);
         return ApiErrors.Internal();
@@ -52,9 +52,9 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
         return status switch
         {
             404 => ApiErrors.NotFound($"Invalid URL ({method} {path}). The base address for clients is {BaseOf(context.Request)}.", code: "unknown_url"),
-            405 => new(405, $"Not allowed to {method} on {path}. Allowed: {context.Response.Headers.Allow}.", ApiErrors.InvalidRequest, code: "method_not_supported"),
-            415 => ApiErrors.NotJson(),
-            _ => new(status, $"The request was refused with status {status}.", status < 500 ? ApiErrors.InvalidRequest : ApiErrors.ServerError),
+            405 => new HttpException(405, $"Not allowed to {method} on {path}. Allowed: {context.Response.Headers.Allow}.", code: "method_not_supported"),
+            415 => HttpErrors.NotJson(),
+            _ => new HttpException(status, $"The request was refused with status {status}."),
         };
     }
 

@@ -18,10 +18,10 @@ internal static class RequestBody
     {
         // Also what keeps a page of another origin from posting here without being asked: browsers send this type only after a preflight.
         if (!request.HasJsonContentType())
-            throw ApiErrors.NotJson();
+            throw HttpErrors.NotJson();
         // What the server knew to decode it has decoded, and taken the header away.
         if (request.Headers.ContentEncoding is { Count: > 0 } coding && coding != "identity")
-            throw ApiErrors.UnknownEncoding(coding.ToString());
+            throw HttpErrors.UnknownEncoding(coding.ToString());
         var document = Parse(await ReadBytesAsync(request, cancellationToken));
         if (document.RootElement.ValueKind == JsonValueKind.Object)
             return document;

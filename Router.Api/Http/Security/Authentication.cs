@@ -19,17 +19,17 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
     public Task InvokeAsync(HttpContext context)
     {
         if (_localNamesOnly && !ForeignPages.IsLocalName(context.Request.Host))
-            throw new ApiException(StatusCodes.Status403Forbidden, "Without API keys this router answers to localhost, 127.0.0.1 and [::1] alone. Set 'AllowedHosts' to allow other names.", ApiErrors.InvalidRequest, code: ForeignHost);
+            throw new HttpException(StatusCodes.Status403Forbidden, "Without API keys this router answers to localhost, 127.0.0.1 and [::1] alone. Set 'AllowedHosts' to allow other names.", code: ForeignHost);
         // Without keys a browser would let any page it shows act here.
         if (!keys.Required)
             origins.Check(context.Request);
         if (IsOfSidecar(context.Request.Path))
             return _sidecar.IsShownBy(context.Request)
                 ? next(context)
-                : throw ApiErrors.Unauthorized("This is for the router's Dapr sidecar, which shows APP_API_TOKEN.", WrongKey);
+                : throw HttpErrors.Unauthorized("This is for the router's Dapr sidecar, which shows APP_API_TOKEN.", WrongKey);
         if (!keys.Required || IsOpen(context.Request))
             return next(context);
-        var key = KeyOf(context.Request.Headers) ?? throw ApiErrors.Unauthorized("You didn't provide an API key. Send it as 'Authorization: Bearer YOUR_KEY' or 'x-api-key: YOUR_KEY'.", null);
+        var key = KeyOf(context.Request.Headers) ?? throw HttpErrors.Unauthorized("You didn't provide an API key. Send it as 'Authorization: Bearer YOUR_KEY' or 'x-api-key: YOUR_KEY'.", null);
         if (keys.Find(key) is not { } known)
         {
             // Keys are 256 random bits, which nobody guesses: the right one never waits for others who share its address.
@@ -39,7 +39,7 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
                     $"Too many wrong API keys came from this address. The limit is {options.Value.WrongKeysPerMinute} a minute (Mesh__Router__WrongKeysPerMinute). "
                     + "Please try again later.", wait);
             wrong.OnWrong(address);
-            throw ApiErrors.Unauthorized("Incorrect API key provided.", WrongKey);
+            throw HttpErrors.Unauthorized("Incorrect API key provided.", WrongKey);
         }
         context.Items[typeof(Authentication)] = known;
         if (context.GetEndpoint()?.Metadata.GetMetadata<AdminOnlyAttribute>() is not null)
@@ -51,9 +51,8 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
     public static void RequireAdmin(HttpContext context)
     {
         if (context.Items[typeof(Authentication)] is ApiKey { IsAdmin: false } known)
-            throw new ApiException(
-                StatusCodes.Status403Forbidden, $"The API key '{known.Name}' may not do this: it needs the role admin. Whoever runs the router can give it: keys role {known.Name} admin",
-                ApiErrors.InvalidRequest, code: "admin_required");
+            throw new HttpException(
+                StatusCodes.Status403Forbidden, $"The API key '{known.Name}' may not do this: it needs the role admin. Whoever runs the router can give it: keys role {known.Name} admin", code: "admin_required");
     }
 
     /// <summary>Whose key it was; null where none is needed.</summary>

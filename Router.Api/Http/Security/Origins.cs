@@ -31,8 +31,8 @@ internal sealed class Origins(IOptions<RouterOptions> options)
         var advice = OriginName.Normalize(origin) is { } name
             ? $"To allow this one, set Mesh__Router__AllowedOrigins__{options.Value.AllowedOrigins.Count}={name}"
             : "A page without an origin of its own, such as a file or a sandboxed frame, cannot be allowed.";
-        throw new ApiException(
-            StatusCodes.Status403Forbidden, $"Pages of another origin may not use this router. {advice}", ApiErrors.InvalidRequest, code: Authentication.ForeignOrigin);
+        throw new HttpException(
+            StatusCodes.Status403Forbidden, $"Pages of another origin may not use this router. {advice}", code: Authentication.ForeignOrigin);
     }
 
     /// <summary>

@@ -66,7 +66,7 @@ internal static class LlamaCompletions
         return tokenizer.EncodeInfill(before, body.Text("input_suffix") ?? throw ApiErrors.Missing("input_suffix"), others) is { } prompt
             ? [prompt]
             : throw new ApiException(
-                StatusCodes.Status501NotImplemented, "This model was not trained to write what is missing in a text. Take a code model.", "not_supported_error");
+                ErrorKind.NotSupported, "This model was not trained to write what is missing in a text. Take a code model.");
     }
 
     private static (string Name, string Text)[] ReadFiles(in JsonFields body) => body.Array("input_extra", MaxFiles)?.EnumerateArray().Select(ReadFile).ToArray() ?? [];

@@ -175,7 +175,7 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
         {
             return Resolve(name) ?? throw ApiErrors.Invalid(path, $"Invalid '{path}': '{MixtureName}' is all of them. Name experts, or leave 'experts' out.");
         }
-        catch (ApiException unknown) when (unknown.Status == StatusCodes.Status404NotFound)
+        catch (ApiException unknown) when (unknown.Kind == ErrorKind.NotFound)
         {
             throw ApiErrors.Invalid(path, $"Invalid '{path}': there is no expert '{(name.Length <= 64 ? name : name[..64] + "...")}'. GET /mesh/experts lists them.", "expert_not_found");
         }

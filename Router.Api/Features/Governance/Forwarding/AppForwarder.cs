@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http.Features;
 using Router.Api.Errors;
+using Router.Api.Http;
 using Router.Api.Http.Apps;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -35,8 +36,8 @@ internal sealed partial class AppForwarder(IHttpForwarder forwarder, MeshApps ap
         if (context.Response.HasStarted || context.RequestAborted.IsCancellationRequested)
             return;
         if (error is ForwarderError.RequestBodyClient)
-            throw new ApiException(
-                StatusCodes.Status413PayloadTooLarge, $"The request body is too large: at most {MostBytes} bytes are handed on.", ApiErrors.InvalidRequest, code: "body_too_large");
+            throw new HttpException(
+                StatusCodes.Status413PayloadTooLarge, $"The request body is too large: at most {MostBytes} bytes are handed on.", code: "body_too_large");
         var cause = context.GetForwarderErrorFeature()?.Exception?.GetBaseException();
         if (_away.TryAdd(app, true))
             LogAway(app.Id, cause?.Message);

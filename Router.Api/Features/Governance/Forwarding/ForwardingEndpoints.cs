@@ -54,7 +54,7 @@ internal static class ForwardingEndpoints
         {
             var (reached, unreached) = await telling;
             if (taken is null && reached.Count == 0)
-                throw refusal!.Status >= 500 ? away : new ApiException(refusal.Status, refusal.Message, ApiErrors.InvalidRequest, code: refusal.Code);
+                throw refusal!.Status >= 500 ? away : new HttpException(refusal.Status, refusal.Message, code: refusal.Code);
             context.Response.StatusCode = StatusCodes.Status200OK;
             await context.SendJsonAsync(json =>
             {
@@ -85,7 +85,7 @@ internal static class ForwardingEndpoints
         var bytes = new byte[MostNoteBytes + 1];
         var length = await context.Request.Body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, context.RequestAborted);
         if (length > MostNoteBytes)
-            throw new ApiException(StatusCodes.Status413PayloadTooLarge, $"A note has at most {MostNoteBytes} bytes.", ApiErrors.InvalidRequest, code: "too_large");
+            throw new HttpException(StatusCodes.Status413PayloadTooLarge, $"A note has at most {MostNoteBytes} bytes.", code: "too_large");
         context.Request.Body = new MemoryStream(bytes, 0, length, writable: false);
         try
         {

@@ -26,7 +26,7 @@ internal sealed class RequestedGates(GateArtifacts gates)
         }
         catch (ArtifactUnavailableException away)
         {
-            throw new ApiException(StatusCodes.Status503ServiceUnavailable, $"The gate that was asked for is not here. {away.Message}", ApiErrors.ServerError, Parameter, "gate_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
+            throw new ApiException(ErrorKind.Unavailable, $"The gate that was asked for is not here. {away.Message}", Parameter, "gate_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
         }
         catch (InvalidDataException fault)
         {

@@ -86,5 +86,5 @@ internal static class LearningEndpoints
     }
 
     private static ApiException Unavailable(string what, LearningStoreException fault) =>
-        new(StatusCodes.Status503ServiceUnavailable, $"{what} {fault.Message}", ApiErrors.ServerError, code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
+        new(ErrorKind.Unavailable, $"{what} {fault.Message}", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
 }

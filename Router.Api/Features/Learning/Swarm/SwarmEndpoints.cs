@@ -27,7 +27,7 @@ internal static class SwarmEndpoints
         catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException && !context.RequestAborted.IsCancellationRequested)
         {
             var reason = deadline.IsCancellationRequested ? $"It took more than {options.Value.CallDeadline.TotalSeconds:0.###} s." : fault.Message;
-            throw new ApiException(StatusCodes.Status503ServiceUnavailable, $"The swarm does not answer. {reason}", ApiErrors.ServerError, code: "state_unavailable")
+            throw new ApiException(ErrorKind.Unavailable, $"The swarm does not answer. {reason}", code: "state_unavailable")
             {
                 RetryAfter = TimeSpan.FromSeconds(5),
             };

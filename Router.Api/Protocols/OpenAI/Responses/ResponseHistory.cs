@@ -76,7 +76,7 @@ internal sealed class ResponseHistory(IResponseStore store)
     }
 
     public static ApiException Unavailable(ResponseStoreException e) =>
-        new(StatusCodes.Status503ServiceUnavailable, $"Stored responses cannot be reached now. {e.Message}", ApiErrors.ServerError, code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
+        new(ErrorKind.Unavailable, $"Stored responses cannot be reached now. {e.Message}", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
 
     private static ApiException Gone(string id) =>
         ApiErrors.Invalid("previous_response_id", $"Previous response with id '{(id.Length <= 64 ? id : id[..64])}' not found.", "previous_response_not_found");
