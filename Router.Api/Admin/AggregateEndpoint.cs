@@ -1,12 +1,11 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Mixing;
-using Router.Api.Errors;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
-using Router.Api.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Workers;
 

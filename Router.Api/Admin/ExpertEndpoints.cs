@@ -1,15 +1,14 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Platform.Catalog;
 using Microsoft.AspNetCore.Http.HttpResults;
-using Router.Api.Errors;
 using Router.Api.Features.Audits;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
-using Router.Api.Json;
 using Router.Api.Workers;
 
 namespace Router.Api.Admin;

@@ -1,15 +1,14 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference.Tokenizer;
 using Mesh.Learning.Questions;
 using Router.Api.Chat;
-using Router.Api.Errors;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
-using Router.Api.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 using Router.Api.Workers;

@@ -1,7 +1,6 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Errors;
-using Router.Api.Json;
 using Router.Api.Text;
 using Router.Api.Tools;
 

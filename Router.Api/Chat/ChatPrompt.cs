@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
 using Mesh.Templates.Refusals;
-using Router.Api.Errors;
 using Router.Api.Generation;
 using Router.Api.Thoughts;
 using Router.Api.Tools;

@@ -1,11 +1,11 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Mixing;
 using Mesh.Ensemble.TokenLoop;
-using Router.Api.Errors;
 using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Completions;

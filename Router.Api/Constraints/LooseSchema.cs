@@ -1,8 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Mesh.Contracts.Requests;
 using Router.Api.Constraints.Schemas;
-using Router.Api.Errors;
-using Router.Api.Json;
 
 namespace Router.Api.Constraints;
 

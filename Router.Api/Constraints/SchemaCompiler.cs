@@ -1,8 +1,8 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Router.Api.Constraints.Patterns;
 using Router.Api.Constraints.Rules;
 using Router.Api.Constraints.Schemas;
-using Router.Api.Errors;
 
 namespace Router.Api.Constraints;
 

@@ -1,6 +1,6 @@
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
 using Router.Api.Settings;
 
 namespace Router.Api.Generation;

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Learning.Questions;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Settings;

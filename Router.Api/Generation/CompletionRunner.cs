@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Router.Api.Completions;
-using Router.Api.Errors;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Observations;

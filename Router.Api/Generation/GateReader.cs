@@ -1,10 +1,10 @@
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates.Refusals;
 using Microsoft.Extensions.Options;
 using Router.Api.Embeddings;
-using Router.Api.Errors;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Settings;
 using Router.Api.Workers;

@@ -1,8 +1,8 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Templates;
-using Router.Api.Errors;
 
 namespace Router.Api.Generation;
 

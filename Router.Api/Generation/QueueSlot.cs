@@ -1,5 +1,5 @@
 using System.Threading.RateLimiting;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Generation;
 

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
 using Router.Api.Settings;
 using Router.Api.Workers;
 

@@ -1,5 +1,5 @@
+using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
-using Router.Api.Errors;
 
 namespace Router.Api.Http;
 

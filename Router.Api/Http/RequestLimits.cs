@@ -1,6 +1,6 @@
+using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Router.Api.Errors;
 using Router.Api.Settings;
 
 namespace Router.Api.Http;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Router.Api.Errors;
-using Router.Api.Json;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Thoughts;
 

@@ -1,9 +1,8 @@
 using System.Text;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
 using Router.Api.Constraints;
-using Router.Api.Errors;
-using Router.Api.Json;
 using Router.Api.Text;
 
 namespace Router.Api.Tools;

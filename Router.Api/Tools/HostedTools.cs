@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Tools;
 

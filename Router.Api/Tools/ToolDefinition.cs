@@ -1,6 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Router.Api.Json;
+using Mesh.Contracts.Requests;
 using Router.Api.Text;
 
 namespace Router.Api.Tools;

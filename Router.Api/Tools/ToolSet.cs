@@ -1,7 +1,6 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Router.Api.Constraints;
-using Router.Api.Errors;
-using Router.Api.Json;
 
 namespace Router.Api.Tools;
 

@@ -1,9 +1,9 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Embeddings;
-using Router.Api.Errors;
 
 namespace Router.Api.Workers;
 

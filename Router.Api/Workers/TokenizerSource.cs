@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference;
@@ -7,7 +8,6 @@ using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
 using Mesh.Templates.Refusals;
 using Router.Api.Constraints;
-using Router.Api.Errors;
 
 namespace Router.Api.Workers;
 

@@ -1,5 +1,5 @@
+using Mesh.Contracts.Requests;
 using Router.Api.Constraints.Rules;
-using Router.Api.Errors;
 
 namespace Router.Api.Constraints.Gbnf;
 

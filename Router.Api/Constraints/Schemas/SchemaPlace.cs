@@ -1,6 +1,5 @@
 using System.Text.Json;
-using Router.Api.Errors;
-using Router.Api.Json;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Constraints.Schemas;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Router.Api.Constraints.Patterns;
-using Router.Api.Errors;
 
 namespace Router.Api.Constraints.Schemas;
 

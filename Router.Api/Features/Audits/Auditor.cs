@@ -1,11 +1,11 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
 using Mesh.Governance.Acts;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
 using Router.Api.Features.Labels;
 using Router.Api.Generation;
 using Router.Api.Workers;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 using Router.Api.Generation;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Writing;

@@ -1,8 +1,7 @@
 using Mesh.Contracts.Labels;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
-using Router.Api.Json;
 
 namespace Router.Api.Features.Labels;
 

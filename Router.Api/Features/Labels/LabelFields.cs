@@ -1,5 +1,5 @@
 using Mesh.Contracts.Labels;
-using Router.Api.Json;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Features.Labels;
 

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Mesh.Contracts.Labels;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 using Router.Api.Generation;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Writing;

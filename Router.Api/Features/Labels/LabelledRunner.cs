@@ -1,6 +1,6 @@
 using Mesh.Contracts.Labels;
+using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
-using Router.Api.Errors;
 using Router.Api.Features.Audits;
 using Router.Api.Generation;
 using Router.Api.Protocols.Writing;

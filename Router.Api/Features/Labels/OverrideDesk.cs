@@ -2,7 +2,7 @@ using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 using Router.Api.Http.Apps;
 
 namespace Router.Api.Features.Labels;

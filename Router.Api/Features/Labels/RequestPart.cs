@@ -1,7 +1,7 @@
 using System.Text;
 using Mesh.Contracts.Labels;
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Json;
 using Router.Api.Protocols.OpenAI.Responses;
 
 namespace Router.Api.Features.Labels;

@@ -1,6 +1,6 @@
 using System.Net;
 using Dapr.Client;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 using ServiceDefaults;
 
 namespace Router.Api.Http.Apps;

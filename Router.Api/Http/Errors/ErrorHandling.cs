@@ -1,6 +1,7 @@
+using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
+using Router.Api.Generation;
 using Router.Api.Settings;
 using ServiceDefaults;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Router.Api.Errors;
-using Router.Api.Json;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Http.Json;
 

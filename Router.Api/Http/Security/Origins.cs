@@ -1,6 +1,6 @@
+using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
 using Router.Api.Settings;
 using ServiceDefaults;
 

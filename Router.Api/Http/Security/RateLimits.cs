@@ -1,7 +1,7 @@
 using System.Threading.RateLimiting;
+using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
 using Router.Api.Http.Errors;
 using Router.Api.Protocols.LlamaServer;
 using Router.Api.Settings;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Http.Sending;
 

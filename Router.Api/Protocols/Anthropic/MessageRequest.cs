@@ -1,10 +1,9 @@
 using System.Text.Json.Nodes;
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
 using Router.Api.Constraints;
-using Router.Api.Errors;
 using Router.Api.Features.Labels;
 using Router.Api.Generation;
-using Router.Api.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Thoughts;
 

@@ -1,11 +1,10 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Mesh.Contracts.Labels;
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
 using Router.Api.Chat;
-using Router.Api.Errors;
 using Router.Api.Features.Labels;
-using Router.Api.Json;
 using Router.Api.Text;
 
 namespace Router.Api.Protocols.Anthropic;

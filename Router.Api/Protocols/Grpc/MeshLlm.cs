@@ -1,11 +1,11 @@
 using System.Text;
 using Grpc.Core;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Platform.Catalog;
-using Router.Api.Errors;
 using Router.Api.Http;
 using Router.Api.Http.Apps;
 using Router.Api.Http.Security;

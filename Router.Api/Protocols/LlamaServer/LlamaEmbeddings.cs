@@ -1,10 +1,10 @@
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Router.Api.Embeddings;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
-using Router.Api.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Workers;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
+using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
-using Router.Api.Errors;
 using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;

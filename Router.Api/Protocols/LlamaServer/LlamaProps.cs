@@ -1,11 +1,11 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Inference.Tokenizer;
 using Microsoft.Extensions.Options;
 using Router.Api.Chat;
 using Router.Api.Generation;
 using Router.Api.Http.Json;
-using Router.Api.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Settings;
 using Router.Api.Thoughts;

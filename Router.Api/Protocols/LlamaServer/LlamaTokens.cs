@@ -1,9 +1,8 @@
 using System.Text.Json;
 using System.Text.Unicode;
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Errors;
 using Router.Api.Http.Json;
-using Router.Api.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Workers;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
-using Router.Api.Errors;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;

@@ -1,10 +1,9 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
 using Router.Api.Chat;
-using Router.Api.Errors;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
-using Router.Api.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
 using Router.Api.Thoughts;

@@ -1,8 +1,7 @@
 using System.Collections.Frozen;
 using System.Globalization;
 using System.Text.Json;
-using Router.Api.Errors;
-using Router.Api.Json;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Protocols.Reading;
 

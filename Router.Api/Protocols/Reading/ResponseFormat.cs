@@ -1,9 +1,8 @@
 using System.Text;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Router.Api.Constraints;
 using Router.Api.Constraints.Gbnf;
-using Router.Api.Errors;
-using Router.Api.Json;
 
 namespace Router.Api.Protocols.Reading;
 

@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Sampling;
-using Router.Api.Errors;
-using Router.Api.Json;
 
 namespace Router.Api.Protocols.Reading;
 

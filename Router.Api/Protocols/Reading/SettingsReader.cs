@@ -1,15 +1,14 @@
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Mixing;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Labels;
 using Router.Api.Generation;
-using Router.Api.Json;
 using Router.Api.Models;
 using Router.Api.Settings;
 using Router.Api.Workers;

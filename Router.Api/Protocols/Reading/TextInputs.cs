@@ -1,7 +1,6 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Errors;
-using Router.Api.Json;
 
 namespace Router.Api.Protocols.Reading;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Protocols.Reading;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
 using Mesh.Templates.Refusals;
 using Mesh.Testing;
 using Router.Api.Chat;
-using Router.Api.Json;
 using Router.Api.Tests.Tools;
 using Router.Api.Tools;
 

@@ -1,6 +1,7 @@
+using Mesh.Contracts.Requests;
 using Router.Api.Constraints;
 using Router.Api.Constraints.Gbnf;
-using Router.Api.Errors;
+using Router.Api.Http;
 
 namespace Router.Api.Tests.Constraints;
 

@@ -1,6 +1,7 @@
+using Mesh.Contracts.Requests;
 using Mesh.Testing;
 using Router.Api.Constraints;
-using Router.Api.Errors;
+using Router.Api.Http;
 
 namespace Router.Api.Tests.Constraints;
 

@@ -1,5 +1,6 @@
 using System.Text;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
+using Router.Api.Http;
 
 namespace Router.Api.Tests.Constraints;
 

@@ -1,7 +1,8 @@
+using Mesh.Contracts.Requests;
 using Mesh.Simulation.Time;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
 using Router.Api.Generation;
+using Router.Api.Http;
 using Router.Api.Settings;
 
 namespace Router.Api.Tests.Generation;

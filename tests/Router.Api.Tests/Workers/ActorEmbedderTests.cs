@@ -1,10 +1,11 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Inference;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
+using Router.Api.Http;
 using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.Http.Features;
-using Router.Api.Errors;
 using Router.Api.Http;
 using Router.Api.Http.Apps;
 using Yarp.ReverseProxy.Forwarder;

@@ -1,8 +1,8 @@
+using Mesh.Contracts.Requests;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Operations;
 using Mesh.Platform.Files;
-using Router.Api.Errors;
 using Router.Api.Http;
 using Router.Api.Http.Apps;
 using Router.Api.Http.Json;

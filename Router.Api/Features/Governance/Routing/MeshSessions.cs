@@ -1,6 +1,6 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
-using Router.Api.Errors;
 using Router.Api.Features.Governance.Canary;
 using Router.Api.Generation;
 

@@ -1,4 +1,4 @@
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Features.Governance.Routing;
 

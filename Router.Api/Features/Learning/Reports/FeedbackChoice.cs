@@ -1,6 +1,6 @@
 using System.Globalization;
+using Mesh.Contracts.Requests;
 using Mesh.Learning.Lessons;
-using Router.Api.Errors;
 using Router.Api.Http.Security;
 
 namespace Router.Api.Features.Learning.Reports;

@@ -1,13 +1,12 @@
 using System.Buffers;
 using System.Text.Json;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Learning.Teaching;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
-using Router.Api.Json;
 
 namespace Router.Api.Features.Learning.Reports;
 

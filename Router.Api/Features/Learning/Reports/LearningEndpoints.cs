@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Learning.Evaluation;
 using Microsoft.AspNetCore.Http.HttpResults;
-using Router.Api.Errors;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Learning.Swarm;
 using Router.Api.Features.Learning.Teaching;

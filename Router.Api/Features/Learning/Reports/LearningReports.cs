@@ -1,9 +1,9 @@
+using Mesh.Contracts.Requests;
 using Mesh.Learning;
 using Mesh.Learning.Choices;
 using Mesh.Learning.Evaluation;
 using Mesh.Learning.Lessons;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Settings;

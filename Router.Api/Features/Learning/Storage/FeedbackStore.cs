@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Learning.Lessons;
-using Router.Api.Errors;
 using Router.Api.Http;
 
 namespace Router.Api.Features.Learning.Storage;

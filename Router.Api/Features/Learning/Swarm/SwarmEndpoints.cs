@@ -1,9 +1,9 @@
+using Mesh.Contracts.Requests;
 using Mesh.Swarm;
 using Mesh.Swarm.Agents;
 using Mesh.Swarm.Units;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;
-using Router.Api.Errors;
 using Router.Api.Http.OpenApi;
 
 namespace Router.Api.Features.Learning.Swarm;

@@ -1,11 +1,10 @@
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
 using Router.Api.Chat;
-using Router.Api.Errors;
 using Router.Api.Features.Labels;
 using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
-using Router.Api.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Thoughts;
 using Router.Api.Tools;

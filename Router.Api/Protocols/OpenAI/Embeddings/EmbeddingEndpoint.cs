@@ -2,15 +2,14 @@ using System.IO.Pipelines;
 using System.Numerics.Tensors;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Router.Api.Embeddings;
-using Router.Api.Errors;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Sending;
-using Router.Api.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Workers;
 

@@ -1,9 +1,8 @@
 using System.Text.Json;
 using Mesh.Contracts.Labels;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 using Router.Api.Features.Labels;
 using Router.Api.Http.Json;
-using Router.Api.Json;
 using Router.Api.Text;
 using Router.Api.Tools;
 

@@ -1,6 +1,6 @@
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
 using Router.Api.Chat;
-using Router.Api.Errors;
 using Router.Api.Features.Labels;
 using Router.Api.Generation;
 using Router.Api.Http.Json;

@@ -1,6 +1,7 @@
 using System.Text.Json;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 using Router.Api.Generation;
+using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Writing;
 

@@ -1,8 +1,7 @@
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Router.Api.Constraints;
-using Router.Api.Errors;
 using Router.Api.Generation;
-using Router.Api.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Text;
 using Router.Api.Thoughts;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Router.Api.Errors;
+using Mesh.Contracts.Requests;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;

@@ -1,6 +1,6 @@
 using System.Text;
+using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.Http;
-using Router.Api.Errors;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Tests.Http.Json;

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Templates.Refusals;
 
-namespace Router.Api.Errors;
+namespace Mesh.Contracts.Requests;
 
 /// <summary>The errors of the API, in OpenAI's words where it has them.</summary>
 public static class ApiErrors

@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
-using Router.Api.Errors;
 
-namespace Router.Api.Json;
+namespace Mesh.Contracts.Requests;
 
 /// <summary>
 /// Reads the fields of a JSON object that a client sent, each with its type and range, and names the one that is wrong.

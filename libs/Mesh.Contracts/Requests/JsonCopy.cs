@@ -1,7 +1,6 @@
 using System.Text.Json;
-using Router.Api.Errors;
 
-namespace Router.Api.Json;
+namespace Mesh.Contracts.Requests;
 
 /// <summary>Copies of what a client sent that outlive its document and can be written again: JSON admits half a surrogate pair, text does not.</summary>
 public static class JsonCopy

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Experts;
 
-namespace Router.Api.Errors;
+namespace Mesh.Contracts.Requests;
 
 /// <summary>A prompt that does not fit the context. Agents shorten their conversation only when they read their own API's words for that.</summary>
 public sealed record Overflow(int Tokens, int Limit, ContextLimit Cause)

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Experts;
 
-namespace Router.Api.Errors;
+namespace Mesh.Contracts.Requests;
 
 /// <summary>Why a request gets no result. Each protocol has its own words and numbers for these.</summary>
 public enum ErrorKind
