@@ -9,6 +9,7 @@ using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Tiers;
+using Router.Api.Protocols.Grpc;
 
 namespace Mesh.EndToEnd.Tests.SelfPrompt;
 

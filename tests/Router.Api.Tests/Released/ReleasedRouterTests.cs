@@ -2,6 +2,7 @@ using Google.Protobuf.Reflection;
 using Mesh.Testing.Released;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Protocols.Grpc;
 
 namespace Router.Api.Tests.Released;
 

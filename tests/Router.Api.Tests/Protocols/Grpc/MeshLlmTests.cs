@@ -7,6 +7,7 @@ using Mesh.Ledger.Signing;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Http.Security;
+using Router.Api.Protocols.Grpc;
 using Router.Api.Settings;
 using Router.Api.Tests.Features.Governance;
 

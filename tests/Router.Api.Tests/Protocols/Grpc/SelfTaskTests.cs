@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Http.Apps;
+using Router.Api.Protocols.Grpc;
 using Router.Api.Tests.Features.Governance;
 
 namespace Router.Api.Tests.Protocols.Grpc;
