@@ -1,5 +1,4 @@
 using Mesh.Contracts.Experts;
-using Mesh.Templates.Refusals;
 
 namespace Mesh.Contracts.Requests;
 
