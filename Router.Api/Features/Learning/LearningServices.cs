@@ -1,11 +1,11 @@
 using Mesh.Governance.Http.Pooling;
+using Mesh.Swarm.Dapr.Routing;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Reports;
 using Router.Api.Features.Learning.Settings;
 using Router.Api.Features.Learning.Sharing;
 using Router.Api.Features.Learning.Storage;
-using Router.Api.Features.Learning.Swarm;
 using Router.Api.Features.Learning.Teaching;
 
 namespace Router.Api.Features.Learning;

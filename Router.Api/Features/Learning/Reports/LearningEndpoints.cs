@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Learning.Evaluation;
+using Mesh.Swarm.Dapr.Routing;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Router.Api.Features.Learning.Storage;
-using Router.Api.Features.Learning.Swarm;
 using Router.Api.Features.Learning.Teaching;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;

@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Swarm.Agents;
+using Mesh.Swarm.Dapr.Routing;
 using Mesh.Swarm.Remote;
 using Mesh.Swarm.Simulation;
 using Mesh.Swarm.Units;
 using Mesh.Testing.Sidecars;
 using Mesh.Testing.Swarm;
 using Microsoft.Extensions.Configuration;
-using Router.Api.Features.Learning.Swarm;
 using Router.Api.Tests.Workers;
 using ServiceDefaults;
 

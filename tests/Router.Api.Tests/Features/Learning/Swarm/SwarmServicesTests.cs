@@ -1,11 +1,11 @@
 using System.Net.Http.Json;
 using Mesh.Swarm;
+using Mesh.Swarm.Dapr.Routing;
 using Mesh.Swarm.Remote;
 using Mesh.Swarm.Simulation;
 using Mesh.Swarm.Units;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Learning.Swarm;
 
 namespace Router.Api.Tests.Features.Learning.Swarm;
 

@@ -1,6 +1,5 @@
 using Mesh.Learning;
 using Mesh.Learning.Lessons;
-using Mesh.Swarm;
 using Mesh.Swarm.Learning;
 using Mesh.Swarm.Remote;
 using Mesh.Swarm.Units;
@@ -9,7 +8,7 @@ using Microsoft.Extensions.Options;
 using Router.Api.Features.Learning.Settings;
 using ServiceDefaults;
 
-namespace Router.Api.Features.Learning.Swarm;
+namespace Mesh.Swarm.Dapr.Routing;
 
 /// <summary>The swarm's three methods of learning. A learner is made when its method is first used, and calls nobody before.</summary>
 internal static class SwarmServices

@@ -1,12 +1,11 @@
 using Mesh.Contracts.Requests;
-using Mesh.Swarm;
 using Mesh.Swarm.Agents;
 using Mesh.Swarm.Units;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;
 using Router.Api.Http.OpenApi;
 
-namespace Router.Api.Features.Learning.Swarm;
+namespace Mesh.Swarm.Dapr.Routing;
 
 /// <summary><c>GET /mesh/learning/swarm</c>. It only reads, so it starts no swarm.</summary>
 internal static class SwarmEndpoints

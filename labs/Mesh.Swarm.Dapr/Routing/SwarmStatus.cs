@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Router.Api.Features.Learning.Swarm;
+namespace Mesh.Swarm.Dapr.Routing;
 
 /// <summary><c>GET /mesh/learning/swarm</c>. All numbers are 0 before the swarm's first lesson.</summary>
 /// <param name="Living">Agents that can be asked.</param>

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Mesh.Swarm.Remote;
 using ServiceDefaults;
 
-namespace Router.Api.Features.Learning.Swarm;
+namespace Mesh.Swarm.Dapr.Routing;
 
 /// <summary>Calls the units of one member's swarm, which are actors in the workers.</summary>
 internal sealed class ActorCalls(SidecarHttp sidecar, string member)
