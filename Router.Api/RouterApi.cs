@@ -109,6 +109,7 @@ public static class RouterApi
         app.MapAggregate();
         app.MapFeedback();
         app.MapLearning();
+        app.MapLabs();
         app.MapObservations();
         app.MapLabels();
         app.MapGovernance();

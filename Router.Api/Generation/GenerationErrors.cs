@@ -3,6 +3,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Templates;
+using Mesh.Templates.Refusals;
 
 namespace Router.Api.Generation;
 

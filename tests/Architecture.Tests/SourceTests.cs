@@ -27,6 +27,14 @@ public sealed partial class SourceTests
     public void No_range_has_limits_that_are_parsed_at_first_use_which_two_threads_cannot_do_at_once() =>
         Assert.Empty(Sources().Where(f => RangeOfAType().IsMatch(File.ReadAllText(f))).Select(Relative));
 
+    [Fact]
+    public void In_a_service_only_the_file_that_registers_labs_names_them()
+    {
+        var labs = Repository.Projects.Where(p => p.Layer == "labs").Select(p => p.Name).ToArray();
+        Assert.Equal(["Expert.Worker/Hosting/WorkerServices.cs", "Router.Api/Labs.cs"], Sources()
+            .Where(f => Project.LayerOf(Relative(f)) == "services" && labs.Any(File.ReadAllText(f).Contains)).Select(Relative).Order());
+    }
+
     private static IEnumerable<string> Sources() => Repository.Projects
         .Select(p => Path.GetDirectoryName(Path.Combine(Repository.Root, p.Path))!)
         .SelectMany(folder => Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories))

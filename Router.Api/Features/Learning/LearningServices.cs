@@ -1,5 +1,4 @@
 using Mesh.Governance.Http.Pooling;
-using Mesh.Swarm.Dapr.Routing;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Reports;
@@ -23,6 +22,5 @@ internal static class LearningServices
         services.AddSingleton<PoolArtifacts>().AddSingleton<IContributor, Contributor>();
         services.AddHostedService(provider => provider.GetRequiredService<DecisionLog>());
         services.AddHostedService<LessonFollower>();
-        services.AddSwarm();
     }
 }

@@ -1,19 +1,20 @@
 using Mesh.Contracts.Requests;
 using Mesh.Swarm.Agents;
 using Mesh.Swarm.Units;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Options;
-using Router.Api.Http.OpenApi;
 
 namespace Mesh.Swarm.Dapr.Routing;
 
 /// <summary><c>GET /mesh/learning/swarm</c>. It only reads, so it starts no swarm.</summary>
-internal static class SwarmEndpoints
+public static class SwarmEndpoints
 {
     private const int MostShown = 64;
 
-    public static void MapSwarm(this IEndpointRouteBuilder app) =>
-        app.MapGet("/mesh/learning/swarm", StatusAsync).Describe<SwarmStatus>("Learning", "The swarm's agents, their divisions and deaths, and how many memories it keeps.");
+    public static RouteHandlerBuilder MapSwarm(this IEndpointRouteBuilder app) => app.MapGet("/mesh/learning/swarm", StatusAsync);
 
     private static async Task<JsonHttpResult<SwarmStatus>> StatusAsync(HttpContext context, ISwarmUnits units, IOptions<SwarmOptions> options, TimeProvider time)
     {

@@ -13,13 +13,13 @@ namespace Mesh.Swarm.Dapr.Routing;
 /// <param name="Agents">The oldest first; a sample if more than 64 live.</param>
 /// <param name="Memories">The copies in all shards, divided by the copies of one memory.</param>
 /// <param name="Shards">The copies in each shard.</param>
-internal sealed record SwarmStatus(
+public sealed record SwarmStatus(
     int Living, int Unborn, int Generation, long Divisions, long Displaced, long Disused, IReadOnlyList<LivingAgent> Agents, int Memories, IReadOnlyList<int> Shards);
 
 /// <param name="Number">Counts the births from 1.</param>
 /// <param name="Fitness">Its mean reward for a lesson, -1.75 to 1.25.</param>
 /// <param name="Lessons">Learned since its birth.</param>
-internal sealed record LivingAgent(long Number, int Generation, double Fitness, long Lessons);
+public sealed record LivingAgent(long Number, int Generation, double Fitness, long Lessons);
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(SwarmStatus))]

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Learning.Evaluation;
-using Mesh.Swarm.Dapr.Routing;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Learning.Teaching;
@@ -26,7 +25,6 @@ internal static class LearningEndpoints
         app.MapGet("/mesh/feedback", ExportTextsAsync).Produces<string>(contentType: "application/x-ndjson")
             .Describe("Learning", "The caller's feedback as this router took it, with its texts, a JSON object a line." + Query);
         app.MapDelete("/mesh/learning/feedback", ForgetAsync).Describe<Forgotten>("Learning", "Removes the caller's feedback, and what was learned from it." + Query);
-        app.MapSwarm();
     }
 
     private static JsonHttpResult<LearningStatus> Status(HttpContext context, LearningReports reports) =>
