@@ -39,8 +39,8 @@ internal sealed partial class DecodeLoop : IDisposable
     private long _decodedTokens, _allocatedBytes;
 
     public DecodeLoop(
-        DecodeContext context, AbortFlag abort, SequenceTable sequences, AnchorTable? anchors, BatchPlan plan, StepAnswer answer, int contextLength, BatchWindow? window, IPhase? phase, string name,
-        ILogger logger)
+        DecodeContext context, AbortFlag abort, SequenceTable sequences, AnchorTable? anchors, BatchPlan plan, StepAnswer answer, int contextLength,
+        BatchWindow? window, IPhase? phase, string name, ILogger logger)
     {
         (_context, _abort, _sequences, _plan, _answer, _logger) = (context, abort, sequences, plan, answer, logger);
         (_batch, _anchors, _window, _phase) = (plan.Batch, anchors, window, phase);

@@ -44,7 +44,8 @@ public sealed class SelectionPriorTests
         }
         time.Run(async () =>
         {
-            var loop = new EnsembleTokenLoop(pool, options, time, NullLogger<EnsembleTokenLoop>.Instance, selectionPriors: prior is null ? SelectionPriors.Of(options, time) : [prior(time)]);
+            var loop = new EnsembleTokenLoop(pool, options, time, NullLogger<EnsembleTokenLoop>.Instance,
+                selectionPriors: prior is null ? SelectionPriors.Of(options, time) : [prior(time)]);
             await Task.WhenAll(Enumerable.Range(0, Sessions).Select(ReadAsync));
 
             async Task ReadAsync(int seed)
