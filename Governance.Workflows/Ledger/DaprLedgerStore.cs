@@ -4,6 +4,7 @@ using Dapr.Client;
 using Governance.Workflows.Settings;
 using Mesh.Ledger.Log;
 using Microsoft.Extensions.Options;
+using ServiceDefaults;
 
 namespace Governance.Workflows.Ledger;
 
@@ -29,7 +30,7 @@ internal sealed class DaprLedgerStore(DaprClient dapr, IOptions<ServiceOptions> 
 
     public async Task<StoredValue?> ReadAsync(string key, CancellationToken stop)
     {
-        var (stored, etag) = await WithinAsync(token => dapr.GetStateAndETagAsync<JsonElement?>(Store, key, ConsistencyMode.Strong, null, token), stop);
+        var (stored, etag) = await Deadline.RunAsync(token => dapr.GetStateAndETagAsync<JsonElement?>(Store, key, ConsistencyMode.Strong, null, token), stop);
         if (stored is not { } value)
             return null;
         if (value.ValueKind == JsonValueKind.Object)
@@ -43,7 +44,7 @@ internal sealed class DaprLedgerStore(DaprClient dapr, IOptions<ServiceOptions> 
             return [(await ReadAsync(keys[0], stop))?.Value];
         var values = new Dictionary<string, byte[]?>(keys.Count, StringComparer.Ordinal);
         foreach (var slice in keys.Chunk(BulkKeys))
-            foreach (var item in await WithinAsync(token => dapr.GetBulkStateAsync<JsonElement?>(Store, slice, null, cancellationToken: token), stop))
+            foreach (var item in await Deadline.RunAsync(token => dapr.GetBulkStateAsync<JsonElement?>(Store, slice, null, cancellationToken: token), stop))
                 values[item.Key] = item.Value is { } value ? ValueOf(value) : null;
         return [.. keys.Select(k => values.GetValueOrDefault(k))];
     }
@@ -62,7 +63,7 @@ internal sealed class DaprLedgerStore(DaprClient dapr, IOptions<ServiceOptions> 
         var value = commit.Writes.Count > 0 ? JsonSerializer.SerializeToElement(commit, CommitJson.Default.Commit) : JsonSerializer.SerializeToElement(commit.Value, CommitJson.Default.ByteArray);
         try
         {
-            return await WithinAsync(async token =>
+            return await Deadline.RunAsync(async token =>
             {
                 if (expectedETag is not null)
                     return await dapr.TrySaveStateAsync(Store, key, value, expectedETag, cancellationToken: token);
@@ -90,30 +91,18 @@ internal sealed class DaprLedgerStore(DaprClient dapr, IOptions<ServiceOptions> 
         if (_whole.GetValueOrDefault(headKey) == commit.Id)
             return;
         foreach (var some in commit.Writes.Chunk(MostWrites))
-            await WithinAsync(async token =>
-            {
-                await dapr.ExecuteStateTransactionAsync(Store, [.. some.Select(w => new StateTransactionRequest(w.Key, JsonSerializer.SerializeToUtf8Bytes(w.Value, CommitJson.Default.ByteArray), StateOperationType.Upsert))], null, token);
-                return true;
-            }, stop);
+        {
+            var writes = some.Select(w => new StateTransactionRequest(w.Key, JsonSerializer.SerializeToUtf8Bytes(w.Value, CommitJson.Default.ByteArray), StateOperationType.Upsert));
+            await Deadline.RunAsync(token => dapr.ExecuteStateTransactionAsync(Store, [.. writes], null, token), stop);
+        }
         _whole[headKey] = commit.Id;
     }
 
     /// <summary>A value is base64; a head that stands for more than itself is an object.</summary>
     private static byte[] ValueOf(JsonElement stored) => (stored.ValueKind == JsonValueKind.Object ? stored.GetProperty("value") : stored).GetBytesFromBase64();
 
-    private async Task<T> WithinAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken stop)
-    {
-        using var deadline = new CancellationTokenSource(options.Value.StorePatience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
-        try
-        {
-            return await call(either.Token);
-        }
-        catch (Exception fault) when (!stop.IsCancellationRequested)
-        {
-            throw new LedgerAwayException($"The state store '{Store}' does not answer: {fault.GetBaseException().Message}", fault);
-        }
-    }
+    private SidecarDeadline Deadline =>
+        new(options.Value.StorePatience, time, fault => new LedgerAwayException($"The state store '{Store}' does not answer: {fault.GetBaseException().Message}", fault));
 }
 
 /// <summary>A head as it is stored.</summary>

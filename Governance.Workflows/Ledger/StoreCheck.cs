@@ -2,6 +2,7 @@ using Dapr.Client;
 using Governance.Workflows.Settings;
 using Mesh.Contracts.Settings;
 using Microsoft.Extensions.Options;
+using ServiceDefaults;
 
 namespace Governance.Workflows.Ledger;
 
@@ -12,17 +13,9 @@ internal sealed class StoreCheck(DaprClient dapr, IOptions<ServiceOptions> optio
     /// <exception cref="LedgerAwayException">The sidecar does not answer.</exception>
     public async Task RequireAsync(CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(options.Value.StorePatience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        DaprMetadata sidecar;
-        try
-        {
-            sidecar = await dapr.GetMetadataAsync(either.Token);
-        }
-        catch (Exception fault) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new LedgerAwayException($"The Dapr sidecar does not answer: {fault.GetBaseException().Message}", fault);
-        }
+        var deadline = new SidecarDeadline(
+            options.Value.StorePatience, time, fault => new LedgerAwayException($"The Dapr sidecar does not answer: {fault.GetBaseException().Message}", fault));
+        var sidecar = await deadline.RunAsync(dapr.GetMetadataAsync, cancellationToken);
         // One that is not there yet may come: reading it says so.
         if (sidecar.Components.FirstOrDefault(c => c.Name == options.Value.StateStore) is { } store && FaultOf(store) is { } why)
             throw new SettingException($"The ledger cannot lie in the state store '{store.Name}' ({store.Type}): {why}. Use PostgreSQL, Redis or SQLite; the sets in components/ have each.");

@@ -1,6 +1,7 @@
 using Dapr.Client;
 using Governance.Workflows.Settings;
 using Microsoft.Extensions.Options;
+using ServiceDefaults;
 
 namespace Governance.Workflows.Nodes;
 
@@ -16,11 +17,9 @@ internal sealed partial class Announcements(DaprClient dapr, IOptions<ServiceOpt
 
     private async Task PublishAsync<T>(string topic, T message, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(options.Value.NodePatience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            await dapr.PublishEventAsync(options.Value.PubSub, topic, message, either.Token);
+            await new SidecarDeadline(options.Value.NodePatience, time).RunAsync(token => dapr.PublishEventAsync(options.Value.PubSub, topic, message, token), cancellationToken);
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested)
         {

@@ -2,6 +2,7 @@ using Dapr.Client;
 using Mesh.Contracts.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
+using ServiceDefaults;
 
 namespace Router.Api.Workers;
 
@@ -58,7 +59,7 @@ internal sealed class DaprSpecStore(DaprClient dapr, IOptions<RegistryOptions> o
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
             var (stored, etag) = await ReadAsync(cancellationToken);
-            if (await WithinAsync(token => dapr.TrySaveStateAsync(options.Value.StateStore, Key, change(stored), etag, FirstWrite, null, token), cancellationToken))
+            if (await Deadline.RunAsync(token => dapr.TrySaveStateAsync(options.Value.StateStore, Key, change(stored), etag, FirstWrite, null, token), cancellationToken))
                 return;
         }
         throw new SpecStoreException($"Somebody else changed the registered experts {Attempts} times meanwhile; try again.");
@@ -66,22 +67,11 @@ internal sealed class DaprSpecStore(DaprClient dapr, IOptions<RegistryOptions> o
 
     private async Task<(StoredExperts Stored, string ETag)> ReadAsync(CancellationToken cancellationToken)
     {
-        var (stored, etag) = await WithinAsync(
+        var (stored, etag) = await Deadline.RunAsync(
             token => dapr.GetStateAndETagAsync<StoredExperts?>(options.Value.StateStore, Key, ConsistencyMode.Strong, null, token), cancellationToken);
         return (stored ?? new(), etag);
     }
 
-    private async Task<T> WithinAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
-    {
-        using var deadline = new CancellationTokenSource(options.Value.CallTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        try
-        {
-            return await call(either.Token);
-        }
-        catch (Exception fault) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new SpecStoreException($"The state store '{options.Value.StateStore}' does not answer: {fault.Message}", fault);
-        }
-    }
+    private SidecarDeadline Deadline =>
+        new(options.Value.CallTimeout, time, fault => new SpecStoreException($"The state store '{options.Value.StateStore}' does not answer: {fault.Message}", fault));
 }

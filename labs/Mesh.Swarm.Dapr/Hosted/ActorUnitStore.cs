@@ -24,12 +24,8 @@ internal sealed class ActorUnitStore(SidecarHttp sidecar, string type, string id
     public Task SaveAsync(IReadOnlyList<Change> changes, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Put, _path, JsonSerializer.SerializeToUtf8Bytes(changes.Select(OperationOf)), cancellationToken);
 
-    private async Task<byte[]> SendAsync(HttpMethod method, string path, byte[]? json, CancellationToken cancellationToken)
-    {
-        using var deadline = new CancellationTokenSource(Limit, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        return await sidecar.SendAsync(method, path, json, either.Token);
-    }
+    private Task<byte[]> SendAsync(HttpMethod method, string path, byte[]? json, CancellationToken cancellationToken) =>
+        new SidecarDeadline(Limit, time).RunAsync(token => sidecar.SendAsync(method, path, json, token), cancellationToken);
 
     private static object OperationOf(Change change) => change.ToBytes() is { } value
         ? new { operation = "upsert", request = new { key = change.Key, value } }

@@ -4,6 +4,7 @@ using Dapr.Client;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Learning.Settings;
 using Router.Api.Settings;
+using ServiceDefaults;
 
 namespace Router.Api.Features.Learning.Storage;
 
@@ -18,13 +19,13 @@ internal sealed class DaprLearningStore(DaprClient dapr, IOptions<RegistryOption
     private string Store => mesh.Value.StateStore;
 
     public Task<(T? Value, string Tag)> ReadAsync<T>(string key, CancellationToken cancellationToken) where T : class =>
-        WithinAsync(token => dapr.GetStateAndETagAsync<T?>(Store, Key(key), ConsistencyMode.Strong, null, token), cancellationToken);
+        Deadline.RunAsync(token => dapr.GetStateAndETagAsync<T?>(Store, Key(key), ConsistencyMode.Strong, null, token), cancellationToken);
 
     public async Task<bool> TryWriteAsync<T>(string key, T value, string tag, CancellationToken cancellationToken) where T : class
     {
         try
         {
-            return await WithinAsync(token => dapr.TrySaveStateAsync(Store, Key(key), value, tag, FirstWrite, null, token), cancellationToken);
+            return await Deadline.RunAsync(token => dapr.TrySaveStateAsync(Store, Key(key), value, tag, FirstWrite, null, token), cancellationToken);
         }
         catch (LearningStoreException) when (tag.Length == 0)
         {
@@ -35,30 +36,17 @@ internal sealed class DaprLearningStore(DaprClient dapr, IOptions<RegistryOption
         }
     }
 
-    public Task PutAsync<T>(IReadOnlyList<KeyValuePair<string, T>> values, TimeSpan life, CancellationToken cancellationToken) where T : class => WithinAsync(async token =>
+    public Task PutAsync<T>(IReadOnlyList<KeyValuePair<string, T>> values, TimeSpan life, CancellationToken cancellationToken) where T : class => Deadline.RunAsync(token =>
     {
         var metadata = new Dictionary<string, string> { ["ttlInSeconds"] = ((long)life.TotalSeconds).ToString(CultureInfo.InvariantCulture) };
         var writes = values.Select(v => new StateTransactionRequest(
             Key(v.Key), JsonSerializer.SerializeToUtf8Bytes(v.Value, dapr.JsonSerializerOptions), StateOperationType.Upsert, metadata: metadata));
         // The client's bulk save does not show the sidecar its API token.
-        await dapr.ExecuteStateTransactionAsync(Store, [.. writes], null, token);
-        return true;
+        return dapr.ExecuteStateTransactionAsync(Store, [.. writes], null, token);
     }, cancellationToken);
 
     private string Key(string key) => $"learning-{learning.Value.Member}.{key}";
 
-    private async Task<T> WithinAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
-    {
-        using var deadline = new CancellationTokenSource(Limit, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        try
-        {
-            return await call(either.Token);
-        }
-        catch (Exception fault)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            throw new LearningStoreException($"The state store '{Store}' does not answer: {fault.GetBaseException().Message}", fault);
-        }
-    }
+    private SidecarDeadline Deadline =>
+        new(Limit, time, fault => new LearningStoreException($"The state store '{Store}' does not answer: {fault.GetBaseException().Message}", fault));
 }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Dapr.Client;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
+using ServiceDefaults;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -13,7 +14,7 @@ internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOption
     private const int MostBytes = 1 << 20;
 
     public Task<StoredResponse?> LoadAsync(string id, CancellationToken cancellationToken) =>
-        WithinAsync(token => dapr.GetStateAsync<StoredResponse?>(mesh.Value.StateStore, Key(id), ConsistencyMode.Strong, null, token), cancellationToken);
+        Deadline.RunAsync(token => dapr.GetStateAsync<StoredResponse?>(mesh.Value.StateStore, Key(id), ConsistencyMode.Strong, null, token), cancellationToken);
 
     public async Task SaveAsync(string id, StoredResponse response, CancellationToken cancellationToken)
     {
@@ -21,32 +22,15 @@ internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOption
         if (bytes.Length > MostBytes)
             throw new ResponseStoreException($"It has {bytes.Length} bytes; {MostBytes} are kept.");
         var metadata = new Dictionary<string, string> { ["ttlInSeconds"] = ((long)router.Value.ResponseTtl.TotalSeconds).ToString(CultureInfo.InvariantCulture) };
-        await WithinAsync(async token =>
-        {
-            await dapr.SaveStateAsync(mesh.Value.StateStore, Key(id), response, new() { Consistency = ConsistencyMode.Strong }, metadata, token);
-            return true;
-        }, cancellationToken);
+        await Deadline.RunAsync(
+            token => dapr.SaveStateAsync(mesh.Value.StateStore, Key(id), response, new() { Consistency = ConsistencyMode.Strong }, metadata, token), cancellationToken);
     }
 
-    public Task DeleteAsync(string id, CancellationToken cancellationToken) => WithinAsync(async token =>
-    {
-        await dapr.DeleteStateAsync(mesh.Value.StateStore, Key(id), new() { Consistency = ConsistencyMode.Strong }, null, token);
-        return true;
-    }, cancellationToken);
+    public Task DeleteAsync(string id, CancellationToken cancellationToken) => Deadline.RunAsync(
+        token => dapr.DeleteStateAsync(mesh.Value.StateStore, Key(id), new() { Consistency = ConsistencyMode.Strong }, null, token), cancellationToken);
 
     private static string Key(string id) => "response-" + id;
 
-    private async Task<T> WithinAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
-    {
-        using var deadline = new CancellationTokenSource(mesh.Value.CallTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        try
-        {
-            return await call(either.Token);
-        }
-        catch (Exception fault) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new ResponseStoreException($"The state store '{mesh.Value.StateStore}' does not answer: {fault.Message}", fault);
-        }
-    }
+    private SidecarDeadline Deadline =>
+        new(mesh.Value.CallTimeout, time, fault => new ResponseStoreException($"The state store '{mesh.Value.StateStore}' does not answer: {fault.Message}", fault));
 }
