@@ -163,9 +163,8 @@ internal sealed partial class ExpertRegistry(
     /// </summary>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var backoff = new Backoff(options.Value.MaxRetryDelay, time);
         var (started, isSaid) = (time.GetTimestamp(), false);
-        while (true)
+        await Backoff.UntilAsync(async () =>
         {
             var known = false;
             await _changes.WaitAsync(stoppingToken);
@@ -187,10 +186,8 @@ internal sealed partial class ExpertRegistry(
             }
             foreach (var expert in Current())
                 expert.Start();
-            if (known)
-                return;
-            await backoff.WaitAsync(stoppingToken);
-        }
+            return known;
+        }, options.Value.MaxRetryDelay, time, stoppingToken);
     }
 
     /// <summary>Makes the experts those that the layers want, in that order; the ones that are there already run on.</summary>

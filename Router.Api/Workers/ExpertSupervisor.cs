@@ -23,7 +23,7 @@ internal sealed partial class ExpertSupervisor(
     private static readonly TimeSpan StartGrace = TimeSpan.FromSeconds(20);
 
     private readonly long _made = time.GetTimestamp();
-    private readonly Backoff _backoff = new(options.MaxRetryDelay, time);
+    private int _failures;
     private readonly CancellationTokenSource _stop = new();
     private readonly ExpertStanding _standing = new() { IsOwn = isOwn };
     private bool _wasReady, _started;
@@ -118,7 +118,7 @@ internal sealed partial class ExpertSupervisor(
                 await Task.Delay(LoadingPause, time, cancellationToken);
                 break;
             default:
-                await _backoff.WaitAsync(cancellationToken);
+                await BackOffAsync(cancellationToken);
                 break;
         }
     }
@@ -169,7 +169,7 @@ internal sealed partial class ExpertSupervisor(
             await finishing;
         }
         if (time.GetElapsedTime(connected) > Sound)
-            _backoff.Reset();
+            _failures = 0;
         await PauseAsync(cancellationToken);
     }
 
@@ -249,8 +249,10 @@ internal sealed partial class ExpertSupervisor(
         }
     }
 
+    private Task BackOffAsync(CancellationToken cancellationToken) => Task.Delay(Backoff.Pause(_failures++, options.MaxRetryDelay), time, cancellationToken);
+
     private async Task PauseAsync(CancellationToken cancellationToken) =>
-        await _backoff.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await BackOffAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private void Lost(string reason)
     {

@@ -16,23 +16,15 @@ internal static class PatientCall
     /// <exception cref="ExpertUnreachableException">The last failure, once the grace is over.</exception>
     public static async Task<T> AskAsync<T>(Func<Task<T?>> ask, TimeSpan grace, TimeProvider time, CancellationToken cancellationToken) where T : class
     {
-        var backoff = new Backoff(LongestPause, time);
-        long? failingSince = null;
         while (true)
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            try
-            {
-                if (await ask() is { } answer)
-                    return answer;
-                failingSince = null;
-                backoff.Reset();
-                await Task.Delay(Pause, time, cancellationToken);
-            }
-            catch (ExpertUnreachableException) when (time.GetElapsedTime(failingSince ??= time.GetTimestamp()) < grace)
-            {
-                await backoff.WaitAsync(cancellationToken);
-            }
+            long? failingSince = null;
+            var answer = await Backoff.RetryAsync(
+                ask, outcome => outcome.Exception is ExpertUnreachableException && time.GetElapsedTime(failingSince ??= time.GetTimestamp()) < grace,
+                LongestPause, time, cancellationToken);
+            if (answer is not null)
+                return answer;
+            await Task.Delay(Pause, time, cancellationToken);
         }
     }
 }

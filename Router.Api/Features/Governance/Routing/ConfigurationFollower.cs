@@ -41,19 +41,16 @@ internal sealed partial class ConfigurationFollower(
     /// <summary>Tries until everything is here.</summary>
     private async Task BringAsync(MeshConfiguration configuration, CancellationToken cancellationToken)
     {
-        var backoff = new Backoff(LongestPause, time);
         var named = RoutingSource.PoolsOf(configuration);
-        while (true)
+        await Backoff.UntilAsync(async () =>
         {
             var done = await TryAsync(() => GovernAsync(configuration, cancellationToken), cancellationToken);
             done &= await BringAsync(gates, [configuration.Routing.Gate, configuration.Canary?.Routing.Gate], configuration, cancellationToken);
             // Every round makes a new pool, so old ones must go.
             done &= await TryAsync(() => Task.Run(() => pools.KeepOnly(named), cancellationToken), cancellationToken);
             done &= await BringAsync(pools, named, configuration, cancellationToken);
-            if (done)
-                return;
-            await backoff.WaitAsync(cancellationToken);
-        }
+            return done;
+        }, LongestPause, time, cancellationToken);
     }
 
     /// <returns>Whether all are here. Each is used as soon as it is.</returns>

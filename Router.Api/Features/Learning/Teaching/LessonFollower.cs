@@ -27,8 +27,14 @@ internal sealed partial class LessonFollower(
     private async Task RefreshAsync(CancellationToken stoppingToken)
     {
         var (whole, worked) = (time.GetTimestamp(), time.GetTimestamp());
-        var starting = new Backoff(options.Value.RefreshInterval, time);
+        await Backoff.UntilAsync(ReadAsync, options.Value.RefreshInterval, time, stoppingToken);
         while (true)
+        {
+            await Task.Delay(options.Value.RefreshInterval, time, stoppingToken);
+            await ReadAsync();
+        }
+
+        async Task<bool> ReadAsync()
         {
             try
             {
@@ -46,7 +52,7 @@ internal sealed partial class LessonFollower(
                 }
             }
             _news.Writer.TryWrite(true);
-            await (book.IsLoaded ? Task.Delay(options.Value.RefreshInterval, time, stoppingToken) : starting.WaitAsync(stoppingToken));
+            return book.IsLoaded;
         }
     }
 
