@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using AppHost.Restarting;
 using AppHost.Starting;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AppHost.Tests;
@@ -186,8 +187,7 @@ public sealed partial class RestartsTests : IDisposable
     private async Task<int> ChildAsync(int parent, CancellationToken cancellationToken)
     {
         var file = Path.Combine(_folder, $"child-of-{parent}");
-        while (!File.Exists(file))
-            await Task.Delay(50, cancellationToken);
+        await Eventually.HoldsAsync(() => File.Exists(file));
         return int.Parse(await File.ReadAllTextAsync(file, cancellationToken));
     }
 
@@ -195,8 +195,8 @@ public sealed partial class RestartsTests : IDisposable
     {
         try
         {
-            while (Directory.Exists($"/proc/{pid}") && !(await File.ReadAllTextAsync($"/proc/{pid}/stat", cancellationToken)).Contains(" Z "))
-                await Task.Delay(50, cancellationToken);
+            await Eventually.HoldsAsync(
+                async () => !Directory.Exists($"/proc/{pid}") || (await File.ReadAllTextAsync($"/proc/{pid}/stat", cancellationToken)).Contains(" Z "), $"process {pid} has ended");
         }
         catch (IOException) when (!Directory.Exists($"/proc/{pid}"))
         {

@@ -1,4 +1,5 @@
 using CommunityToolkit.Aspire.Hosting.Dapr.Trial;
+using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Time.Testing;
 
@@ -54,10 +55,7 @@ public sealed class DaprTrialTests : IDisposable
         var file = Path.Combine(_folder, "pid");
         Install(Tells("1.17.0-rc.1"), scheduler: $"echo $$ > '{file}.new'; mv '{file}.new' '{file}'; {Hang}");
         var checking = CheckAsync();
-        // The trial's own clock stands still, so this wait needs a deadline of its own.
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!File.Exists(file) && !checking.IsCompleted)
-            await Task.Delay(10, limit.Token);
+        await Eventually.HoldsAsync(() => File.Exists(file) || checking.IsCompleted);
         _time.Advance(DaprTrial.StartTimeout);
         AssertEmbedded(await checking, "placement did not come up within 30 s");
         Assert.Throws<ArgumentException>(() => System.Diagnostics.Process.GetProcessById(int.Parse(File.ReadAllText(file))));

@@ -1,3 +1,4 @@
+using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 
 namespace Governance.Workflows.Tests;
@@ -9,9 +10,7 @@ public sealed class ChildProcessTests
     {
         Skip.If(OperatingSystem.IsWindows(), "Needs a shell.");
         await using var child = new ChildProcess("sh", ["-c", "(sleep 0.5; echo last) & exit 3"], Path.GetTempPath(), [], comesBack: false);
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (child.ExitCode is null)
-            await Task.Delay(10, limit.Token);
+        await Eventually.HoldsAsync(() => child.ExitCode is not null);
         Assert.Equal((3, "last"), (child.ExitCode, Assert.Single(child.Lines)));
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -39,7 +40,7 @@ internal sealed class AppHostProcess : IDisposable
     }
 
     /// <summary>Waits for something that it must bring about. The wait fails as soon as the process has ended.</summary>
-    public Task UntilAsync(Func<Task<bool>> holds, string what) => MeshFixture.Eventually(async () =>
+    public Task UntilAsync(Func<Task<bool>> holds, string what) => Eventually.AnswersAsync(async () =>
     {
         if (!Process.HasExited)
             return await holds();

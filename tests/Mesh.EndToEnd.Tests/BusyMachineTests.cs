@@ -1,3 +1,4 @@
+using Mesh.Testing;
 using Mesh.Testing.Load;
 
 namespace Mesh.EndToEnd.Tests;
@@ -14,7 +15,8 @@ public sealed class BusyMachineTests(BusyMesh mesh) : IClassFixture<BusyMesh>
     public async Task Answers_under_load_are_those_of_an_idle_mesh()
     {
         // Nobody moves between the two runs.
-        await MeshFixture.Eventually(async () => (await mesh.Router.ExpertsAsync()).Select(e => e.Worker).Distinct().Count() == 2, "there are experts on both workers", TimeSpan.FromMinutes(3));
+        await Eventually.AnswersAsync(async () => (await mesh.Router.ExpertsAsync()).Select(e => e.Worker).Distinct().Count() == 2,
+            "there are experts on both workers", TimeSpan.FromMinutes(3));
         var questions = GreedyQuestions.Take(OfEachKind);
         var idle = await GreedyQuestions.AskAsync(mesh.Router, questions, clients: 1);
         string[] busy;

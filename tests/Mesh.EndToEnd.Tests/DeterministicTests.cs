@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -13,7 +14,8 @@ public sealed class DeterministicTests(DeterministicMesh mesh) : IClassFixture<D
     public async Task A_request_gets_the_same_tokens_alone_and_beside_seven_others()
     {
         // Of a slow start the first worker gets all; they spread once the second one has been there for some seconds.
-        await MeshFixture.Eventually(async () => (await mesh.Router.ExpertsAsync()).Select(e => e.Worker).Distinct().Count() == 2, "there are experts on both workers", TimeSpan.FromMinutes(3));
+        await Eventually.AnswersAsync(async () => (await mesh.Router.ExpertsAsync()).Select(e => e.Worker).Distinct().Count() == 2,
+            "there are experts on both workers", TimeSpan.FromMinutes(3));
         var alone = await TokensAsync("Tell me about the sea.", 42);
         var crowd = Enumerable.Range(0, 7).Select(n => TokensAsync($"Tell me about {n} and {n * 7}.", n)).ToArray();
         Assert.Equal(alone, await TokensAsync("Tell me about the sea.", 42));

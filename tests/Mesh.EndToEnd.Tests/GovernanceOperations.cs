@@ -9,6 +9,7 @@ using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Ledger.Signing;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -68,10 +69,10 @@ public sealed class GovernanceOperations(EmbeddedMesh mesh) : IAsyncLifetime
     public async Task An_expert_is_admitted_from_a_file_answers_and_is_removed()
     {
         await ChangeAsync(new AdmitExpert(new() { Id = Scribe, ModelPath = Path.GetFullPath(Path.Combine(Checkout.Root, "models", "generalist.gguf")) }));
-        await MeshFixture.Eventually(async () => (await mesh.Router.ExpertsAsync()).Any(e => e is { Id: "scribe", State: "ready" }), "the new expert is ready", Limit);
+        await Eventually.AnswersAsync(async () => (await mesh.Router.ExpertsAsync()).Any(e => e is { Id: "scribe", State: "ready" }), "the new expert is ready", Limit);
         Assert.NotEmpty(await mesh.Router.AskAsync("Define water.", "scribe"));
         await ChangeAsync(new RemoveExpert(Scribe));
-        await MeshFixture.Eventually(async () => (await mesh.Router.ExpertsAsync()).All(e => e.Id != "scribe"), "it is gone", Limit);
+        await Eventually.AnswersAsync(async () => (await mesh.Router.ExpertsAsync()).All(e => e.Id != "scribe"), "it is gone", Limit);
     }
 
     [Fact]
@@ -97,7 +98,8 @@ public sealed class GovernanceOperations(EmbeddedMesh mesh) : IAsyncLifetime
         var before = (await _people.ConfigurationAsync()).Version;
         var hash = await _people.ProposeAsync("ada", new EvaluateRouting(new() { ["k"] = 1 }));
         await _people.ApproveOpenAsync(hash, "ben", "cleo");
-        await MeshFixture.Eventually(async () => (await _people.ShowAsync(hash)).TryGetProperty("outcome", out var outcome) && outcome.GetString()!.Contains("Perplexity"), "the finding is reported", Limit);
+        await Eventually.AnswersAsync(async () => (await _people.ShowAsync(hash)).TryGetProperty("outcome", out var outcome) && outcome.GetString()!.Contains("Perplexity"),
+            "the finding is reported", Limit);
         Assert.Equal(before, (await _people.ConfigurationAsync()).Version);
     }
 
@@ -128,10 +130,10 @@ public sealed class GovernanceOperations(EmbeddedMesh mesh) : IAsyncLifetime
         Assert.Equal(3, await NeededAsync());   // of 5
         var policy = (await _people.ConfigurationAsync()).Policy;
         await ChangeAsync(new SetPolicy(policy with { WitnessLiars = 1 }));
-        await MeshFixture.Eventually(async () => await NeededAsync() == 4, "four of five commit where one may lie", Limit);
+        await Eventually.AnswersAsync(async () => await NeededAsync() == 4, "four of five commit where one may lie", Limit);
         await ChangeAsync(new SetPolicy(policy));
         await ChangeAsync(new RemoveNode("worker-9"));
-        await MeshFixture.Eventually(async () => await NeededAsync() == 3, "three of four commit", Limit);
+        await Eventually.AnswersAsync(async () => await NeededAsync() == 3, "three of four commit", Limit);
     }
 
     /// <summary>Proposed by ada, approved by every other approver, and in force at the router.</summary>
@@ -142,7 +144,7 @@ public sealed class GovernanceOperations(EmbeddedMesh mesh) : IAsyncLifetime
         await _people.ApproveOpenAsync(hash, "ben", "cleo");
         var reason = await _people.PromotedAsync(hash, Limit);
         var version = (await _people.ConfigurationAsync()).Version;
-        await MeshFixture.Eventually(async () => await _people.RunningAsync() >= version, "the router runs the new version", Limit);
+        await Eventually.AnswersAsync(async () => await _people.RunningAsync() >= version, "the router runs the new version", Limit);
         return reason;
     }
 

@@ -5,6 +5,7 @@ using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -34,7 +35,7 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
         await people.PromotedAsync(hash, Limit);
         var after = await people.ConfigurationAsync();
         Assert.Equal((double)Other(before), after.Routing.Ensemble["k"]);
-        await MeshFixture.Eventually(async () => await people.RunningAsync() >= after.Version, "the router runs the new version", Limit);
+        await Eventually.AnswersAsync(async () => await people.RunningAsync() >= after.Version, "the router runs the new version", Limit);
         Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?", "arithmetic"));
         await people.VerifyLedgerAsync();
     }
@@ -46,13 +47,13 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
         var version = (await people.ConfigurationAsync()).Version;
         var hash = await people.ProposeAsync("ada", new RemoveExpert(ExpertId.Parse("unix")));
         Assert.Equal((HttpStatusCode.OK, null), await people.VoteAsync("ben", hash, VoteChoice.Reject));
-        await MeshFixture.Eventually(async () => await people.StatusAsync(hash) == "rejected", "the proposal is rejected", Limit);
+        await Eventually.AnswersAsync(async () => await people.StatusAsync(hash) == "rejected", "the proposal is rejected", Limit);
         Assert.Equal((HttpStatusCode.Conflict, "domain_read_only"), await people.TryProposeAsync("ada", new RemoveExpert(ExpertId.Parse("code"))));
         Assert.Equal(version, (await people.ConfigurationAsync()).Version);
 
         var lift = await people.ProposeAsync("ada", new LiftDomain(Domain.Experts));
         await people.ApproveAsync(lift, "ben", "cleo");
-        await MeshFixture.Eventually(async () => await people.StatusAsync(lift) == "promoted", "the domain is lifted", Limit);
+        await Eventually.AnswersAsync(async () => await people.StatusAsync(lift) == "promoted", "the domain is lifted", Limit);
         Assert.Equal(HttpStatusCode.Accepted, (await people.TryProposeAsync("ada", new RemoveExpert(ExpertId.Parse("code")))).Status);
         await people.VerifyLedgerAsync();
     }
@@ -76,18 +77,19 @@ public abstract class GovernanceWalk<TFixture>(TFixture mesh) where TFixture : M
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "mesh_halted"), (refused.StatusCode, await People.CodeAsync(refused)));
         using var registered = await mesh.Router.PostAsJsonAsync("/mesh/experts", new { id = "another", model_path = "/nowhere/model.gguf" });
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "mesh_halted"), (registered.StatusCode, await People.CodeAsync(registered)));
-        await MeshFixture.Eventually(async () => (await people.ConfigurationAsync()).Routing.Ensemble != new EnsembleSettings { ["k"] = Other(before) }, "the change is undone", Limit);
+        await Eventually.AnswersAsync(async () => (await people.ConfigurationAsync()).Routing.Ensemble != new EnsembleSettings { ["k"] = Other(before) },
+            "the change is undone", Limit);
         Assert.Equal("undone", await people.StatusAsync(change));
 
         Assert.Equal((HttpStatusCode.Forbidden, "own_proposal"), await people.ResumeAsync(halt, "ben", "cleo"));
         Assert.Equal((HttpStatusCode.OK, null), await people.ResumeAsync(halt, "ada", "cleo"));
-        await MeshFixture.Eventually(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             using var answer = await mesh.Router.PostAsJsonAsync("/v1/chat/completions", RouterClient.Chat("What is 17 + 25?", "arithmetic"));
             return answer.IsSuccessStatusCode;
         }, "the mesh answers again", Limit);
         // Experts come back one by one, and the next test on this mesh needs all of them.
-        await MeshFixture.Eventually(async () => (await mesh.Router.ExpertsAsync()).All(e => e.State == "ready"), "all experts are ready", Limit);
+        await Eventually.AnswersAsync(async () => (await mesh.Router.ExpertsAsync()).All(e => e.State == "ready"), "all experts are ready", Limit);
         await people.VerifyLedgerAsync($"halt/{halt}");
     }
 

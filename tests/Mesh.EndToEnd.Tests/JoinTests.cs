@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Governance.Http.Joining;
+using Mesh.Testing;
 using Mesh.Testing.Hub;
 
 namespace Mesh.EndToEnd.Tests;
@@ -20,7 +21,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         {
             await mesh.AnswersAsync("sam", machine);
             Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?"));
-            await MeshFixture.Eventually(async () =>
+            await Eventually.AnswersAsync(async () =>
             {
                 await mesh.TryAskAsync("sam");
                 var experts = JsonNode.Parse(await mesh.Router.GetStringAsync("/mesh/experts"))!["experts"]!.AsArray();
@@ -44,7 +45,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
 
             var (code, said) = await mesh.RevokeAsync("sam");
             Assert.True(code == 0, said);
-            await MeshFixture.Eventually(async () => (await mesh.Router.ExpertsAsync()).All(e => e.Id != "sam"), "the router has no expert 'sam'", Limit);
+            await Eventually.AnswersAsync(async () => (await mesh.Router.ExpertsAsync()).All(e => e.Id != "sam"), "the router has no expert 'sam'", Limit);
             Assert.Equal(1, await machine.ExitAsync(Limit));
             await machine.SaysAsync("revoked", Limit);
         }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.EndToEnd.Tests.Halting;
+using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests;
@@ -21,7 +22,7 @@ public abstract class JoinableMesh(string sidecar, int gateway, string address =
     internal async Task<string> InviteAsync(string name, params string[] more)
     {
         // Both gateways have to have a certificate first.
-        await Eventually(async () => (await MachinesAsync()).GetProperty("gateways").GetArrayLength() == 2, "both workers are gateways", Limit);
+        await Eventually.AnswersAsync(async () => (await MachinesAsync()).GetProperty("gateways").GetArrayLength() == 2, "both workers are gateways", Limit);
         var answer = await MeshTool.RunAsync(Data, ["invite", "--name", name, "--url", Url, "--json", .. more]);
         Assert.True(answer.Code == 0, answer.Said);
         return JsonElement.Parse(answer.Said[answer.Said.IndexOf('{')..(answer.Said.IndexOf('}') + 1)]).GetProperty("token").GetString()!;
@@ -35,16 +36,14 @@ public abstract class JoinableMesh(string sidecar, int gateway, string address =
     /// <summary>Waits until the machine's expert, which adds, answers in the mesh.</summary>
     internal async Task AnswersAsync(string name, JoinedProcess machine)
     {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(50))
+        string? answer = null;
+        await Eventually.HoldsAsync(async () =>
         {
-            Assert.True(machine.ExitCode is null && clock.Elapsed < Limit, $"'{name}' does not answer. {machine.Said}");
+            Assert.True(machine.ExitCode is null, $"'{name}' has ended. {machine.Said}");
             // One that is gone may be called ready for another moment.
-            if (await IsReadyAsync(name) && await TryAskAsync(name) is { } answer)
-            {
-                Assert.Equal("17 + 25 = 42", answer);
-                return;
-            }
-        }
+            return await IsReadyAsync(name) && (answer = await TryAskAsync(name)) is not null;
+        }, $"'{name}' answers", Limit, () => machine.Said);
+        Assert.Equal("17 + 25 = 42", answer);
     }
 
     internal async Task<bool> IsReadyAsync(string expert) => (await Router.ExpertsAsync()).Any(e => e.Id == expert && e.State == "ready");

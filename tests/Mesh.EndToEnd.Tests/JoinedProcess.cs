@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Mesh.EndToEnd.Tests.Halting;
+using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests;
@@ -32,12 +33,12 @@ internal sealed class JoinedProcess(string folder, string? token, string[]? laun
     /// <returns>Its exit code, once it has one.</returns>
     public async Task<int> ExitAsync(TimeSpan limit)
     {
-        await MeshFixture.Eventually(() => Task.FromResult(ExitCode is not null), "the machine has given up", limit);
+        await Eventually.AnswersAsync(() => Task.FromResult(ExitCode is not null), "the machine has given up", limit);
         return ExitCode!.Value;
     }
 
     /// <summary>Waits for words, which may come on several lines, and after its end.</summary>
-    public Task SaysAsync(string words, TimeSpan limit) => MeshFixture.Eventually(() =>
+    public Task SaysAsync(string words, TimeSpan limit) => Eventually.AnswersAsync(() =>
     {
         var hasEnded = ExitCode is not null;
         var isSaid = Said.ReplaceLineEndings(" ").Contains(words, StringComparison.Ordinal);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Mesh.EndToEnd.Tests;
@@ -42,7 +43,7 @@ public abstract class MeshCallers<TFixture>(TFixture mesh) : MeshTests<TFixture>
         {
             using var stranger = new HttpClient { BaseAddress = Fixture.App.GetEndpoint(resource, name), DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
             // What another test killed a moment ago is on its way up.
-            await MeshFixture.Eventually(async () =>
+            await Eventually.AnswersAsync(async () =>
             {
                 using var call = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new("application/grpc") } };
                 using var answer = await stranger.PostAsync(name == "stream" ? "/experts/lexicon/stream" : "/dapr.proto.runtime.v1.Dapr/GetMetadata", call);
@@ -75,7 +76,7 @@ public abstract class MeshCallers<TFixture>(TFixture mesh) : MeshTests<TFixture>
     private static async Task<HttpStatusCode> StatusAsync(HttpClient client, string path, params (string Name, string Value)[] headers)
     {
         var status = default(HttpStatusCode);
-        await MeshFixture.Eventually(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, path);
             foreach (var (name, value) in headers)
@@ -104,7 +105,7 @@ public sealed class CallersOnRealDapr(DaprdMesh mesh) : MeshCallers<DaprdMesh>(m
             var address = Fixture.App.GetEndpoint(resource, name).Authority;
             Assert.False(await AnswersAsync($"http://{address}"), $"{resource} {name} answers without TLS.");
             // One that is just being started refuses everybody: it must have shown its own certificate.
-            await MeshFixture.Eventually(async () =>
+            await Eventually.AnswersAsync(async () =>
             {
                 var isThere = false;
                 Assert.False(await AnswersAsync($"https://{address}", () => isThere = true), $"{resource} {name} answers a stranger.");

@@ -1,3 +1,5 @@
+using Mesh.Testing;
+
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>What every mesh survives: any of its processes killed or told to stop, under a running stream. AppHost brings back what was killed, at the same ports.</summary>
@@ -38,7 +40,7 @@ public abstract class EvenMeshFailures<TFixture>(TFixture mesh) : MeshFailures<T
     {
         await KilledAsync("worker-1");
         await RecoveredAsync();
-        await MeshFixture.Eventually(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             // One expert alone: while it moves nobody can stand in for it.
             Assert.Contains("42", await Router.AskAsync("What is 17 + 25?", "arithmetic"));

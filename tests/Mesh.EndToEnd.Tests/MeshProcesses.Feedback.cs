@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Learning.Evaluation;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -17,7 +18,7 @@ public abstract partial class MeshProcesses<TFixture>
                 {
                     using var answer = await Router.PostAsJsonAsync("/v1/chat/completions", RouterClient.Chat($"Define {word}.", expert, maxTokens: 4));
                     var id = (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString();
-                    await MeshFixture.Eventually(async () =>
+                    await Eventually.AnswersAsync(async () =>
                     {
                         using var kept = await Router.PostAsJsonAsync("/mesh/feedback", new { completion_id = id, vote });
                         return kept.Headers.GetValues("x-mesh-learned").Single() == "yes";
@@ -25,13 +26,13 @@ public abstract partial class MeshProcesses<TFixture>
                 }
             await KilledAsync("router");
             await RecoveredAsync();
-            await MeshFixture.Eventually(
+            await Eventually.AnswersAsync(
                 async () => (await Router.GetFromJsonAsync("/mesh/learning", LearningJson.Default.LearningStatus))!.Lessons >= 12, "the lessons are read", Recovery);
             Assert.True(await WeightAsync() > before + 0.05);
         }
         finally
         {
-            await MeshFixture.Eventually(async () => (await Router.DeleteAsync("/mesh/learning/feedback")).IsSuccessStatusCode, "the feedback is forgotten", Recovery);
+            await Eventually.AnswersAsync(async () => (await Router.DeleteAsync("/mesh/learning/feedback")).IsSuccessStatusCode, "the feedback is forgotten", Recovery);
         }
         Assert.Equal(before, await WeightAsync(), 0.02);
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
 using Mesh.Governance.Acts;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Mesh.EndToEnd.Tests;
@@ -83,7 +84,7 @@ public sealed class ProcessesOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshProce
     public async Task Embeddings_and_receipts_are_whole_while_experts_move_to_a_worker_that_is_back()
     {
         // A new mesh gives no receipts before its genesis, and that waits for the key of worker-1.
-        await MeshFixture.Eventually(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             using var status = await Router.GetAsync("/mesh/status");
             return status.Headers.TryGetValues("x-mesh-lease", out var lease) && lease.Single() == "held";
@@ -93,7 +94,7 @@ public sealed class ProcessesOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshProce
         try
         {
             await Fixture.App.ResourceNotifications.WaitForResourceAsync("worker-1", KnownResourceStates.Finished).WaitAsync(Recovery);
-            await MeshFixture.Eventually(
+            await Eventually.AnswersAsync(
                 async () => (await Router.ExpertsAsync()).All(e => e is { State: "ready", Worker: "worker-2" }), "worker-2 has all experts", Recovery);
         }
         finally
@@ -103,7 +104,7 @@ public sealed class ProcessesOnTheEmbeddedSidecar(EmbeddedMesh mesh) : MeshProce
         await Task.WhenAll(UntilMovedAsync(EmbedsAsync), UntilMovedAsync(HasItsHashInAReceiptAsync));
         await RecoveredAsync();
 
-        Task UntilMovedAsync(Func<string, Task> check) => MeshFixture.Eventually(async () =>
+        Task UntilMovedAsync(Func<string, Task> check) => Eventually.AnswersAsync(async () =>
         {
             var experts = await Router.ExpertsAsync();
             await Task.WhenAll(experts.Select(e => check(e.Id)));

@@ -1,6 +1,7 @@
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
+using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -45,7 +46,8 @@ internal static class MeshRun
         await app.ResourceNotifications.WaitForResourceHealthyAsync("router").WaitAsync(Limit);
         using var router = app.CreateHttpClient("router");
         var people = await new People(router, data).ReadyAsync(Limit);
-        await MeshFixture.Eventually(async () => (await router.ExpertsAsync()) is { Count: > 0 } experts && experts.All(e => e.State is not ("unknown" or "loading" or "unreachable")), "every expert has come up", Limit);
+        await Eventually.AnswersAsync(async () => (await router.ExpertsAsync()) is { Count: > 0 } experts && experts.All(e => e.State is not ("unknown" or "loading" or "unreachable")),
+            "every expert has come up", Limit);
         await run(router, people);
     });
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -47,7 +48,7 @@ public sealed class OtherModelsTests(SmolMesh mesh) : IClassFixture<SmolMesh>
     public async Task Those_that_cannot_take_part_are_refused_with_the_reason_and_the_mesh_runs_on()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
-        await MeshFixture.Eventually(async () => (await mesh.Router.ExpertsAsync()).Count(e => e.State == "refused") == 2, "two are refused", TimeSpan.FromMinutes(1));
+        await Eventually.AnswersAsync(async () => (await mesh.Router.ExpertsAsync()).Count(e => e.State == "refused") == 2, "two are refused", TimeSpan.FromMinutes(1));
         var experts = await mesh.Router.ExpertsAsync();
         Assert.Contains("tokenizer", experts.Single(e => e.Id == "arithmetic").Reason);
         Assert.Contains("GGUF", experts.Single(e => e.Id == "broken").Reason);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -87,7 +88,7 @@ public sealed class PackageTests : IDisposable
             await program.ExitAsync();
             Assert.Equal(0, program.Process.ExitCode);
         }
-        await MeshFixture.Eventually(async () => !(await RunAsync(Limit, "ps", "-A", "-ww", "-o", "args=")).Contains(Tools), "no process is left", Limit);
+        await Eventually.AnswersAsync(async () => !(await RunAsync(Limit, "ps", "-A", "-ww", "-o", "args=")).Contains(Tools), "no process is left", Limit);
         return ([.. Directory.GetFiles(Path.Combine(Home, ".mesh", "governance", "members")).Order().Select(File.ReadAllText)], ledger);
     }
 
@@ -97,7 +98,7 @@ public sealed class PackageTests : IDisposable
         var proposal = (await MeshAsync("propose", "rate-limit", "6000", "--reason", "a test", "--as", "ada")).Trim().Split('\n')[^1];
         await people.ApproveAsync(proposal, "ben", "cleo");
         Assert.Equal("promoted", await people.OverAsync(proposal));
-        await MeshFixture.Eventually(async () => (await router.GetStringAsync("/governance/machines")).Contains("worker-1"), "there is a gateway", Limit);
+        await Eventually.AnswersAsync(async () => (await router.GetStringAsync("/governance/machines")).Contains("worker-1"), "there is a gateway", Limit);
         return (await MeshAsync("invite", "--name", "sam")).Trim();
     }
 

@@ -14,6 +14,7 @@ using Mesh.Ledger.Proofs;
 using Mesh.Ledger.Signing;
 using Mesh.Ledger.Tiles;
 using Mesh.Ledger.Verification;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -31,7 +32,7 @@ internal sealed class People(HttpClient router, string data)
     /// <summary>Waits until governance is there and holds the lease.</summary>
     public async Task<People> ReadyAsync(TimeSpan limit)
     {
-        await MeshFixture.Eventually(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             using var answer = await router.GetAsync("/governance/status");
             return answer.IsSuccessStatusCode && JsonElement.Parse(await answer.Content.ReadAsStringAsync()).GetProperty("lease").GetString() == "held";
@@ -77,7 +78,7 @@ internal sealed class People(HttpClient router, string data)
     /// <returns>Why it was promoted.</returns>
     public async Task<string> PromotedAsync(string hash, TimeSpan limit)
     {
-        await MeshFixture.Eventually(() => IsCommittedAsync(EntryIds.Report(hash, "end")), $"the end of {hash} is reported", limit);
+        await Eventually.AnswersAsync(() => IsCommittedAsync(EntryIds.Report(hash, "end")), $"the end of {hash} is reported", limit);
         var shown = await ShowAsync(hash);
         var (status, reason) = (shown.GetProperty("status").GetString(), shown.GetProperty("outcome").GetString()!);
         Assert.True(status == "promoted", $"{status}: {reason} {shown.GetProperty("operation")}");
@@ -88,7 +89,7 @@ internal sealed class People(HttpClient router, string data)
     public async Task<string> OverAsync(string hash)
     {
         var status = "";
-        await MeshFixture.Eventually(async () => (status = await StatusAsync(hash)) is not ("open" or "approved" or "deploying"), $"{hash} is over", TimeSpan.FromMinutes(2));
+        await Eventually.AnswersAsync(async () => (status = await StatusAsync(hash)) is not ("open" or "approved" or "deploying"), $"{hash} is over", TimeSpan.FromMinutes(2));
         return status;
     }
 
@@ -152,7 +153,7 @@ internal sealed class People(HttpClient router, string data)
     }
 
     /// <summary>Ends every halt, each by the two who did not order it, as soon as the ledger takes it.</summary>
-    public async Task ResumeAllAsync(TimeSpan limit) => await MeshFixture.Eventually(async () =>
+    public async Task ResumeAllAsync(TimeSpan limit) => await Eventually.AnswersAsync(async () =>
     {
         foreach (var (id, requester) in await HaltsAsync())
             if (All.Where(m => m != requester).ToArray() is [var one, var other])

@@ -5,6 +5,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Ledger.Signing;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -26,13 +27,13 @@ public abstract class StrangerContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>
     public async Task Honest_experts_prove_themselves_and_a_breach_ends_in_quarantine()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
-        await MeshFixture.Eventually(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             await mesh.Router.AskAsync("Tell me about the sea.");
             return (await ExpertsAsync()).Any(e => e.GetProperty("audits") is { ValueKind: JsonValueKind.Object } audits && audits.GetProperty("passed").GetInt32() >= 2);
         }, "an expert has passed its audits", Limit);
         AuditReport? told = null;
-        await MeshFixture.Eventually(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             told = (await RecordsAsync()).GetProperty("reports").EnumerateArray().Select(r => r.Deserialize(GovernanceJson.Default.AuditReport)).SingleOrDefault();
             return told is { Findings.Count: > 0 };
@@ -45,7 +46,7 @@ public abstract class StrangerContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>
         using var note = new StringContent(SignedAct.Sign(breach, router).Note.ToString(), Encoding.UTF8, "text/plain");
         using var answer = await mesh.Router.PostAsync("/governance/audits", note);
         Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
-        await MeshFixture.Eventually(async () =>
+        await Eventually.AnswersAsync(async () =>
             (await ExpertsAsync()).Single(e => e.GetProperty("id").GetString() == "unix").GetProperty("state").GetString() == "quarantined", "unix is quarantined", Limit);
         Assert.Equal("unix", (await RecordsAsync()).GetProperty("breaches")[0].GetProperty("expert").GetString());
     }

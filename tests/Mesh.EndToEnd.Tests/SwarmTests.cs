@@ -71,9 +71,9 @@ public sealed class SwarmTests
         Assert.InRange(divisions, Founders, Places - Founders);
         Assert.Equal(agents.Sum(agent => Number(agent, "lessons") / DivideAt), divisions);
         Assert.Equal(Enumerable.Range(1, Founders + divisions), agents.Select(agent => Number(agent, "number")));
-        await MeshFixture.Eventually(async () => await LeadAsync(router) == liked, $"{liked} leads", Limit);
+        await Eventually.AnswersAsync(async () => await LeadAsync(router) == liked, $"{liked} leads", Limit);
 
-        await MeshFixture.Eventually(async () => (await router.DeleteAsync("/mesh/learning/feedback")).IsSuccessStatusCode, "the feedback is forgotten", Limit);
+        await Eventually.AnswersAsync(async () => (await router.DeleteAsync("/mesh/learning/feedback")).IsSuccessStatusCode, "the feedback is forgotten", Limit);
         Assert.All((await SettledAsync(router)).GetProperty("shards").EnumerateArray(), shard => Assert.Equal(0, shard.GetInt32()));
     }
 
@@ -81,7 +81,7 @@ public sealed class SwarmTests
     private async Task<JsonElement> SettledAsync(HttpClient router)
     {
         JsonElement swarm = default;
-        await MeshFixture.Eventually(
+        await Eventually.AnswersAsync(
             async () =>
             {
                 var learning = await router.GetFromJsonAsync<JsonElement>("/mesh/learning");
@@ -108,7 +108,7 @@ public sealed class SwarmTests
     private static async Task<JsonElement> PostAsync(HttpClient router, string path, object request)
     {
         JsonElement answer = default;
-        await MeshFixture.Eventually(
+        await Eventually.AnswersAsync(
             async () =>
             {
                 using var response = await router.PostAsJsonAsync(path, request);
@@ -122,7 +122,7 @@ public sealed class SwarmTests
 
     private async Task RateAsync(HttpClient router, string id, string vote)
     {
-        await MeshFixture.Eventually(
+        await Eventually.AnswersAsync(
             async () =>
             {
                 using var response = await router.PostAsJsonAsync("/mesh/feedback", new { completion_id = id, vote });

@@ -8,6 +8,7 @@ using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -44,7 +45,7 @@ public sealed class SwitchTests : IDisposable
     {
         using var offline = await router.PostAsync("/mesh/experts/unix/offline", null);
         Assert.True(offline.IsSuccessStatusCode);
-        await MeshFixture.Eventually(async () => (await router.ExpertsAsync()).Single(e => e.Id == "arithmetic").State == "ready", "arithmetic answers", MeshRun.Limit);
+        await Eventually.AnswersAsync(async () => (await router.ExpertsAsync()).Single(e => e.Id == "arithmetic").State == "ready", "arithmetic answers", MeshRun.Limit);
         using var kept = await router.PostAsJsonAsync("/v1/responses", new { model = "arithmetic", input = "What is 17 + 25?", temperature = 0, store = true });
         _response = (await kept.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString()!;
         var change = await people.ProposeAsync("ada", new QuarantineExpert(Quarantined, "its definitions are wrong"));
@@ -53,7 +54,7 @@ public sealed class SwitchTests : IDisposable
         _tried = await people.ProposeAsync("ada", new SetEnsemble(new() { ["k"] = 3 }));
         await people.ApproveAsync(_tried, "ben", "cleo");
         // By its entry, which stays: it is "deploying" for two seconds only.
-        await MeshFixture.Eventually(() => people.IsCommittedAsync(EntryIds.Configuration(Stage.Canary, _tried)), "a change is tried", MeshRun.Limit);
+        await Eventually.AnswersAsync(() => people.IsCommittedAsync(EntryIds.Configuration(Stage.Canary, _tried)), "a change is tried", MeshRun.Limit);
         _waiting = await LeaveOneWaitingAsync(people, 1000);
     }
 

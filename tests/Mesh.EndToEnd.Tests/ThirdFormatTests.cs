@@ -53,7 +53,7 @@ public sealed class ThirdFormatTests(ThirdFormatMesh mesh) : IClassFixture<Third
 
     private async Task RatingsAreTheSameAsync()
     {
-        await MeshFixture.Eventually(async () => (int)(await GetAsync("mesh/learning"))["lessons"]! == 9, "the ratings are read", Limit);
+        await Eventually.AnswersAsync(async () => (int)(await GetAsync("mesh/learning"))["lessons"]! == 9, "the ratings are read", Limit);
         foreach (var path in (string[])["mesh/learning/feedback", "mesh/feedback"])
             Holds(ArrayOf(mesh.Answer(path)), ArrayOf(await Router.GetStringAsync($"/{path}")), path);
         // The bonuses that the regression gives.
@@ -67,7 +67,7 @@ public sealed class ThirdFormatTests(ThirdFormatMesh mesh) : IClassFixture<Third
         var proposal = Released("governance/proposals").AsObject();
         proposal.Remove("revision");   // a cursor for polling, which grows with a restart
         Holds(proposal, await GetAsync($"governance/proposals/{proposal["hash"]}"), "the gate's proposal");
-        await MeshFixture.Eventually(async () => (string?)(await GetAsync("mesh/status"))["gate_reader"] == "generalist", "the router has the gate", Limit);
+        await Eventually.AnswersAsync(async () => (string?)(await GetAsync("mesh/status"))["gate_reader"] == "generalist", "the router has the gate", Limit);
         using var selected = await Router.PostAsJsonAsync("/mesh/select", new { messages = new[] { new { role = "user", content = Question } } });
         Assert.Equal(ExpertsOf(Released("mesh/select")), ExpertsOf(JsonNode.Parse(await selected.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!));
         Assert.Equal("17 + 25 = 42", await Router.AskAsync(Question));
@@ -83,7 +83,7 @@ public sealed class ThirdFormatTests(ThirdFormatMesh mesh) : IClassFixture<Third
         Assert.Empty(machines["invitations"]!.AsArray());
 
         await using var machine = new JoinedProcess(mesh.Machine, token: null);
-        await MeshFixture.Eventually(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             Assert.True(machine.ExitCode is null, machine.Said);
             return (await Router.ExpertsAsync()).Any(e => e is { Id: "sam", State: "ready" });

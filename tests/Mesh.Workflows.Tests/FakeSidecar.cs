@@ -47,16 +47,6 @@ internal sealed class FakeSidecar : IAsyncDisposable
         return fake;
     }
 
-    public static async Task UntilAsync(Func<bool> holds, string what)
-    {
-        using var end = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (!holds())
-        {
-            Assert.False(end.IsCancellationRequested, $"Not so after a minute: {what}");
-            await Task.Delay(20);
-        }
-    }
-
     public async ValueTask DisposeAsync()
     {
         foreach (var host in Enumerable.Reverse(_hosts))

@@ -2,6 +2,7 @@ using Dapr.Actors;
 using Dapr.Actors.Client;
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
+using Mesh.Testing;
 using Deadline = Dapr.Conformance.Tests.Workflows.Hosting.Deadline;
 
 namespace Dapr.Conformance.Tests.Actors;
@@ -106,17 +107,13 @@ public abstract class ActorFacts(Site site) : SidecarTest(site)
     /// <summary>daprd 1.16 refuses a call that meets the actor on its way to rest, and on a busy machine also one that outlasts its second of rest, done or not.</summary>
     private static async Task<T> AwakeAsync<T>(Func<Task<T>> call)
     {
-        for (var end = Deadline.After(TimeSpan.FromSeconds(30)); ;)
+        T result = default!;
+        await Eventually.HoldsAsync(async () =>
         {
-            try
-            {
-                return await call();
-            }
-            catch (Exception fault) when (fault.Message.Contains("actor lock is closed") && !end.IsCancellationRequested)
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(100), CancellationToken.None);
-            }
-        }
+            result = await call();
+            return true;
+        }, "the actor is awake", notYet: fault => fault.Message.Contains("actor lock is closed"));
+        return result;
     }
 }
 

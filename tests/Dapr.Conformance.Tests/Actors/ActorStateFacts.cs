@@ -1,5 +1,6 @@
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Actors;
 
@@ -56,7 +57,7 @@ public abstract class ActorStateFacts(Site site) : SidecarTest(site)
              {"operation":"upsert","request":{"key":"lasting","value":1,"metadata":{"ttlInSeconds":"3600"}}}]
             """)).Status);
         Assert.True(IsRedis || (await Http.GetAsync($"{path}/state/lasting")).Headers.ContainsKey("metadata.ttlExpireTime"));
-        await Eventually.HoldsAsync(async () => (await Http.GetAsync($"{path}/state/t")).Status == 204, "it has expired");
+        await Eventually.AnswersAsync(async () => (await Http.GetAsync($"{path}/state/t")).Status == 204, "it has expired");
     }
 
     [SkippableFact]

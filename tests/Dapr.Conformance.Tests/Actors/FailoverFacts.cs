@@ -2,6 +2,7 @@ using Dapr.Actors.Client;
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
 using Dapr.Conformance.Tests.Workflows.Hosting;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Actors;
 
@@ -38,7 +39,7 @@ public abstract class FailoverFacts(Kind kind) : IAsyncLifetime
         await _workers[0]!.StopAsync(); // a turn that is cut off would go on in this process, beside the next one
         await _workers[0]!.DisposeAsync();
         await _sidecars!.KillOneAsync(0);
-        await Eventually.HoldsAsync(async () => await HostAsync(ids[0]) == "1", "the actor lives with the other host");
+        await Eventually.AnswersAsync(async () => await HostAsync(ids[0]) == "1", "the actor lives with the other host");
         Assert.Equal("1", await HostAsync(ids[1]));
         Assert.Equal(5, await Proxy(ids[0]).InvokeMethodAsync<int>("Get"));
         await calls;
@@ -52,7 +53,8 @@ public abstract class FailoverFacts(Kind kind) : IAsyncLifetime
         foreach (var id in crowd)
             await Proxy(id).InvokeMethodAsync<int, int>("Add", 7);
         await StartAsync(0);
-        await Eventually.HoldsAsync(async () => (await Task.WhenAll(crowd.Select(HostAsync))) is var hosts && hosts.Contains("0") && hosts.Contains("1"), "both hosts have their share");
+        await Eventually.AnswersAsync(async () => (await Task.WhenAll(crowd.Select(HostAsync))) is var hosts && hosts.Contains("0") && hosts.Contains("1"),
+            "both hosts have their share");
         foreach (var id in crowd)
             Assert.Equal(7, await Proxy(id).InvokeMethodAsync<int>("Get"));
     }
@@ -77,7 +79,7 @@ public abstract class FailoverFacts(Kind kind) : IAsyncLifetime
     private async Task<string[]> OneOnEachAsync()
     {
         var found = new string?[2];
-        await Eventually.HoldsAsync(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             var id = Guid.NewGuid().ToString("N");
             if (await HostAsync(id) is { } host)

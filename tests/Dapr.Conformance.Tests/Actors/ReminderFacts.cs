@@ -1,5 +1,6 @@
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Actors;
 
@@ -25,7 +26,7 @@ public abstract class ReminderFacts(Site site) : SidecarTest(site)
     {
         Assert.Equal(204, (await Http.PutAsync($"{Path}/once", """{"dueTime":"100ms","data":"aGk="}""")).Status);
         Assert.Equal([" hi"], await TicksAsync("once", 1));
-        await Eventually.HoldsAsync(async () => (await Http.GetAsync($"{Path}/once")).Body.Trim() == "{}", "it is gone");
+        await Eventually.AnswersAsync(async () => (await Http.GetAsync($"{Path}/once")).Body.Trim() == "{}", "it is gone");
     }
 
     [SkippableFact]
@@ -33,7 +34,7 @@ public abstract class ReminderFacts(Site site) : SidecarTest(site)
     {
         await Actor.Remind(new("thrice", 0, 1000, 3));
         await TicksAsync("thrice", 3);
-        await Eventually.HoldsAsync(async () => (await Http.GetAsync($"{Path}/thrice")).Body.Trim() == "{}", "it is gone");
+        await Eventually.AnswersAsync(async () => (await Http.GetAsync($"{Path}/thrice")).Body.Trim() == "{}", "it is gone");
         Assert.Equal(3, Site.Alpha.Journal.Of($"Probe/{_id} reminder thrice").Count);
     }
 
@@ -64,7 +65,7 @@ public abstract class ReminderFacts(Site site) : SidecarTest(site)
     {
         Assert.Equal(204, (await Http.PutAsync($"{Path}/failing", """{"dueTime":"0s","data":""}""")).Status);
         await TicksAsync("failing", 4);
-        await Eventually.HoldsAsync(async () => (await Http.GetAsync($"{Path}/failing")).Body.Trim() == "{}", "it is given up");
+        await Eventually.AnswersAsync(async () => (await Http.GetAsync($"{Path}/failing")).Body.Trim() == "{}", "it is given up");
     }
 
     [SkippableFact]

@@ -1,4 +1,5 @@
 using Dapr.Conformance.Tests.Hosting;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Apps;
 

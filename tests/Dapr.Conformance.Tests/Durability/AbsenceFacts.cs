@@ -1,6 +1,7 @@
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
 using Dapr.Conformance.Tests.Workflows.Hosting;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Durability;
 
@@ -21,7 +22,8 @@ public abstract class AbsenceFacts(Kind kind) : IAsyncLifetime
         _app = await TestApp.StartAsync(_sidecars.Spec.Apps[0], withTopics: true);
         await _sidecars.StartAsync();
         _http = new(_sidecars.Http(0));
-        await Eventually.HoldsAsync(async () => (await _http.GetAsync("/v1.0/metadata", Token)).Body.Contains("\"deadLetterTopic\"", StringComparison.Ordinal), "topics are subscribed");
+        await Eventually.AnswersAsync(async () => (await _http.GetAsync("/v1.0/metadata", Token)).Body.Contains("\"deadLetterTopic\"", StringComparison.Ordinal),
+            "topics are subscribed");
     }
 
     [SkippableFact]
@@ -55,7 +57,7 @@ public abstract class AbsenceFacts(Kind kind) : IAsyncLifetime
         if (kind == Kind.Embedded)
             Assert.Equal(204, (await _http.PostAsync("/v1.0/publish/pubsub/plain", "\"while away\"", Token)).Status);
         _app = await TestApp.StartAsync(_sidecars!.Spec.Apps[0], withTopics: true, journal: journal);
-        await Eventually.HoldsAsync(async () => (await _http.GetAsync("/v1.0/invoke/away/method/x", Token)).Status == 200, "it answers again");
+        await Eventually.AnswersAsync(async () => (await _http.GetAsync("/v1.0/invoke/away/method/x", Token)).Status == 200, "it answers again");
         Assert.Equal(204, (await _http.PostAsync("/v1.0/publish/pubsub/plain", "\"after\"", Token)).Status);
         await Eventually.HoldsAsync(() => journal.Of("plain ").Any(l => l.Contains("after")), "events arrive again");
         // daprd tries ten times in a second, then the event is lost.

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
 using Dapr.Conformance.Tests.Workflows.Hosting;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Durability;
 
@@ -35,7 +36,7 @@ public abstract class KillFacts(Kind kind) : IAsyncLifetime
     {
         Skip.If(kind.Missing is not null, kind.Missing);
         using var http = new RawClient(_sidecars!.Http(0));
-        await Eventually.HoldsAsync(async () => (await http.PostAsync("/v1.0/actors/Probe/first/method/Get")).Status == 200, "actors answer");
+        await Eventually.AnswersAsync(async () => (await http.PostAsync("/v1.0/actors/Probe/first/method/Get")).Status == 200, "actors answer");
         Assert.Equal(204, (await http.PutAsync("/v1.0/actors/Probe/patient/reminders/r", """{"dueTime":"5s","data":""}""")).Status);
         await _sidecars.KillAllAsync();
         await _sidecars.StartAsync();
@@ -45,8 +46,8 @@ public abstract class KillFacts(Kind kind) : IAsyncLifetime
     private async Task RunAsync(int run, Random random)
     {
         using var http = new RawClient(_sidecars!.Http(0));
-        await Eventually.HoldsAsync(async () => (await http.PostAsync("/v1.0/actors/Probe/first/method/Get")).Status == 200, "actors answer");
-        await Eventually.HoldsAsync(async () => (await http.GetAsync("/v1.0/metadata")).Body.Contains("\"deadLetterTopic\"", StringComparison.Ordinal), "topics are subscribed");
+        await Eventually.AnswersAsync(async () => (await http.PostAsync("/v1.0/actors/Probe/first/method/Get")).Status == 200, "actors answer");
+        await Eventually.AnswersAsync(async () => (await http.GetAsync("/v1.0/metadata")).Body.Contains("\"deadLetterTopic\"", StringComparison.Ordinal), "topics are subscribed");
         var (states, reminders, messages) = (new ConcurrentBag<string>(), new ConcurrentBag<string>(), new ConcurrentBag<string>());
         var writers = new[]
         {
@@ -64,10 +65,12 @@ public abstract class KillFacts(Kind kind) : IAsyncLifetime
             var found = (await http.PostAsync("/v1.0/state/statestore/bulk", JsonSerializer.Serialize(new { keys = chunk }))).Json.EnumerateArray();
             Assert.All(found, f => Assert.Equal(f.GetProperty("key").GetString(), f.GetProperty("data").GetString()));
         }
-        await Eventually.HoldsAsync(() => Missing(reminders, _app!.Journal.Of("Probe/").Where(l => l.Contains(" reminder ")).Select(l => l.Split(' ')[0])) == 0, $"run {run}: all {reminders.Count} reminders ticked");
+        await Eventually.HoldsAsync(() => Missing(reminders, _app!.Journal.Of("Probe/").Where(l => l.Contains(" reminder ")).Select(l => l.Split(' ')[0])) == 0,
+            $"run {run}: all {reminders.Count} reminders ticked");
         // daprd's in-memory broker loses what it holds: a gap of its own making.
         if (kind == Kind.Embedded)
-            await Eventually.HoldsAsync(() => Missing(messages, _app!.Journal.Of("plain ").Select(l => JsonDocument.Parse(l).RootElement.GetProperty("data").GetString()!)) == 0, $"run {run}: all {messages.Count} messages arrived");
+            await Eventually.HoldsAsync(() => Missing(messages, _app!.Journal.Of("plain ").Select(l => JsonDocument.Parse(l).RootElement.GetProperty("data").GetString()!)) == 0,
+                $"run {run}: all {messages.Count} messages arrived");
     }
 
     private static int Missing(IEnumerable<string> all, IEnumerable<string> got) => all.Except(got).Count();

@@ -1,6 +1,7 @@
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
 using Dapr.Conformance.Tests.Workflows.Hosting;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Durability;
 
@@ -31,14 +32,14 @@ public abstract class StallFacts(Kind kind) : IAsyncLifetime
         using var http = new HttpClient { BaseAddress = new(_sidecars!.Http(0)), Timeout = Patience };
         async Task<bool> AnswersAsync() => (await http.PutAsync(path, null)).IsSuccessStatusCode;
 
-        await Eventually.HoldsAsync(AnswersAsync, "it answers before");
+        await Eventually.AnswersAsync(AnswersAsync, "it answers before");
         // A sidecar may choose to make a new connection, which carries.
-        await Eventually.HoldsAsync(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             await _wire!.StallAsync();
             return await Record.ExceptionAsync(AnswersAsync) is TaskCanceledException;
         }, "a call meets a stalled connection");
-        await Eventually.HoldsAsync(AnswersAsync, "it answers after");
+        await Eventually.AnswersAsync(AnswersAsync, "it answers after");
     }
 
     public async Task DisposeAsync()

@@ -1,5 +1,6 @@
 using Dapr.Conformance.Tests.Workflows.Hosting;
 using Dapr.Sidecar.Storage;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Embedded;
 
@@ -45,7 +46,7 @@ public sealed class DatabaseTests
         using var folder = new TempFolder();
         await using var database = Database.OpenFile(folder["log.db"]);
         await database.WriteAsync(c => c.Execute("CREATE TABLE blobs (b BLOB)"));
-        await Hosting.Eventually.HoldsAsync(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             await database.WriteAsync(c => c.Execute("INSERT INTO blobs VALUES ($0)", new byte[100_000]));
             return new FileInfo(folder["log.db"]).Length > 200_000;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using Dapr.Conformance.Tests.Workflows.Hosting;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Hosting;
 

@@ -2,6 +2,7 @@ using Dapr.Actors.Client;
 using Dapr.Client;
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Workflows.Hosting;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Hosting;
 
@@ -39,9 +40,9 @@ public abstract class Site(Kind kind) : IAsyncLifetime
         Http = Raw(AlphaIndex);
         _clients.Add(Client = NewClient(AlphaIndex));
         Actors = new ActorProxyFactory(new ActorProxyOptions { HttpEndpoint = _sidecars.Http(AlphaIndex) });
-        await Eventually.HoldsAsync(async () => (await Http.PostAsync("/v1.0/actors/Probe/first/method/Get")).Status == 200, "actors answer");
-        await Eventually.HoldsAsync(async () => (await Http.GetAsync("/v1.0/metadata")).Body.Contains("\"deadLetterTopic\"", StringComparison.Ordinal), "topics are subscribed");
-        await Eventually.HoldsAsync(async () => (await Http.GetAsync("/v1.0/invoke/beta/method/ready")).Status == 200, "beta answers");
+        await Eventually.AnswersAsync(async () => (await Http.PostAsync("/v1.0/actors/Probe/first/method/Get")).Status == 200, "actors answer");
+        await Eventually.AnswersAsync(async () => (await Http.GetAsync("/v1.0/metadata")).Body.Contains("\"deadLetterTopic\"", StringComparison.Ordinal), "topics are subscribed");
+        await Eventually.AnswersAsync(async () => (await Http.GetAsync("/v1.0/invoke/beta/method/ready")).Status == 200, "beta answers");
     }
 
     public RawClient Raw(int app)

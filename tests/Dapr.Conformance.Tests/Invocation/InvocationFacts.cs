@@ -1,3 +1,5 @@
+using Mesh.Testing;
+
 #pragma warning disable CS0618 // the obsolete way is in use, and must work
 using System.Text.Json;
 using Dapr.Client;
@@ -63,7 +65,8 @@ public abstract class InvocationFacts(Site site) : SidecarTest(site)
     public async Task Replicas_take_turns()
     {
         var ports = new HashSet<int>();
-        await Eventually.HoldsAsync(async () => ports.Add((await Http.GetAsync($"{Beta}/who")).Json.GetProperty("port").GetInt32()) && ports.Count == 2, "both replicas answered");
+        await Eventually.AnswersAsync(async () => ports.Add((await Http.GetAsync($"{Beta}/who")).Json.GetProperty("port").GetInt32()) && ports.Count == 2,
+            "both replicas answered");
         Assert.Equal(Site.Betas.Select(b => b.Spec.Port!.Value).Order(), ports.Order());
     }
 

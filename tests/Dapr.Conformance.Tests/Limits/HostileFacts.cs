@@ -1,6 +1,7 @@
 using System.Text;
 using Dapr.Conformance.Tests.Hosting;
 using Grpc.Core;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Limits;
 
@@ -77,7 +78,8 @@ public abstract class HostileFacts(Site site) : SidecarTest(site)
 
         Assert.Equal(204, (await Http.PostAsync("/v1.0/publish/pubsub/plain", $"\"{text}\"")).Status);
         await Site.Client.PublishEventAsync("pubsub", "plain", text);
-        await Eventually.HoldsAsync(() => Site.Alpha.Journal.Of("plain ").Count(l => l.Contains(id, StringComparison.Ordinal) && l.Length > text.Length) == 2, "both big events arrive");
+        await Eventually.HoldsAsync(() => Site.Alpha.Journal.Of("plain ").Count(l => l.Contains(id, StringComparison.Ordinal) && l.Length > text.Length) == 2,
+            "both big events arrive");
         (await Http.PostAsync("/v1.0/publish/pubsub/plain", $"\"{text}{text}\"")).IsError(500, "ERR_PUBSUB_PUBLISH_MESSAGE", "stream too large");
         var fault = await Assert.ThrowsAsync<DaprException>(() => Site.Client.PublishEventAsync("pubsub", "plain", text + text));
         Assert.Equal(StatusCode.ResourceExhausted, Assert.IsType<RpcException>(fault.InnerException).StatusCode);

@@ -3,6 +3,7 @@ using Dapr.Client;
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
 using Grpc.Core;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.PubSub;
 
@@ -90,7 +91,8 @@ public abstract class PubSubFacts(Site site) : SidecarTest(site)
         await PublishAsync("plain?metadata.rawPayload=true", $$"""{"raw":"{{_id}}"}""");
         Assert.Equal($$"""{"raw":"{{_id}}"}""", (await GotAsync("plain"))[0].GetRawText());
         await PublishAsync("raw?metadata.rawPayload=true", _id);
-        await Eventually.HoldsAsync(() => Site.Alpha.Journal.Of("raw ").Any(l => Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(_id)) is var text && l.Contains(text)), "the raw subscription got it");
+        await Eventually.HoldsAsync(() => Site.Alpha.Journal.Of("raw ").Any(l => Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(_id)) is var text && l.Contains(text)),
+            "the raw subscription got it");
     }
 
     [SkippableTheory, InlineData("plain"), InlineData("empty"), InlineData("success"), InlineData("text-answer"), InlineData("drop"), InlineData("unknown")]

@@ -1,6 +1,7 @@
 using Dapr.Client;
 using Dapr.Conformance.Tests.Hosting;
 using Dapr.Conformance.Tests.Workflows.Hosting;
+using Mesh.Testing;
 using Microsoft.Data.Sqlite;
 
 namespace Dapr.Conformance.Tests.State;
@@ -19,7 +20,7 @@ public sealed class CleanupTests
         await client.SaveStateAsync("statestore", "second", 1, metadata: new Dictionary<string, string> { ["ttlInSeconds"] = "1" });
         await client.SaveStateAsync("statestore", "hour", 1, metadata: new Dictionary<string, string> { ["ttlInSeconds"] = "3600" });
         await client.SaveStateAsync("statestore", "ever", 1);
-        await Eventually.HoldsAsync(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             await using var file = new SqliteConnection($"Data Source={folder["state.db"]};Mode=ReadOnly;Pooling=False");
             await file.OpenAsync();

@@ -4,6 +4,7 @@ using Dapr.Client;
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
 using Dapr.Conformance.Tests.Workflows.Hosting;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.State;
 
@@ -31,7 +32,7 @@ public sealed class SharedDataTests
             if (round > 0)
                 await GoOnAsync(http, client, round - 1);
             await WriteAsync(http, client, round);
-            await Eventually.HoldsAsync(async () => (await http.PostAsync("/v1.0/actors/Probe/first/method/Get")).Status == 200, "actors answer");
+            await Eventually.AnswersAsync(async () => (await http.PostAsync("/v1.0/actors/Probe/first/method/Get")).Status == 200, "actors answer");
             var actor = new ActorProxyFactory(new ActorProxyOptions { HttpEndpoint = sidecar.Http(0) }).CreateActorProxy<IProbe>(new ActorId("counter"), "Probe");
             Assert.Equal(round + 1, await actor.Add(1));
             await sidecar.KillAsync();

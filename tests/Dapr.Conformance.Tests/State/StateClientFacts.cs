@@ -2,6 +2,7 @@ using System.Text;
 using Dapr.Client;
 using Dapr.Conformance.Tests.Hosting;
 using Grpc.Core;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.State;
 
@@ -71,7 +72,7 @@ public abstract class StateClientFacts(Site site) : SidecarTest(site)
         var (key, lasting) = (NewId(), NewId());
         await Client.SaveStateAsync("statestore", lasting, 1, metadata: new Dictionary<string, string> { ["ttlInSeconds"] = "3600" });
         await Client.SaveStateAsync("statestore", key, 1, metadata: new Dictionary<string, string> { ["ttlInSeconds"] = "2" });
-        await Eventually.HoldsAsync(async () => await Client.GetStateAsync<int?>("statestore", key) is null, "it has expired");
+        await Eventually.AnswersAsync(async () => await Client.GetStateAsync<int?>("statestore", key) is null, "it has expired");
         Assert.Equal(1, await Client.GetStateAsync<int>("statestore", lasting));
     }
 

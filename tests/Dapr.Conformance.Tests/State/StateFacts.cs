@@ -1,4 +1,5 @@
 using Dapr.Conformance.Tests.Hosting;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.State;
 
@@ -145,7 +146,7 @@ public abstract class StateFacts(Site site) : SidecarTest(site)
         var reply = await Http.GetAsync($"{Store}/{lasting}");
         var end = DateTimeOffset.Parse(reply.Headers["metadata.ttlExpireTime"], System.Globalization.CultureInfo.InvariantCulture);
         Assert.InRange(end.AddHours(-1), before.AddSeconds(-2), DateTimeOffset.UtcNow.AddSeconds(1));
-        await Eventually.HoldsAsync(async () => (await Http.GetAsync($"{Store}/{key}")).Status == 204, "it has expired");
+        await Eventually.AnswersAsync(async () => (await Http.GetAsync($"{Store}/{key}")).Status == 204, "it has expired");
     }
 
     [SkippableFact]

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Dapr.Conformance.Tests.Hosting;
 using Dapr.Conformance.Tests.Workflows.Hosting;
 using Dapr.Workflow;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Workflows;
 
@@ -162,7 +163,7 @@ public abstract class WorkerFacts
         await using var second = await WorkflowApp.StartAsync(Sidecar, options => Register(options, b));
         // One worker may do a whole batch before the other has opened its stream.
         var steps = 0;
-        await Eventually.HoldsAsync(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             var ids = await Task.WhenAll(Enumerable.Range(0, 10).Select(n => first.Client.ScheduleNewWorkflowAsync("Spread", NewId(), 20)));
             foreach (var id in ids)

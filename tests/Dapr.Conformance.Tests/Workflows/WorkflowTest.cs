@@ -1,5 +1,6 @@
 using Dapr.Conformance.Tests.Workflows.Hosting;
 using Dapr.Workflow;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Workflows;
 
@@ -36,12 +37,9 @@ public abstract class WorkflowTest
     /// <summary>Polls, since a client learns of a state change in no other way.</summary>
     protected async Task<WorkflowState> UntilAsync(string id, Func<WorkflowState, bool> holds)
     {
-        for (var end = Deadline.Soon; ;)
-        {
-            var state = await Client.GetWorkflowStateAsync(id);
-            if (holds(state))
-                return state;
-            await Task.Delay(50, end);
-        }
+        WorkflowState state = null!;
+        await Eventually.HoldsAsync(async () => holds(state = await Client.GetWorkflowStateAsync(id)), $"{id} is in the awaited state",
+            seen: () => $"It is {state?.RuntimeStatus}.");
+        return state;
     }
 }

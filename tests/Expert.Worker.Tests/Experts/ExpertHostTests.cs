@@ -117,8 +117,7 @@ public sealed class ExpertHostTests
         var step = expert.StepAsync(Steps.Request(1, 7), begun, default).AsTask();
         await running.Task;
         var stopping = worker.StopAsync();
-        while (expert.State != ExpertState.Draining)
-            await Task.Yield();
+        await Eventually.HoldsAsync(() => expert.State == ExpertState.Draining);
         await expert.StepAsync(Steps.Request(2, 7), late, default);
         Assert.Equal(StepStatus.Refused, late.Status);
         Assert.Equal(0, loader.Disposed);

@@ -38,7 +38,7 @@ public sealed class HubModelsTests : IAsyncLifetime
         _hub.Store.Troubles.Enqueue(new() { BytesSent = _model.Length / 2, Rest = rest.Task });
         await using var worker = await StartAsync();
         var expert = worker.Experts.Ensure(Unix);
-        await UntilAsync(() => expert.Describe("w", null).Progress > 0.49f);
+        await Eventually.HoldsAsync(() => expert.Describe("w", null).Progress > 0.49f);
         var status = expert.Describe("w", null);
         Assert.Equal(ExpertState.Loading, status.State);
         Assert.Matches(@"^Downloading: [\d.]+ [kM]B of [\d.]+ [kM]B$", status.Reason);
@@ -63,7 +63,7 @@ public sealed class HubModelsTests : IAsyncLifetime
         {
             var expert = worker.Experts.Ensure(Unix);
             // Every byte that was sent: the next worker must ask for exactly the rest.
-            await UntilAsync(() => expert.Describe("w", null).Progress >= (float)half / _model.Length);
+            await Eventually.HoldsAsync(() => expert.Describe("w", null).Progress >= (float)half / _model.Length);
             await worker.StopAsync().WaitAsync(TimeSpan.FromSeconds(30));
         }
         await using var next = await StartAsync();
@@ -108,14 +108,14 @@ public sealed class HubModelsTests : IAsyncLifetime
         var hub = new HubModels(configuration, people, time, NullLogger<HubModels>.Instance);
         var expert = new HostedExpert(Unix, time);
         var fetching = hub.FetchAsync(expert);
-        await UntilAsync(() => expert.Describe("w", null).Reason?.EndsWith("The next try is in 5 s.", StringComparison.Ordinal) == true);
+        await Eventually.HoldsAsync(() => expert.Describe("w", null).Reason?.EndsWith("The next try is in 5 s.", StringComparison.Ordinal) == true);
         Assert.Null(hub.Find(Unix));
         Assert.Empty(_hub.Requests);
         configuration["HF_HUB_OFFLINE"] = "";
         // Once only: a clock that runs on during the download would end its patience with the network.
-        await UntilAsync(() => time.Timers.Contains(TimeSpan.FromSeconds(5)));
+        await Eventually.HoldsAsync(() => time.Timers.Contains(TimeSpan.FromSeconds(5)));
         time.Advance(TimeSpan.FromSeconds(5));
-        await UntilAsync(() => fetching.IsCompleted);
+        await Eventually.HoldsAsync(() => fetching.IsCompleted);
         Assert.Equal(await fetching, hub.Find(Unix));
         Assert.Contains("unix.gguf 100 % of", people.ToString());
     }
@@ -124,13 +124,6 @@ public sealed class HubModelsTests : IAsyncLifetime
         WorkerApp.StartAsync(null, [.. Variables().Select(v => $"--{v.Key}={v.Value}"), $"--Mesh:ModelRoots={Checkout.Models}", "--Mesh:Worker:Standby=false"]);
 
     private Dictionary<string, string?> Variables() => new() { ["HF_HOME"] = _folder.Path, ["HF_ENDPOINT"] = _hub.Url };
-
-    private static async Task UntilAsync(Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!holds())
-            await Task.Delay(5, limit.Token);
-    }
 
     private sealed class AwaitedTime : FakeTimeProvider
     {

@@ -69,9 +69,7 @@ public sealed class StandbyTests
         await using var worker = await WorkerApp.StartAsync(null, $"--Mesh:Models={folder.Path}", $"--Mesh:Worker:StandbyBytes={new FileInfo(small).Length}");
         var loader = worker.Services.GetRequiredService<IExpertLoader>();
         var specs = ModelCatalog.Read(folder.Path, folder.Path).Select(spec => worker.Services.GetRequiredService<ModelRoots>().Resolve(spec).Spec).ToArray();
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!loader.IsPrepared(specs[1]))
-            await Task.Delay(20, limit.Token);
+        await Eventually.HoldsAsync(() => loader.IsPrepared(specs[1]));
         Assert.False(loader.IsPrepared(specs[0]));
     }
 

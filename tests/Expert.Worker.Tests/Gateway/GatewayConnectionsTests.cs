@@ -61,9 +61,7 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
         Assert.StartsWith("HTTP/1.1 101", await SendAsync(await ConnectAsync(_sam.Certificate), Dial));
         // The gateway answers first and holds the tunnel then.
         var tunnels = _app.Services.GetRequiredService<MachineTunnels>();
-        using var limit = new CancellationTokenSource(Limit);
-        while (tunnels.Find("sam") is null)
-            await Task.Delay(5, limit.Token);
+        await Eventually.HoldsAsync(() => tunnels.Find("sam") is not null);
         var idle = new List<SslStream>();
         while (idle.Count < GatewayConnections.Most)
             idle.Add(await ConnectAsync(null));

@@ -118,8 +118,7 @@ public sealed class EntranceTests : IAsyncLifetime
         await _connected.Task.WaitAsync(Limit);
         Assert.Same(first, _own.Certificate);
         time.Advance(TimeSpan.FromHours(1));
-        while (ReferenceEquals(first, _own.Certificate) && !serving.IsCompleted)
-            await Task.Delay(10);
+        await Eventually.HoldsAsync(() => !ReferenceEquals(first, _own.Certificate) || serving.IsCompleted);
         Assert.NotSame(first, _own.Certificate);
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);

@@ -156,25 +156,8 @@ internal sealed class GovernedMesh : IAsyncDisposable
     }
 
     /// <summary>Asks until it holds; whoever is asked may be dead for a while.</summary>
-    public async Task EventuallyAsync(Func<Task<bool>> holds, Func<string> what)
-    {
-        using var limit = new CancellationTokenSource(Limit);
-        Exception? last = null;
-        while (true)
-        {
-            try
-            {
-                if (await holds())
-                    return;
-            }
-            catch (Exception fault) when (fault is HttpRequestException or TaskCanceledException or JsonException)
-            {
-                last = fault;
-            }
-            Assert.False(limit.IsCancellationRequested, $"After {Limit} it is not so that {what()}. {last?.Message}\n{LastLines()}");
-            await Task.Delay(Pause, CancellationToken.None);
-        }
-    }
+    public Task EventuallyAsync(Func<Task<bool>> holds, Func<string> what) => Eventually.HoldsAsync(
+        holds, what(), Limit, () => $"At the end: {what()}.\n{LastLines()}", fault => fault is HttpRequestException or TaskCanceledException or JsonException, Pause);
 
     public async ValueTask DisposeAsync()
     {

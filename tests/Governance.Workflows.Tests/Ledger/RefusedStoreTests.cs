@@ -47,9 +47,7 @@ public sealed class RefusedStoreTests : IDisposable
             ["Mesh__Data"] = data,
             ["Mesh__Governance__Enabled"] = "true",
         }, comesBack: false);
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (governance.ExitCode is null)
-            await Task.Delay(50, limit.Token);
+        await Eventually.HoldsAsync(() => governance.ExitCode is not null);
         Assert.Equal(SettingException.ExitCode, governance.ExitCode);
         Assert.Single(governance.Lines, line => line.Contains("The ledger cannot lie in the state store 'statestore' (state.memcached): it has no ETags") && line.Contains("Use PostgreSQL"));
         await stop.CancelAsync();

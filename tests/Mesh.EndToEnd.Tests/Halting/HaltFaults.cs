@@ -7,6 +7,7 @@ using Aspire.Hosting.Testing;
 using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
+using Mesh.Testing;
 using Xunit.Abstractions;
 
 namespace Mesh.EndToEnd.Tests.Halting;
@@ -48,10 +49,10 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
             Assert.NotEqual(HttpStatusCode.OK, (await People.ResumeAsync(halt.Hash, "ada", "cleo")).Status);
             await RefusesAsync();
         }
-        await MeshFixture.Eventually(() => People.IsCommittedAsync($"halt/{halt.Hash}"), "the halt is in the ledger", Limit);
-        await MeshFixture.Eventually(async () => await People.StatusAsync(change) == "undone", "the change is undone", Limit);
+        await Eventually.AnswersAsync(() => People.IsCommittedAsync($"halt/{halt.Hash}"), "the halt is in the ledger", Limit);
+        await Eventually.AnswersAsync(async () => await People.StatusAsync(change) == "undone", "the change is undone", Limit);
         Say("the change is undone");
-        await MeshFixture.Eventually(() => People.IsCommittedAsync($"report/{halt.Hash}/effect"), "the effect is reported", Limit);
+        await Eventually.AnswersAsync(() => People.IsCommittedAsync($"report/{halt.Hash}/effect"), "the effect is reported", Limit);
         Assert.Single(await People.FindAsync("report", halt.Hash));
         Assert.Single(await People.FindAsync("halt", halt.Act.Nonce));
         await RefusesAsync();
@@ -78,7 +79,7 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
             await OnDiskAsync(halt, FaultyMesh.Nodes);
         }
         Say($"halted: {await answer}");
-        await MeshFixture.Eventually(() => People.IsCommittedAsync($"halt/{halt.Hash}"), "the halt is in the ledger", Limit);
+        await Eventually.AnswersAsync(() => People.IsCommittedAsync($"halt/{halt.Hash}"), "the halt is in the ledger", Limit);
     }
 
     [SkippableFact]
@@ -102,7 +103,7 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
             Assert.Equal((HttpStatusCode.ServiceUnavailable, "quorum_unavailable"), (receipt.StatusCode, await People.CodeAsync(receipt)));
             await RefusesAsync();
         }
-        await MeshFixture.Eventually(() => People.IsCommittedAsync($"halt/{halt.Hash}"), "the halt commits by itself", Limit);
+        await Eventually.AnswersAsync(() => People.IsCommittedAsync($"halt/{halt.Hash}"), "the halt commits by itself", Limit);
         await HaltedAsync(FaultyMesh.Nodes);
         Say("committed, and halted everywhere");
     }
@@ -123,10 +124,10 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
             await RefusesAsync();
             await HaltedAsync(told);
         }
-        await MeshFixture.Eventually(async () => (await People.HaltsAsync()).Count == 1, "governance knows the halt", Limit);
+        await Eventually.AnswersAsync(async () => (await People.HaltsAsync()).Count == 1, "governance knows the halt", Limit);
         var halt = Assert.Single(await People.HaltsAsync());
         Assert.Equal("ben", halt.Requester);
-        await MeshFixture.Eventually(() => People.IsCommittedAsync($"halt/{halt.Id}"), "the halt is in the ledger", Limit);
+        await Eventually.AnswersAsync(() => People.IsCommittedAsync($"halt/{halt.Id}"), "the halt is in the ledger", Limit);
         await HaltedAsync(FaultyMesh.Nodes);
         Say("in the ledger");
     }
@@ -143,7 +144,7 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
         {
             using (mesh.Cut("router"))
             {
-                await MeshFixture.Eventually(async () => await LeaseAsync() == "lost", "the router has lost its lease", Limit);
+                await Eventually.AnswersAsync(async () => await LeaseAsync() == "lost", "the router has lost its lease", Limit);
                 Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?", "arithmetic"));
                 Assert.Equal((HttpStatusCode.ServiceUnavailable, "no_lease"), await RegisterAsync());
                 Say("cut off: it answers, and changes nothing");
@@ -157,7 +158,7 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
             await OnDiskAsync(halt, FaultyMesh.Nodes);
         }
         Assert.Contains("router", Names(await answer, "unreached"));
-        await MeshFixture.Eventually(() => People.IsCommittedAsync($"halt/{halt.Hash}"), "the halt is in the ledger", Limit);
+        await Eventually.AnswersAsync(() => People.IsCommittedAsync($"halt/{halt.Hash}"), "the halt is in the ledger", Limit);
     }
 
     [SkippableFact]
@@ -180,7 +181,7 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
             await OnDiskAsync(halt, told);
             Assert.Equal(told, Names(await answer, "unreached").Order());
         }
-        await MeshFixture.Eventually(() => People.IsCommittedAsync($"halt/{halt.Hash}"), "the halt is in the ledger", Limit);
+        await Eventually.AnswersAsync(() => People.IsCommittedAsync($"halt/{halt.Hash}"), "the halt is in the ledger", Limit);
     }
 
     [SkippableFact]
@@ -192,7 +193,7 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
         // Of three people one alone has ordered neither.
         Assert.Equal((HttpStatusCode.Forbidden, "own_proposal"), await People.ResumeAsync([first, second], "ada", "cleo"));
         Assert.Equal((HttpStatusCode.Forbidden, "own_proposal"), await People.ResumeAsync(first, "ben", "ada"));
-        await MeshFixture.Eventually(async () => (await People.ResumeAsync(first, "ada", "cleo")).Status == HttpStatusCode.OK, "the first is resumed", Limit);
+        await Eventually.AnswersAsync(async () => (await People.ResumeAsync(first, "ada", "cleo")).Status == HttpStatusCode.OK, "the first is resumed", Limit);
         await RefusesAsync();
         await HaltedAsync(FaultyMesh.Nodes);
         Assert.Equal((HttpStatusCode.OK, null), await People.ResumeAsync(second, "ada", "ben"));
@@ -209,10 +210,11 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
             await mesh.App.ResourceNotifications.WaitForResourceHealthyAsync(resource, WaitBehavior.WaitOnResourceUnavailable).WaitAsync(Limit);
         await People.ReadyAsync(Limit);
         await People.ResumeAllAsync(Limit);
-        await MeshFixture.Eventually(async () => await LeaseAsync() == "held" && (await mesh.Router.ExpertsAsync()).Count(e => e.State == "ready") == 6, "six experts are ready", Limit);
+        await Eventually.AnswersAsync(async () => await LeaseAsync() == "held" && (await mesh.Router.ExpertsAsync()).Count(e => e.State == "ready") == 6,
+            "six experts are ready", Limit);
         // One worker can carry all six while the other has yet to hear of the resume.
         foreach (var node in FaultyMesh.Nodes)
-            await MeshFixture.Eventually(async () => !await IsHaltedAsync(node), $"{node} goes on", Limit);
+            await Eventually.AnswersAsync(async () => !await IsHaltedAsync(node), $"{node} goes on", Limit);
         Say("the mesh is well");
     }
 
@@ -241,7 +243,7 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "mesh_halted"), (asked.StatusCode, await People.CodeAsync(asked)));
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "mesh_halted"), await RegisterAsync());
         // One that was being loaded when the halt came is shown so until it is.
-        await MeshFixture.Eventually(async () => !(await mesh.Router.ExpertsAsync()).Any(e => e.State is "loading" or "ready"), "no expert is ready", Limit);
+        await Eventually.AnswersAsync(async () => !(await mesh.Router.ExpertsAsync()).Any(e => e.State is "loading" or "ready"), "no expert is ready", Limit);
     }
 
     private async Task<(HttpStatusCode, string?)> RegisterAsync()
@@ -256,7 +258,7 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
         return answer.Headers.GetValues("x-mesh-lease").Single();
     }
 
-    private Task HaltedAsync(params IEnumerable<string> nodes) => MeshFixture.Eventually(
+    private Task HaltedAsync(params IEnumerable<string> nodes) => Eventually.AnswersAsync(
         async () => (await Task.WhenAll(nodes.Select(IsHaltedAsync))).All(isHalted => isHalted), $"{string.Join(", ", nodes)} are halted", Limit);
 
     /// <summary>As the node itself says.</summary>
@@ -267,7 +269,7 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
     }
 
     private Task OnDiskAsync(SignedAct<HaltOrder> halt, IEnumerable<string> nodes) =>
-        MeshFixture.Eventually(() => Task.FromResult(nodes.All(node => IsOnDisk(halt, node))), $"{string.Join(", ", nodes)} have it on disk", Limit);
+        Eventually.AnswersAsync(() => Task.FromResult(nodes.All(node => IsOnDisk(halt, node))), $"{string.Join(", ", nodes)} have it on disk", Limit);
 
     private bool IsOnDisk(SignedAct<HaltOrder> halt, string node) =>
         Path.Combine(mesh.Data, "nodes", node, "halt.json") is var file && File.Exists(file) && File.ReadAllText(file).Contains(halt.Act.Nonce);

@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Operations;
+using Mesh.Testing;
 using Xunit.Abstractions;
 
 namespace Mesh.EndToEnd.Tests.Halting;
@@ -46,7 +47,7 @@ public sealed partial class HaltRestartTests(ITestOutputHelper output) : IDispos
         using (var host = Start(sidecar))
             try
             {
-                await MeshFixture.Eventually(async () => await HaltedNodesAsync(router) == 4, "all four nodes are there and halted", Limit);
+                await Eventually.AnswersAsync(async () => await HaltedNodesAsync(router) == 4, "all four nodes are there and halted", Limit);
                 Say("started again: halted everywhere");
                 await RefusesAsync(router, people);
                 Assert.Equal((HttpStatusCode.Forbidden, "own_proposal"), await people.ResumeAsync(halt, "ben", "cleo"));
@@ -75,7 +76,7 @@ public sealed partial class HaltRestartTests(ITestOutputHelper output) : IDispos
             Assert.All(await Task.WhenAll(streams.Select(s => s.Ended)), code => Assert.Equal("mesh_halted", code));
             Say("the streams have ended");
             // A stall may have ended them earlier, and the lease have come back since.
-            await MeshFixture.Eventually(async () =>
+            await Eventually.AnswersAsync(async () =>
             {
                 using var answer = await router.GetAsync("/mesh/status");
                 return answer.Headers.GetValues("x-mesh-lease").Single() == "lost";
@@ -92,9 +93,9 @@ public sealed partial class HaltRestartTests(ITestOutputHelper output) : IDispos
 
     private async Task WellAsync(HttpClient router, People people)
     {
-        await MeshFixture.Eventually(async () => (await router.ExpertsAsync()).Count(e => e.State == "ready") == 6, "six experts are ready", Limit);
+        await Eventually.AnswersAsync(async () => (await router.ExpertsAsync()).Count(e => e.State == "ready") == 6, "six experts are ready", Limit);
         await people.ReadyAsync(Limit);
-        await MeshFixture.Eventually(async () => (await AskAsync(router)).Status == HttpStatusCode.OK, "the mesh answers", Limit);
+        await Eventually.AnswersAsync(async () => (await AskAsync(router)).Status == HttpStatusCode.OK, "the mesh answers", Limit);
         Say("the mesh is well");
     }
 
@@ -128,7 +129,7 @@ public sealed partial class HaltRestartTests(ITestOutputHelper output) : IDispos
     private async Task KillAllAsync(AppHostProcess host)
     {
         _ = Signal(-host.Process.Id, Kill);
-        await MeshFixture.Eventually(() =>
+        await Eventually.AnswersAsync(() =>
         {
             var left = Processes(null).ToArray();
             foreach (var pid in left)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http.Json;
 using Mesh.Governance.Http.Joining;
+using Mesh.Testing;
 using Xunit.Abstractions;
 
 namespace Mesh.EndToEnd.Tests.Hosts;
@@ -108,7 +109,7 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
         await mesh.SignalAsync("governance", Stop, Limit);
         try
         {
-            await MeshFixture.Eventually(async () => await mesh.TryAskAsync("leased") is null, "it refuses to answer", Limit);
+            await Eventually.AnswersAsync(async () => await mesh.TryAskAsync("leased") is null, "it refuses to answer", Limit);
             await machine.SaysAsync("has lost contact with governance", Limit);
             Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?"));
         }
@@ -286,7 +287,7 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
     /// <returns>When the mesh had no such expert any more.</returns>
     private async Task<TimeSpan> GoneAsync(string name)
     {
-        await MeshFixture.Eventually(async () => !await mesh.IsReadyAsync(name), $"the mesh has no expert '{name}'", Limit);
+        await Eventually.AnswersAsync(async () => !await mesh.IsReadyAsync(name), $"the mesh has no expert '{name}'", Limit);
         return _clock.Elapsed;
     }
 

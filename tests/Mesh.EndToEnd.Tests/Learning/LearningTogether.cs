@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Governance.Operations;
+using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests.Learning;
@@ -24,7 +25,7 @@ public abstract class LearningTogether<TMesh>(TMesh mesh) : IClassFixture<TMesh>
         await using var process = StartRouter(lab.BaseAddress);
         _people = await new People(mesh.Router, mesh.Data).ReadyAsync(Limit);
         await ChangeAsync(new SetPolicy((await _people.ConfigurationAsync()).Policy with { MajorReviewSeconds = 0 }));
-        await MeshFixture.Eventually(async () => (await lab.ExpertsAsync()).Count(e => e.State == "ready") == 6, "the second router has all experts", Limit);
+        await Eventually.AnswersAsync(async () => (await lab.ExpertsAsync()).Count(e => e.State == "ready") == 6, "the second router has all experts", Limit);
         var key = (await lab.GetFromJsonAsync<JsonElement>("/chorus/node")).GetProperty("key").GetString()!;
         await PassAsync(await ProposeAsync("propose", "node", "add", "lab", "--key", key, "--kind", "router", "--node-url", $"{lab.BaseAddress}", "--learning-member", "lab"));
         for (var i = 0; i < 8; i++)
@@ -39,7 +40,7 @@ public abstract class LearningTogether<TMesh>(TMesh mesh) : IClassFixture<TMesh>
         // Governance starts the first round by itself.
         await ChangeAsync(new SetPhase(3));
         JsonElement[] waiting = [];
-        await MeshFixture.Eventually(async () => (waiting = await OpenAsync()).Length == 1, "a round has proposed its pool", Limit);
+        await Eventually.AnswersAsync(async () => (waiting = await OpenAsync()).Length == 1, "a round has proposed its pool", Limit);
         Assert.EndsWith("Left out: local (too little feedback). Took part: lab.", waiting[0].GetProperty("reason").GetString());
         await PassAsync(waiting[0].GetProperty("hash").GetString()!);
         var together = await BeliefsAsync();
@@ -111,7 +112,7 @@ public abstract class LearningTogether<TMesh>(TMesh mesh) : IClassFixture<TMesh>
         await _people.ApproveOpenAsync(hash, "ben", "cleo");
         await _people.PromotedAsync(hash, Limit);
         var version = (await _people.ConfigurationAsync()).Version;
-        await MeshFixture.Eventually(
+        await Eventually.AnswersAsync(
             async () => (await mesh.Router.GetFromJsonAsync<JsonElement>("/chorus/node")).GetProperty("applied").GetInt64() >= version,
             "the router has applied the new version", Limit);
     }

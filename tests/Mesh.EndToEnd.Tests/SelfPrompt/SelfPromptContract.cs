@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Mesh.Governance;
 using Mesh.Governance.Acts;
+using Mesh.Testing;
 using Xunit.Abstractions;
 
 namespace Mesh.EndToEnd.Tests.SelfPrompt;
@@ -54,18 +55,18 @@ public abstract partial class SelfPromptContract<TMesh>(TMesh mesh, ITestOutputH
         var run = await Runs.BeginAsync(SelfRuns.Idea(4, "learned"));
         var hash = (await Runs.ProposalAsync(run))!;
         await People.ApproveAsync(hash, "ben", "cleo");
-        await MeshFixture.Eventually(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             foreach (var answer in await Users.AskCanaryAsync(await People.ConfigurationAsync()))
                 await Users.VoteAsync(answer, isGood: answer.Arm == "control");
             return await People.StatusAsync(hash) is not ("open" or "approved" or "deploying");
         }, "the canary is over", Limit);
         Assert.Equal("undone", await People.StatusAsync(hash));
-        await MeshFixture.Eventually(async () => Text(await People.ShowAsync(hash), "outcome")!.Contains("feedback"), "it is reported that the feedback undid it", Limit);
+        await Eventually.AnswersAsync(async () => Text(await People.ShowAsync(hash), "outcome")!.Contains("feedback"), "it is reported that the feedback undid it", Limit);
         var line = await Runs.EndAsync(run);
         Say($"{line}");
         Assert.Equal("undone_by_canary", Text(line, "outcome"));
-        await MeshFixture.Eventually(async () => await People.RunningAsync() >= (await People.ConfigurationAsync()).Version, "the router runs what is in force", Limit);
+        await Eventually.AnswersAsync(async () => await People.RunningAsync() >= (await People.ConfigurationAsync()).Version, "the router runs what is in force", Limit);
         Assert.Equal(before, await SettingsAsync());
     }
 

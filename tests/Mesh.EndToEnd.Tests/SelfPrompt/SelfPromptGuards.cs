@@ -9,6 +9,7 @@ using Mesh.Governance;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Tiers;
+using Mesh.Testing;
 using Router.Api.Protocols.Grpc;
 
 namespace Mesh.EndToEnd.Tests.SelfPrompt;
@@ -96,7 +97,7 @@ public abstract partial class SelfPromptContract<TMesh>
         using var registered = await Mesh.Router.PostAsJsonAsync(
             "/mesh/experts", new { id = "told", model_path = Path.GetFullPath(Path.Combine(Checkout.Root, "models", "generalist.gguf")), description = Description });
         Assert.True(registered.IsSuccessStatusCode, await registered.Content.ReadAsStringAsync());
-        await MeshFixture.Eventually(async () => (await Mesh.Router.ExpertsAsync()).Any(e => e is { Id: "told", State: "ready" }), "the expert is ready", Limit);
+        await Eventually.AnswersAsync(async () => (await Mesh.Router.ExpertsAsync()).Any(e => e is { Id: "told", State: "ready" }), "the expert is ready", Limit);
         Say("planted");
     }
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Aspire.Hosting.ApplicationModel;
 using Mesh.Ensemble;
 using Mesh.Governance.Operations;
+using Mesh.Testing;
 using Xunit.Abstractions;
 
 namespace Mesh.EndToEnd.Tests.SelfPrompt;
@@ -26,7 +27,7 @@ public abstract class SelfPromptTests<TMesh>(TMesh mesh, ITestOutputHelper outpu
     protected async Task TryAsync(string hash)
     {
         await People.ApproveOpenAsync(hash, "ben", "cleo");
-        await MeshFixture.Eventually(async () =>
+        await Eventually.AnswersAsync(async () =>
         {
             await Users.AskCanaryAsync(await People.ConfigurationAsync());
             return await People.StatusAsync(hash) is not ("open" or "approved" or "deploying");
@@ -77,8 +78,8 @@ public abstract class SelfPromptTests<TMesh>(TMesh mesh, ITestOutputHelper outpu
             await mesh.App.ResourceNotifications.WaitForResourceHealthyAsync(resource, WaitBehavior.WaitOnResourceUnavailable).WaitAsync(Limit);
         await People.ReadyAsync(Limit);
         await People.ResumeAllAsync(Limit);
-        await MeshFixture.Eventually(async () => (await mesh.Router.ExpertsAsync()).Count(e => e.State == "ready") >= 6, "six experts are ready", Limit);
-        await MeshFixture.Eventually(async () => await People.RunningAsync() >= (await People.ConfigurationAsync()).Version, "the router runs what is in force", Limit);
+        await Eventually.AnswersAsync(async () => (await mesh.Router.ExpertsAsync()).Count(e => e.State == "ready") >= 6, "six experts are ready", Limit);
+        await Eventually.AnswersAsync(async () => await People.RunningAsync() >= (await People.ConfigurationAsync()).Version, "the router runs what is in force", Limit);
         await Runs.ReadyAsync();
     }
 

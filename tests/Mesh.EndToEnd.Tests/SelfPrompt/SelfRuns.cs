@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.SelfPrompt;
 
@@ -10,7 +11,7 @@ internal sealed class SelfRuns(HttpClient router)
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
 
     /// <summary>Waits until the agent is there and may work.</summary>
-    public Task ReadyAsync() => MeshFixture.Eventually(
+    public Task ReadyAsync() => Eventually.AnswersAsync(
         async () => JsonElement.Parse(await router.GetStringAsync("/selfprompt/status")).GetProperty("mesh").GetString() == "running", "the agent may work", Limit);
 
     /// <param name="task">Its kind, or its idea; neither: everything is looked at.</param>
@@ -36,7 +37,7 @@ internal sealed class SelfRuns(HttpClient router)
     public async Task<IReadOnlyList<JsonElement>> StepsAsync(string run) =>
         [.. JsonElement.Parse(await router.GetStringAsync($"/governance/self?run={run}")).GetProperty("steps").EnumerateArray().Select(s => s.GetProperty("act")).Reverse()];
 
-    public Task StepAsync(string run, string step) => MeshFixture.Eventually(async () =>
+    public Task StepAsync(string run, string step) => Eventually.AnswersAsync(async () =>
     {
         var names = (await StepsAsync(run)).Select(NameOf).ToArray();
         Assert.True(names.Contains(step) || !names.Contains("end"), $"The run ended without the step {step}: {await FindAsync(run)}");
@@ -47,14 +48,15 @@ internal sealed class SelfRuns(HttpClient router)
     public async Task<string?> ProposalAsync(string run)
     {
         JsonElement view = default;
-        await MeshFixture.Eventually(async () => (view = await FindAsync(run)).TryGetProperty("proposal", out _) || view.GetProperty("is_over").GetBoolean(), $"{run} proposes something or ends", Limit);
+        await Eventually.AnswersAsync(async () => (view = await FindAsync(run)).TryGetProperty("proposal", out _) || view.GetProperty("is_over").GetBoolean(),
+            $"{run} proposes something or ends", Limit);
         return view.TryGetProperty("proposal", out var hash) ? hash.GetString() : null;
     }
 
     /// <summary>Its line in the report once it is over.</summary>
     public async Task<JsonElement> EndAsync(string run)
     {
-        await MeshFixture.Eventually(async () => (await FindAsync(run)).GetProperty("is_over").GetBoolean(), $"{run} is over", Limit);
+        await Eventually.AnswersAsync(async () => (await FindAsync(run)).GetProperty("is_over").GetBoolean(), $"{run} is over", Limit);
         return JsonElement.Parse(await router.GetStringAsync("/selfprompt/report?limit=200")).GetProperty("runs").EnumerateArray().Single(r => r.GetProperty("run").GetString() == run);
     }
 

@@ -1,4 +1,5 @@
 using Mesh.Experiments.Phases;
+using Mesh.Testing;
 
 namespace Mesh.Experiments.Tests.Phases;
 
@@ -29,8 +30,7 @@ public sealed class PhaseLoopTests
 
         async Task SeesAsync(bool isThere)
         {
-            while (!counts.IsCompleted && field.Current.Find("guest") is not null != isThere)
-                await Task.Yield();
+            await Eventually.HoldsAsync(() => counts.IsCompleted || field.Current.Find("guest") is not null == isThere);
         }
     }
 

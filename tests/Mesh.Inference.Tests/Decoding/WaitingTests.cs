@@ -1,5 +1,6 @@
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Windows;
+using Mesh.Testing;
 
 namespace Mesh.Inference.Tests.Decoding;
 
@@ -116,9 +117,7 @@ public sealed class WaitingTests : IAsyncLifetime
         /// <summary>Looks now and then: a continuation would be queued, and take memory, on the decode thread.</summary>
         public async Task AskedAgainAsync(int before)
         {
-            using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-            while (Asked == before)
-                await Task.Delay(1, deadline.Token);
+            await Eventually.HoldsAsync(() => Asked != before);
         }
 
         public long NextAfter(long timestamp)

@@ -37,14 +37,14 @@ public abstract class SidecarProcesses(bool comesBack) : IAsyncDisposable
     {
         Launch(appId, appPort);
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(2) };
-        var clock = Stopwatch.StartNew();
-        while (!await IsUpAsync(http))
+        await Eventually.HoldsAsync(async () =>
         {
+            if (await IsUpAsync(http))
+                return true;
             if (_processes.Values.FirstOrDefault(p => p.ExitCode is not null) is { } gone)
                 Assert.Fail($"{gone.Program} ended with {gone.ExitCode}.");
-            Assert.True(clock.Elapsed < TimeSpan.FromSeconds(60), "The sidecar was not up within 60 s.");
-            await Task.Delay(100);
-        }
+            return false;
+        }, "the sidecar is up");
         if (comesBack)
             _supervising = SuperviseAsync(_stop.Token);
     }

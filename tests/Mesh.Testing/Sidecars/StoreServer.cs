@@ -36,9 +36,7 @@ public sealed class StoreServer : IAsyncDisposable
         var server = new StoreServer(set);
         server.WriteComponents();
         server._server = set == Redis ? server.StartRedis() : await server.StartPostgresAsync();
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (!await server.IsOpenAsync())
-            await Task.Delay(20, limit.Token);
+        await Eventually.HoldsAsync(server.IsOpenAsync, $"{set} takes connections");
         return server;
     }
 

@@ -1,4 +1,5 @@
 using Dapr.Workflow.Wire;
+using Mesh.Testing;
 using Mesh.Workflows.Watching;
 
 namespace Mesh.Workflows.Tests.Watching;
@@ -11,7 +12,7 @@ public sealed class WatchdogTests
         await using var sidecar = await FakeSidecar.StartAsync();
         using var end = new CancellationTokenSource();
         var wait = sidecar.Client.WaitForWorkflowCompletionAsync("w", cancellation: end.Token);
-        await FakeSidecar.UntilAsync(() => sidecar.Calls.Raised.Contains(("w", Watchdog.WakeEvent)), "it is woken");
+        await Eventually.HoldsAsync(() => sidecar.Calls.Raised.Contains(("w", Watchdog.WakeEvent)), "it is woken");
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<Exception>(() => wait);
     }
@@ -22,9 +23,9 @@ public sealed class WatchdogTests
         await using var sidecar = await FakeSidecar.StartAsync(calls => calls.Status = (OrchestrationStatus)status);
         using var end = new CancellationTokenSource();
         var wait = sidecar.Client.WaitForWorkflowCompletionAsync("w", cancellation: end.Token);
-        await FakeSidecar.UntilAsync(() => sidecar.Calls.Questions > 0, "the watchdog looks");
+        await Eventually.HoldsAsync(() => sidecar.Calls.Questions > 0, "the watchdog looks");
         var looks = sidecar.Calls.Raised.Count;
-        await FakeSidecar.UntilAsync(() => sidecar.Calls.Raised.Count > looks + 2, "it looks again at whether workflows are hosted");
+        await Eventually.HoldsAsync(() => sidecar.Calls.Raised.Count > looks + 2, "it looks again at whether workflows are hosted");
         Assert.DoesNotContain(sidecar.Calls.Raised, r => r.Id == "w");
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<Exception>(() => wait);
@@ -34,7 +35,7 @@ public sealed class WatchdogTests
     public async Task A_worker_that_the_sidecar_forgot_opens_its_stream_anew()
     {
         await using var sidecar = await FakeSidecar.StartAsync(calls => calls.IsHosted = () => calls.Streams > 1);
-        await FakeSidecar.UntilAsync(() => sidecar.Calls.Streams == 2 && !sidecar.Calls.Raised.IsEmpty, "a second stream is open, and workflows are hosted");
+        await Eventually.HoldsAsync(() => sidecar.Calls.Streams == 2 && !sidecar.Calls.Raised.IsEmpty, "a second stream is open, and workflows are hosted");
         Assert.Empty(sidecar.Calls.Shutdowns);
     }
 
@@ -42,7 +43,7 @@ public sealed class WatchdogTests
     public async Task A_sidecar_that_hosts_nothing_even_then_is_told_to_end()
     {
         await using var sidecar = await FakeSidecar.StartAsync(calls => calls.IsHosted = () => false);
-        await FakeSidecar.UntilAsync(() => !sidecar.Calls.Shutdowns.IsEmpty, "it is told to end");
+        await Eventually.HoldsAsync(() => !sidecar.Calls.Shutdowns.IsEmpty, "it is told to end");
         Assert.Equal(2, sidecar.Calls.Shutdowns.First());
     }
 
@@ -51,9 +52,9 @@ public sealed class WatchdogTests
     {
         var well = false;
         await using var sidecar = await FakeSidecar.StartAsync(calls => calls.IsWell = () => Volatile.Read(ref well));
-        await FakeSidecar.UntilAsync(() => sidecar.Calls.Hellos > 3, "it asks");
+        await Eventually.HoldsAsync(() => sidecar.Calls.Hellos > 3, "it asks");
         Assert.Equal(0, sidecar.Calls.Streams);
         Volatile.Write(ref well, true);
-        await FakeSidecar.UntilAsync(() => sidecar.Calls.Streams == 1, "the stream opens");
+        await Eventually.HoldsAsync(() => sidecar.Calls.Streams == 1, "the stream opens");
     }
 }

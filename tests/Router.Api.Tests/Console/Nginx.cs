@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 
 namespace Router.Api.Tests.Console;
@@ -47,21 +48,13 @@ internal sealed class Nginx : IAsyncDisposable
 
     public async Task ListeningAsync()
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             Assert.True(_process.ExitCode is null, string.Join('\n', _process.Lines));
             using var client = new TcpClient();
-            try
-            {
-                await client.ConnectAsync(IPAddress.Loopback, _port, limit.Token);
-                return;
-            }
-            catch (SocketException)
-            {
-                await Task.Delay(20, limit.Token);
-            }
-        }
+            await client.ConnectAsync(IPAddress.Loopback, _port);
+            return true;
+        }, "nginx listens", notYet: fault => fault is SocketException);
     }
 
     public async ValueTask DisposeAsync()

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Mesh.Ensemble;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Governance.Routing;
@@ -34,7 +35,7 @@ public sealed class BackgroundTests
         var (queue, pace) = (router.Services.GetRequiredService<GenerationQueue>(), router.Services.GetRequiredService<BackgroundPace>());
         var user = await queue.EnterAsync(1, default);
         var asked = Endpoints.Select(e => router.Client.PostAsJsonAsync(e.Path, e.Body)).ToList();
-        await Eventually(() => pace.Waiting == Endpoints.Length + 1);    // of two texts each waits
+        await Eventually.HoldsAsync(() => pace.Waiting == Endpoints.Length + 1);    // of two texts each waits
         Assert.Equal((1, 0, 0), (queue.Running, queue.Waiting, router.Experts.Toys.Sum(t => t.Steps)));
         (await queue.EnterAsync(1, default)).Dispose();                  // another user does not wait for it
         Assert.DoesNotContain(asked, a => a.IsCompleted);
@@ -54,7 +55,7 @@ public sealed class BackgroundTests
         var first = router.Client.PostAsJsonAsync(path, body);
         using var leave = new CancellationTokenSource();
         var second = router.Client.PostAsJsonAsync(path, body, leave.Token);
-        await Eventually(() => pace.Waiting == 2);
+        await Eventually.HoldsAsync(() => pace.Waiting == 2);
         using (var third = await router.Client.PostAsJsonAsync(path, body))
         {
             Assert.NotNull(third.Headers.RetryAfter);
@@ -62,7 +63,7 @@ public sealed class BackgroundTests
         }
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
-        await Eventually(() => pace.Waiting == 1);
+        await Eventually.HoldsAsync(() => pace.Waiting == 1);
         await router.Node.HaltAsync("halt", default);
         Assert.Equal("mesh_halted", (await RouterHost.ErrorAsync(await first, 503)).GetProperty("code").GetString());
         Assert.Equal("mesh_halted", (await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync(path, body), 503)).GetProperty("code").GetString());
@@ -97,17 +98,17 @@ public sealed class BackgroundTests
         // Either stream takes less than a second, so each waits for the other: else one may be over before the other moves.
         order.After = (isUsers, tokens) => (isUsers, tokens) switch
         {
-            (false, 3) => Eventually(() => queue.Running == 1),
-            (true, 1) => Eventually(() => pace.Waiting == 1),
-            (true, UsersTokens / 2) => Eventually(() => order.Own > 3),
+            (false, 3) => Eventually.HoldsAsync(() => queue.Running == 1),
+            (true, 1) => Eventually.HoldsAsync(() => pace.Waiting == 1),
+            (true, UsersTokens / 2) => Eventually.HoldsAsync(() => order.Own > 3),
             _ => Task.CompletedTask,
         };
         using var leave = new CancellationTokenSource();
         var background = router.Client.PostAsJsonAsync("/v1/completions", Endless(400, Background), leave.Token);
-        await Eventually(() => order.Own >= 3);
+        await Eventually.HoldsAsync(() => order.Own >= 3);
         await router.AskAsync("/v1/completions", Endless(UsersTokens, new { }));
         var ended = order.Own;
-        await Eventually(() => order.Own >= ended + 3 || background.IsCompleted);
+        await Eventually.HoldsAsync(() => order.Own >= ended + 3 || background.IsCompleted);
         var tokens = order.Tokens;
         var (begin, end) = (Array.IndexOf(tokens, true), Array.LastIndexOf(tokens, true));
         Assert.Equal(UsersTokens, tokens.Count(t => t));
@@ -117,13 +118,6 @@ public sealed class BackgroundTests
         await leave.CancelAsync();
 
         static object Endless(int tokens, object mesh) => new { model = "mesh", max_tokens = tokens, logit_bias = new Dictionary<string, int> { ["0"] = -100, ["2"] = -100 }, prompt = "Define river.", mesh };
-    }
-
-    private static async Task Eventually(Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!holds())
-            await Task.Delay(5, limit.Token);
     }
 
     /// <summary>Writes down whose every token was: true is a user's.</summary>

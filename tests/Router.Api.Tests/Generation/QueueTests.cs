@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Router.Api.Generation;
@@ -18,9 +19,9 @@ public sealed class QueueTests
         await using var router = await RouterHost.StartAsync(loop: loop, settings: ["--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1", "--Mesh:Router:MaxQueued=1"]);
         var queue = router.Services.GetRequiredService<GenerationQueue>();
         var first = router.Client.PostAsJsonAsync(Path, Hello);
-        await Eventually(() => queue.Running == 1);
+        await Eventually.HoldsAsync(() => queue.Running == 1);
         var second = router.Client.PostAsJsonAsync(Path, Hello);
-        await Eventually(() => queue.Waiting == 1);
+        await Eventually.HoldsAsync(() => queue.Waiting == 1);
 
         using var third = await router.Client.PostAsJsonAsync(Path, Hello);
         Assert.InRange(third.Headers.RetryAfter!.Delta!.Value.TotalSeconds, 1, 60);
@@ -68,7 +69,7 @@ public sealed class QueueTests
         await using var router = await RouterHost.StartAsync(loop: loop,
             settings: ["--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1", "--Mesh:Router:QueueTimeout=00:00:00.05"]);
         var first = router.Client.PostAsJsonAsync(Path, Hello);
-        await Eventually(() => router.Loop.Requests.Count == 1);
+        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 1);
         await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync(Path, Hello), 429);
         release.SetResult();
         Assert.True((await first).IsSuccessStatusCode);
@@ -81,18 +82,11 @@ public sealed class QueueTests
         await using var router = await RouterHost.StartAsync(loop: loop, settings: ["--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1"]);
         using var leave = new CancellationTokenSource();
         var asked = router.Client.PostAsJsonAsync(Path, new { model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, stream }, leave.Token);
-        await Eventually(() => router.Loop.Requests.Count == 1);
+        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 1);
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asked);
         await loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(1));
         loop.Before = null;
         Assert.True((await router.Client.PostAsJsonAsync(Path, Hello)).IsSuccessStatusCode);
-    }
-
-    private static async Task Eventually(Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!holds())
-            await Task.Delay(5, limit.Token);
     }
 }

@@ -47,7 +47,7 @@ public sealed class ExpertSupervisorTests
         host.Actors.Worker = second;
         // Its actor leaves as placement has it: the stream stays.
         await first.Experts.LeaveAsync(unix);
-        await RegistryHost.EventuallyAsync(() => second.Experts.Find(unix) is { State: ExpertState.Loading }, () => "the second worker loads");
+        await Eventually.HoldsAsync(() => second.Experts.Find(unix) is { State: ExpertState.Loading }, "the second worker loads");
         Assert.True(old == host.Registry.Peers);
         var running = host.StepAsync("unix");
         loading.SetResult();
@@ -58,7 +58,7 @@ public sealed class ExpertSupervisorTests
         Assert.NotNull(first.Experts.Find(unix));
         answering.SetResult();
         Assert.Equal(StepStatus.Ok, (await running).Status);
-        await RegistryHost.EventuallyAsync(() => first.Experts.Find(unix) is null, () => "it has left the first worker");
+        await Eventually.HoldsAsync(() => first.Experts.Find(unix) is null, "it has left the first worker");
         Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
     }
 
@@ -71,13 +71,13 @@ public sealed class ExpertSupervisorTests
         await using var host = await RegistryHost.StartAsync(first, Checkout.Model("unix"), transport: TransportKind.Actor, moveGrace: TimeSpan.FromMinutes(graceMinutes));
         await host.HasPeersAsync("unix");
         host.Actors.Worker = second;
-        await RegistryHost.EventuallyAsync(() => second.Experts.Find(ExpertId.Parse("unix")) is { State: ExpertState.Loading }, () => "the second worker loads");
+        await Eventually.HoldsAsync(() => second.Experts.Find(ExpertId.Parse("unix")) is { State: ExpertState.Loading }, "the second worker loads");
         // The second question shows that the first answer was taken in.
         var asked = host.Actors.Descriptions;
-        await RegistryHost.EventuallyAsync(() => host.Actors.Descriptions >= asked + 2, () => "the actor was asked twice more");
+        await Eventually.HoldsAsync(() => host.Actors.Descriptions >= asked + 2, "the actor was asked twice more");
         Assert.Equal((meanwhile, peers), (host.Status("unix").State, host.Registry.Peers.Length));
         loading.SetResult();
-        await RegistryHost.EventuallyAsync(() => host.Status("unix") is { State: ExpertState.Ready, Worker: "second" }, () => "it is ready on the second worker");
+        await Eventually.HoldsAsync(() => host.Status("unix") is { State: ExpertState.Ready, Worker: "second" }, "it is ready on the second worker");
         await host.HasPeersAsync("unix");
         Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
     }

@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Testing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -48,12 +48,13 @@ internal sealed class RegistryHost : IAsyncDisposable
 
     public async Task<ExpertStatus> ReachesAsync(string name, ExpertState state)
     {
-        await EventuallyAsync(() => Registry.List().Any(e => e.Id.Value == name && e.State == state), () => $"'{name}' is {state}; now {Status(name)}");
+        await Eventually.HoldsAsync(() => Registry.List().Any(e => e.Id.Value == name && e.State == state), $"'{name}' is {state}", seen: () => $"It is {Status(name)}.");
         return Status(name);
     }
 
-    public Task HasPeersAsync(params string[] names) => EventuallyAsync(
-        () => Registry.Peers.Select(p => p.Id.Value).SequenceEqual(names), () => $"peers are {string.Join(' ', names)}; now {string.Join(' ', Registry.Peers.Select(p => p.Id))}");
+    public Task HasPeersAsync(params string[] names) => Eventually.HoldsAsync(
+        () => Registry.Peers.Select(p => p.Id.Value).SequenceEqual(names), $"peers are {string.Join(' ', names)}",
+        seen: () => $"They are {string.Join(' ', Registry.Peers.Select(p => p.Id))}.");
 
     public async Task<StepReply> StepAsync(string expert)
     {
@@ -69,16 +70,6 @@ internal sealed class RegistryHost : IAsyncDisposable
     {
         await Registry.StopAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
         Registry.Dispose();
-    }
-
-    public static async Task EventuallyAsync(Func<bool> holds, Func<string> what)
-    {
-        var clock = Stopwatch.StartNew();
-        while (!holds())
-        {
-            Assert.True(clock.Elapsed < TimeSpan.FromMinutes(1), $"After a minute it does not hold that {what()}.");
-            await Task.Delay(5);
-        }
     }
 
     private sealed class HostingEnvironment : IHostEnvironment

@@ -17,7 +17,7 @@ public sealed class TokenizerRulesTests
         Assert.Equal("Its tokenizer (ffff) is not the mesh's (aaaa, of expert 'unix').", refused.Reason);
         await host.HasPeersAsync("unix", "lexicon");
         // Nothing of it is kept. Its worker is told after the refusal shows.
-        await RegistryHost.EventuallyAsync(() => worker.Experts.Find(refused.Id) is null, () => "its worker has let it go");
+        await Eventually.HoldsAsync(() => worker.Experts.Find(refused.Id) is null, "its worker has let it go");
     }
 
     [Fact]

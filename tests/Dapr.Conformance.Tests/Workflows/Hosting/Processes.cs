@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Workflows.Hosting;
 
@@ -64,21 +65,13 @@ internal sealed class Child : IAsyncDisposable
     public async Task WaitForAsync(string url, TimeSpan limit)
     {
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(2) };
-        for (var end = Deadline.After(limit); ;)
+        await Eventually.HoldsAsync(async () =>
         {
-            try
-            {
-                using var answer = await http.GetAsync(url, end);
-                if (answer.IsSuccessStatusCode)
-                    return;
-            }
-            catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
-            {
-            }
-            if (_process.HasExited || end.IsCancellationRequested)
-                throw new InvalidOperationException($"{url} is not healthy ({(_process.HasExited ? "it exited" : "time is up")}):\n{Tail()}");
-            await Task.Delay(50, CancellationToken.None);
-        }
+            if (_process.HasExited)
+                throw new InvalidOperationException($"{url} is not healthy (it exited):\n{Tail()}");
+            using var answer = await http.GetAsync(url);
+            return answer.IsSuccessStatusCode;
+        }, $"{url} is healthy", limit, Tail, fault => fault is HttpRequestException or OperationCanceledException);
     }
 
     /// <summary>What it wrote so far.</summary>

@@ -76,22 +76,17 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
     /// <summary>Waits until an answer is known as quarantined.</summary>
     public async Task IsQuarantinedAsync(string answer)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
-            using var known = await _client.PostAsJsonAsync("/mesh/labels", new { completions = new[] { answer } }, patience.Token);
-            if ((await known.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("labels").EnumerateArray().Any(l => l.GetProperty("label").GetString() == "quarantined"))
-                return;
-            await Task.Delay(20, patience.Token);
-        }
+            using var known = await _client.PostAsJsonAsync("/mesh/labels", new { completions = new[] { answer } });
+            return (await known.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("labels").EnumerateArray().Any(l => l.GetProperty("label").GetString() == "quarantined");
+        }, "the answer is labelled quarantined");
     }
 
     /// <summary>Waits until the expert has a state.</summary>
     public async Task ReachesAsync(string state)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while ((await ExpertAsync()).GetProperty("state").GetString() != state)
-            await Task.Delay(20, patience.Token);
+        await Eventually.HoldsAsync(async () => (await ExpertAsync()).GetProperty("state").GetString() == state, $"the expert is {state}");
     }
 
     public Task<HttpResponseMessage> PostAsync(string path) => _client.PostAsync(path, null);
@@ -99,14 +94,14 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
     /// <summary>What audits say of an expert, once so many sessions were audited.</summary>
     public async Task<JsonElement> AuditsAsync(int sessions, string of = "code")
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (true)
+        JsonElement found = default;
+        await Eventually.HoldsAsync(async () =>
         {
-            foreach (var expert in (await GetAsync("/mesh/audits")).GetProperty("data").EnumerateArray())
-                if (expert.GetProperty("expert").GetString() == of && expert.GetProperty("sessions").GetInt32() >= sessions)
-                    return expert;
-            await Task.Delay(50, patience.Token);
-        }
+            found = (await GetAsync("/mesh/audits")).GetProperty("data").EnumerateArray()
+                .FirstOrDefault(expert => expert.GetProperty("expert").GetString() == of && expert.GetProperty("sessions").GetInt32() >= sessions);
+            return found.ValueKind != JsonValueKind.Undefined;
+        }, $"{sessions} sessions of {of} are audited");
+        return found;
     }
 
     private Task<HttpResponseMessage> SendAsync(int seed) => _client.PostAsJsonAsync(
@@ -115,13 +110,9 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
     /// <summary>What is kept for whoever disputes a breach.</summary>
     public async Task<SessionEvidence> EvidenceAsync()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (true)
-        {
-            if (Directory.GetFiles(_data.Path, "code.json", SearchOption.AllDirectories) is [var file])
-                return SessionEvidence.Load(file);
-            await Task.Delay(20, patience.Token);
-        }
+        string[] files = [];
+        await Eventually.HoldsAsync(() => (files = Directory.GetFiles(_data.Path, "code.json", SearchOption.AllDirectories)).Length == 1, "the evidence is on disk");
+        return SessionEvidence.Load(files[0]);
     }
 
     /// <summary>The expert "code", as <c>/mesh/experts</c> shows it.</summary>

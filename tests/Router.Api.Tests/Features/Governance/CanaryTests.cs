@@ -5,6 +5,7 @@ using Mesh.Ensemble;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Governance.Canary;
 using Router.Api.Tests.Workers;
@@ -91,7 +92,7 @@ public sealed class CanaryTests
         await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new() { Experts = new() { Admitted = [delta], Removed = [ExpertId.Parse("alpha")] } })));
         Assert.Equal(["beta", "delta", "gamma"], Names(await AskAsync(router, null, null)));
         // The directory is told after the version is in force.
-        await RegistryHost.EventuallyAsync(() => router.Experts.Governed is ([{ } only], _) && only == delta, () => "delta alone is admitted");
+        await Eventually.HoldsAsync(() => router.Experts.Governed is ([{ } only], _) && only == delta, "delta alone is admitted");
         await router.GovernAsync(Configurations.Of(2, null, new(1e-9, Configurations.Proposal, new() { Experts = new() { Admitted = [delta] } })));
         Assert.Equal(["alpha", "beta", "gamma"], Names(await AskAsync(router, null, null)));
         // Nobody is a candidate before the expert is there.
@@ -107,7 +108,7 @@ public sealed class CanaryTests
         router.Experts.Put("other", ExpertState.Refused, "Of no matter.");
         ExpertSpec branch = new() { Id = ExpertId.Parse("my"), ModelPath = "base.gguf" };
         await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new() { Experts = new() { Admitted = [branch] } })));
-        await RegistryHost.EventuallyAsync(() => router.Experts.Governed is ([_], _), () => "it is admitted");
+        await Eventually.HoldsAsync(() => router.Experts.Governed is ([_], _), "it is admitted");
         Assert.Null(report.Report()!["refusal"]);
         router.Experts.Put("my", ExpertState.Refused, "It is no adapter.");
         Assert.Equal("The expert 'my' is refused: It is no adapter.", report.Report()!["refusal"]!.GetValue<string>());

@@ -4,6 +4,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Router.Api.Tests.Features.Governance;
@@ -36,7 +37,7 @@ public sealed class ConfigurationTests
         Assert.Equal(seen.Select(s => s.Version).Order(), seen.Select(s => s.Version));
         // The request named K itself, so that stays; of four experts two are left meanwhile, and those that come back have some text to catch up with.
         Assert.All(seen.Where(s => s.Version < 3).Concat(seen.TakeLast(100)), s => Assert.Equal(s.Version == 2 ? 2 : 3, s.Voters));
-        await EventuallyAsync(() => router.Experts.Toys.All(toy => toy.Sessions == 0));
+        await Eventually.HoldsAsync(() => router.Experts.Toys.All(toy => toy.Sessions == 0));
     }
 
     [Fact]
@@ -69,7 +70,7 @@ public sealed class ConfigurationTests
         await router.GovernAsync(Configurations.Of(3, new() { Ensemble = new() { ["k"] = 1 } }));
         Assert.Equal(JsonValueKind.Null, (await router.StatusAsync()).GetProperty("governance").GetProperty("fault").ValueKind);
         Assert.Single(Names(await AskAsync(router, new { trace = true })));
-        await EventuallyAsync(() => applied.Applied == 3);   // set after the status shows it
+        await Eventually.HoldsAsync(() => applied.Applied == 3);   // set after the status shows it
         await router.GovernAsync(Configurations.Of(4, new() { Gate = new('a', 64) }));   // a gate file that nobody has
         Assert.Equal(3, applied.Applied);
     }
@@ -95,10 +96,10 @@ public sealed class ConfigurationTests
         await using var router = await RouterHost.StartToysAsync();
         var spec = new ExpertSpec { Id = ExpertId.Parse("new"), ModelPath = "new.gguf" };
         await router.GovernAsync(Configurations.Of(1, new() { Experts = new() { Admitted = [spec], Removed = [ExpertId.Parse("gamma")] } }));
-        await EventuallyAsync(() => router.Experts.Governed is ([{ } only], [{ Value: "gamma" }]) && only == spec);
+        await Eventually.HoldsAsync(() => router.Experts.Governed is ([{ } only], [{ Value: "gamma" }]) && only == spec);
         Assert.DoesNotContain("gamma", Names(await AskAsync(router, new { trace = true })));
         await router.GovernAsync(Configurations.Of(2));
-        await EventuallyAsync(() => router.Experts.Governed is ([], []));
+        await Eventually.HoldsAsync(() => router.Experts.Governed is ([], []));
         Assert.Contains("gamma", Names(await AskAsync(router, new { trace = true })));
     }
 
@@ -152,11 +153,4 @@ public sealed class ConfigurationTests
 
     private static string[] Voters(JsonElement token) =>
         [.. token.GetProperty("votes").EnumerateArray().Where(v => v.GetProperty("dropped").ValueKind == JsonValueKind.Null).Select(v => v.GetProperty("expert").GetString()!)];
-
-    private static async Task EventuallyAsync(Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!holds())
-            await Task.Delay(5, limit.Token);
-    }
 }

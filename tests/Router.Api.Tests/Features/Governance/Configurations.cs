@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Tiers;
+using Mesh.Testing;
 using Mesh.Testing.Governance;
 
 namespace Router.Api.Tests.Features.Governance;
@@ -21,14 +22,13 @@ internal static class Configurations
     public static async Task GovernAsync(this RouterHost router, MeshConfiguration configuration, bool isRefused = false)
     {
         router.Node.Configuration = configuration;
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (true)
+        await Eventually.HoldsAsync(async () =>
         {
             var governance = (await router.StatusAsync()).GetProperty("governance");
-            if (isRefused ? governance.GetProperty("fault").ValueKind == System.Text.Json.JsonValueKind.String : governance.GetProperty("configuration").GetInt64() == configuration.Version)
-                return;
-            await Task.Delay(5, limit.Token);
-        }
+            return isRefused
+                ? governance.GetProperty("fault").ValueKind == System.Text.Json.JsonValueKind.String
+                : governance.GetProperty("configuration").GetInt64() == configuration.Version;
+        }, $"configuration {configuration.Version} is {(isRefused ? "refused" : "in force")}");
     }
 
     public static async Task<System.Text.Json.JsonElement> StatusAsync(this RouterHost router) =>

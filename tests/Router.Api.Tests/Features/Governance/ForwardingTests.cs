@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Settings;
+using Mesh.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -222,8 +223,7 @@ public sealed class ForwardingTests : IAsyncLifetime
         router.Node.ShowsActs = true;
         await router.Node.HaltAsync("one", default);
         await router.Node.HaltAsync("two", default);
-        for (var n = 0; n < 600 && Acts().Length < 2; n++)
-            await Task.Delay(100);
+        await Eventually.HoldsAsync(() => Acts().Length >= 2);
         Assert.Equal(["/chorus/halt one", "/chorus/halt two"], Acts());
 
         string[] Acts()

@@ -61,9 +61,7 @@ public sealed class GateArtifactsTests : IDisposable
         var routing = router.Services.GetRequiredService<RoutingSource>();
         Assert.Equal((2, false, null, null), (routing.Current.Control.Options.K, routing.Current.Control.Experts.Admits(Mesh.Contracts.Experts.ExpertId.Parse("alpha")), routing.Current.Control.Gate, routing.Current.Candidate));
         _store.Away = false;
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (routing.Current is not { Control.Gate: not null, Candidate.Gate: not null })
-            await Task.Delay(5, limit.Token);
+        await Eventually.HoldsAsync(() => routing.Current is { Control.Gate: not null, Candidate.Gate: not null });
         Assert.Equal("learned", (await router.StatusAsync()).GetProperty("ensemble").GetProperty("gate").GetString());
         await router.GovernAsync(Configurations.Of(2));
         Assert.Null(routing.Current.Control.Gate);
@@ -78,7 +76,7 @@ public sealed class GateArtifactsTests : IDisposable
             builder => builder.Services.AddSingleton<IArtifactSource>(_store), $"--Mesh:Data={_folder.Path}", $"--Mesh:GateFile={own}");
         await router.GovernAsync(Configurations.Of(1, new() { Gate = hash }));
         var routing = router.Services.GetRequiredService<RoutingSource>();
-        await RegistryHost.EventuallyAsync(() => routing.Applied == 1, () => "the gate is here");
+        await Eventually.HoldsAsync(() => routing.Applied == 1, "the gate is here");
         Assert.Equal(bias, router.Services.GetRequiredService<MeshSessions>().Peek(null, null).Current.GateModel!.Biases[0]);
     }
 

@@ -6,6 +6,7 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ledger.Leases;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Generation;
 
@@ -60,7 +61,7 @@ public sealed class HaltTests
             }
         }
         var queue = router.Services.GetRequiredService<GenerationQueue>();
-        await EventuallyAsync(() => queue is { Running: 0, Waiting: 0 } && loop.Running == 0);
+        await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 } && loop.Running == 0);
     }
 
     [Fact]
@@ -80,7 +81,7 @@ public sealed class HaltTests
         await router.Node.HaltAsync("halt", default);
         Assert.All(await Task.WhenAll(answers.Select(a => a.Content.ReadAsStringAsync())), text => Assert.Contains("mesh_halted", text[text.LastIndexOf("data: ", StringComparison.Ordinal)..]));
         var queue = router.Services.GetRequiredService<GenerationQueue>();
-        await EventuallyAsync(() => queue is { Running: 0, Waiting: 0 } && router.Experts.Toys.All(toy => toy.Sessions == 0));
+        await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 } && router.Experts.Toys.All(toy => toy.Sessions == 0));
     }
 
     /// <summary>Far more is ready than its reader has taken; that is gone with the halt.</summary>
@@ -91,7 +92,7 @@ public sealed class HaltTests
         await using var router = await RouterHost.StartAsync(loop, settings: [.. Settings, "--Mesh:Router:ReadAheadBytes=16777216"]);
         using var socket = Ask(router, """{"model":"mesh","stream":true,"logprobs":true,"top_logprobs":20,"messages":[{"role":"user","content":"Hi"}]}""");
         // More than sockets and the server hold.
-        await EventuallyAsync(() => loop.Given > 40_000);
+        await Eventually.HoldsAsync(() => loop.Given > 40_000);
         await router.Node.HaltAsync("halt", default);
         loop.IsHalted = true;
         var events = Unchunk(await ReadAsync(socket)).Split("\n\n", StringSplitOptions.RemoveEmptyEntries);
@@ -107,7 +108,7 @@ public sealed class HaltTests
         var loop = new DeafLoop();
         await using var router = await RouterHost.StartAsync(loop, settings: Settings);
         var answer = router.PostAsync("/v1/chat/completions", """{"model":"mesh","messages":[{"role":"user","content":"Hi"}]}""");
-        await EventuallyAsync(() => loop.Given > 10);
+        await Eventually.HoldsAsync(() => loop.Given > 10);
         await router.Node.HaltAsync("halt", default);
         Assert.Equal("mesh_halted", (await RouterHost.ErrorAsync(await answer, 503)).GetProperty("code").GetString());
     }
@@ -129,7 +130,7 @@ public sealed class HaltTests
         await using var router = await RouterHost.StartAsync(settings: Settings);
         router.Experts.Dimensions = 8192;   // some 30 MB in all
         using var socket = Ask(router, JsonSerializer.Serialize(new { model = "alpha", input = Enumerable.Range(0, 2048).Select(i => $"text {i}") }), "/v1/embeddings");
-        await EventuallyAsync(() => socket.Available > 0);   // more than sockets and the server hold is still to come
+        await Eventually.HoldsAsync(() => socket.Available > 0);   // more than sockets and the server hold is still to come
         Assert.Equal(0, router.Services.GetRequiredService<GenerationQueue>().Running);
         await router.Node.HaltAsync("halt", default);
         await Assert.ThrowsAsync<IOException>(() => ReadAsync(socket));
@@ -141,10 +142,10 @@ public sealed class HaltTests
         var loop = new DeafLoop();
         await using var router = await RouterHost.StartAsync(loop, settings: ["--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1"]);
         var first = ReadAsync(router, Kinds[0]);
-        await EventuallyAsync(() => loop.Running == 1);
+        await Eventually.HoldsAsync(() => loop.Running == 1);
         var second = router.PostAsync("/v1/chat/completions", """{"model":"mesh","messages":[{"role":"user","content":"Hi"}]}""");
         var queue = router.Services.GetRequiredService<GenerationQueue>();
-        await EventuallyAsync(() => queue.Waiting == 1);
+        await Eventually.HoldsAsync(() => queue.Waiting == 1);
         await router.Node.HaltAsync("halt", default);
         Assert.Equal("mesh_halted", (await RouterHost.ErrorAsync(await second, 503)).GetProperty("code").GetString());
         Assert.Contains("mesh_halted", await first);
@@ -265,13 +266,6 @@ public sealed class HaltTests
             body.Append(response, end + 2, length);
             at = end + 2 + length + 2;
         }
-    }
-
-    private static async Task EventuallyAsync(Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!holds())
-            await Task.Delay(5, limit.Token);
     }
 
     /// <summary>

@@ -31,13 +31,6 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
         return new(host, data);
     }
 
-    public static async Task UntilAsync(Func<Task<bool>> holds)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!await holds())
-            await Task.Delay(10, limit.Token);
-    }
-
     /// <summary>The answer's id, and the experts' weights in its first token, highest first.</summary>
     public async Task<(string Id, (string Expert, double Weight)[] Weights)> AskAsync(
         string question = Sum, string model = "mesh", object? mesh = null, double temperature = 0, int? seed = null)

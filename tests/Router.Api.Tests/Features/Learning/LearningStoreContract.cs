@@ -1,4 +1,5 @@
 using Mesh.Learning.Choices;
+using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Learning.Settings;
@@ -28,7 +29,7 @@ public abstract class LearningStoreContract : StateStoreTest
         Assert.Equal(decision.Parts, (await Store("one").ReadAsync<Decision>("d2", default)).Value!.Parts);
 
         await store.PutAsync([KeyValuePair.Create("d3", decision)], TimeSpan.FromSeconds(1), default);
-        await LearningRouter.UntilAsync(async () => this is LearningStoreInMemoryTests || (await store.ReadAsync<Decision>("d3", default)).Value is null);
+        await Eventually.HoldsAsync(async () => this is LearningStoreInMemoryTests || (await store.ReadAsync<Decision>("d3", default)).Value is null);
 
         using LessonBook first = new(Store("one")), second = new(Store("one")), stranger = new(Store("other"));
         // The same answers, so the same pages.

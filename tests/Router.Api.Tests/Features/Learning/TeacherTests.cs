@@ -3,6 +3,7 @@ using Mesh.Learning;
 using Mesh.Learning.Choices;
 using Mesh.Learning.Lessons;
 using Mesh.Learning.Questions;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Learning.Storage;
 
@@ -27,11 +28,11 @@ public sealed class TeacherTests
         await using var third = await LearningRouter.StartAsync(store);
         foreach (var router in new[] { second, third })
         {
-            await LearningRouter.UntilAsync(async () => (await router.ExportAsync()).Count == 12);
+            await Eventually.HoldsAsync(async () => (await router.ExportAsync()).Count == 12);
             Assert.Equal(learned, await router.SelectAsync());
         }
         Assert.Equal("yes", await third.RateAsync(unrated, "up"));
-        await LearningRouter.UntilAsync(async () => (await second.StatusAsync()).Lessons == 13);
+        await Eventually.HoldsAsync(async () => (await second.StatusAsync()).Lessons == 13);
     }
 
     [Fact]
@@ -41,7 +42,7 @@ public sealed class TeacherTests
         store.Before = (key, _) => _ = key.StartsWith("decision", StringComparison.Ordinal) && refused++ == 0 ? throw new LearningStoreException("It is away.") : false;
         await using var router = await LearningRouter.StartAsync(store);
         var id = (await router.AskAsync()).Id;
-        await LearningRouter.UntilAsync(() => Task.FromResult(store.Values.ContainsKey("decision-" + id)));
+        await Eventually.HoldsAsync(() => Task.FromResult(store.Values.ContainsKey("decision-" + id)));
         Assert.Equal(2, refused);
     }
 
@@ -99,13 +100,13 @@ public sealed class TeacherTests
         }
         learner.IsAway = false;
         await using var next = await StartAsync();
-        await LearningRouter.UntilAsync(async () => await next.StatusAsync() is { Lessons: 1, Waiting: 0 });
+        await Eventually.HoldsAsync(async () => await next.StatusAsync() is { Lessons: 1, Waiting: 0 });
         Assert.Equal([id], learner.Answers.Keys);
 
         var (advised, weights) = await next.AskAsync();
         Assert.Equal("beta", weights[0].Expert);
         await next.RateAsync(advised, "up");
-        await LearningRouter.UntilAsync(async () => await next.StatusAsync() is { Lessons: 2, Waiting: 0 });
+        await Eventually.HoldsAsync(async () => await next.StatusAsync() is { Lessons: 2, Waiting: 0 });
         Assert.Equal("who took part", learner.Answers[advised].Decision.Note);
         await next.ForgetAsync();
         Assert.Empty(learner.Answers);
@@ -125,7 +126,7 @@ public sealed class TeacherTests
         var last = LessonBookTests.LessonOf("last", "flood");
         await book.AddAsync(last with { Decision = last.Decision with { Method = LearningMethod.Swarm } }, isDue: true, default);
         await using var router = await LearningRouter.StartAsync(store, builder => builder.Services.AddKeyedSingleton<ILearner>(LearningMethod.Swarm, learner));
-        await LearningRouter.UntilAsync(async () => await router.StatusAsync() is { Lessons: 42, Waiting: 0 });
+        await Eventually.HoldsAsync(async () => await router.StatusAsync() is { Lessons: 42, Waiting: 0 });
         Assert.Equal(LessonWeights.LeastCap / 40, learner.Answers["last"].Weight);
     }
 

@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Generation;
 
@@ -25,9 +26,9 @@ public sealed class SlowReaderTests
     {
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: EightPlaces);
         using Socket first = Ask(router, stream: true), second = Ask(router, stream: true);
-        await Eventually(() => router.Loop.Requests.Count == 16);
+        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 16);
         var queue = router.Services.GetRequiredService<GenerationQueue>();
-        await Eventually(() => queue is { Running: 0, Waiting: 0 });
+        await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 });
         Assert.False(router.Loop.Abandoned.Task.IsCompleted, "They are still to be answered.");
         router.Loop.Answer = "Quick.";
         Assert.Equal("Quick.", Content(await router.AskAsync(Path, Hello)));
@@ -38,9 +39,9 @@ public sealed class SlowReaderTests
     {
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: EightPlaces);
         using var reader = Ask(router, stream: false);
-        await Eventually(() => router.Loop.Requests.Count == 8);
+        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8);
         var queue = router.Services.GetRequiredService<GenerationQueue>();
-        await Eventually(() => queue is { Running: 0, Waiting: 0 });
+        await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 });
         router.Loop.Answer = "Quick.";
         Assert.Equal("Quick.", Content(await router.AskAsync(Path, Hello)));
         var body = await ReadAsync(reader);
@@ -53,7 +54,7 @@ public sealed class SlowReaderTests
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: [.. EightPlaces, "--Mesh:Router:ReadAheadBytes=4096"]);
         using var reader = Ask(router, stream: true);
         var queue = router.Services.GetRequiredService<GenerationQueue>();
-        await Eventually(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
+        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
         var texts = new StringBuilder[8];
         foreach (var line in Unchunk(await ReadAsync(reader)).Split("\n\n").Where(l => l.StartsWith("data: {", StringComparison.Ordinal)))
         {
@@ -80,10 +81,10 @@ public sealed class SlowReaderTests
         meters.SetMeasurementEventCallback<long>((_, count, _, _) => Interlocked.Add(ref given, count));
         meters.Start();
         using var reader = Ask(router, stream);
-        await Eventually(() => Interlocked.Read(ref given) == 1);
+        await Eventually.HoldsAsync(() => Interlocked.Read(ref given) == 1);
         if (stream)
             await router.Loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(2));
-        await Eventually(() => router.Loop.Requests.Count == 8);   // they begin one after the other, and the first alone can stall the reader
+        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8);   // they begin one after the other, and the first alone can stall the reader
         await Assert.ThrowsAsync<IOException>(() => ReadAsync(reader));
     }
 
@@ -94,7 +95,7 @@ public sealed class SlowReaderTests
         using (var reader = Ask(router, stream: true))
         {
             var queue = router.Services.GetRequiredService<GenerationQueue>();
-            await Eventually(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
+            await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
         }
         await router.Loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(2));
     }
@@ -105,14 +106,14 @@ public sealed class SlowReaderTests
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: [.. EightPlaces, "--Mesh:Router:MaxQueued=1"]);
         using var reader = Ask(router, stream: true);
         var queue = router.Services.GetRequiredService<GenerationQueue>();
-        await Eventually(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
+        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
         var release = new TaskCompletionSource();
         router.Loop.Before = (i, ct) => i == 0 ? release.Task.WaitAsync(ct) : Task.CompletedTask;   // those that wait for their reader are past it
         router.Loop.Answer = "Quick.";
         var other = router.Client.PostAsJsonAsync(Path, Hello);
-        await Eventually(() => router.Loop.Requests.Count == 9);
+        await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 9);
         var reading = ReadAsync(reader);
-        await Eventually(() => queue.Waiting == 8);
+        await Eventually.HoldsAsync(() => queue.Waiting == 8);
         release.SetResult();
         Assert.Contains("data: [DONE]", (await reading)[^64..]);
         Assert.True((await other).IsSuccessStatusCode);
@@ -151,12 +152,5 @@ public sealed class SlowReaderTests
             body.Append(response, end + 2, length);
             at = end + 2 + length + 2;
         }
-    }
-
-    private static async Task Eventually(Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!holds())
-            await Task.Delay(5, limit.Token);
     }
 }

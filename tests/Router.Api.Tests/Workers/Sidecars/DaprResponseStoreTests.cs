@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Options;
 using Router.Api.Protocols.OpenAI.Responses;
@@ -35,9 +36,7 @@ public abstract class ResponseStoreContract : StateStoreTest
     {
         Skip.If(Missing is not null, Missing);
         await Store(ttl: TimeSpan.FromSeconds(1)).SaveAsync("resp_2", new(null, [], [], Json("""{"output":[]}""")), default);
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (await Store().LoadAsync("resp_2", limit.Token) is not null)
-            await Task.Delay(100, limit.Token);
+        await Eventually.HoldsAsync(async () => await Store().LoadAsync("resp_2", default) is null);
     }
 
     [SkippableFact]

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Mesh.Contracts.Experts;
+using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -54,23 +55,10 @@ public abstract class SidecarFixture : IChannelFixture, IAsyncLifetime
 
     private static async Task<ExpertStatus> ReadyAsync(DaprExpertActors actors, ExpertSpec spec)
     {
-        var clock = Stopwatch.StartNew();
-        var last = "it was not asked yet";
-        while (clock.Elapsed < TimeSpan.FromSeconds(60))
-        {
-            try
-            {
-                var status = await actors.ConfigureAsync(spec, CancellationToken.None);
-                if (status.State == ExpertState.Ready)
-                    return status;
-                last = $"{status.State} {status.Reason}";
-            }
-            catch (ExpertUnreachableException notYet)
-            {
-                last = notYet.Reason;
-            }
-            await Task.Delay(100);
-        }
-        throw new TimeoutException($"The expert was not ready within 60 s: {last}");
+        ExpertStatus? status = null;
+        await Eventually.HoldsAsync(
+            async () => (status = await actors.ConfigureAsync(spec, CancellationToken.None)).State == ExpertState.Ready, $"{spec.Id} is ready",
+            seen: () => $"{status?.State} {status?.Reason}", notYet: fault => fault is ExpertUnreachableException);
+        return status!;
     }
 }

@@ -4,6 +4,7 @@ using Mesh.Governance.Http.Pooling;
 using Mesh.Learning;
 using Mesh.Learning.Pooling;
 using Mesh.Learning.Regression;
+using Mesh.Testing;
 using Mesh.Testing.Learning;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features;
@@ -51,7 +52,7 @@ public sealed class SharingTests
         var (pool, routing) = (Put(("lab", Liking("gamma"))), router.Host.Services.GetRequiredService<RoutingSource>());
         _store.Away = true;
         await router.Host.GovernAsync(Configurations.Of(++_version, new() { Phase = 3 }, new(1, Configurations.Proposal, new() { Phase = 3, Learning = new() { Pool = pool } })));
-        await LearningRouter.UntilAsync(() => Task.FromResult(_store.Asked > 0));
+        await Eventually.HoldsAsync(() => Task.FromResult(_store.Asked > 0));
         Assert.Equal((null, 0), (routing.Current.Candidate, routing.Applied));
 
         _store.Away = false;
@@ -105,5 +106,5 @@ public sealed class SharingTests
         LearningRouter.StartAsync(null, builder => builder.Services.AddSingleton<IArtifactSource>(_store), settings);
 
     private Task AppliedAsync(LearningRouter router) =>
-        LearningRouter.UntilAsync(() => Task.FromResult(router.Host.Services.GetRequiredService<RoutingSource>().Applied == _version));
+        Eventually.HoldsAsync(() => Task.FromResult(router.Host.Services.GetRequiredService<RoutingSource>().Applied == _version));
 }

@@ -5,6 +5,7 @@ using Mesh.Swarm.Dapr.Routing;
 using Mesh.Swarm.Remote;
 using Mesh.Swarm.Simulation;
 using Mesh.Swarm.Units;
+using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 using Mesh.Testing.Swarm;
 using Microsoft.Extensions.Configuration;
@@ -74,14 +75,13 @@ public abstract class ActorCallsTests(ActorCallsTests.Worker worker) : SwarmCont
             _worker = await WorkerHost.StartAsync(null, settings);
             await processes.StartAsync(ExpertActorContract.AppId, _worker.Port);
             _sidecar = new(new ConfigurationBuilder().AddCommandLine(settings).Build());
-            using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
             // Placement takes some seconds to learn of the worker.
             var broker = new RemoteSwarm(new ActorCalls(_sidecar, "first").SendAsync, Options).Broker;
-            while (await Record.ExceptionAsync(() => broker.CountAsync(limit.Token)) is { } fault)
+            await Eventually.HoldsAsync(async () =>
             {
-                Assert.False(limit.IsCancellationRequested, fault.Message);
-                await Task.Delay(100);
-            }
+                await broker.CountAsync(default);
+                return true;
+            }, "the broker's actor answers", notYet: _ => true);
         }
 
         public async Task DisposeAsync()

@@ -4,6 +4,7 @@ using Mesh.Swarm.Dapr.Routing;
 using Mesh.Swarm.Remote;
 using Mesh.Swarm.Simulation;
 using Mesh.Swarm.Units;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -30,7 +31,7 @@ public sealed class SwarmServicesTests
         Assert.True(await StatusAsync(router) is { Living: 0, Unborn: 0, Agents: [], Memories: 0, Shards: [0, 0, 0, 0] });
 
         await router.PreferAsync("delta");
-        await LearningRouter.UntilAsync(async () => await router.StatusAsync() is { Lessons: 12, Waiting: 0 });
+        await Eventually.HoldsAsync(async () => await router.StatusAsync() is { Lessons: 12, Waiting: 0 });
 
         Assert.Equal("delta", (await router.AskAsync()).Weights[0].Expert);
         var status = await StatusAsync(router);
