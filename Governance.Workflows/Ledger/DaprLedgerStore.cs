@@ -92,7 +92,8 @@ internal sealed class DaprLedgerStore(DaprClient dapr, IOptions<ServiceOptions> 
             return;
         foreach (var some in commit.Writes.Chunk(MostWrites))
         {
-            var writes = some.Select(w => new StateTransactionRequest(w.Key, JsonSerializer.SerializeToUtf8Bytes(w.Value, CommitJson.Default.ByteArray), StateOperationType.Upsert));
+            var writes = some.Select(w => new StateTransactionRequest(
+                w.Key, JsonSerializer.SerializeToUtf8Bytes(w.Value, CommitJson.Default.ByteArray), StateOperationType.Upsert));
             await Deadline.RunAsync(token => dapr.ExecuteStateTransactionAsync(Store, [.. writes], null, token), stop);
         }
         _whole[headKey] = commit.Id;
