@@ -1,6 +1,6 @@
-using Router.Api.Experts;
+using Router.Api.Workers;
 
-namespace Router.Api.Tests.Experts;
+namespace Router.Api.Tests.Workers;
 
 public sealed class BackoffTests
 {

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using ServiceDefaults;
 
-namespace Router.Api.Tests.Hosting;
+namespace Router.Api.Tests.Workers;
 
 public sealed class SidecarDeadlineTests
 {
