@@ -27,7 +27,12 @@ public sealed class DeterministicTests(DeterministicMesh mesh) : IClassFixture<D
     {
         using var response = await mesh.Router.PostAsJsonAsync("/v1/chat/completions", new
         {
-            model = "mesh", temperature = 1, seed, max_tokens = 60, logprobs = true, messages = new[] { new { role = "user", content = question } },
+            model = "mesh",
+            temperature = 1,
+            seed,
+            max_tokens = 60,
+            logprobs = true,
+            messages = new[] { new { role = "user", content = question } },
         });
         var answer = await response.Content.ReadFromJsonAsync<JsonElement>();
         return string.Join(' ', answer.GetProperty("choices")[0].GetProperty("logprobs").GetProperty("content").EnumerateArray()

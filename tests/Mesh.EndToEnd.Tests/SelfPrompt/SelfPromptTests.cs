@@ -61,7 +61,7 @@ public abstract class SelfPromptTests<TMesh>(TMesh mesh, ITestOutputHelper outpu
     protected async Task RepairedAsync()
     {
         await WellAsync();
-        if ((await People.ConfigurationAsync()).Routing.Ensemble ["k"] is not > 1d)
+        if ((await People.ConfigurationAsync()).Routing.Ensemble["k"] is not > 1d)
         {
             var hash = await People.ProposeAsync("ada", new SetEnsemble(Repair));
             await TryAsync(hash);

@@ -13,7 +13,12 @@ internal static class Configurations
 
     public static MeshConfiguration Of(long version, RoutingSettings? routing = null, CanarySettings? canary = null, SecuritySettings? security = null) => new()
     {
-        Mesh = "test", Version = version, Routing = routing ?? new(), Canary = canary, Security = security, Policy = new() { GovernedRegistration = false, PhaseThresholds = [2, 3, 4] },
+        Mesh = "test",
+        Version = version,
+        Routing = routing ?? new(),
+        Canary = canary,
+        Security = security,
+        Policy = new() { GovernedRegistration = false, PhaseThresholds = [2, 3, 4] },
     };
 
     public static RoutingSettings Quarantine(params string[] experts) => new() { Experts = new() { Quarantined = [.. experts.Select(ExpertId.Parse)] } };

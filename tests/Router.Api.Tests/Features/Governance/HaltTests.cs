@@ -73,7 +73,11 @@ public sealed class HaltTests
         await using var router = await RouterHost.StartToysAsync(experts, settings: Settings);
         var body = new
         {
-            model = "mesh", stream = true, max_tokens = 100_000, mesh = new { slide_anchor = 4 }, messages = new[] { new { role = "user", content = "Hi" } },
+            model = "mesh",
+            stream = true,
+            max_tokens = 100_000,
+            mesh = new { slide_anchor = 4 },
+            messages = new[] { new { role = "user", content = "Hi" } },
             logit_bias = FakeExperts.Tokenizer.EndTokens.ToDictionary(t => $"{t}", _ => -100),   // so that it lasts
         };
         var answers = await Task.WhenAll(Enumerable.Range(0, ToyStreams).Select(_ => BeginAsync(router, (Kinds[0].Path, body))));
