@@ -5,9 +5,9 @@ using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Http;
+using Mesh.Pools.Experts;
 using Router.Api.Features.Audits;
 using Router.Api.Features.Governance.Routing;
-using Router.Api.Workers;
 
 namespace Router.Api.Admin;
 

@@ -1,12 +1,13 @@
 using System.Text.Json;
+using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Inference.Tokenizer;
 using Mesh.Learning.Questions;
-using Router.Api.Chat;
+using Mesh.Pools;
+using Mesh.Pools.Queueing;
+using Mesh.Templates;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Answers;
-using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;

@@ -3,15 +3,15 @@ using Mesh.Ensemble.Experts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Phases;
+using Mesh.Pools.Experts;
+using Mesh.Pools.Queueing;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Governance.Routing;
-using Router.Api.Generation;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 using Router.Api.Settings;
-using Router.Api.Workers;
 
 namespace Router.Api.Admin;
 

@@ -2,8 +2,8 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
-using Router.Api.Embeddings;
 
 namespace Router.Api.Workers;
 

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
+using Mesh.Pools.Experts;
 
 namespace Router.Api.Workers;
 

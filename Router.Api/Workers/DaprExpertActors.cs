@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Dapr.Actors;
 using Dapr.Actors.Client;
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 using ServiceDefaults;

@@ -2,6 +2,7 @@ using System.Net.Security;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
+using Mesh.Pools.Experts;
 using Router.Api.Features.Audits;
 
 namespace Router.Api.Workers;

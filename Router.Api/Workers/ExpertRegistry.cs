@@ -3,6 +3,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Platform.Catalog;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 

@@ -1,7 +1,7 @@
 using Mesh.Ensemble.Experts;
 using Mesh.Governance.Http;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Embeddings;
 using Router.Api.Features.Audits;
 using Router.Api.Settings;
 

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
+using Mesh.Pools.Experts;
 using Router.Api.Settings;
 
 namespace Router.Api.Workers;

@@ -4,6 +4,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Members;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Audits;
 using Router.Api.Settings;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Pools.Experts;
 
 namespace Router.Api.Workers;
 

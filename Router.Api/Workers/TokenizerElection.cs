@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
 
 namespace Router.Api.Workers;
 

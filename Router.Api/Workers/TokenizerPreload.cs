@@ -1,3 +1,5 @@
+using Mesh.Pools.Experts;
+
 namespace Router.Api.Workers;
 
 /// <summary>A large vocabulary takes seconds to load. That happens while a worker reads the weights, and not after it, in the first request.</summary>

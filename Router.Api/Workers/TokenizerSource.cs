@@ -3,11 +3,12 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Grammar.Tokens;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
+using Mesh.Pools.Experts;
 using Mesh.Templates;
 using Mesh.Templates.Refusals;
-using Router.Api.Constraints;
 
 namespace Router.Api.Workers;
 

@@ -4,9 +4,9 @@ using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
+using Mesh.Pools.Experts;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
-using Router.Api.Embeddings;
 using Router.Api.Workers;
 
 namespace Router.Api.Tests;

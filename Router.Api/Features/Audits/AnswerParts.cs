@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
+using Mesh.Pools.Experts;
 using Router.Api.Workers;
 
 namespace Router.Api.Features.Audits;

@@ -5,9 +5,10 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
 using Mesh.Governance.Acts;
+using Mesh.Pools.Experts;
+using Mesh.Pools.Queueing;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Labels;
-using Router.Api.Generation;
 using Router.Api.Workers;
 
 namespace Router.Api.Features.Audits;

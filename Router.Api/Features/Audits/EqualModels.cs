@@ -1,8 +1,8 @@
 using System.Globalization;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
-using Router.Api.Workers;
 
 namespace Router.Api.Features.Audits;
 

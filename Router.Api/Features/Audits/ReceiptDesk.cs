@@ -2,7 +2,7 @@ using System.Text.Json;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Receipts;
-using Router.Api.Generation;
+using Mesh.Serving.Answers;
 using Router.Api.Http.Apps;
 
 namespace Router.Api.Features.Audits;

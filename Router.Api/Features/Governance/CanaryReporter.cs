@@ -4,9 +4,9 @@ using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Http;
+using Mesh.Pools.Experts;
 using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Governance.Routing;
-using Router.Api.Workers;
 
 namespace Router.Api.Features.Governance;
 

@@ -1,8 +1,8 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Observations;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Serving.Answers;
 using Router.Api.Features.Learning.Answers;
-using Router.Api.Generation;
 
 namespace Router.Api.Features.Observations;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Mesh.Contracts.Experts;
-using Router.Api.Generation;
-using Router.Api.Workers;
+using Mesh.Pools.Experts;
+using Mesh.Pools.Queueing;
 
 namespace Router.Api.Features.Observations;
 

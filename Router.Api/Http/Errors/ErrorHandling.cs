@@ -1,7 +1,7 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
+using Mesh.Serving.Running;
 using Microsoft.Extensions.Options;
-using Router.Api.Generation;
 using Router.Api.Settings;
 using ServiceDefaults;
 

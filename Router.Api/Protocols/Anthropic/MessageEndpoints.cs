@@ -1,7 +1,7 @@
+using Mesh.Chat;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Chat;
+using Mesh.Serving;
 using Router.Api.Features.Labels;
-using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;

@@ -1,9 +1,9 @@
 using System.Text.Json;
+using Mesh.Chat.Tools;
 using Mesh.Ensemble.TokenLoop;
-using Router.Api.Generation;
+using Mesh.Serving.Answers;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Writing;
-using Router.Api.Tools;
 
 namespace Router.Api.Protocols.Anthropic;
 

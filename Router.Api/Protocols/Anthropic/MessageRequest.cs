@@ -1,11 +1,11 @@
 using System.Text.Json.Nodes;
+using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Requests;
-using Mesh.Inference.Tokenizer;
-using Router.Api.Constraints;
-using Router.Api.Features.Labels;
-using Router.Api.Generation;
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Schemas;
+using Mesh.Serving.Requests;
+using Mesh.Templates;
 using Router.Api.Protocols.Reading;
-using Router.Api.Thoughts;
 
 namespace Router.Api.Protocols.Anthropic;
 

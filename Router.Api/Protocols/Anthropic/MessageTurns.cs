@@ -1,11 +1,10 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Mesh.Chat.Turns;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
-using Mesh.Inference.Tokenizer;
-using Router.Api.Chat;
-using Router.Api.Features.Labels;
-using Router.Api.Text;
+using Mesh.Serving.Requests;
+using Mesh.Templates;
 
 namespace Router.Api.Protocols.Anthropic;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
+using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
-using Router.Api.Generation;
+using Mesh.Serving.Answers;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Writing;
-using Router.Api.Tools;
 
 namespace Router.Api.Protocols.Anthropic;
 

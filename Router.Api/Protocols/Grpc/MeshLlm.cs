@@ -6,6 +6,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Platform.Catalog;
+using Mesh.Pools.Experts;
 using Router.Api.Http;
 using Router.Api.Http.Apps;
 using Router.Api.Http.Security;

@@ -1,8 +1,9 @@
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
-using Router.Api.Embeddings;
+using Mesh.Pools;
+using Mesh.Pools.Experts;
+using Mesh.Pools.Queueing;
 using Router.Api.Features.Governance.Routing;
-using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
-using Router.Api.Generation;
+using Mesh.Serving.Answers;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Writing;

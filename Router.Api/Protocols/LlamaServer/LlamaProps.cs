@@ -1,15 +1,15 @@
+using Mesh.Chat;
+using Mesh.Chat.Thoughts;
+using Mesh.Chat.Tools;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Inference.Tokenizer;
+using Mesh.Pools.Queueing;
 using Microsoft.Extensions.Options;
-using Router.Api.Chat;
-using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Settings;
-using Router.Api.Thoughts;
-using Router.Api.Tools;
 using Router.Api.Workers;
 
 namespace Router.Api.Protocols.LlamaServer;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Router.Api.Generation;
+using Mesh.Serving.Answers;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Writing;

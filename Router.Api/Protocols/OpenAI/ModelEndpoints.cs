@@ -1,12 +1,11 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
+using Mesh.Pools.Experts;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
-using Router.Api.Models;
 using Router.Api.Protocols.Reading;
-using Router.Api.Workers;
 
 namespace Router.Api.Protocols.OpenAI;
 

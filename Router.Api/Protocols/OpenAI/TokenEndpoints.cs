@@ -1,13 +1,13 @@
 using System.Text.Json;
+using Mesh.Chat;
+using Mesh.Chat.Thoughts;
+using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Chat;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
-using Router.Api.Thoughts;
-using Router.Api.Tools;
 using Router.Api.Workers;
 
 namespace Router.Api.Protocols.OpenAI;

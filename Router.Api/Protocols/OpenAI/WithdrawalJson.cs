@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Router.Api.Generation;
+using Mesh.Serving.Answers;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Protocols.OpenAI;

@@ -1,8 +1,10 @@
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Router.Api.Constraints;
-using Router.Api.Constraints.Gbnf;
+using Mesh.Grammar.Gbnf;
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Rules;
+using Mesh.Grammar.Schemas;
 
 namespace Router.Api.Protocols.Reading;
 

@@ -5,13 +5,11 @@ using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Mixing;
+using Mesh.Pools.Experts;
+using Mesh.Serving.Requests;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Governance.Routing;
-using Router.Api.Features.Labels;
-using Router.Api.Generation;
-using Router.Api.Models;
 using Router.Api.Settings;
-using Router.Api.Workers;
 
 namespace Router.Api.Protocols.Reading;
 

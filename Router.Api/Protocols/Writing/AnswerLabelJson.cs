@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Mesh.Contracts.Labels;
+using Mesh.Serving.Answers;
 using Router.Api.Features.Labels;
-using Router.Api.Generation;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Protocols.Writing;

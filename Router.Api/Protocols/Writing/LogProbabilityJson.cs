@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Mesh.Ensemble.TokenLoop;
-using Router.Api.Generation;
+using Mesh.Serving.Answers;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Protocols.Writing;

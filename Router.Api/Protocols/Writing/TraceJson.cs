@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference.Tokenizer;
+using Mesh.Serving.Answers;
 using Router.Api.Features;
 using Router.Api.Features.Governance.Routing;
-using Router.Api.Generation;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Protocols.Writing;

@@ -1,4 +1,4 @@
-using Mesh.Ensemble.Sampling;
+using Mesh.Contracts.Tokens;
 
 namespace Mesh.Simulation.Priors;
 

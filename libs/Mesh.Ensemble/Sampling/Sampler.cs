@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Mesh.Contracts.Steps;
+using Mesh.Contracts.Tokens;
 using Mesh.Ensemble.Mixing;
 
 namespace Mesh.Ensemble.Sampling;

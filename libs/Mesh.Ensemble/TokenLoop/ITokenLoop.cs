@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Tokens;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.Sampling;

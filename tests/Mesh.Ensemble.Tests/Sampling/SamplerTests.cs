@@ -1,5 +1,6 @@
 using CsCheck;
 using Mesh.Contracts.Steps;
+using Mesh.Contracts.Tokens;
 using Mesh.Ensemble.Mixing;
 using Mesh.Ensemble.Sampling;
 

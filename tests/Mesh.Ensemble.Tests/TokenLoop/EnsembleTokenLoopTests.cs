@@ -1,6 +1,5 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
-using Mesh.Ensemble.Sampling;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Simulation.Experts;
 using Microsoft.Extensions.Logging.Abstractions;

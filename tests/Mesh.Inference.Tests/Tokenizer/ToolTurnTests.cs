@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Inference.Tests.Gguf;
 using Mesh.Inference.Tokenizer;
+using Mesh.Templates;
 
 namespace Mesh.Inference.Tests.Tokenizer;
 

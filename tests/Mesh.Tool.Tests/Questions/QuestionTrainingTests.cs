@@ -4,6 +4,7 @@ using Mesh.Ensemble.Gating;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Platform.Files;
+using Mesh.Templates;
 using Mesh.Testing;
 using Mesh.Tool.Questions;
 using Mesh.Tool.Tests.Governance;

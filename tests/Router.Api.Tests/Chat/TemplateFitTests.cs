@@ -1,12 +1,12 @@
 using System.Text.Json;
+using Mesh.Chat;
+using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
 using Mesh.Templates.Refusals;
 using Mesh.Testing;
-using Router.Api.Chat;
 using Router.Api.Tests.Tools;
-using Router.Api.Tools;
 
 namespace Router.Api.Tests.Chat;
 

@@ -1,5 +1,6 @@
 using System.Text;
-using Router.Api.Constraints;
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Rules;
 
 namespace Router.Api.Tests.Constraints;
 

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Requests;
-using Router.Api.Constraints;
-using Router.Api.Constraints.Gbnf;
+using Mesh.Grammar.Gbnf;
+using Mesh.Grammar.Machine;
 using Router.Api.Http;
 
 namespace Router.Api.Tests.Constraints;

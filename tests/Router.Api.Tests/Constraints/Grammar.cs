@@ -1,7 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Json.Schema;
-using Router.Api.Constraints;
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Schemas;
 
 namespace Router.Api.Tests.Constraints;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using Router.Api.Constraints;
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Rules;
 
 namespace Router.Api.Tests.Constraints;
 

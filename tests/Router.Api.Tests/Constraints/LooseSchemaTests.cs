@@ -1,5 +1,6 @@
 using System.Text.Json;
-using Router.Api.Constraints;
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Schemas;
 
 namespace Router.Api.Tests.Constraints;
 

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Requests;
+using Mesh.Grammar.Machine;
 using Mesh.Testing;
-using Router.Api.Constraints;
 using Router.Api.Http;
 
 namespace Router.Api.Tests.Constraints;

@@ -1,6 +1,7 @@
-using Mesh.Ensemble.Sampling;
+using Mesh.Contracts.Tokens;
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Tokens;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Constraints;
 
 namespace Router.Api.Tests.Constraints;
 

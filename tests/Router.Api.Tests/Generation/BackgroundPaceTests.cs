@@ -1,7 +1,7 @@
 using Mesh.Contracts.Requests;
+using Mesh.Pools.Queueing;
 using Mesh.Simulation.Time;
 using Microsoft.Extensions.Options;
-using Router.Api.Generation;
 using Router.Api.Http;
 using Router.Api.Settings;
 

@@ -4,12 +4,12 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Gating;
-using Mesh.Inference.Tokenizer;
+using Mesh.Pools;
+using Mesh.Templates;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Answers;
-using Router.Api.Generation;
 
 namespace Router.Api.Tests.Generation;
 

@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
+using Mesh.Pools.Queueing;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Router.Api.Generation;
 
 namespace Router.Api.Tests.Generation;
 

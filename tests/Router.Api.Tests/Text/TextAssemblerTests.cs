@@ -1,5 +1,5 @@
 using System.Text;
-using Router.Api.Text;
+using Mesh.Chat.Text;
 
 namespace Router.Api.Tests.Text;
 

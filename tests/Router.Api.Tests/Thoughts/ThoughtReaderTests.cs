@@ -1,6 +1,6 @@
 using System.Text;
+using Mesh.Chat.Thoughts;
 using Mesh.Templates;
-using Router.Api.Thoughts;
 
 namespace Router.Api.Tests.Thoughts;
 

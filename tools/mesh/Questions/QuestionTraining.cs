@@ -1,5 +1,6 @@
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
+using Mesh.Templates;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Texts;
 using Mesh.Tool.Verbs;

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
+using Mesh.Pools.Experts;
 using Router.Api.Workers;
 
 namespace Router.Api.Features.Governance.Routing;

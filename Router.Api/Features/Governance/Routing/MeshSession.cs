@@ -7,6 +7,7 @@ using Mesh.Ensemble.Gating.Priors;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Phases;
+using Mesh.Serving.Requests;
 using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Learning.Answers;
 

@@ -1,8 +1,8 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
+using Mesh.Serving.Requests;
 using Router.Api.Features.Governance.Canary;
-using Router.Api.Generation;
 
 namespace Router.Api.Features.Governance.Routing;
 

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Requests;
+using Mesh.Serving.Requests;
 
 namespace Router.Api.Features.Governance.Routing;
 

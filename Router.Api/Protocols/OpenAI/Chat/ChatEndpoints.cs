@@ -1,13 +1,15 @@
+using Mesh.Chat;
+using Mesh.Chat.Thoughts;
+using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Chat;
+using Mesh.Serving;
+using Mesh.Serving.Requests;
+using Mesh.Templates;
 using Router.Api.Features.Labels;
-using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
-using Router.Api.Thoughts;
-using Router.Api.Tools;
 using Router.Api.Workers;
 
 namespace Router.Api.Protocols.OpenAI.Chat;

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Router.Api.Generation;
+using Mesh.Chat.Tools;
+using Mesh.Serving.Answers;
 using Router.Api.Http.Json;
-using Router.Api.Tools;
 
 namespace Router.Api.Protocols.OpenAI.Chat;
 

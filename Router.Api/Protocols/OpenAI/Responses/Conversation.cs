@@ -1,8 +1,9 @@
+using Mesh.Chat;
+using Mesh.Chat.Tools;
+using Mesh.Chat.Turns;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Chat;
-using Router.Api.Generation;
-using Router.Api.Text;
-using Router.Api.Tools;
+using Mesh.Serving.Requests;
+using Mesh.Templates;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

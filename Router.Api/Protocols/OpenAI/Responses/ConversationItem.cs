@@ -1,10 +1,10 @@
 using System.Text.Json;
+using Mesh.Chat.Tools;
+using Mesh.Chat.Turns;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
-using Router.Api.Features.Labels;
+using Mesh.Serving.Requests;
 using Router.Api.Http.Json;
-using Router.Api.Text;
-using Router.Api.Tools;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Text.Json;
-using Router.Api.Generation;
+using Mesh.Chat.Tools;
+using Mesh.Serving.Answers;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Writing;
-using Router.Api.Tools;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

@@ -1,8 +1,9 @@
+using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Chat;
+using Mesh.Serving;
+using Mesh.Serving.Requests;
 using Router.Api.Features.Labels;
-using Router.Api.Generation;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Router.Api.Generation;
+using Mesh.Serving.Answers;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Writing;

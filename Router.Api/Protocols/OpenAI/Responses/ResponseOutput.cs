@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using Mesh.Chat.Tools;
 using Mesh.Ensemble.TokenLoop;
-using Router.Api.Generation;
-using Router.Api.Tools;
+using Mesh.Serving.Answers;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

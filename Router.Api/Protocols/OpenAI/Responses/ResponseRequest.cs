@@ -1,10 +1,11 @@
 using System.Text.Json;
+using Mesh.Chat.Thoughts;
+using Mesh.Chat.Turns;
 using Mesh.Contracts.Requests;
-using Router.Api.Constraints;
-using Router.Api.Generation;
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Rules;
+using Mesh.Serving.Requests;
 using Router.Api.Protocols.Reading;
-using Router.Api.Text;
-using Router.Api.Thoughts;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
-using Router.Api.Tools;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Router.Api.Generation;
+using Mesh.Serving.Answers;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Writing;

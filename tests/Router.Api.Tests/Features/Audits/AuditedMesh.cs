@@ -4,6 +4,7 @@ using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Fieldprint.Records;
 using Mesh.Governance.Http;
+using Mesh.Pools.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;

@@ -6,9 +6,9 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ledger.Leases;
+using Mesh.Pools.Queueing;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Generation;
 
 namespace Router.Api.Tests.Features.Governance;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Inference.Tokenizer;
+using Mesh.Templates;
 
 namespace Router.Api.Tests.Protocols.Anthropic;
 

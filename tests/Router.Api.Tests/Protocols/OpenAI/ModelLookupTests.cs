@@ -1,7 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Mesh.Pools.Experts;
 using Mesh.Testing;
-using Router.Api.Models;
 using Router.Api.Tests.Workers;
 
 namespace Router.Api.Tests.Protocols.OpenAI;

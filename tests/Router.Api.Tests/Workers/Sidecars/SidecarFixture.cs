@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Configuration;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Mesh.Inference.Tokenizer;
+using Mesh.Templates;
 
 namespace Router.Api.Tests.Protocols.OpenAI.Chat;
 

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Inference.Tokenizer;
 using Mesh.Simulation.Experts;
 
 namespace Router.Api.Tests.Protocols.OpenAI.Chat;

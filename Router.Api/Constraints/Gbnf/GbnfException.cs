@@ -1,4 +1,0 @@
-namespace Router.Api.Constraints.Gbnf;
-
-/// <summary>A grammar that is malformed or beyond a bound; the message says why, after "Invalid 'grammar': ".</summary>
-internal sealed class GbnfException(string message) : Exception(message);

@@ -1,0 +1,67 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Mesh.Contracts.Requests;
+
+namespace Mesh.Chat.Thoughts;
+
+/// <summary>What a request hands to the model's chat template: whether and how much to think, and whatever else that template knows.</summary>
+internal static class TemplateVariables
+{
+    private const string Thinking = "enable_thinking", Effort = "reasoning_effort", More = "chat_template_kwargs";
+    private const int Most = 32, MaxName = 64, MaxText = 4096, MaxEffort = 32;
+    private static readonly string[] Taken = ["messages", "tools", "bos_token", "eos_token", "add_generation_prompt"];
+
+    /// <summary>Of a chat request. A field of its own counts more than the same name in <c>chat_template_kwargs</c>.</summary>
+    public static JsonObject Read(in JsonFields body)
+    {
+        var variables = new JsonObject();
+        if (body.Object(More) is { } more)
+            foreach (var name in more.PropertyNames(Most))
+                if (ReadValue(more, name) is { } value)
+                    variables[name] = value;
+        if (body.Has(Thinking))
+            variables[Thinking] = body.Flag(Thinking);
+        return WithEffort(variables, body, Effort);
+    }
+
+    /// <summary>Of a request whose one word about it is the effort.</summary>
+    public static JsonObject ReadEffort(in JsonFields reasoning) => WithEffort([], reasoning, "effort");
+
+    public static JsonObject Think(bool enabled) => new() { [Thinking] = enabled };
+
+    /// <summary>The same, but without a thought.</summary>
+    public static JsonObject WithoutThinking(JsonObject? variables)
+    {
+        var silent = variables?.DeepClone().AsObject() ?? [];
+        silent[Thinking] = false;
+        return silent;
+    }
+
+    private static JsonObject WithEffort(JsonObject variables, in JsonFields fields, string name)
+    {
+        if (fields.Text(name, MaxEffort) is not { } effort)
+            return variables;
+        variables[Effort] = effort;
+        // Most templates know no effort, but whether to think at all.
+        if (effort == "none" && !variables.ContainsKey(Thinking))
+            variables[Thinking] = false;
+        return variables;
+    }
+
+    private static JsonNode? ReadValue(in JsonFields more, string name)
+    {
+        if (name.Length is 0 or > MaxName)
+            throw ApiErrors.Invalid(More, $"Invalid '{More}': expected names of 1 to {MaxName} characters.");
+        if (Taken.Contains(name))
+            throw ApiErrors.Invalid(more.Path(name), $"Invalid '{more.Path(name)}': the conversation itself sets it.");
+        if (!more.TryGet(name, out var value))
+            return null;
+        return value.ValueKind switch
+        {
+            JsonValueKind.String => more.Text(name, MaxText),
+            JsonValueKind.True or JsonValueKind.False => more.Flag(name),
+            JsonValueKind.Number => JsonValue.Create(value.Clone()),
+            _ => throw ApiErrors.WrongType(more.Path(name), "a string, a number or a boolean", JsonFields.Kind(value)),
+        };
+    }
+}

@@ -1,0 +1,56 @@
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Rules;
+
+namespace Mesh.Chat.Tools;
+
+/// <summary>Calls of a request's tools in the form of a model, from the mark that opens the first one on.</summary>
+internal static class CallGrammar
+{
+    /// <summary>One call, or several where that is allowed and the model can.</summary>
+    public static Rule Of(ToolSet tools, CallMarkup markup)
+    {
+        var parts = new List<Rule>();
+        var call = new UnionRule();
+        Rule? end = markup.After.Length > 0 ? Text(markup.After) : null;
+        if (tools.Parallel && markup.Between is { } between && end is not null)
+        {
+            var either = new UnionRule();
+            either.Alternatives.AddRange([end, Keep(new SequenceRule { Parts = [Text(between), call] })]);
+            end = Keep(either);
+        }
+        var parameters = markup.Form.Parameters is { } form && end is not null ? new ParameterGrammar(form, markup.Spelling, Keep, end) : null;
+        foreach (var tool in tools.Tools)
+        {
+            var name = Text([.. markup.Spelling.Spell(tool.Name), .. markup.AfterName]);
+            Rule[] rest = parameters is not null ? [parameters.Of(tool.Arguments)] : end is not null ? [tool.Arguments, end] : [tool.Arguments];
+            call.Alternatives.Add(Keep(new SequenceRule { Parts = [name, .. rest] }));
+        }
+        Keep(call);
+        var calls = Keep(new SequenceRule { Parts = [Text(markup.Before), call] });
+        if (markup.Other is { } other)
+        {
+            var either = new UnionRule();
+            either.Alternatives.AddRange([calls, Of(tools, other)]);
+            calls = Keep(either);
+        }
+        JsonRules.Complete(parts);
+        return calls;
+
+        Rule Keep(Rule rule)
+        {
+            parts.Add(rule);
+            return rule;
+        }
+    }
+
+    /// <summary>Calls, or an answer that keeps a form of its own.</summary>
+    public static Rule Beside(Rule answer, ToolSet tools, CallMarkup markup)
+    {
+        var either = new UnionRule();
+        either.Alternatives.AddRange([Of(tools, markup), answer]);
+        JsonRules.Complete([either]);
+        return either;
+    }
+
+    private static LiteralRule Text(byte[] text) => new([text]);
+}

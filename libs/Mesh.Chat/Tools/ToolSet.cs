@@ -1,0 +1,81 @@
+using System.Text.Json;
+using Mesh.Contracts.Requests;
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Rules;
+using Mesh.Grammar.Schemas;
+
+namespace Mesh.Chat.Tools;
+
+/// <summary>A function that the model may ask the client to call.</summary>
+/// <param name="Name">As the model calls it.</param>
+/// <param name="Definition">Its description for the model: JSON in OpenAI's form of chat.</param>
+internal sealed record Tool(string Name, string Definition, Rule Arguments)
+{
+    public const int MaxName = 128;
+
+    /// <summary>As the client calls it, within its namespace.</summary>
+    public string OwnName { get; init; } = Name;
+
+    public string? Namespace { get; init; }
+
+    /// <summary>The client wants a text, and no JSON. See <see cref="CustomTool"/>.</summary>
+    public bool IsCustom { get; init; }
+
+    /// <summary>Models know no namespaces, so each is a part of the name.</summary>
+    public static string NameIn(string? space, string name) => space is null ? name : $"{space.TrimEnd('_')}__{name}";
+
+    /// <summary>The <c>name</c> of a tool or a namespace. It stands in a call's markup, so it has no character that could end it there.</summary>
+    public static string ReadName(in JsonFields tool)
+    {
+        var name = tool.RequiredText("name", MaxName);
+        return name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.')
+            ? name
+            : throw ApiErrors.Invalid(tool.Path("name"), $"Invalid '{tool.Path("name")}': use letters, digits, '_', '-' and '.'.");
+    }
+}
+
+/// <summary>The tools of a request and what the client wants done with them.</summary>
+internal sealed record ToolSet(IReadOnlyList<Tool> Tools, ToolMode Mode, bool Parallel)
+{
+    /// <summary>Coding agents send every tool of every MCP server.</summary>
+    public const int MaxTools = 512;
+
+    /// <summary>The answer is calls and nothing else.</summary>
+    public bool IsForced => Mode != ToolMode.Auto;
+
+    /// <summary>Null when there are none, or none may be called.</summary>
+    public static ToolSet? Read(in JsonFields body)
+    {
+        var tools = body.Array("tools", MaxTools)?.EnumerateArray().Select(ReadTool).OfType<Tool>().ToArray() ?? [];
+        var (mode, allowed) = ToolChoice.Read(body, tools);
+        var parallel = body.Flag("parallel_tool_calls", otherwise: true);
+        return allowed.Count == 0 || mode is null ? null : new(allowed, mode.Value, parallel);
+    }
+
+    private static Tool? ReadTool(JsonElement element, int index)
+    {
+        var path = $"tools[{index}]";
+        var tool = JsonFields.Of(element, path);
+        if (HostedTools.Has(tool.RequiredText("type", 64)))
+            return null;
+        return tool.Name("type", "function", "custom") == "custom"
+            ? CustomTool.Read(tool.Object("custom") ?? tool)
+            : ReadFunction(tool.Object("function") ?? throw ApiErrors.Missing(tool.Path("function")), "parameters", JsonCopy.Of(element, path).GetRawText());
+    }
+
+    /// <summary>A function by its fields: name, description, strict and its schema.</summary>
+    /// <param name="schemaName">What the API calls the schema of the arguments.</param>
+    /// <param name="definition">What the model reads, in OpenAI's form of chat.</param>
+    public static Tool ReadFunction(in JsonFields function, string schemaName, string definition)
+    {
+        var name = Tool.ReadName(function);
+        _ = function.Text("description");
+        var isStrict = function.Flag("strict");
+        if (!function.TryGet(schemaName, out var schema))
+            return new(name, definition, JsonRules.EmptyObject);
+        var path = function.Path(schemaName);
+        if (schema.ValueKind is not (JsonValueKind.Object or JsonValueKind.True or JsonValueKind.False))
+            throw ApiErrors.WrongType(path, "an object", JsonFields.Kind(schema));
+        return new(name, definition, isStrict ? SchemaCompiler.CompileArguments(schema, path) : LooseSchema.CompileArguments(schema, path));
+    }
+}

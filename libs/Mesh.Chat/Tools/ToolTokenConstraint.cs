@@ -1,0 +1,58 @@
+using Mesh.Chat.Text;
+using Mesh.Contracts.Tokens;
+using Mesh.Grammar.Tokens;
+
+namespace Mesh.Chat.Tools;
+
+/// <summary>Free text, until the mark that opens a call is written; from there on the grammar of calls.</summary>
+/// <param name="calls">Holds at most so many tokens to the grammar, which begins with the mark.</param>
+internal sealed class ToolTokenConstraint(TokenSpelling spelling, CallStart start, Func<int, JsonTokenConstraint> calls, int maxTokens) : ITokenConstraint
+{
+    private JsonTokenConstraint? _call;
+    private int _state, _left = maxTokens;
+
+    public bool Allows(int token)
+    {
+        if (_call is not null)
+            return _call.Allows(token);
+        // A token that holds the end of the mark and more must begin a call.
+        return Read(token, out _, out var rest) is not { } mark || rest.IsEmpty || Begin(mark, _left - 1).MayStart(rest);
+    }
+
+    public ReadOnlySpan<int> Propose() => _call is null ? [] : _call.Propose();
+
+    public void Accept(int token)
+    {
+        if (_call is not null)
+        {
+            _call.Accept(token);
+            return;
+        }
+        _left--;
+        if (Read(token, out _state, out var rest) is not { } mark)
+            return;
+        _call = Begin(mark, _left);
+        _call.Feed(rest);
+    }
+
+    private JsonTokenConstraint Begin(CallStart.Found mark, int left)
+    {
+        var call = calls(left);
+        call.Feed(mark.Text);
+        return call;
+    }
+
+    /// <summary>The mark that ends in this token, and what the token has behind it.</summary>
+    private CallStart.Found? Read(int token, out int state, out ReadOnlySpan<byte> rest)
+    {
+        state = _state;
+        for (rest = spelling.Spell(token); !rest.IsEmpty;)
+        {
+            state = start.Next(state, rest[0]);
+            rest = rest[1..];
+            if (start.Mark(state) is { } mark)
+                return mark;
+        }
+        return null;
+    }
+}

@@ -1,0 +1,55 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Mesh.Contracts.Requests;
+
+namespace Mesh.Chat.Turns;
+
+/// <summary>Where a text stands in a request.</summary>
+internal enum TextPlace
+{
+    History,
+    /// <summary>See <see cref="Attachments.QuestionIn"/>.</summary>
+    Question,
+    System,
+}
+
+/// <summary>Reads what a speaker said: a string, or an array of parts that each hold one.</summary>
+internal static partial class TextParts
+{
+    private const int Most = 256;
+
+    /// <param name="required">Otherwise it may be left out, and an array without parts says the same as none: a tool that found nothing.</param>
+    /// <param name="types">Types of part that are text. A <c>refusal</c> holds it under that name, all others under <c>text</c>.</param>
+    public static string Read(in JsonFields owner, string name, bool required, TextPlace place, params string[] types)
+    {
+        var path = owner.Path(name);
+        if (!owner.TryGet(name, out var content))
+            return required ? throw ApiErrors.Missing(path) : "";
+        return content.ValueKind switch
+        {
+            JsonValueKind.String => Said(JsonFields.TextOf(content, path), place),
+            JsonValueKind.Array => string.Concat(owner.Array(name, Most, minimum: required ? 1 : 0)!.Value.EnumerateArray()
+                .Select((part, i) => Said(ReadPart(part, $"{path}[{i}]", place, types), place))),
+            _ => throw ApiErrors.WrongType(path, "a string or an array of content parts", JsonFields.Kind(content)),
+        };
+    }
+
+    /// <summary>One text behind the other; null where both are missing.</summary>
+    public static string? Joined(string? first, string? second, string between = "\n") => first is null || second is null ? first ?? second : first + between + second;
+
+    private static string ReadPart(JsonElement element, string path, TextPlace place, string[] types)
+    {
+        var part = JsonFields.Of(element, path);
+        var type = part.RequiredText("type");
+        if (types.Contains(type))
+            return part.RequiredText(type == "refusal" ? type : "text");
+        return Attachments.Read(part, type, place == TextPlace.Question) is { } note ? $"\n{note}\n" : throw ApiErrors.Invalid($"{path}.type",
+            $"Invalid value for '{path}.type': '{(type.Length <= 64 ? type : type[..64])}'. Supported values are: {string.Join(", ", types.Select(t => $"'{t}'"))}.");
+    }
+
+    private static string Said(string text, TextPlace place) => place == TextPlace.System ? text[BillingLine().Match(text).Length..] : text;
+
+    /// <summary>Claude Code puts this first, with a checksum that differs in every request. No prompt would begin as the one before did.</summary>
+    [GeneratedRegex(@"^x-anthropic-billing-header:(?> *[\w-]+=[^;\s]*;?)* *\r?\n?")]
+    private static partial Regex BillingLine();
+}

@@ -1,0 +1,66 @@
+using Mesh.Contracts.Experts;
+using Router.Api.Workers;
+
+namespace Mesh.Pools.Experts;
+
+/// <summary>The experts as people and the API see them: all of them, whatever their state. The ready ones are in <see cref="Mesh.Ensemble.Experts.IExpertPool"/>.</summary>
+public interface IExpertDirectory
+{
+    /// <summary>A snapshot of every known expert, in order of registration.</summary>
+    IReadOnlyList<ExpertStatus> List();
+
+    /// <summary>What clients call it: the name that the catalogue gives it, else its id.</summary>
+    string NameOf(ExpertId id) => id.Value;
+
+    /// <summary>True when people took the expert out of the pool; it stays loaded and registered.</summary>
+    bool IsOffline(ExpertId id);
+
+    /// <summary>Whether the expert is being loaded and will soon be ready; for null, whether any is.</summary>
+    bool IsLoading(ExpertId? id) => false;
+
+    /// <summary>Experts of the catalogue are still being loaded for the first time, so the mixture is not whole yet.</summary>
+    bool IsStarting => false;
+
+    /// <summary>The path of its model as it was registered, before any link in it was followed; null when no such expert is known.</summary>
+    string? ModelPathOf(ExpertId id);
+
+    /// <summary>As it was registered; null when no such expert is known.</summary>
+    ExpertSpec? SpecOf(ExpertId id) => null;
+
+    /// <summary>
+    /// Makes the expert known and starts loading it; answers at once, with <see cref="ExpertState.Loading"/> usually, or
+    /// <see cref="ExpertState.Refused"/> with the reason. The same specification again changes nothing; another one replaces it.
+    /// </summary>
+    Task<ExpertStatus> RegisterAsync(ExpertSpec spec, CancellationToken cancellationToken);
+
+    /// <summary>Unloads and forgets it. False when no such expert is known.</summary>
+    Task<bool> RemoveAsync(ExpertId id, CancellationToken cancellationToken);
+
+    /// <summary>Takes the expert out of the pool or puts it back. False when no such expert is known.</summary>
+    Task<bool> SetOfflineAsync(ExpertId id, bool offline, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// What people govern, over the catalogue and over what was registered by hand: these experts too, each in the place of another of its name, and not those.
+    /// Whatever is no longer named is as if it had never been.
+    /// </summary>
+    /// <param name="joined">Those of machines that joined.</param>
+    Task GovernAsync(IReadOnlyList<ExpertSpec> admitted, IReadOnlyList<ExpertId> removed, CancellationToken cancellationToken, IReadOnlyList<JoinedExpert>? joined = null);
+
+    /// <summary>The one tokenizer of this mesh, known once its first expert is ready (<see cref="ModelCard.TokenizerFingerprint"/>).</summary>
+    string? TokenizerFingerprint { get; }
+
+    /// <summary>A GGUF file with that tokenizer; set together with <see cref="TokenizerFingerprint"/>.</summary>
+    string? TokenizerModelPath { get; }
+
+    /// <summary>The text of a chat template that takes the place of that file's own, if any.</summary>
+    string? TokenizerChatTemplate => null;
+
+    /// <summary>Where the mesh's tokenizer most likely comes from, as soon as a worker reads the weights of that file; null where that is never told.</summary>
+    Task<TokenizerFile?> ExpectedTokenizer => Task.FromResult<TokenizerFile?>(null);
+
+    /// <summary>Completes when at least one expert is ready, hence the tokenizer known.</summary>
+    Task WaitUntilReadyAsync(CancellationToken cancellationToken);
+}
+
+/// <param name="ChatTemplate">In place of the file's own.</param>
+public sealed record TokenizerFile(string Path, string? ChatTemplate);

@@ -1,0 +1,228 @@
+using System.Text;
+using Mesh.Chat.Text;
+using Mesh.Chat.Thoughts;
+using Mesh.Chat.Tools;
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Inference.Tokenizer;
+using Mesh.Serving.Requests;
+
+namespace Mesh.Serving.Answers;
+
+/// <summary>One token as log-probabilities and traces list it.</summary>
+internal readonly record struct ListedToken(TokenEvent Event, int TextOffset)
+{
+    /// <summary>It adds nothing to the answer's text: log-probabilities leave it out.</summary>
+    public bool IsThought { get; init; }
+}
+
+/// <summary>One answer in the making: its text, how it ended, and what was asked for about its tokens.</summary>
+internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, CompletionSettings settings)
+{
+    private TextAssembler _text = new(settings.Stops, settings.KeepsStop);
+    private ThoughtReader? _thoughts = ThoughtsOf(settings);
+    private readonly TokenSpelling? _spelling = settings.Tools is null ? null : TokenSpelling.Of(tokenizer);
+    private ToolCallFinder? _calls = CallsOf(settings, tokenizer);
+    private readonly bool _list = settings.LogProbabilities is not null || settings.Trace;
+    private readonly List<TokenEvent>? _added = settings.TakesBack ? [] : null;   // the text is made anew from them
+    private (int[] Prompt, float[]? Scores)? _echo;
+    private Withdrawal? _withdrawal;
+    private bool _isWritten;
+    private int _offset, _taken;   // _taken: of _added, those that were written
+
+    public int Index { get; } = index;
+
+    /// <summary>Tokens of the answer, without the one that ended it.</summary>
+    public int TokenCount { get; private set; }
+
+    /// <summary>Tokens of its prompt that no expert had to compute; known with the first token.</summary>
+    public int CachedTokens { get; set; }
+
+    /// <summary>Of those, the tokens of its thought.</summary>
+    public int ThoughtTokens => _thoughts?.TokenCount ?? 0;
+
+    /// <summary>stop, length or null while it goes on.</summary>
+    public FinishReason Finish { get; private set; }
+
+    /// <summary>The stop string that ended it, as UTF-8; null when something else did.</summary>
+    public ReadOnlySpan<byte> StoppedBy => _text.StoppedBy;
+
+    /// <summary>UTF-8 that was not written yet.</summary>
+    public ReadOnlySpan<byte> Text => _text.Ready;
+
+    /// <summary>UTF-8 of what the model thought before it answered, as far as it was not written yet.</summary>
+    public ReadOnlySpan<byte> Thought => _thoughts is null ? [] : _thoughts.Text;
+
+    /// <summary>Tokens that were not written yet, when log-probabilities or traces were asked for.</summary>
+    public List<ListedToken> Tokens { get; } = [];
+
+    /// <summary>Calls of the client's functions, in order.</summary>
+    public IReadOnlyList<ToolCall> Calls => _calls?.Calls ?? [];
+
+    /// <summary>True when the answer ended by itself in calls that were the model's own choice: OpenAI calls the end of a named one <c>stop</c>.</summary>
+    public bool EndedInCalls => Finish == FinishReason.Stop && Calls.Count > 0 && settings.Tools?.Mode != ToolMode.Named;
+
+    /// <summary>Mean log-probability of the tokens so far, by which <c>best_of</c> chooses.</summary>
+    public double MeanLogProbability { get; private set; }
+
+    /// <summary>Of how many tokens, the one that ended it included.</summary>
+    public int Drawn { get; private set; }
+
+    /// <summary>True when there is something to write.</summary>
+    public bool HasNews => Text.Length > 0 || Thought.Length > 0 || HasCallNews || (Tokens.Count > 0 && (settings.Trace || Finish != FinishReason.None));
+
+    private bool HasCallNews
+    {
+        get
+        {
+            if (_calls?.Calls is { } calls)
+                foreach (var call in calls)
+                    if (call.HasNews)
+                        return true;
+            return false;
+        }
+    }
+
+    /// <summary>Takes in the next token; after <see cref="Finish"/> is set nothing more may come.</summary>
+    public void Add(in TokenEvent token)
+    {
+        _added?.Add(token);
+        TakeIn(token);
+    }
+
+    /// <summary>Becomes what it would be without its newest tokens, which <see cref="CompletionSettings.TakesBack"/> allows.</summary>
+    public void TakeBack(int tokens)
+    {
+        // What was ready has been written, or nothing of it: so the reader has too much by the difference of both texts.
+        var before = _isWritten ? Restart() : default;
+        _added!.RemoveRange(_added.Count - tokens, tokens);
+        var after = Restart();
+        if (!_isWritten)
+            return;
+        var written = Math.Min(_taken, _added.Count);
+        var pending = _list ? Tokens[^(_added.Count - written)..] : [];
+        Forget();
+        Tokens.AddRange(pending);
+        _withdrawal = new(before.Text - after.Text, before.Thought - after.Thought, _list ? _taken - written : 0,
+        [
+            .. before.Calls.Select((characters, i) => i < after.Calls.Length ? new WithdrawnCall(i, characters - after.Calls[i], false) : new(i, characters, true))
+                .Where(static call => call.IsWhole || call.Characters > 0),
+        ]);
+        _taken = written;
+    }
+
+    /// <summary>What the reader has to drop before it gets anything else; null when it has nothing too much.</summary>
+    public Withdrawal? TakeWithdrawal()
+    {
+        var withdrawal = _withdrawal;
+        _withdrawal = null;
+        return withdrawal;
+    }
+
+    /// <summary>Reads all tokens again. Gives the characters of its text, thought and calls.</summary>
+    private (int Text, int Thought, int[] Calls) Restart()
+    {
+        (_text, _thoughts, _calls, _offset) = (new(settings.Stops, settings.KeepsStop), ThoughtsOf(settings), CallsOf(settings, tokenizer), 0);
+        (TokenCount, Drawn, MeanLogProbability, Finish) = (0, 0, 0, FinishReason.None);
+        Tokens.Clear();
+        if (_echo is var (prompt, scores))
+            Echo(prompt, scores);
+        foreach (var token in _added!)
+            TakeIn(token);
+        return (Characters(Text), Characters(Thought), [.. Calls.Select(static call => Characters(call.Arguments))]);
+    }
+
+    private void TakeIn(in TokenEvent token)
+    {
+        var ends = token.Finish == FinishReason.Stop;
+        MeanLogProbability += (token.LogProbability - MeanLogProbability) / ++Drawn;
+        if (_list)
+            Tokens.Add(new(token, _offset));
+        if (!ends)
+        {
+            TokenCount++;
+            var piece = _thoughts is { IsOver: false } ? BehindThought(_thoughts.Append(token.Token))
+                : _spelling is null ? Piece(token.Token)
+                : _spelling.Spell(token.Token);
+            Read(piece);
+            if (_list)
+                _offset += Characters(piece);
+        }
+        if (token.Finish != FinishReason.None && _thoughts is { IsOver: false })
+            Read(BehindThought(_thoughts.Finish()));
+        if (token.Finish != FinishReason.None && _calls is not null)
+            _text.Append(_calls.Finish());
+        Finish = _text.Stopped ? FinishReason.Stop : token.Finish;
+        if (Finish == FinishReason.Stop && _thoughts is { IsInside: true })
+            Finish = FinishReason.Length;   // there is no answer yet
+        if (Finish != FinishReason.None)
+            _text.Finish();
+    }
+
+    /// <summary>Puts the prompt before the answer.</summary>
+    /// <param name="scores">Log-probabilities of its tokens, where they are listed.</param>
+    public void Echo(int[] prompt, float[]? scores)
+    {
+        _echo = (prompt, scores);
+        _text.Begin(Encoding.UTF8.GetBytes(tokenizer.Decode(prompt)));
+        for (var i = 0; i < prompt.Length; i++)
+        {
+            if (scores is not null)
+                Tokens.Add(new(new(prompt[i], scores[i], FinishReason.None), _offset));
+            _offset += Characters(tokenizer.Piece(prompt[i]));
+        }
+    }
+
+    /// <summary>Ends an answer that was to have no tokens.</summary>
+    public void EndEmpty() => Finish = FinishReason.Length;
+
+    /// <summary>What is ready has been written.</summary>
+    public void Take()
+    {
+        _isWritten = true;
+        Forget();
+        for (; _taken < _added?.Count; _taken++)
+            _added[_taken] = _added[_taken] with { Top = null, Trace = null };   // they are large, and nobody asks for them again
+    }
+
+    private void Forget()
+    {
+        foreach (var call in Calls)
+            call.Take();
+        _text.Take();
+        _thoughts?.Take();
+        Tokens.Clear();
+    }
+
+    private static ThoughtReader? ThoughtsOf(CompletionSettings settings) => settings.Thoughts is { } start ? new(start, keepsMarks: settings.Tools is not null) : null;
+
+    /// <summary>Beside a schema the answer is a call from its first byte on, or never: its strings may hold the mark.</summary>
+    private static ToolCallFinder? CallsOf(CompletionSettings settings, ModelTokenizer tokenizer) =>
+        settings.Tools is { } tools ? new(tools, CallMarkup.Of(tokenizer), isFirst: settings.Grammar is not null) : null;
+
+    /// <summary>Marks the newest token as one of the thought where it gave the answer nothing. If the answer begins without a thought, all were the answer's.</summary>
+    private ReadOnlySpan<byte> BehindThought(ReadOnlySpan<byte> piece)
+    {
+        if (!_list)
+            return piece;
+        if (piece.IsEmpty && !_thoughts!.IsOver)
+            Tokens[^1] = Tokens[^1] with { IsThought = Tokens[^1].Event.Finish != FinishReason.Stop };
+        else if (_thoughts!.FoundNone)
+            for (var i = 0; i < Tokens.Count; i++)
+                Tokens[i] = Tokens[i] with { IsThought = false };
+        return piece;
+    }
+
+    private ReadOnlySpan<byte> Piece(int token) =>
+        settings.ShowsControlTokens && tokenizer.Piece(token).IsEmpty ? Encoding.UTF8.GetBytes(tokenizer.DecodeWhole([token])) : tokenizer.Piece(token);
+
+    private void Read(ReadOnlySpan<byte> piece) => _text.Append(_calls is null ? piece : _calls.Append(piece));
+
+    private static int Characters(ReadOnlySpan<byte> utf8)
+    {
+        var count = 0;
+        foreach (var b in utf8)
+            if ((b & 0xC0) != 0x80 && b < TokenSpelling.FirstControl)
+                count++;
+        return count;
+    }
+}

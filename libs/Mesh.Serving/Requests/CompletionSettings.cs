@@ -1,0 +1,105 @@
+using System.Text.Json.Nodes;
+using Mesh.Chat.Thoughts;
+using Mesh.Chat.Tools;
+using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Sampling;
+using Mesh.Grammar.Machine;
+
+namespace Mesh.Serving.Requests;
+
+/// <summary>What chat and text completions have in common, read and checked.</summary>
+internal sealed record CompletionSettings
+{
+    private readonly int? _logProbabilities;
+
+    /// <summary>The name that was asked for and that the answer repeats.</summary>
+    public required string Model { get; init; }
+
+    /// <summary>The expert of that name, or null for the mixture.</summary>
+    public ExpertId? Only { get; init; }
+
+    public bool Stream { get; init; }
+    public bool IncludeUsage { get; init; }
+
+    /// <summary>A stream tells of a prompt that is too long in its events, not by its status.</summary>
+    public bool StreamsOverflow { get; init; }
+
+    public int Choices { get; init; } = 1;
+
+    /// <summary>Answers generated for each prompt, of which <see cref="Choices"/> are sent.</summary>
+    public int Candidates { get; init; } = 1;
+
+    public int? MaxTokens { get; init; }
+
+    /// <summary>Before them the answer does not end by itself.</summary>
+    public int LeastTokens { get; init; }
+
+    public required SamplingOptions Sampling { get; init; }
+
+    /// <summary>UTF-8.</summary>
+    public IReadOnlyList<byte[]> Stops { get; init; } = [];
+
+    /// <summary>The stop string that ends the answer is a part of its text.</summary>
+    public bool KeepsStop { get; init; }
+
+    /// <summary>They end the answer as the model's own end tokens do.</summary>
+    public IReadOnlyList<int> StopTokens { get; init; } = [];
+
+    /// <summary>The text of an answer without tools has control tokens by their names.</summary>
+    public bool ShowsControlTokens { get; init; }
+
+    /// <summary>Most probable tokens to list with each token; null lists no log-probabilities at all.</summary>
+    public int? LogProbabilities
+    {
+        get => _logProbabilities ?? Probabilities;
+        init => _logProbabilities = value;
+    }
+
+    /// <summary>As <see cref="LogProbabilities"/>, asked for in llama-server's way; counts where OpenAI's is not used.</summary>
+    public int? Probabilities { get; init; }
+
+    /// <summary>List log-probabilities in llama-server's shape: chat's for every API, with token ids.</summary>
+    public bool ListsIds => _logProbabilities is null && Probabilities is not null;
+
+    /// <summary>Repeat the prompt before the answer; then an answer may have no tokens of its own.</summary>
+    public bool Echo { get; init; }
+
+    /// <summary>What the answer must look like; null for free text.</summary>
+    public Rule? Grammar { get; init; }
+
+    public ToolSet? Tools { get; init; }
+
+    /// <summary>What the request hands to the model's chat template.</summary>
+    public JsonObject? Template { get; init; }
+
+    /// <summary>An answer that must have a form has it from its first token on.</summary>
+    public bool MayThink => Grammar is null && Tools?.IsForced != true;
+
+    /// <summary>Null where no thoughts can come.</summary>
+    public ThoughtStart? Thoughts { get; init; }
+
+    public bool Trace { get; init; }
+
+    /// <summary>The mesh's own work, which users do not wait for.</summary>
+    public bool Background { get; init; }
+
+    /// <summary>The answer comes with a proof of what it was made of.</summary>
+    public bool Receipt { get; init; }
+
+    /// <summary>What the request says of labels.</summary>
+    public LabelFields Labels { get; init; } = new();
+
+    /// <summary>So many of the newest tokens of a stream are held back: what is taken back of them its reader never sees.</summary>
+    public int Hold { get; init; }
+
+    /// <summary>A stream tells of tokens that are taken back.</summary>
+    public bool Events { get; init; }
+
+    /// <summary>Tokens can be taken back after they were chosen: always as long as nobody reads them.</summary>
+    public bool TakesBack => !Stream || Events;
+
+    public EnsembleOverrides? Ensemble { get; init; }
+
+    /// <summary>Whose sessions these are, where the request says it.</summary>
+    public string? User { get; init; }
+}

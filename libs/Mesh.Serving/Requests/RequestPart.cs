@@ -1,0 +1,59 @@
+using System.Text;
+using Mesh.Contracts.Labels;
+using Mesh.Contracts.Requests;
+using Mesh.Templates;
+using Router.Api.Protocols.OpenAI.Responses;
+
+namespace Mesh.Serving.Requests;
+
+/// <summary>Where a part of a request comes from.</summary>
+internal enum PartSource
+{
+    /// <summary>Who asks: system, developer and user messages, and texts to go on with.</summary>
+    People,
+
+    /// <summary>An assistant's message, which clients send back.</summary>
+    Answer,
+
+    /// <summary>Results of tools, and files.</summary>
+    Outside,
+}
+
+/// <summary>One value of a request.</summary>
+/// <param name="Hash">See <see cref="ValueHash"/>.</param>
+/// <param name="Length">UTF-8 bytes.</param>
+/// <param name="Named">What the request says of it.</param>
+internal sealed record RequestPart(PartSource Source, string Hash, long Length, Label Named = Label.Trusted)
+{
+    public static RequestPart Of(PartSource source, string text, Label named = Label.Trusted)
+    {
+        using var hash = new ValueHash();
+        hash.Append(Encoding.UTF8.GetBytes(text));
+        var length = hash.Length;
+        return new(source, hash.Finish(), length, named);
+    }
+
+    /// <summary>The values of a message: its text and the arguments of its calls.</summary>
+    public static IEnumerable<RequestPart> Of(ChatTurn turn, Label named)
+    {
+        var source = turn.Role switch { "assistant" => PartSource.Answer, "tool" => PartSource.Outside, _ => PartSource.People };
+        return turn.Calls.Select(call => call.Input ?? call.Arguments).Prepend(turn.Content).Where(text => text.Length > 0).Select(text => Of(source, text, named));
+    }
+
+    /// <summary>Of a chat's messages, each of which is one of the last turns.</summary>
+    public static IReadOnlyList<RequestPart> Read(in JsonFields body, IReadOnlyList<ChatTurn> turns)
+    {
+        var named = body.Array("messages", turns.Count)!.Value.EnumerateArray()
+            .Select((message, i) => LabelFields.ReadOf(JsonFields.Of(message, $"messages[{i}]"))).ToArray();
+        return [.. turns.Zip(Enumerable.Repeat(Label.Trusted, turns.Count - named.Length).Concat(named)).SelectMany(both => Of(both.First, both.Second))];
+    }
+
+    public static IReadOnlyList<RequestPart> Of(string? instructions, IEnumerable<ConversationItem> items) =>
+    [
+        .. instructions is { Length: > 0 } ? [Of(PartSource.People, instructions)] : Array.Empty<RequestPart>(),
+        .. items.Where(item => item.Text.Length > 0 && item.Kind is not (ItemKind.Reasoning or ItemKind.Reference)).Select(item => Of(SourceOf(item), item.Text, item.Named)),
+    ];
+
+    private static PartSource SourceOf(ConversationItem item) =>
+        item.Kind == ItemKind.FunctionCallOutput ? PartSource.Outside : item.Kind == ItemKind.FunctionCall || item.Role == "assistant" ? PartSource.Answer : PartSource.People;
+}

@@ -1,0 +1,23 @@
+namespace Mesh.Templates;
+
+/// <param name="Role">"system", "user", "assistant", "tool" or whatever the model's template knows.</param>
+/// <param name="Content">Text of that speaker; never markup.</param>
+/// <param name="Thoughts">What the assistant thought before it said that. The template decides whether the model reads it again.</param>
+public sealed record ChatTurn(string Role, string Content, string? Thoughts = null)
+{
+    /// <summary>Functions that the assistant called after it said that.</summary>
+    public IReadOnlyList<ChatCall> Calls { get; init; } = [];
+
+    /// <summary>Of a tool's turn: the call that it answers.</summary>
+    public string? CallId { get; init; }
+
+    /// <summary>It came in one message with the turn before it.</summary>
+    public bool IsMore { get; init; }
+}
+
+/// <param name="Arguments">JSON, as the model wrote it.</param>
+public sealed record ChatCall(string Id, string Name, string Arguments)
+{
+    /// <summary>Of a tool that takes a text: that text, which the arguments hold.</summary>
+    public string? Input { get; init; }
+}

@@ -1,0 +1,37 @@
+using Mesh.Inference.Tokenizer;
+using Mesh.Templates.Refusals;
+
+namespace Mesh.Templates;
+
+/// <summary>A question as the reader of a gate reads it, in training and in a running mesh: a conversation of one turn, kept short since the answer waits for it.</summary>
+public static class QuestionPrompt
+{
+    /// <summary>Of a longer question the first and the last half of these are read.</summary>
+    public const int MostTokens = 128;
+
+    /// <summary>Enough for <see cref="MostTokens"/>; more is not even tokenized.</summary>
+    private const int MostCharacters = 16 * MostTokens;
+
+    /// <summary>Stands for the question while the template runs. Of the private use area.</summary>
+    private const string Place = "\uE003";
+
+    /// <exception cref="TemplateException">The model's chat template cannot write such a conversation.</exception>
+    public static int[] Encode(ModelTokenizer tokenizer, string question)
+    {
+        var pieces = tokenizer.WriteChat([new("user", Place)]).ToList();
+        var at = pieces.FindLastIndex(piece => piece.Text.Contains(Place, StringComparison.Ordinal));
+        if (at < 0)
+            throw new TemplateException("The chat template does not show what the user says.");
+        pieces[at] = (pieces[at].Text.Replace(Place, Shortened(tokenizer, question.Trim()), StringComparison.Ordinal), false);
+        // What comes before the mark of the user's turn is the template's own system text: the same for every question, or changing with the date.
+        return tokenizer.Encode(pieces[Math.Max(0, pieces.FindLastIndex(at, piece => piece.IsMarkup))..]);
+    }
+
+    private static string Shortened(ModelTokenizer tokenizer, string text)
+    {
+        if (text.Length > MostCharacters)
+            text = $"{text[..(MostCharacters / 2)]} {text[^(MostCharacters / 2)..]}";
+        var tokens = tokenizer.Encode(text).AsSpan();
+        return tokens.Length <= MostTokens ? text : $"{tokenizer.Decode(tokens[..(MostTokens / 2)])} {tokenizer.Decode(tokens[^(MostTokens / 2)..])}";
+    }
+}
