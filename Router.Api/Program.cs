@@ -1,4 +1,5 @@
 using Router.Api;
+using Router.Api.Features.Audits;
 using Router.Api.Http.Security;
 using Router.Api.Workers;
 using ServiceDefaults;
@@ -9,6 +10,6 @@ if (KeyCommand.IsMeant(args))
 return await Service.RunAsync(args, builder =>
 {
     builder.AddExperts();
-    builder.AddEnsemble();
+    builder.Services.AddAudits();
     builder.AddRouterApi();
 }, app => app.MapRouterApi());

@@ -10,6 +10,7 @@ using Router.Api.Features.Audits;
 using Router.Api.Features.Governance;
 using Router.Api.Features.Labels;
 using Router.Api.Features.Learning;
+using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Reports;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Observations;
@@ -27,12 +28,13 @@ using Router.Api.Protocols.OpenAI.Completions;
 using Router.Api.Protocols.OpenAI.Embeddings;
 using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.Protocols.Reading;
+using Router.Api.Protocols.Writing;
 using Router.Api.Settings;
 using Router.Api.Workers;
 
 namespace Router.Api;
 
-/// <summary>The router's own parts: everything but the experts and the token loop.</summary>
+/// <summary>The router's own parts: everything but the experts.</summary>
 public static class RouterApi
 {
     public static void AddRouterApi(this WebApplicationBuilder builder)
@@ -42,31 +44,21 @@ public static class RouterApi
         services.TryAddSingleton(TimeProvider.System);
         services.AddOptions<RouterOptions>().BindConfiguration(RouterOptions.Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<RouterOptions>, ValidateRouterOptions>();
-        services.AddEnsembleOptions();
+        services.AddPools();
         builder.AddGovernance();
         services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>();
         Origins.AddTo(services);
         services.AddSingleton<RateLimits>();
         services.AddRequestDecompression();
         services.AddMeshDocument();
-        services.AddSingleton<Shutdown>();
         services.AddOptions<HostOptions>().Configure<IOptions<RouterOptions>>((host, router) => host.ShutdownTimeout = router.Value.ShutdownGrace + TimeSpan.FromSeconds(3));
-        services.AddSingleton<BackgroundPace>();
-        services.AddSingleton<GenerationQueue>();
-        services.AddSingleton<FeedbackStore>();
         services.AddLearning();
         services.AddLabs();
         services.AddFieldprint();
-        services.AddSingleton<ObservationWindow>();
-        services.AddSingleton<RouterMeter>();
-        services.AddSingleton<AnswerBuffers>();
-        services.AddSingleton<RouterClock>();
-        services.AddSingleton<TokenizerSource>().AddHostedService<TokenizerPreload>();
-        services.AddSingleton<SettingsReader>();
-        services.AddSingleton<CompletionFactory>();
-        services.AddSingleton<PromptScorer>();
-        services.AddSingleton<CompletionRunner>();
+        services.AddObservations();
         services.AddLabels();
+        services.AddSingleton(CreateServer);
+        services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>().AddSingleton<ExpertViews>();
         services.TryAddSingleton<IResponseStore, DaprResponseStore>();
         services.AddSingleton<ResponseHistory>();
         services.AddGrpc(grpc => grpc.IgnoreUnknownServices = true);
@@ -76,9 +68,8 @@ public static class RouterApi
 
     public static void MapRouterApi(this WebApplication app)
     {
-        // They start counting now.
-        _ = (app.Services.GetRequiredService<RouterClock>(), app.Services.GetRequiredService<Shutdown>(), app.Services.GetRequiredService<RouterMeter>());
-        _ = app.Services.GetRequiredService<GateSource>();    // a file that cannot be used ends the start, not the first request
+        // They start counting now. The meter makes the pools, so a gate file that cannot be used ends the start, not the first request.
+        _ = (app.Services.GetRequiredService<RouterClock>(), app.Services.GetRequiredService<RouterMeter>(), app.Services.GetRequiredService<AnswerBuffers>());
         app.UseMiddleware<ReverseProxy>();
         app.UseRequestIds();
         app.UseLeaseHeader();
@@ -92,7 +83,6 @@ public static class RouterApi
         app.Use(RequestLimits.CheckAsync);
         app.UseMiddleware<Authentication>();
         app.Use(app.Services.GetRequiredService<RateLimits>().InvokeAsync);
-        app.UseMiddleware<LoadingWait>();
         app.MapMeshDocument();
         app.MapChat();
         app.MapCompletions();
@@ -117,6 +107,19 @@ public static class RouterApi
         app.MapConsole();
         app.MapGrpc();
     }
+
+    /// <summary>Every request for text passes these filters, from the first to the last.</summary>
+    private static ModelServer CreateServer(IServiceProvider provider) => new(
+        provider.GetRequiredService<ModelDirectory>(),
+        [
+            ActivatorUtilities.CreateInstance<GovernanceFilter>(provider),
+            new GateFilter(),
+            provider.GetRequiredService<Guide>(),
+            ActivatorUtilities.CreateInstance<ReceiptFilter>(provider),
+            ActivatorUtilities.CreateInstance<LabelFilter>(provider),
+            ActivatorUtilities.CreateInstance<ObservationFilter>(provider),
+        ],
+        provider.GetRequiredService<IOptions<RouterOptions>>().Value.MaxTokens, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<ModelServer>>());
 
     /// <summary>HEAD answers what GET does; the server leaves the body out.</summary>
     private static Task HeadIsGet(HttpContext context, RequestDelegate next)

@@ -3,6 +3,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Mixing;
+using Mesh.Pools;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -19,14 +20,14 @@ internal static class AggregateEndpoint
     public static void MapAggregate(this IEndpointRouteBuilder app) =>
         app.MapPost("/mesh/aggregate", AggregateAsync).Describe<AggregateRequest, AggregateResponse>("Mesh", "Mixes sparse distributions into one.");
 
-    private static async Task AggregateAsync(HttpContext context, TokenizerSource tokenizers, RoutingSource routing)
+    private static async Task AggregateAsync(HttpContext context, ModelDirectory models, PoolGovernance governance)
     {
         Mixture mixture;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            var mode = body.OneOf("mix", ("arithmetic", MixMode.Arithmetic), ("geometric", MixMode.Geometric)) ?? routing.Current.Control.Options.Mix;
-            var size = (int)(body.Integer("vocabulary_size", 2, StepLimits.Vocabulary) ?? tokenizers.Current.VocabularySize);
+            var mode = body.OneOf("mix", ("arithmetic", MixMode.Arithmetic), ("geometric", MixMode.Geometric)) ?? governance.Of(models.Default).Routing.Current.Control.Options.Mix;
+            var size = (int)(body.Integer("vocabulary_size", 2, StepLimits.Vocabulary) ?? await VocabularySizeAsync(models, context.RequestAborted));
             var list = body.Array("distributions", Mixture.MostExperts, minimum: 1) ?? throw ApiErrors.Missing("distributions");
             var read = list.EnumerateArray().Select((element, i) => Read(JsonFields.Of(element, $"distributions[{i}]"), size)).ToArray();
             if (read.All(d => d.Weight == 0))
@@ -35,6 +36,12 @@ internal static class AggregateEndpoint
             mixture.Mix(read.Select(d => d.Answer).ToArray(), read.Select(d => d.Weight).ToArray(), mode);
         }
         await context.SendJsonAsync(json => Write(json, mixture));
+    }
+
+    private static async Task<int> VocabularySizeAsync(ModelDirectory models, CancellationToken cancellationToken)
+    {
+        using var model = await models.LeaseAsync(null, new(ModelUse.Inspect), cancellationToken);
+        return model.Tokenizer.VocabularySize;
     }
 
     private static (SparseDistribution Answer, float Weight) Read(in JsonFields fields, int vocabularySize)

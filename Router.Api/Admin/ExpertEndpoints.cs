@@ -30,26 +30,24 @@ internal static class ExpertEndpoints
             .ForAdmins().RegistersExperts(_ => "mesh propose admit-expert <name> --model <path>");
         group.MapDelete("{id}", RemoveAsync).Describe(tag, "Unloads and forgets an expert.", StatusCodes.Status403Forbidden, StatusCodes.Status404NotFound)
             .ForAdmins().RegistersExperts(context => $"mesh propose remove-expert {(ExpertId.TryParse(context.Request.RouteValues["id"] as string ?? "", out var id) ? id.Value : "<name>")}");
-        group.MapPost("{id}/offline", (string id, IExpertDirectory experts, RoutingSource routing, IMeshNode node, AuditBook audits, CancellationToken ct) =>
-                SetOfflineAsync(id, true, experts, routing, node, audits, ct))
+        group.MapPost("{id}/offline", (string id, IExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, true, experts, views, ct))
             .Produces<ExpertView>().Describe(tag, "Takes an expert out of the mixture; it stays loaded.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
-        group.MapPost("{id}/online", (string id, IExpertDirectory experts, RoutingSource routing, IMeshNode node, AuditBook audits, CancellationToken ct) =>
-                SetOfflineAsync(id, false, experts, routing, node, audits, ct))
+        group.MapPost("{id}/online", (string id, IExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, false, experts, views, ct))
             .Produces<ExpertView>().Describe(tag, "Puts an expert back into the mixture.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
     }
 
-    private static JsonHttpResult<ExpertList> List(IExpertDirectory experts, RoutingSource routing, IMeshNode node, AuditBook audits) =>
-        TypedResults.Json(new ExpertList([.. experts.List().Select(e => ExpertView.Of(e, experts, routing, node, audits))]), MeshJson.Default.ExpertList);
+    private static JsonHttpResult<ExpertList> List(IExpertDirectory experts, ExpertViews views) =>
+        TypedResults.Json(new ExpertList([.. experts.List().Select(views.Of)]), MeshJson.Default.ExpertList);
 
     private static async Task<JsonHttpResult<ExpertView>> RegisterAsync(
-        HttpRequest request, IExpertDirectory experts, RoutingSource routing, IMeshNode node, AuditBook audits, CancellationToken cancellationToken)
+        HttpRequest request, IExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken)
     {
         ExpertSpec spec;
         using (var document = await RequestBody.ReadAsync(request, cancellationToken))
             spec = ReadSpec(new(document.RootElement));
         var status = await ReachAsync(() => experts.RegisterAsync(spec, cancellationToken));
         return status.State != ExpertState.Refused
-            ? TypedResults.Json(ExpertView.Of(status, experts, routing, node, audits), MeshJson.Default.ExpertView, statusCode: StatusCodes.Status202Accepted)
+            ? TypedResults.Json(views.Of(status), MeshJson.Default.ExpertView, statusCode: StatusCodes.Status202Accepted)
             : throw new HttpException(StatusCodes.Status422UnprocessableEntity, $"The expert '{spec.Id}' was refused: {status.Reason}", code: "expert_refused");
     }
 
@@ -57,12 +55,12 @@ internal static class ExpertEndpoints
         ExpertId.TryParse(id, out var expert) && await ReachAsync(() => experts.RemoveAsync(expert, cancellationToken)) ? TypedResults.NoContent() : throw Unknown(id);
 
     private static async Task<JsonHttpResult<ExpertView>> SetOfflineAsync(
-        string id, bool offline, IExpertDirectory experts, RoutingSource routing, IMeshNode node, AuditBook audits, CancellationToken cancellationToken)
+        string id, bool offline, IExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken)
     {
         if (!ExpertId.TryParse(id, out var expert) || !await ReachAsync(() => experts.SetOfflineAsync(expert, offline, cancellationToken)))
             throw Unknown(id);
         var status = experts.List().FirstOrDefault(e => e.Id == expert) ?? throw Unknown(id);
-        return TypedResults.Json(ExpertView.Of(status, experts, routing, node, audits), MeshJson.Default.ExpertView);
+        return TypedResults.Json(views.Of(status), MeshJson.Default.ExpertView);
     }
 
     private static ExpertSpec ReadSpec(in JsonFields body)

@@ -20,25 +20,7 @@ namespace Router.Api.Admin;
 /// <param name="Source">The name of its model on the hub, or of its file.</param>
 /// <param name="Audits">Null where it was not audited.</param>
 public sealed record ExpertView(
-    string Id, string State, string? Reason, float Progress, string? Worker, int ActiveSessions, ModelView? Model, Alignment? Alignment, string? Source, AuditView? Audits)
-{
-    internal static ExpertView Of(ExpertStatus status, IExpertDirectory experts, RoutingSource routing, IMeshNode node, AuditBook audits)
-    {
-        var (state, reason) = experts.IsOffline(status.Id) ? ("offline", audits.IsWrong(status.Id) ? "It answered otherwise than the model that it declares: see /mesh/audits." : "Taken offline by hand.")
-            : !node.MaySpeak && IsLoaded(status) ? ("halted", node.IsHalted ? "The mesh is halted; it stays loaded." : "This router has lost its lease; it stays loaded.")
-            : status.State == ExpertState.Ready && !routing.Current.Control.Experts.Admits(status.Id)
-            ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "Only the sessions of a canary have it.") : ("quarantined", "People took it out of every mixture; it stays loaded.")
-            : (status.State.ToString().ToLowerInvariant(), status.Reason);
-        return new(
-            status.Id.Value, state, reason,
-            status.Progress, status.Worker, status.ActiveSessions, status.Model is { } card ? ModelView.Of(card, status.Speed) : null, status.Alignment,
-            experts.ModelPathOf(status.Id) is { } path ? ModelSource.Of(path) : null,
-            audits.Of(status.Id) is { Sessions: > 0 } known ? AuditView.Of(status.Id, known, audits) : null);
-    }
-
-    /// <summary>A loaded one that is not connected has all of its model, and waits.</summary>
-    private static bool IsLoaded(ExpertStatus status) => status.State == ExpertState.Ready || status is { State: ExpertState.Loading, Progress: 1 };
-}
+    string Id, string State, string? Reason, float Progress, string? Worker, int ActiveSessions, ModelView? Model, Alignment? Alignment, string? Source, AuditView? Audits);
 
 /// <param name="Parameters">Number of weights.</param>
 /// <param name="MemoryBytes">Weights and cache.</param>
@@ -97,5 +79,4 @@ public sealed record CanaryView(string Proposal, double Share, bool Tried, Canar
 [JsonSourceGenerationOptions(IgnoreReadOnlyProperties = true, PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(ExpertList))]
 [JsonSerializable(typeof(MeshStatus))]
-[JsonSerializable(typeof(AuditList))]
 internal sealed partial class MeshJson : JsonSerializerContext;

@@ -5,6 +5,8 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Learning.Questions;
 using Mesh.Pools;
 using Mesh.Pools.Queueing;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
 using Mesh.Templates;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Answers;
@@ -24,52 +26,40 @@ internal static class SelectEndpoint
     public static void MapSelect(this IEndpointRouteBuilder app) =>
         app.MapPost("/mesh/select", SelectAsync).Describe<SelectRequest, SelectResponse>("Mesh", "Which experts would answer a text, and with which weights.");
 
-    private static async Task SelectAsync(
-        HttpContext context, SettingsReader reader, TokenizerSource tokenizers, ITokenLoop loop, GenerationQueue queue, MeshSessions sessions, RequestedGates gates,
-        GateReader gateReader, Guide guide)
+    private static async Task SelectAsync(HttpContext context, Responder responder)
     {
-        var tokenizer = tokenizers.Current;
-        GenerationRequest request;
+        AnswerRequest request;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
-        {
-            var body = new JsonFields(document.RootElement);
-            var turns = body.Has("messages") ? ChatMessages.Read(body) : null;
-            var prompt = turns is null ? tokenizer.Encode(body.RequiredText("text"), addSpecial: true) : ChatPrompt.Render(tokenizer, turns, ChatEnd.NewAnswer, variables: null);
-            var wanted = body.Object("mesh") is { } mesh ? reader.ReadEnsemble(mesh) : null;
-            var session = sessions.Peek(null, await gates.BringAsync(wanted, tokenizer.Fingerprint, context.RequestAborted));
-            var question = GateReader.QuestionOf(turns, prompt, tokenizer);
-            await gateReader.ReadAsync(session, question, context.RequestAborted);
-            if (wanted is not { SkipsLearning: true })
-                await guide.BeginAsync(session, QuestionReader.Read(question, false), prompt, sampling: null, context.RequestAborted);
-            request = new()
-            {
-                Prompt = prompt.Length > 0 ? prompt : throw ApiErrors.Invalid("text", "Invalid 'text': it has no tokens.", "empty_prompt"),
-                EndTokens = tokenizer.EndTokens,
-                MaxTokens = 1,
-                Sampling = new() { Temperature = 0 },
-                Routing = session,
-                Trace = true,
-            };
-        }
-        using var turn = await queue.EnterAsync(1, context.RequestAborted);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, turn.Halted);
-        await foreach (var token in loop.RunAsync(request, stop.Token))
-        {
-            await context.SendJsonAsync(json => Write(json, request.Prompt.Length, token.Trace!));
-            return;
-        }
-        throw new InvalidOperationException("The token loop ended without a token.");
+            request = Read(new(document.RootElement));
+        await responder.AnswerAsync(context, request, new SelectFormat());
     }
 
-    private static void Write(Utf8JsonWriter json, int promptTokens, TokenTrace trace)
+    private static AnswerRequest Read(in JsonFields body) => new(
+        "select-",
+        body.Has("messages") ? new AnswerInput.Chat("messages", ChatMessages.Read(body)) : new AnswerInput.Text("text", [RawText.Of("text", body.RequiredText("text"))]),
+        new()
+        {
+            Model = ModelDirectory.Mixture,
+            Kind = RequestKind.Preview,
+            Ensemble = body.Object("mesh") is { } mesh ? SettingsReader.ReadEnsemble(mesh) : null,
+            MaxTokens = 1,
+            Sampling = new() { Temperature = 0 },
+            Trace = true,
+        });
+
+    private sealed class SelectFormat : AnswerFormat
     {
-        json.WriteStartObject();
-        json.WriteNumber(Names.PromptTokens, promptTokens);
-        json.WriteNumber(Names.Milliseconds, Math.Round(trace.Milliseconds, 3));
-        json.WriteStartArray(Experts);
-        foreach (var vote in trace.Votes.OrderByDescending(v => v.Weight))
-            TraceJson.WriteVote(json, vote);
-        json.WriteEndArray();
-        json.WriteEndObject();
+        public override void WriteWhole(Utf8JsonWriter json, Completion completion)
+        {
+            var trace = completion.Choices[0].Tokens[0].Event.Trace!;
+            json.WriteStartObject();
+            json.WriteNumber(Names.PromptTokens, completion.PromptTokens);
+            json.WriteNumber(Names.Milliseconds, Math.Round(trace.Milliseconds, 3));
+            json.WriteStartArray(Experts);
+            foreach (var vote in trace.Votes.OrderByDescending(v => v.Weight))
+                TraceJson.WriteVote(json, vote);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
     }
 }

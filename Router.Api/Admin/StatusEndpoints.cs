@@ -3,6 +3,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Phases;
+using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -21,15 +22,20 @@ internal static class StatusEndpoints
     public static void MapStatus(this IEndpointRouteBuilder app) =>
         app.MapGet("/mesh/status", Get).Describe<MeshStatus>("Mesh", "What the mesh is made of and how busy it is.");
 
+    /// <summary>Counts are of all pools; limits, tokenizer, gate and phase are those of the mixture's.</summary>
     private static JsonHttpResult<MeshStatus> Get(
-        IExpertDirectory experts, IExpertPool pool, GenerationQueue queue, IOptions<RouterOptions> limits, RoutingSource routing, CanaryMeter meter, IMeshNode node, IOptions<GovernanceOptions> governance, RouterClock clock) =>
-        TypedResults.Json(
+        IExpertDirectory experts, ModelDirectory models, PoolGovernance pools, IMeshNode node, IOptions<GovernanceOptions> governance, RouterClock clock)
+    {
+        var (pool, ready) = (models.Default, models.Ready.Count());
+        var (routing, meter, tokenizer) = (pools.Of(pool).Routing, pools.Of(pool).Meter, pool.Tokenizers.Fingerprint);
+        return TypedResults.Json(
             new MeshStatus(
-                pool.Peers.Length > 0 ? "ready" : "waiting", pool.Peers.Length, experts.List().Count, queue.Running, queue.Waiting,
-                limits.Value.MaxConcurrent, limits.Value.MaxQueued, clock.UptimeSeconds, experts.TokenizerFingerprint, View(routing.Current.Control.Options, routing.Current.Control.Gate is not null),
-                View(governance.Value.Enabled || node.IsGoverned, node, routing, meter, pool),
-                routing.GateFor(routing.Current.Control, experts.TokenizerFingerprint)?.Question?.Reader),
+                ready > 0 ? "ready" : "waiting", ready, experts.List().Count, models.Pools.Sum(p => p.Queue.Running), models.Pools.Sum(p => p.Queue.Waiting),
+                pool.Queue.Limits.MaxConcurrent, pool.Queue.Limits.MaxQueued, clock.UptimeSeconds, tokenizer,
+                View(routing.Current.Control.Options, routing.Current.Control.Gate is not null),
+                View(governance.Value.Enabled || node.IsGoverned, node, routing, meter, pool.Experts), routing.GateFor(routing.Current.Control, tokenizer)?.Question?.Reader),
             MeshJson.Default.MeshStatus);
+    }
 
     private static GovernanceView View(bool isEnabled, IMeshNode node, RoutingSource routing, CanaryMeter meter, IExpertPool pool)
     {

@@ -29,12 +29,12 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     private readonly ExpertMetrics _metrics;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly SessionRecords? _records;
+    private readonly ISessionRecords? _records;
     private Task _receiving = Task.CompletedTask;
     private HeartbeatTimer? _heartbeats;
     private int _silent;
 
-    private DirectExpertChannel(ExpertId expert, ExpertMetrics metrics, TimeProvider time, ILogger logger, SessionRecords? records)
+    private DirectExpertChannel(ExpertId expert, ExpertMetrics metrics, TimeProvider time, ILogger logger, ISessionRecords? records)
     {
         (Expert, _metrics, _time, _logger, _records) = (expert, metrics, time, logger, records);
         _pending = new PendingReplies(expert, metrics);
@@ -58,7 +58,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     /// <exception cref="ExpertUnreachableException">The worker cannot be reached or does not admit this router.</exception>
     public static async Task<DirectExpertChannel> OpenAsync(
         ExpertId expert, StreamAdmission admission, TimeSpan timeout, ExpertMetrics metrics, TimeProvider time, ILogger logger, CancellationToken cancellationToken,
-        SessionRecords? records = null, SslClientAuthenticationOptions? tls = null, int idleBeats = 1)
+        ISessionRecords? records = null, SslClientAuthenticationOptions? tls = null, int idleBeats = 1)
     {
         var channel = new DirectExpertChannel(expert, metrics, time, logger, records);
         if (tls is not null)

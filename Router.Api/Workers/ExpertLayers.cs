@@ -1,10 +1,7 @@
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
 
 namespace Router.Api.Workers;
-
-/// <summary>An expert on a machine that joined.</summary>
-/// <param name="IsOwn">The machine belongs to the people of the mesh.</param>
-public sealed record JoinedExpert(ExpertSpec Spec, bool IsOwn);
 
 /// <summary>
 /// Why an expert is one of this mesh: by the catalogue, by hand at run time, by people's governance, each over the one before. A machine that joined adds its own and replaces nobody's.

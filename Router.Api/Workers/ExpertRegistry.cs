@@ -12,7 +12,7 @@ namespace Router.Api.Workers;
 /// <summary>All experts of this mesh: those of the catalogue (<c>Mesh:Models</c>) and those registered at run time, each kept by its supervisor.</summary>
 internal sealed partial class ExpertRegistry(
     IExpertActors actors, IExpertTransport transport, ISpecStore store, IOptions<RegistryOptions> options, IHostEnvironment environment,
-    TimeProvider time, ILoggerFactory loggers, IdlePace? pace = null) : BackgroundService, IExpertDirectory, IExpertPool
+    TimeProvider time, ILoggerFactory loggers, IdlePace? pace = null) : BackgroundService, IExpertDirectory, IExpertFamily
 {
     private static readonly TimeSpan StoreGrace = TimeSpan.FromSeconds(10);
     private readonly ILogger _logger = loggers.CreateLogger<ExpertRegistry>();

@@ -13,7 +13,7 @@ namespace Router.Api.Workers;
 
 /// <summary><see cref="TransportKind.Direct"/>: the actor says where the expert lives and signs the ticket.</summary>
 internal sealed class DirectTransport(
-    IExpertActors actors, ExpertMetrics metrics, IOptions<RegistryOptions> options, TimeProvider time, ILogger<DirectExpertChannel> logger, AuditOffice? audits = null,
+    IExpertActors actors, ExpertMetrics metrics, IOptions<RegistryOptions> options, TimeProvider time, ILogger<DirectExpertChannel> logger, ISessionRecorder? audits = null,
     NodeCertificate? certificate = null, IdlePace? pace = null) : IExpertTransport
 {
     public async Task<IExpertConnection> ConnectAsync(ExpertStatus status, CancellationToken cancellationToken)

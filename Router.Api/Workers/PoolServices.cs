@@ -1,33 +1,61 @@
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Gating;
+using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools;
+using Mesh.Pools.Experts;
+using Mesh.Pools.Queueing;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using Router.Api.Settings;
 
 namespace Router.Api.Workers;
 
-/// <summary>The token loop over the registry's experts, as one line of <c>Program.cs</c>.</summary>
-internal static class EnsembleServices
+/// <summary>Makes the token loop of one pool.</summary>
+/// <param name="settings">For requests that bring none.</param>
+internal delegate ITokenLoop TokenLoopFactory(IExpertPool experts, RoutingSnapshot settings);
+
+/// <summary>The directory of models, with a pool for each <see cref="IExpertFamily"/>. No part of a pool is a service of its own.</summary>
+internal static class PoolServices
 {
     private const string Section = "Mesh:Ensemble";
 
-    public static void AddEnsemble(this IHostApplicationBuilder builder)
-    {
-        builder.Services.AddSingleton<ITokenLoop>(provider => new EnsembleTokenLoop(
-            provider.GetRequiredService<IExpertPool>(), provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<TimeProvider>(),
-            provider.GetRequiredService<ILogger<EnsembleTokenLoop>>(), provider.GetServices<IGatePrior>(), provider.GetRequiredService<GateSource>().Model,
-            provider.GetRequiredService<SelectionPriorSource>()(provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<TimeProvider>())));
-    }
-
-    /// <summary>Also for hosts that bring a token loop of their own: requests change single settings of these.</summary>
-    public static void AddEnsembleOptions(this IServiceCollection services)
+    public static void AddPools(this IServiceCollection services)
     {
         services.AddOptions<EnsembleOptions>().BindConfiguration(Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<EnsembleOptions>, ValidateEnsembleOptions>();
         services.AddSingleton<GateSource>();
-        services.AddSingleton<GateReader>();
+        services.TryAddSingleton<TokenLoopFactory>(provider => (experts, settings) => new EnsembleTokenLoop(
+            experts, settings.Options, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<EnsembleTokenLoop>>(),
+            provider.GetServices<IGatePrior>(), settings.GateModel, provider.GetRequiredService<SelectionPriorSource>()(settings.Options, provider.GetRequiredService<TimeProvider>())));
+        services.AddSingleton(provider => new Shutdown(
+            Limits(provider).ShutdownGrace, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
+        services.AddSingleton(provider => new ModelDirectory(
+            provider.GetRequiredService<IExpertDirectory>(), [.. provider.GetServices<IExpertFamily>().Select(family => CreatePool(provider, family))],
+            provider.GetRequiredService<IPoolRules>(), Limits(provider).LoadTimeout, provider.GetRequiredService<TimeProvider>()));
+        services.AddHostedService<TokenizerPreload>();
     }
+
+    private static ModelPool CreatePool(IServiceProvider provider, IExpertFamily family)
+    {
+        var (options, time, embedder) = (Limits(provider), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IEmbedder>());
+        var limits = new QueueLimits(options.MaxConcurrent, options.MaxQueued, options.QueueTimeout, options.BackgroundShare);
+        var settings = new RoutingSnapshot(provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<GateSource>().Model);
+        var tokenizers = new TokenizerSource(family, provider.GetRequiredService<ILogger<TokenizerSource>>());
+        return new()
+        {
+            Experts = family,
+            Tokenizers = tokenizers,
+            Settings = settings,
+            GateReader = new(embedder, tokenizers, options.QuestionTimeout, time, provider.GetRequiredService<ILogger<GateReader>>()),
+            Loop = provider.GetRequiredService<TokenLoopFactory>()(family, settings),
+            Embedder = embedder,
+            Queue = new(limits, new(limits, time), provider.GetRequiredService<Shutdown>(), provider.GetRequiredService<IPoolRules>(), time),
+        };
+    }
+
+    private static RouterOptions Limits(IServiceProvider provider) => provider.GetRequiredService<IOptions<RouterOptions>>().Value;
 
     private sealed class ValidateEnsembleOptions : IValidateOptions<EnsembleOptions>
     {

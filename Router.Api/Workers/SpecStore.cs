@@ -1,5 +1,6 @@
 using Dapr.Client;
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 using ServiceDefaults;
@@ -41,9 +42,6 @@ public interface ISpecStore
     /// <exception cref="SpecStoreException">Nothing was stored.</exception>
     Task ChangeAsync(Func<StoredExperts, StoredExperts> change, CancellationToken cancellationToken);
 }
-
-/// <summary>The state store did not take or give the registered experts.</summary>
-public sealed class SpecStoreException(string message, Exception? inner = null) : Exception(message, inner);
 
 /// <summary>In the Dapr state store, under one key with its ETag.</summary>
 internal sealed class DaprSpecStore(DaprClient dapr, IOptions<RegistryOptions> options, TimeProvider time) : ISpecStore

@@ -13,18 +13,20 @@ using Mesh.Templates.Refusals;
 namespace Router.Api.Workers;
 
 /// <summary>
-/// The tokenizer of this mesh: known, and loaded from the model file of an expert, once the first expert is ready. An expert that reads conversations in a markup of its
+/// The tokenizer of a family: known, and loaded from the model file of an expert, once the first expert is ready. An expert that reads conversations in a markup of its
 /// own, or only embeds, also has its own.
 /// </summary>
-internal sealed partial class TokenizerSource(IExpertDirectory experts, ILogger<TokenizerSource> log)
+internal sealed partial class TokenizerSource(IExpertFamily experts, ILogger<TokenizerSource> log) : ITokenizerSource
 {
     private readonly Lock _loading = new();
-    private readonly ConditionalWeakTable<ModelTokenizer, PieceIndex> _pieces = [];
     private readonly Dictionary<(string Path, string Fingerprint, string? ChatTemplate), ModelTokenizer> _own = [];
     private volatile ModelTokenizer? _current;
     private (TokenizerFile? File, ModelTokenizer? Tokenizer) _preloaded;
 
-    /// <exception cref="ApiException">503: no expert is ready yet, or its file cannot be read here.</exception>
+    public string? Fingerprint => experts.TokenizerFingerprint;
+
+    ITokenizer ITokenizerSource.Current => Current;
+
     public ModelTokenizer Current
     {
         get
@@ -34,32 +36,10 @@ internal sealed partial class TokenizerSource(IExpertDirectory experts, ILogger<
         }
     }
 
-    /// <summary>For a request that names its expert, or null for the mixture.</summary>
-    /// <exception cref="ApiException">503: its file cannot be read here.</exception>
-    public ModelTokenizer For(ExpertId? only) => only is { } id && experts.List().FirstOrDefault(e => e.Id == id)?.Model is { } card ? Of(id, card) : Current;
-
-    /// <summary>For texts that this expert alone shall read.</summary>
-    /// <exception cref="ApiException">503: its file cannot be read here.</exception>
-    public ModelTokenizer Of(ExpertPeer expert) => Of(expert.Id, expert.Card);
-
-    /// <summary>The expert's own prompt for a conversation, where it reads it otherwise than the mesh's tokenizer writes it.</summary>
-    /// <param name="write">The conversation as a tokenizer's chat template has it; null where it shall read what the others read.</param>
-    public OwnPrompt? PromptOf(ExpertPeer expert, Func<ModelTokenizer, int[]?> write)
+    public async Task PreloadAsync(CancellationToken cancellationToken)
     {
-        var common = Current;
-        if (expert.Card.PromptFormat is not { } format || format == common.PromptFormat || !File.Exists(expert.Card.ModelPath))
-            return null;
-        try
-        {
-            var own = Of(expert);
-            return write(own) is not { } prompt ? null : new(prompt, [.. own.EndTokens.Where(end => !common.EndTokens.Contains(end))], common.End);
-        }
-        catch (Exception fault) when (fault is TemplateException or ApiException)
-        {
-            // It takes part all the same: as long as the others can read the conversation, so can it.
-            LogOtherMarkup(expert.Id, fault.Message);
-            return null;
-        }
+        if (await experts.ExpectedTokenizer.WaitAsync(cancellationToken) is { } file)
+            await Task.Factory.StartNew(() => Preload(file), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(cancellationToken);
     }
 
     /// <summary>Loads a tokenizer before anybody asks for it. It is used only if it turns out to be the mesh's.</summary>
@@ -83,10 +63,7 @@ internal sealed partial class TokenizerSource(IExpertDirectory experts, ILogger<
         }
     }
 
-    /// <summary>The tokens of a tokenizer by their first byte, made once.</summary>
-    public PieceIndex Pieces(ModelTokenizer tokenizer) => _pieces.GetValue(tokenizer, static t => new(t));
-
-    private ModelTokenizer Of(ExpertId expert, ModelCard card)
+    public ITokenizer Of(ExpertId expert, ModelCard card)
     {
         var (path, fingerprint) = (card.ModelPath, card.TokenizerFingerprint);
         var isCommon = card.EmbeddingsOnly
@@ -104,7 +81,7 @@ internal sealed partial class TokenizerSource(IExpertDirectory experts, ILogger<
     private ModelTokenizer Load()
     {
         if (experts.TokenizerFingerprint is not { } fingerprint || experts.TokenizerModelPath is not { } path)
-            throw ApiErrors.NoExperts("No expert is ready yet. GET /mesh/experts says why.", new(null));
+            throw new NotReadyException("No expert is ready yet. GET /mesh/experts says why.", null);
         lock (_loading)
         {
             if (_current is { } loaded && loaded.Fingerprint == fingerprint)
@@ -136,7 +113,4 @@ internal sealed partial class TokenizerSource(IExpertDirectory experts, ILogger<
 
     [LoggerMessage(LogLevel.Error, "The tokenizer cannot be loaded from {Path}")]
     private partial void LogUnreadable(Exception e, string path);
-
-    [LoggerMessage(LogLevel.Information, "Expert {Expert} reads the conversation in the markup of the mesh, not in its own: {Reason}")]
-    private partial void LogOtherMarkup(ExpertId expert, string reason);
 }

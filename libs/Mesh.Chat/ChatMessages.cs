@@ -7,7 +7,7 @@ using Mesh.Templates;
 namespace Mesh.Chat;
 
 /// <summary>Reads the conversation of a chat request.</summary>
-internal static class ChatMessages
+public static class ChatMessages
 {
     private const int MaxMessages = 2048, MaxCalls = 128;
 

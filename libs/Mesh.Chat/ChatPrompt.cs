@@ -2,35 +2,87 @@ using System.Text.Json.Nodes;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
-using Mesh.Inference.Tokenizer;
-using Mesh.Serving.Requests;
 using Mesh.Templates;
 using Mesh.Templates.Refusals;
 
 namespace Mesh.Chat;
 
 /// <summary>A conversation as the model reads it, whichever API it came by.</summary>
-internal static class ChatPrompt
+public static class ChatPrompt
 {
-    public static int[] Encode(ModelTokenizer tokenizer, IReadOnlyList<ChatTurn> turns, CompletionSettings settings, ChatEnd end = ChatEnd.NewAnswer)
+    public static int[] Encode(ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, AnswerForm form, ChatEnd end = ChatEnd.NewAnswer)
     {
-        if (settings.MayThink)
-            return Render(tokenizer, turns, end, settings.Template, settings.Tools);
-        var prompt = Render(tokenizer, turns, end, TemplateVariables.WithoutThinking(settings.Template), settings.Tools);
-        var isCall = settings.Tools?.IsForced == true;
+        if (form.MayThink)
+            return Render(tokenizer, turns, end, form.Template, form.Tools);
+        var prompt = Render(tokenizer, turns, end, TemplateVariables.WithoutThinking(form.Template), form.Tools);
+        var isCall = form.Tools?.IsForced == true;
         if (MarkTokens.Of(tokenizer) is { } marks && end == ChatEnd.NewAnswer)
             prompt = [.. prompt, .. tokenizer.Encode(BeforeAnswer(tokenizer.Thoughts!, marks.IsOpenBehind(prompt), isCall), parseSpecial: true)];
         return isCall ? [.. prompt, .. tokenizer.Encode(CallMarkup.Of(tokenizer).Form.Opening, parseSpecial: true)] : prompt;
     }
 
+    /// <summary>The prompt, without the oldest turns where it would not fit: system turns at the start and the last turn stay.</summary>
+    /// <param name="room">Most tokens.</param>
+    public static int[] EncodeWithin(int room, ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, AnswerForm form)
+    {
+        var prompt = Encode(tokenizer, turns, form);
+        if (prompt.Length <= room)
+            return prompt;
+        var head = turns.TakeWhile(t => t.Role == "system").Count();
+        // The fewest to leave out, by halving: what is left grows shorter with each.
+        var (least, most) = (1, turns.Count - head - 1);
+        while (least <= most)
+        {
+            var middle = (least + most) / 2;
+            var left = turns.Skip(head + middle);
+            // Templates refuse results whose calls are gone.
+            if (turns[^1].Role != "tool")
+                left = left.SkipWhile(t => t.Role == "tool");
+            var shorter = Encode(tokenizer, [.. turns.Take(head), .. left], form);
+            if (shorter.Length > room)
+            {
+                least = middle + 1;
+                continue;
+            }
+            (prompt, most) = (shorter, middle - 1);
+        }
+        return prompt;   // if even the last turn alone does not fit, the refusal names the whole
+    }
+
     /// <summary>The conversation alone. Tools and calls are told by the model's template if it can, else as text.</summary>
-    /// <exception cref="ApiException">The template fails with these variables, and does not without them.</exception>
-    public static int[] Render(ModelTokenizer tokenizer, IReadOnlyList<ChatTurn> turns, ChatEnd end, JsonObject? variables, ToolSet? tools = null) =>
+    /// <exception cref="ApiException">The template refuses the conversation or fails, or fails only with these variables.</exception>
+    public static int[] Render(ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, ChatEnd end, JsonObject? variables, ToolSet? tools = null) =>
         tokenizer.Encode(Write(tokenizer, turns, end, variables, tools));
 
     /// <summary>As <see cref="Render"/>, as text in pieces.</summary>
     public static IReadOnlyList<(string Text, bool IsMarkup)> Write(
-        ModelTokenizer tokenizer, IReadOnlyList<ChatTurn> turns, ChatEnd end, JsonObject? variables, ToolSet? tools = null)
+        ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, ChatEnd end, JsonObject? variables, ToolSet? tools = null)
+    {
+        try
+        {
+            return Arrange(tokenizer, turns, end, variables, tools);
+        }
+        catch (ConversationRefusedException refused)
+        {
+            throw ApiErrors.Invalid("messages", $"The model's chat template refuses this conversation: {refused.Message}", "conversation_refused");
+        }
+        catch (TemplateException fault)
+        {
+            throw ApiErrors.Invalid("messages", fault.Message, "chat_template_failed");
+        }
+    }
+
+    /// <summary>Where the thoughts of an answer to <paramref name="prompt"/> begin; null where it can have none.</summary>
+    public static ThoughtStart? ThoughtsBehind(int[] prompt, ITokenizer tokenizer, AnswerForm form, ChatEnd end)
+    {
+        if (!form.MayThink || MarkTokens.Of(tokenizer) is not { } marks)
+            return null;
+        var isOpen = marks.IsOpenBehind(prompt);
+        // What goes on from a message is more of its text.
+        return end == ChatEnd.Open && !isOpen ? null : new(marks, isOpen);
+    }
+
+    private static IReadOnlyList<(string, bool)> Arrange(ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, ChatEnd end, JsonObject? variables, ToolSet? tools)
     {
         var (isKnown, isPlain) = (tokenizer.Calls is not null, tools is null && TemplateFit.IsPlain(turns));
         // What goes on behind a call is text: no template ends inside of one.
@@ -51,16 +103,6 @@ internal static class ChatPrompt
 
         IReadOnlyList<(string, bool)> With(JsonObject? given) =>
             isPlain ? tokenizer.WriteChat(turns, end, given) : new TemplateFit(tokenizer, end, given, definitions).Write(turns);
-    }
-
-    /// <summary>The settings for an answer to <paramref name="prompt"/>: with the marks of its thoughts, if it can have any.</summary>
-    public static CompletionSettings ReadThoughts(CompletionSettings settings, ModelTokenizer tokenizer, int[] prompt, ChatEnd end = ChatEnd.NewAnswer)
-    {
-        if (!settings.MayThink || MarkTokens.Of(tokenizer) is not { } marks)
-            return settings;
-        var isOpen = marks.IsOpenBehind(prompt);
-        // What goes on from a message is more of its text.
-        return end == ChatEnd.Open && !isOpen ? settings : settings with { Thoughts = new(marks, isOpen) };
     }
 
     /// <summary>Some templates begin a thought whatever they are told: it ends at once. A call has a mark of its own.</summary>

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Mesh.Chat.Tools;
 using Mesh.Chat.Turns;
-using Mesh.Inference.Tokenizer;
+using Mesh.Templates;
 using Mesh.Templates.Refusals;
 
 namespace Mesh.Chat;
@@ -11,7 +11,7 @@ namespace Mesh.Chat;
 /// them, or leave them out without a word. Which they do depends on the whole conversation, so the template is asked each time.
 /// </summary>
 /// <param name="definitions">Of the tools that the template tells of.</param>
-internal sealed class TemplateFit(ModelTokenizer tokenizer, ChatEnd end, JsonObject? variables, string[]? definitions)
+internal sealed class TemplateFit(ITokenizer tokenizer, ChatEnd end, JsonObject? variables, string[]? definitions)
 {
     private const string System = "system", User = "user", Tool = "tool";
     private const char Mark = '\uE003';   // of the private use area

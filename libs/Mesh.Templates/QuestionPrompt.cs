@@ -1,4 +1,3 @@
-using Mesh.Inference.Tokenizer;
 using Mesh.Templates.Refusals;
 
 namespace Mesh.Templates;
@@ -16,7 +15,7 @@ public static class QuestionPrompt
     private const string Place = "\uE003";
 
     /// <exception cref="TemplateException">The model's chat template cannot write such a conversation.</exception>
-    public static int[] Encode(ModelTokenizer tokenizer, string question)
+    public static int[] Encode(ITokenizer tokenizer, string question)
     {
         var pieces = tokenizer.WriteChat([new("user", Place)]).ToList();
         var at = pieces.FindLastIndex(piece => piece.Text.Contains(Place, StringComparison.Ordinal));
@@ -27,7 +26,7 @@ public static class QuestionPrompt
         return tokenizer.Encode(pieces[Math.Max(0, pieces.FindLastIndex(at, piece => piece.IsMarkup))..]);
     }
 
-    private static string Shortened(ModelTokenizer tokenizer, string text)
+    private static string Shortened(ITokenizer tokenizer, string text)
     {
         if (text.Length > MostCharacters)
             text = $"{text[..(MostCharacters / 2)]} {text[^(MostCharacters / 2)..]}";

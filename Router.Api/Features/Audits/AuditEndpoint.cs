@@ -1,7 +1,7 @@
+using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
 using Mesh.Fieldprint.Audits;
 using Microsoft.AspNetCore.Http.HttpResults;
-using Router.Api.Admin;
 using Router.Api.Http.OpenApi;
 
 namespace Router.Api.Features.Audits;
@@ -27,5 +27,9 @@ internal static class AuditEndpoint
         app.MapGet("/mesh/audits", List).Describe<AuditList>("Experts", "What audits have shown of every expert that was audited.");
 
     private static JsonHttpResult<AuditList> List(AuditBook book) =>
-        TypedResults.Json(new AuditList([.. book.Experts.Select(e => AuditView.Of(ExpertId.Parse(e.Key), e.Value, book))]), MeshJson.Default.AuditList);
+        TypedResults.Json(new AuditList([.. book.Experts.Select(e => AuditView.Of(ExpertId.Parse(e.Key), e.Value, book))]), AuditListJson.Default.AuditList);
 }
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
+[JsonSerializable(typeof(AuditList))]
+internal sealed partial class AuditListJson : JsonSerializerContext;

@@ -5,6 +5,7 @@ using Mesh.Fieldprint.Records;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Signing;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 
@@ -12,6 +13,7 @@ namespace Router.Api.Features.Audits;
 
 /// <summary>Decides whose sessions are recorded and which of them are audited, and takes the signed heads in.</summary>
 internal sealed partial class AuditOffice(IOptions<RegistryOptions> registry, AuditBook book, AuditMeter meter, AuditReporter reporter, IMeshNode node, ILogger<AuditOffice> log)
+    : ISessionRecorder
 {
     /// <summary>Sessions that wait for their audit; others drawn meanwhile are left out.</summary>
     private const int MostWaiting = 64;
@@ -21,7 +23,7 @@ internal sealed partial class AuditOffice(IOptions<RegistryOptions> registry, Au
     public ChannelReader<SessionEvidence> Cases => _cases.Reader;
 
     /// <summary>Null: nobody checks this one, for it is one's own, or makes an audit itself.</summary>
-    public SessionRecords? RecordsOf(ExpertId expert) => IsOwn(expert) || EqualModels.IsAuditor(expert) ? null : new(expert, this);
+    public ISessionRecords? RecordsOf(ExpertId expert) => IsOwn(expert) || EqualModels.IsAuditor(expert) ? null : new SessionRecords(expert, this);
 
     public bool Takes(ExpertId expert, SessionId session) => book.Draw.Takes(session, book.ShareOf(expert));
 

@@ -5,6 +5,7 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
 using Mesh.Governance.Acts;
+using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
 using Microsoft.Extensions.Options;
@@ -18,16 +19,16 @@ namespace Router.Api.Features.Audits;
 /// than its model does is taken out of the mixture; people can put it back.
 /// </summary>
 internal sealed partial class Auditor(
-    AuditOffice office, AuditBook book, AuditReporter reporter, EqualModels models, AuditMeter meter, IExpertDirectory directory, IExpertPool pool, ITokenLoop loop, AnswerLabels answers, BackgroundPace pace,
-    IOptions<FieldprintOptions> options, TimeProvider time, ILogger<Auditor> log) : BackgroundService
+    AuditOffice office, AuditBook book, AuditReporter reporter, EqualModels models, AuditMeter meter, IExpertDirectory directory, ModelDirectory pools,
+    IValueQuarantine answers, IOptions<FieldprintOptions> options, TimeProvider time, ILogger<Auditor> log) : BackgroundService
 {
     private readonly PrintLimits? _measured = options.Value.LimitsFile is { Length: > 0 } file ? PrintLimits.Load(file) : null;
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (loop is EnsembleTokenLoop own)
-            own.OnDisowned = Quarantine;
-        return Task.WhenAll(AuditAsync(stoppingToken), FollowAsync(stoppingToken));
+        foreach (var loop in pools.Pools.Select(pool => pool.Loop).OfType<EnsembleTokenLoop>())
+            loop.OnDisowned = Quarantine;
+        return Task.WhenAll([AuditAsync(stoppingToken), .. pools.Pools.Select(pool => FollowAsync(pool.Experts, stoppingToken))]);
     }
 
     /// <summary>What was made with the help of a false expert and cannot be undone any more is used by nobody without an override.</summary>
@@ -52,7 +53,7 @@ internal sealed partial class Auditor(
     }
 
     /// <summary>An expert's standing outlives neither its connection nor this process; the book does.</summary>
-    private async Task FollowAsync(CancellationToken cancellationToken)
+    private async Task FollowAsync(IExpertPool pool, CancellationToken cancellationToken)
     {
         var away = new HashSet<string>();
         while (true)
@@ -73,19 +74,19 @@ internal sealed partial class Auditor(
 
     private async Task AuditAsync(SessionEvidence drawn, CancellationToken cancellationToken)
     {
-        var comparisons = new List<PrintComparison>();
+        var (pool, comparisons) = (pools.PoolOf(drawn.Expert), new List<PrintComparison>());
         if (Read(drawn) is not { } replay)
             return;
         var equal = await models.OpenAsync(drawn.Expert, cancellationToken);
         var limits = _measured ?? PrintLimits.For(equal.Parameters);
         await using var reading = new ReplayReader(equal.Connection).CompareAsync(replay, cancellationToken).GetAsyncEnumerator(cancellationToken);
-        while (await NextAsync(reading, cancellationToken))
+        while (await NextAsync(reading, pool.Queue.Background, cancellationToken))
             comparisons.AddRange(reading.Current);
         var audits = book.Add(drawn.Expert, comparisons, limits);
         var verdict = audits.Test.Verdict;
         meter.OnAudit(drawn.Expert, verdict.ToString().ToLowerInvariant(), comparisons.Count, limits);
         reporter.Add(new AuditFinding(drawn.Expert, 1, comparisons.Count, verdict == AuditVerdict.Breach));
-        if (pool.Peers.FirstOrDefault(p => p.Id == drawn.Expert) is { } peer)
+        if (pool.Experts.Peers.FirstOrDefault(p => p.Id == drawn.Expert) is { } peer)
             peer.Standing.Proven = book.ProvenOf(drawn.Expert);
         if (verdict != AuditVerdict.Breach)
             return;
@@ -95,7 +96,7 @@ internal sealed partial class Auditor(
         }
         finally
         {
-            loop.Disown(drawn.Expert);
+            pool.Loop.Disown(drawn.Expert);
             LogBreach(drawn.Expert, audits.Sessions, book.Keep(drawn));
         }
     }
@@ -116,7 +117,7 @@ internal sealed partial class Auditor(
         }
     }
 
-    private async Task<bool> NextAsync(IAsyncEnumerator<IReadOnlyList<PrintComparison>> reading, CancellationToken cancellationToken)
+    private static async Task<bool> NextAsync(IAsyncEnumerator<IReadOnlyList<PrintComparison>> reading, BackgroundPace pace, CancellationToken cancellationToken)
     {
         using (await pace.EnterAsync(ReplayReader.MostStepTokens, cancellationToken))
             return await reading.MoveNextAsync();

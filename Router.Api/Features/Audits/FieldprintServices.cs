@@ -1,3 +1,5 @@
+using Mesh.Pools.Experts;
+
 namespace Router.Api.Features.Audits;
 
 /// <summary>Checks what experts of other people's machines answer.</summary>
@@ -16,6 +18,7 @@ internal static class FieldprintServices
     public static void AddAudits(this IServiceCollection services)
     {
         services.AddSingleton<AuditOffice>().AddSingleton<EqualModels>();
+        services.AddSingleton<ISessionRecorder>(provider => provider.GetRequiredService<AuditOffice>());
         services.AddHostedService<Auditor>();
     }
 }

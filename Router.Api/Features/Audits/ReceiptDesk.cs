@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Labels;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Receipts;
@@ -14,14 +16,17 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     /// <summary>Null where people do not govern: nobody could check it. Null also for an answer of more texts than a statement takes.</summary>
-    public async Task<AnswerReceipt?> MakeAsync(Completion completion, CancellationToken cancellationToken)
+    /// <param name="texts">See <see cref="AnswerStatement.Texts"/>.</param>
+    /// <param name="weights">What each expert weighed in all tokens together.</param>
+    public async Task<AnswerReceipt?> MakeAsync(
+        Completion completion, Label label, string[] texts, IReadOnlyDictionary<ExpertId, double> weights, CancellationToken cancellationToken)
     {
-        if (node.Configuration is not { } configuration || completion.TextHashes.Count > AnswerStatement.MostTexts)
+        if (node.Configuration is not { } configuration || texts.Length > AnswerStatement.MostTexts)
             return null;
-        var parts = await answerParts.OfAsync(completion.Weights, cancellationToken);
+        var parts = await answerParts.OfAsync(weights, cancellationToken);
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, completion.Label!.Label, [.. completion.TextHashes], parts);
+        var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, label, texts, parts);
         if (node.Sign(SignedAct.TextOf(act))?.ToString() is not { } note)
             return null;
         try

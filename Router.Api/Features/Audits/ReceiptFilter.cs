@@ -1,33 +1,60 @@
-using System.Text.Json;
-using Mesh.Contracts.Requests;
+using System.Collections.Concurrent;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Labels;
+using Mesh.Governance.Acts;
+using Mesh.Serving;
 using Mesh.Serving.Answers;
-using Router.Api.Http.Sending;
-using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Features.Audits;
 
-/// <summary>A format whose answers come with a receipt: in the body's <c>mesh</c>, and in a stream of chat or text as an event before the end.</summary>
-internal sealed class ReceiptFormat(ICompletionFormat format, ReceiptDesk receipts) : ICompletionFormat
+/// <summary>Ends an answer with its receipt, where the request asks for one and people govern. It stands outside the filter of labels, whose event it reads.</summary>
+internal sealed class ReceiptFilter(ReceiptDesk receipts) : IAnswerFilter
 {
-    public void Begin(EventStream events, Completion completion) => format.Begin(events, completion);
+    public Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken) =>
+        plan.Settings.Receipt ? WithReceiptAsync(plan, sink, next, cancellationToken) : next(plan, sink, cancellationToken);
 
-    public void Open(EventStream events, Completion completion, CompletionChoice choice) => format.Open(events, completion, choice);
-
-    public void Add(EventStream events, Completion completion, CompletionChoice choice) => format.Add(events, completion, choice);
-
-    public void TakeBack(EventStream events, Completion completion, CompletionChoice choice, Withdrawal withdrawal) => format.TakeBack(events, completion, choice, withdrawal);
-
-    public void Close(EventStream events, Completion completion, CompletionChoice choice) => format.Close(events, completion, choice);
-
-    public async ValueTask CompleteAsync(Completion completion, CancellationToken cancellationToken)
+    private async Task WithReceiptAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
     {
-        await format.CompleteAsync(completion, cancellationToken);
-        completion.Receipt = (await receipts.MakeAsync(completion, cancellationToken))?.ToJson();
+        var notes = new Notes(sink, new(plan.Settings));
+        await next(plan.ObservedBy(notes), notes, cancellationToken);
+        using var stop = plan.Model.StopWith(cancellationToken);
+        if (await receipts.MakeAsync(notes.Completion!, notes.Label, notes.TextHashes(), notes.Weights, stop.Token) is { } receipt)
+            await sink.WriteAsync(new AnswerEvent.Receipt(receipt.ToJson()), stop.Token);
     }
 
-    public void End(EventStream events, Completion completion) => format.End(events, completion);
+    /// <summary>What a receipt says, as it becomes known.</summary>
+    private sealed class Notes(IAnswerSink sink, AnswerHashes hashes) : IAnswerSink, IAnswerObserver, IChoiceObserver
+    {
+        public Label Label { get; private set; }
+        public Completion? Completion { get; private set; }
 
-    public void Fail(EventStream events, Completion completion, ApiException error) => format.Fail(events, completion, error);
+        /// <summary>What each expert weighed in all tokens together.</summary>
+        public ConcurrentDictionary<ExpertId, double> Weights { get; } = new();
 
-    public void WriteWhole(Utf8JsonWriter json, Completion completion) => format.WriteWhole(json, completion);
+        public ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken)
+        {
+            if (next is AnswerEvent.Labelled(var label))
+                Label = label.Label;
+            return sink.WriteAsync(next, cancellationToken);
+        }
+
+        public void OnStart(Completion completion) => Completion = completion;
+
+        public IChoiceObserver Observe(Completion completion, CompletionChoice choice) => this;
+
+        public void OnGrown(AnswerEvent.Grown grown) => hashes.Add(grown);
+
+        public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) =>
+            Weights.AddOrUpdate(expert, static (_, part) => part, static (_, sum, part) => sum + part, (double)(weight * tokens));
+
+        /// <summary>See <see cref="AnswerStatement.Texts"/>.</summary>
+        public string[] TextHashes()
+        {
+            var values = hashes.Finish(Completion!).ToDictionary(value => (value.Choice, value.Call), value => value.Hash);
+            return [.. Completion!.Best.SelectMany(choice =>
+                choice.Calls.SelectMany(call => new[] { ValueHash.Of(call.Name), Of(choice, call.Index) }).Prepend(Of(choice, AnswerHashes.Text)))];
+
+            string Of(CompletionChoice choice, int call) => values.GetValueOrDefault((choice.Index, call)) ?? ValueHash.Of("");
+        }
+    }
 }

@@ -2,11 +2,12 @@ using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
+using Mesh.Pools.Experts;
 
 namespace Router.Api.Features.Audits;
 
-/// <summary>The records of one connection to an expert, until its worker has signed them.</summary>
-internal sealed class SessionRecords(ExpertId expert, AuditOffice office)
+/// <summary>Hands the records of one connection to the office, signed or not.</summary>
+internal sealed class SessionRecords(ExpertId expert, AuditOffice office) : ISessionRecords
 {
     /// <summary>So many released sessions may wait for a signature. Whose turn has passed is audited without.</summary>
     private const int MostWaiting = 32;
@@ -14,10 +15,8 @@ internal sealed class SessionRecords(ExpertId expert, AuditOffice office)
     private readonly ConcurrentDictionary<SessionId, SessionRecord> _records = new();
     private readonly ConcurrentQueue<SessionId> _released = new();
 
-    /// <summary>False: the worker has said that it signs nothing.</summary>
     public bool AreSigned { get; set; } = true;
 
-    /// <inheritdoc cref="FrameSender.Send(StepRequest, System.Buffers.IBufferWriter{byte})"/>
     public int Ask(FrameSender sender, StepRequest request)
     {
         if (!_records.TryGetValue(request.Session, out var record))
@@ -25,21 +24,18 @@ internal sealed class SessionRecords(ExpertId expert, AuditOffice office)
         return record.Ask(sender, request);
     }
 
-    /// <param name="reply">As it came, without the frame's header.</param>
     public void Answer(ReadOnlySpan<byte> reply)
     {
         if (StepCodec.TryPeekReply(reply, out var session, out var turn) && _records.TryGetValue(session, out var record))
             record.Answer(turn, reply);
     }
 
-    /// <summary>The worker has signed what it answered in a session that was released.</summary>
     public void Sign(SessionId session, string note)
     {
         if (_records.TryRemove(session, out var record))
             record.Seal(chain => office.OnSigned(expert, Mesh.Fieldprint.Records.SessionHead.Of(expert, session, chain), note, record.Steps));
     }
 
-    /// <summary>The session has ended.</summary>
     public void Release(SessionId session)
     {
         _released.Enqueue(session);
@@ -47,7 +43,6 @@ internal sealed class SessionRecords(ExpertId expert, AuditOffice office)
             Miss(oldest);
     }
 
-    /// <summary>What is left will not be signed.</summary>
     public void Close()
     {
         foreach (var session in _records.Keys)

@@ -11,14 +11,14 @@ using Router.Api.Features.Governance.Routing;
 namespace Router.Api.Features.Governance;
 
 /// <summary>What governance hears of a canary. One whose new expert is refused gets no session, and would end after all its time with "too little traffic".</summary>
-internal sealed class CanaryReporter(CanaryMeter meter, RoutingSource routing, IExpertDirectory experts) : ICanaryReport
+internal sealed class CanaryReporter(MeshSessions pool, IExpertDirectory experts) : ICanaryReport
 {
     public JsonNode? Report() =>
-        meter.Read() is { } report ? JsonSerializer.SerializeToNode(report with { Refusal = RefusalOf(report.Proposal) }, CanaryJson.Default.CanaryReport) : null;
+        pool.Meter.Read() is { } report ? JsonSerializer.SerializeToNode(report with { Refusal = RefusalOf(report.Proposal) }, CanaryJson.Default.CanaryReport) : null;
 
     private string? RefusalOf(string proposal)
     {
-        if (routing.Current is not { Candidate: { } candidate, Canary: { } canary } || canary.Proposal != proposal)
+        if (pool.Routing.Current is not { Candidate: { } candidate, Canary: { } canary } || canary.Proposal != proposal)
             return null;
         // Until the registry has followed, the name may still be that of the catalogue's expert.
         var brought = canary.Routing.Experts.Admitted.Where(spec => candidate.Brings.Contains(spec.Id) && experts.SpecOf(spec.Id) == spec).Select(spec => spec.Id).ToArray();

@@ -2,6 +2,8 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
+using Mesh.Pools;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Governance.Forwarding;
@@ -17,14 +19,12 @@ internal static class GovernanceServices
     {
         builder.AddMeshNode(NodeKind.Router);
         var services = builder.Services;
-        services.AddSingleton<RoutingSource>();
-        services.AddSingleton<IAppliedVersion>(provider => provider.GetRequiredService<RoutingSource>());
-        services.AddSingleton<MeshSessions>();
-        services.AddSingleton<ExpertStandings>();
-        services.AddSingleton<CanaryMeter>();
-        services.AddSingleton<ICanaryReport, CanaryReporter>();
+        services.AddSingleton<PoolGovernance>();
+        services.AddSingleton<IPoolRules>(provider => provider.GetRequiredService<PoolGovernance>());
+        services.AddSingleton<IRatingListener>(provider => provider.GetRequiredService<PoolGovernance>());
+        services.AddSingleton<IAppliedVersion>(provider => DefaultPool(provider).Routing);
+        services.AddSingleton<ICanaryReport>(provider => new CanaryReporter(DefaultPool(provider), provider.GetRequiredService<IExpertDirectory>()));
         services.AddSingleton<GateArtifacts>();
-        services.AddSingleton<RequestedGates>();
         services.AddHostedService<ConfigurationFollower>();
         services.AddHttpForwarder();
         services.TryAddSingleton(MeshApps.At(new(builder.Configuration)));
@@ -41,4 +41,8 @@ internal static class GovernanceServices
         app.MapMeshNode();
         app.MapForwarding();
     }
+
+    /// <summary>The signed configuration names no pool, so it is this one's.</summary>
+    private static MeshSessions DefaultPool(IServiceProvider provider) =>
+        provider.GetRequiredService<PoolGovernance>().Of(provider.GetRequiredService<ModelDirectory>().Default);
 }

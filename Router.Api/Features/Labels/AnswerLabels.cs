@@ -10,7 +10,7 @@ internal readonly record struct KnownLabel(Label Label, string? Reason = null);
 /// Remembers the labels of answers by hashes, never their texts, and which values are quarantined. Bounded; kept over a restart where the router has a data folder.
 /// Calls may come at the same time.
 /// </summary>
-internal sealed class AnswerLabels
+internal sealed class AnswerLabels : IValueQuarantine
 {
     /// <summary>Answers that are remembered.</summary>
     public const int MostAnswers = 16_384;
@@ -39,10 +39,6 @@ internal sealed class AnswerLabels
     /// <param name="before">The last value before it that is no answer; null: there is none.</param>
     public static string KeyOf(string hash, long length, string? before) => length >= Telling || before is null ? hash : ValueHash.Of($"{before}/{hash}");
 
-    /// <summary>From now on no request may use a value without an override.</summary>
-    /// <param name="value">Its hash, wherever it stands; or the id of a completion, whose answers it is about.</param>
-    /// <param name="reason">For people; what is longer than 2000 characters is cut.</param>
-    /// <returns>False: no such completion is remembered.</returns>
     public bool Quarantine(string value, string reason)
     {
         lock (_gate)

@@ -11,7 +11,8 @@ internal static class LabelEndpoint
     private const int MostCompletions = 512, MostId = 128;
 
     public static void AddLabels(this IServiceCollection services) =>
-        services.AddSingleton<LabelJournal>().AddSingleton<AnswerLabels>().AddSingleton<OverrideDesk>().AddSingleton<LabelledRunner>();
+        services.AddSingleton<LabelJournal>().AddSingleton<AnswerLabels>().AddSingleton<OverrideDesk>()
+            .AddSingleton<IValueQuarantine>(provider => provider.GetRequiredService<AnswerLabels>());
 
     public static void MapLabels(this IEndpointRouteBuilder app) =>
         app.MapPost("/mesh/labels", FindAsync).Describe<LabelsRequest, LabelsResponse>("Mesh", "The labels of answers, as this router knows them now.");

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
+using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Running;
@@ -9,20 +10,30 @@ using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Features.Labels;
 
-/// <summary>An answer's label: at least derived, and as bad as the worst part of what it answers.</summary>
-/// <param name="Override">What allowed its quarantined part.</param>
-internal sealed record AnswerLabel(Label Label, UsedOverride? Override = null);
-
-/// <summary>Joins the labels of a request's parts, refuses what is quarantined, and has the answer made, labelled and remembered.</summary>
-internal sealed class LabelledRunner(CompletionRunner runner, AnswerLabels answers, OverrideDesk overrides, ReceiptDesk receipts, IMeshNode node, TimeProvider time)
+/// <summary>Joins the labels of a request's parts, refuses what is quarantined, and has the answer labelled and remembered.</summary>
+internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, IMeshNode node, TimeProvider time) : IAnswerFilter
 {
-    /// <summary>Headers of the answer, and of a refusal the hash of the value.</summary>
-    public const string Header = "x-mesh-label", OverrideHeader = "x-mesh-override", ValueHeader = "x-mesh-value";
-
-    /// <exception cref="ApiException">400 <c>quarantined_value</c>: a part is quarantined, and the request names no override that allows it.</exception>
-    public async Task RunAsync(HttpContext context, Completion completion, IReadOnlyList<RequestPart> parts, ICompletionFormat format)
+    /// <exception cref="QuarantinedException">A part is quarantined, and the request names no override that allows it.</exception>
+    public async Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
     {
-        var fields = completion.Settings.Labels;
+        if (plan.Settings.Kind != RequestKind.Preview)
+        {
+            var (label, before) = await LabelAsync(plan, cancellationToken);
+            await sink.WriteAsync(new AnswerEvent.Labelled(label), cancellationToken);
+            // Nobody sends the mesh's own answers back, and there are many.
+            if (plan.Settings.Kind == RequestKind.User)
+                plan = plan.ObservedBy(new Remembering(answers, new(plan.Settings), label, before));
+        }
+        await next(plan, sink, cancellationToken);
+    }
+
+    /// <returns>With the label, the last value of the request that is no answer.</returns>
+    private async ValueTask<(AnswerLabel Label, string? Before)> LabelAsync(AnswerPlan plan, CancellationToken cancellationToken)
+    {
+        var fields = plan.Settings.Labels;
+        var parts = plan.Request.Input is AnswerInput.Chat
+            ? plan.Request.Parts
+            : plan.Request.Parts.Concat(plan.Prompts.Select(prompt => RequestPart.Of(PartSource.People, plan.Model.Tokenizer.Decode(prompt))));
         var label = fields.Named.Join(Label.Derived);
         var quarantined = new Dictionary<string, string>();   // hashes and reasons
         string? before = null;
@@ -35,13 +46,7 @@ internal sealed class LabelledRunner(CompletionRunner runner, AnswerLabels answe
             if (part.Source != PartSource.Answer)
                 before = part.Hash;
         }
-        var allowed = quarantined.Count == 0 ? null : await AllowAsync(context, completion.Id, fields.Override, quarantined);
-        completion.Label = new(label, allowed);
-        context.Response.Headers[Header] = label.Name();
-        if (allowed is not null)
-            context.Response.Headers[OverrideHeader] = allowed.Id;
-        ICompletionFormat labelled = new LabelledFormat(format, answers, before);
-        await runner.RunAsync(context, completion, completion.Settings.Receipt ? new ReceiptFormat(labelled, receipts) : labelled);
+        return (new(label, quarantined.Count == 0 ? null : await AllowAsync(plan.Id, fields.Override, quarantined, cancellationToken)), before);
     }
 
     private KnownLabel LabelOf(RequestPart part, string? before, string? purpose)
@@ -62,15 +67,29 @@ internal sealed class LabelledRunner(CompletionRunner runner, AnswerLabels answe
         purpose is not null && node.Configuration?.Labels?.IsPromoted(hash, purpose, time.GetUtcNow().ToUnixTimeSeconds()) == true;
 
     /// <summary>An override is used up by the request that is let through with it, and by no other.</summary>
-    private async Task<UsedOverride> AllowAsync(HttpContext context, string completion, string? id, Dictionary<string, string> quarantined)
+    private async Task<UsedOverride> AllowAsync(string completion, string? id, Dictionary<string, string> quarantined, CancellationToken cancellationToken)
     {
         var (hash, reason) = quarantined.First();
         if (id is not null && quarantined.Count == 1 && node.IsGoverned)
-            return await overrides.UseAsync(id, hash, completion, context.RequestAborted);
-        context.Response.Headers[ValueHeader] = hash;
+            return await overrides.UseAsync(id, hash, completion, cancellationToken);
         var way = !node.IsGoverned ? "Nobody governs this mesh, so nobody can allow it: leave it out."
             : quarantined.Count > 1 ? $"The request has {quarantined.Count} such values, and an override allows one: leave the others out."
             : $"Leave it out, or name an override as 'mesh.override': mesh override {hash} --reason '...'";
-        throw ApiErrors.Invalid(null, $"The request contains the quarantined value {hash}. {reason} {way}", ApiErrors.QuarantinedValue);
+        throw new QuarantinedException(hash, $"The request contains the quarantined value {hash}. {reason} {way}");
+    }
+
+    /// <summary>Remembers an answer by its hashes: clients send answers back, and their labels have to be known then.</summary>
+    private sealed class Remembering(AnswerLabels answers, AnswerHashes hashes, AnswerLabel label, string? before) : IAnswerObserver
+    {
+        public void OnGrown(AnswerEvent.Grown grown) => hashes.Add(grown);
+
+        public void OnEnd(Completion completion, Ending ending, TimeSpan held)
+        {
+            if (ending != Ending.Finished)
+                return;
+            var reason = label.Override is { } used ? $"It was made of a quarantined value that {used.Member} allowed once: {used.Reason}" : null;
+            var keys = hashes.Finish(completion).Select(value => AnswerLabels.KeyOf(value.Hash, value.Length, before));
+            answers.Remember(completion.Id, [.. keys.Distinct()], new(label.Label, reason));
+        }
     }
 }

@@ -3,13 +3,10 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Serving.Answers;
 using Router.Api.Http.Apps;
 
 namespace Router.Api.Features.Labels;
-
-/// <summary>An override that an answer was made with.</summary>
-/// <param name="Id">Of its entry in the ledger.</param>
-internal sealed record UsedOverride(string Id, string Member, string Reason);
 
 /// <summary>Has governance write down that an override is used: of all routers one can do that, once.</summary>
 internal sealed class OverrideDesk(MeshApps apps, TimeProvider time)

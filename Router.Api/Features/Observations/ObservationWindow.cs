@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Observations;
-using Mesh.Inference.Tokenizer;
+using Mesh.Templates;
 using Microsoft.Extensions.Options;
 using Router.Api.Http.Security;
 using Router.Api.Settings;
@@ -72,7 +72,7 @@ internal sealed class ObservationWindow(IOptions<RouterOptions> options, ApiKeys
 
     /// <param name="prompt">Tokens.</param>
     /// <param name="answer">Tokens, the first ones.</param>
-    public void OnAnswer(string id, ModelTokenizer tokenizer, ReadOnlySpan<int> prompt, ReadOnlySpan<int> answer, double logProbability, int tokens)
+    public void OnAnswer(string id, ITokenizer tokenizer, ReadOnlySpan<int> prompt, ReadOnlySpan<int> answer, double logProbability, int tokens)
     {
         var slice = Current;
         if (KeepsTexts && tokens > 0 && double.IsFinite(logProbability) && slice.Wants(logProbability))

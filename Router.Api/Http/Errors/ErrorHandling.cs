@@ -30,7 +30,7 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
 
     private ApiException Translate(HttpContext context, Exception e)
     {
-        var known = GenerationErrors.FromGeneration(e, "prompt");
+        var known = e as ApiException;
         // A halted mesh connects no experts, so after a restart none is known: that is not the reason.
         if (!node.MaySpeak && (e is OperationCanceledException || known?.Code == ApiErrors.NoneReady))
             return ApiErrors.Halted();

@@ -3,7 +3,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Microsoft.Extensions.Options;
 using Router.Api.Http.Errors;
-using Router.Api.Protocols.LlamaServer;
 using Router.Api.Settings;
 
 namespace Router.Api.Http.Security;
@@ -11,9 +10,15 @@ namespace Router.Api.Http.Security;
 /// <summary>So many requests a minute for each API key, or for each address where no keys are in use: as people govern it, else as the router is set.</summary>
 internal sealed class RateLimits : IDisposable
 {
+    /// <summary>llama-server's routes, which have no common prefix.</summary>
+    public static readonly string[] LlamaPaths =
+    [
+        "/completion", "/completions", "/infill", "/embedding", "/embeddings", "/tokenize", "/detokenize", "/apply-template", "/props", "/slots",
+    ];
+
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
     private static readonly PathString[] Areas =
-        ["/v1", "/mesh", "/governance", "/ledger", "/selfprompt", "/worldcompute.v1.MeshLlmService", .. LlamaEndpoints.Paths.Select(path => new PathString(path))];
+        ["/v1", "/mesh", "/governance", "/ledger", "/selfprompt", "/worldcompute.v1.MeshLlmService", .. LlamaPaths.Select(path => new PathString(path))];
 
     private readonly IOptions<RouterOptions> _options;
     private readonly IMeshNode _node;

@@ -1,14 +1,17 @@
+using System.Diagnostics.Metrics;
 using System.Text.Json;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Observations;
 using Router.Api.Http.Json;
 using Router.Api.Settings;
 
 namespace Router.Api.Http.Sending;
 
 /// <summary>Makes the buffers between answers and their readers, and says how long those may take.</summary>
-internal sealed partial class AnswerBuffers(IOptions<RouterOptions> options, TimeProvider time, RouterMeter meter, ILogger<AnswerBuffers> log)
+internal sealed partial class AnswerBuffers(IOptions<RouterOptions> options, TimeProvider time, IMeterFactory meters, ILogger<AnswerBuffers> log)
 {
+    private readonly Counter<long> _stalled = meters.Create("Mesh.Router").CreateCounter<long>(
+        "mesh.router.stalled_readers", "{connection}", "Connections closed because their reader took nothing for too long.");
+
     public TimeProvider Time => time;
 
     public TimeSpan ReaderTimeout => options.Value.ReaderTimeout;
@@ -36,7 +39,7 @@ internal sealed partial class AnswerBuffers(IOptions<RouterOptions> options, Tim
 
     public void OnStalled(HttpContext context)
     {
-        meter.OnStalledReader();
+        _stalled.Add(1);
         LogStalled(context.TraceIdentifier, ReaderTimeout);
     }
 

@@ -1,10 +1,13 @@
 using Mesh.Chat;
-using Mesh.Inference.Tokenizer;
+using Mesh.Pools;
 using Mesh.Serving;
+using Mesh.Serving.Requests;
+using Mesh.Templates;
 using Router.Api.Features.Labels;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
+using Router.Api.Protocols.Writing;
 using Router.Api.Workers;
 
 namespace Router.Api.Protocols.Anthropic;
@@ -21,26 +24,22 @@ internal static class MessageEndpoints
             .Describe<CountTokensRequest, MessageTokensResponse, MessageErrorResponse>("Anthropic", "How many tokens a conversation has, its markup and tools included.");
     }
 
-    private static async Task CreateAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers, CompletionFactory factory, LabelledRunner runner)
+    private static async Task CreateAsync(HttpContext context, SettingsReader reader, Responder responder)
     {
-        MessageRequest request;
+        AnswerRequest request;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
             request = MessageRequest.Read(new(document.RootElement), reader);
-        var tokenizer = tokenizers.For(request.Settings.Only);
-        var prompt = Write(tokenizer);
-        var settings = ChatPrompt.ReadThoughts(request.Settings, tokenizer, prompt, request.End);
-        var completion = await factory.CreateAsync(context, "msg_", settings, tokenizer, [prompt], "messages", int.MaxValue, Write, request.Turns);
-        await runner.RunAsync(context, completion, request.Parts, new MessagesFormat(context));
-
-        int[] Write(ModelTokenizer own) => ChatPrompt.Encode(own, request.Turns, request.Settings, request.End);
+        await responder.AnswerAsync(context, request, new MessagesFormat(context));
     }
 
-    private static async Task CountAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers)
+    private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models)
     {
-        MessageRequest request;
+        AnswerRequest request;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
             request = MessageRequest.Read(new(document.RootElement), reader, isAnswered: false);
-        var prompt = ChatPrompt.Encode(tokenizers.For(request.Settings.Only), request.Turns, request.Settings, request.End);
+        using var model = await models.LeaseAsync(request.Settings.Model, new(ModelUse.Inspect, request.Settings.Ensemble?.Experts), context.RequestAborted);
+        var chat = (AnswerInput.Chat)request.Input;
+        var prompt = ChatPrompt.Encode(model.Tokenizer, chat.Turns, request.Settings.Form, chat.End);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();

@@ -11,7 +11,7 @@ namespace Router.Api.Protocols.Anthropic;
 internal static class MessageJson
 {
     /// <param name="isOver">False while it is being made: then it says nothing and has no reason to stop.</param>
-    public static void Write(Utf8JsonWriter json, Completion completion, bool isOver)
+    public static void Write(Utf8JsonWriter json, Completion completion, AnswerFormat format, bool isOver)
     {
         var choice = completion.Choices[0];
         json.WriteStartObject();
@@ -25,7 +25,7 @@ internal static class MessageJson
         json.WriteEndArray();
         WriteStop(json, isOver ? choice : null);
         WriteUsage(json, completion);
-        AnswerLabelJson.Write(json, completion);
+        format.WriteMesh(json, completion);
         json.WriteEndObject();
     }
 

@@ -9,15 +9,13 @@ using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Protocols.Anthropic;
 
-/// <summary>A request of <c>POST /v1/messages</c> or of its count of tokens, read and checked.</summary>
-/// <param name="Parts">The values that the turns are made of.</param>
-/// <param name="End">Open when the last message is the assistant's: the answer goes on from it.</param>
-internal sealed record MessageRequest(CompletionSettings Settings, IReadOnlyList<ChatTurn> Turns, IReadOnlyList<RequestPart> Parts, ChatEnd End)
+/// <summary>Reads a request of <c>POST /v1/messages</c> or of its count of tokens.</summary>
+internal static class MessageRequest
 {
     private const int MaxStops = 64, LeastThinking = 1024;   // the budget's least is Anthropic's
 
     /// <param name="isAnswered">False when its tokens are only counted: then it may leave out how many to generate.</param>
-    public static MessageRequest Read(in JsonFields body, SettingsReader reader, bool isAnswered = true)
+    public static AnswerRequest Read(in JsonFields body, SettingsReader reader, bool isAnswered = true)
     {
         foreach (var missing in (ReadOnlySpan<string>)["container", "mcp_servers"])
             if (body.HasSome(missing))
@@ -37,11 +35,9 @@ internal sealed record MessageRequest(CompletionSettings Settings, IReadOnlyList
         {
             MaxTokens = maxTokens,
             Stops = SettingsReader.ReadStops(body, "stop_sequences", MaxStops),
-            Tools = MessageTools.Read(body),
-            Grammar = grammar,
-            Template = ReadThinking(body),
+            Form = new(grammar, MessageTools.Read(body), ReadThinking(body)),
         };
-        return new(settings, turns, parts, end);
+        return new("msg_", new AnswerInput.Chat("messages", turns, end), settings) { Parts = parts };
     }
 
     /// <summary>Whether to think goes to the chat template. For how long is the model's own affair: the budget is only checked.</summary>

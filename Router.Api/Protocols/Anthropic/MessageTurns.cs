@@ -104,7 +104,7 @@ internal static class MessageTurns
                 _ = block.Object("input") ?? throw ApiErrors.Missing(block.Path("input"));
                 block.TryGet("input", out var input);
                 var arguments = JsonSerializer.Serialize(JsonCopy.Of(input, block.Path("input")), Plain);
-                return new(role, "") { Calls = [new(id, block.RequiredText("name", Tools.Tool.MaxName), arguments)] };
+                return new(role, "") { Calls = [new(id, block.RequiredText("name", Mesh.Chat.Tools.Tool.MaxName), arguments)] };
             case ("tool_result", User):
                 var answered = block.RequiredText("tool_use_id", MaxId);
                 var result = TextParts.Read(block, "content", required: false, TextPlace.History, "text");

@@ -9,18 +9,18 @@ using Router.Api.Protocols.Writing;
 namespace Router.Api.Protocols.Anthropic;
 
 /// <summary>One message, whole or as Anthropic's events: blocks of thoughts, of text and of calls, opened and closed one after the other.</summary>
-internal sealed class MessagesFormat(HttpContext context) : ICompletionFormat
+internal sealed class MessagesFormat(HttpContext context) : AnswerFormat
 {
     private int _blocks;
     private Block _open;
 
     private enum Block { None, Thought, Text, Call }
 
-    public void Begin(EventStream events, Completion completion)
+    public override void Begin(EventStream events, Completion completion)
     {
         var json = Begin(events, "message_start"u8);
         json.WritePropertyName(Names.Message);
-        MessageJson.Write(json, completion, isOver: false);
+        MessageJson.Write(json, completion, this, isOver: false);
         End(events);
         events.Ping = () =>
         {
@@ -30,11 +30,7 @@ internal sealed class MessagesFormat(HttpContext context) : ICompletionFormat
         events.Ping();
     }
 
-    public void Open(EventStream events, Completion completion, CompletionChoice choice)
-    {
-    }
-
-    public void Add(EventStream events, Completion completion, CompletionChoice choice)
+    public override void Add(EventStream events, Completion completion, CompletionChoice choice)
     {
         if (!choice.Thought.IsEmpty)
         {
@@ -57,9 +53,9 @@ internal sealed class MessagesFormat(HttpContext context) : ICompletionFormat
         }
     }
 
-    public void Close(EventStream events, Completion completion, CompletionChoice choice) => CloseBlock(events);
+    public override void Close(EventStream events, Completion completion, CompletionChoice choice) => CloseBlock(events);
 
-    public void End(EventStream events, Completion completion)
+    public override void End(EventStream events, Completion completion)
     {
         var json = Begin(events, "message_delta"u8);
         json.WriteStartObject(Names.Delta);
@@ -71,13 +67,13 @@ internal sealed class MessagesFormat(HttpContext context) : ICompletionFormat
         End(events);
     }
 
-    public void Fail(EventStream events, Completion completion, ApiException error)
+    public override void Fail(EventStream events, Completion completion, ApiException error)
     {
         MessageErrors.WriteFields(Begin(events, "error"u8), context, error);
         End(events);
     }
 
-    public void WriteWhole(Utf8JsonWriter json, Completion completion) => MessageJson.Write(json, completion, isOver: true);
+    public override void WriteWhole(Utf8JsonWriter json, Completion completion) => MessageJson.Write(json, completion, this, isOver: true);
 
     private void OpenBlock(EventStream events, Block kind, ToolCall? call = null)
     {

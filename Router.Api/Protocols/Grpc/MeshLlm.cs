@@ -6,6 +6,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Platform.Catalog;
+using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Router.Api.Http;
 using Router.Api.Http.Apps;
@@ -15,7 +16,7 @@ using Router.Api.Workers;
 namespace Router.Api.Protocols.Grpc;
 
 /// <summary><c>worldcompute.v1.MeshLlmService</c>. Wrong arguments are InvalidArgument, what the mesh refuses is in the answer or FailedPrecondition.</summary>
-internal sealed class MeshLlm(IExpertDirectory experts, IExpertPool pool, IMeshNode node, MeshHalt halt, ModelNames models, AgentTaskClient tasks)
+internal sealed class MeshLlm(IExpertDirectory experts, ModelDirectory directory, IMeshNode node, MeshHalt halt, ModelNames models, AgentTaskClient tasks)
     : MeshLlmService.MeshLlmServiceBase
 {
     private const string HaltNote = "mesh-halt-bin";
@@ -47,7 +48,7 @@ internal sealed class MeshLlm(IExpertDirectory experts, IExpertPool pool, IMeshN
 
     public override Task<GetRouterStatusResponse> GetRouterStatus(GetRouterStatusRequest request, ServerCallContext context)
     {
-        var peers = pool.Peers;
+        var peers = directory.Ready.ToArray();
         var answer = new GetRouterStatusResponse { OnlineExpertCount = (uint)peers.Length };
         answer.OnlineExpertIds.AddRange(peers.Select(p => p.Id.Value));
         return Task.FromResult(answer);

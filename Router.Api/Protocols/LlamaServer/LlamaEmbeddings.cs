@@ -3,6 +3,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
+using Mesh.Serving.Requests;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
@@ -16,24 +17,20 @@ internal static class LlamaEmbeddings
 {
     private const int MaxInputs = 2048;
 
-    public static async Task EmbedAsync(
-        HttpContext context, SettingsReader reader, TokenizerSource tokenizers, MeshSessions sessions, IEmbedder embedder, GenerationQueue queue, AnswerBuffers buffers)
+    public static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
-        ExpertPeer expert;
-        IReadOnlyList<int[]> texts;
+        string name, field;
+        IReadOnlyList<RawText> inputs;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            var field = body.Has("input") ? "input" : "content";
-            expert = EmbeddingExpert.Choose(reader.Resolve(SettingsReader.ReadModel(body)), sessions);
-            texts = TextInputs.Read(body, field, tokenizers.Of(expert), MaxInputs, mayBeEmpty: false);
-            EmbeddingExpert.Check(expert, texts, field);
+            (name, field) = (reader.ReadModel(body), body.Has("input") ? "input" : "content");
+            inputs = TextInputs.Read(body, field, MaxInputs, mayBeEmpty: false);
         }
-        IReadOnlyList<float[]> vectors;
-        using var slot = await queue.EnterAsync(1, context.RequestAborted);
-        using (var stop = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, slot.Halted))
-            vectors = await embedder.EmbedAsync(expert, texts, stop.Token);
-        slot.Leave();   // a slow reader holds no place, and is halted all the same
+        using var model = await models.LeaseAsync(name, new(ModelUse.Embed), context.RequestAborted);
+        int[][] texts = [.. inputs.Select(input => input.Encode(model.Tokenizer))];
+        model.CheckInputs(texts, field);
+        var vectors = await model.EmbedAsync(texts, context.RequestAborted);
         await buffers.SendWholeAsync(context, json =>
         {
             json.WriteStartArray();
@@ -50,6 +47,6 @@ internal static class LlamaEmbeddings
                 json.WriteEndObject();
             }
             json.WriteEndArray();
-        }, slot.Halted);
+        }, model.Halted);
     }
 }

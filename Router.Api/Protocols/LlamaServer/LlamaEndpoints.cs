@@ -6,11 +6,6 @@ namespace Router.Api.Protocols.LlamaServer;
 /// </summary>
 internal static class LlamaEndpoints
 {
-    public static readonly string[] Paths =
-    [
-        "/completion", "/completions", "/infill", "/embedding", "/embeddings", "/tokenize", "/detokenize", "/apply-template", "/props", "/slots",
-    ];
-
     public static void MapLlamaServer(this IEndpointRouteBuilder app)
     {
         var routes = app.MapGroup("").WithMetadata(new LlamaErrors()).ExcludeFromDescription();

@@ -10,25 +10,15 @@ using Router.Api.Protocols.Writing;
 namespace Router.Api.Protocols.LlamaServer;
 
 /// <summary>What llama-server's <c>/completion</c> answers: one object for each prompt, or events that each bring some text and a last one that brings the rest.</summary>
-/// <param name="prompts">As the request has them.</param>
 /// <param name="listProbabilities">They were asked for, and not the tokens alone.</param>
-internal sealed class LlamaFormat(IReadOnlyList<string> prompts, bool listProbabilities, TimeProvider time) : ICompletionFormat
+internal sealed class LlamaFormat(bool listProbabilities, TimeProvider time) : AnswerFormat
 {
     private static readonly JsonEncodedText Stop = JsonEncodedText.Encode("stop");
-    private readonly long _begun = time.GetTimestamp();
 
     /// <summary>Answers with a line break in them.</summary>
     private readonly HashSet<int> _broken = [];
 
-    public void Begin(EventStream events, Completion completion)
-    {
-    }
-
-    public void Open(EventStream events, Completion completion, CompletionChoice choice)
-    {
-    }
-
-    public void Add(EventStream events, Completion completion, CompletionChoice choice)
+    public override void Add(EventStream events, Completion completion, CompletionChoice choice)
     {
         if (choice.Text.IsEmpty && !choice.Tokens.Exists(static listed => listed.Event.Finish != FinishReason.Stop))
             return;
@@ -42,23 +32,19 @@ internal sealed class LlamaFormat(IReadOnlyList<string> prompts, bool listProbab
         events.End();
     }
 
-    public void Close(EventStream events, Completion completion, CompletionChoice choice)
+    public override void Close(EventStream events, Completion completion, CompletionChoice choice)
     {
         Write(events.Begin(), completion, choice);
         events.End();
     }
 
-    public void End(EventStream events, Completion completion)
-    {
-    }
-
-    public void Fail(EventStream events, Completion completion, ApiException error)
+    public override void Fail(EventStream events, Completion completion, ApiException error)
     {
         LlamaErrors.Write(events.Begin(), error);
         events.End();
     }
 
-    public void WriteWhole(Utf8JsonWriter json, Completion completion)
+    public override void WriteWhole(Utf8JsonWriter json, Completion completion)
     {
         var isList = completion.Choices.Count > 1;
         if (isList)
@@ -78,14 +64,14 @@ internal sealed class LlamaFormat(IReadOnlyList<string> prompts, bool listProbab
         json.WriteString(Names.Model, completion.Settings.Model);
         WriteCounts(json, completion, choice);
         WriteSettings(json, completion);
-        json.WriteString("prompt"u8, prompts[choice.Index / completion.Settings.Candidates]);
+        json.WriteString("prompt"u8, completion.Tokenizer.DecodeWhole(completion.PromptOf(choice)));
         json.WriteBoolean("has_new_line"u8, _broken.Contains(choice.Index));
         json.WriteBoolean("truncated"u8, false);
         json.WriteString("stop_type"u8, choice.Finish != FinishReason.Stop ? "limit" : choice.StoppedBy.IsEmpty ? "eos" : "word");
         json.WriteString("stopping_word"u8, choice.StoppedBy);
         json.WriteNumber("tokens_cached"u8, completion.PromptOf(choice).Length + choice.TokenCount);   // what the cache holds now, as in llama-server
         WriteTimings(json, completion, choice);
-        AnswerLabelJson.Write(json, completion);
+        WriteMesh(json, completion);
         json.WriteEndObject();
     }
 
@@ -137,7 +123,7 @@ internal sealed class LlamaFormat(IReadOnlyList<string> prompts, bool listProbab
         json.WriteStartObject("timings"u8);
         json.WriteNumber("cache_n"u8, choice.CachedTokens);
         var computed = completion.PromptOf(choice).Length - choice.CachedTokens;
-        Write("prompt", computed, computed, time.GetElapsedTime(_begun, first));
+        Write("prompt", computed, computed, time.GetElapsedTime(completion.CreatedAt, first));
         Write("predicted", choice.TokenCount, choice.TokenCount - 1, time.GetElapsedTime(first));
         json.WriteEndObject();
 

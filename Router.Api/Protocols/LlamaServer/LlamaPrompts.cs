@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Mesh.Inference.Tokenizer;
+using Mesh.Serving.Requests;
+using Mesh.Templates;
 using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Protocols.LlamaServer;
@@ -13,33 +14,26 @@ internal static class LlamaPrompts
 {
     private const int MaxPrompts = 64, MaxParts = 131_072;
 
-    public static IReadOnlyList<int[]> Read(in JsonFields body, ModelTokenizer tokenizer)
+    public static IReadOnlyList<RawText> Read(in JsonFields body)
     {
         if (!body.TryGet("prompt", out var prompt))
             throw ApiErrors.Missing("prompt");
         var isList = prompt.ValueKind == JsonValueKind.Array && prompt.GetArrayLength() > 0
             && prompt.EnumerateArray().All(part => part.ValueKind != JsonValueKind.Number);
         return isList
-            ? [.. body.Array("prompt", MaxPrompts)!.Value.EnumerateArray().Select((one, i) => ReadOne(one, $"prompt[{i}]", tokenizer))]
-            : [ReadOne(prompt, "prompt", tokenizer)];
+            ? [.. body.Array("prompt", MaxPrompts)!.Value.EnumerateArray().Select((one, i) => ReadOne(one, $"prompt[{i}]"))]
+            : [ReadOne(prompt, "prompt")];
     }
 
-    private static int[] ReadOne(JsonElement prompt, string path, ModelTokenizer tokenizer)
+    private static RawText ReadOne(JsonElement prompt, string path)
     {
         if (prompt.ValueKind == JsonValueKind.Object)
-            return Encode(JsonFields.Of(prompt, path).RequiredText("prompt_string"), true);
+            return RawText.Of(path, JsonFields.Of(prompt, path).RequiredText("prompt_string"), readsMarkup: true);
         if (prompt.ValueKind != JsonValueKind.Array)
-            return Encode(JsonFields.TextOf(prompt, path), true);
+            return RawText.Of(path, JsonFields.TextOf(prompt, path), readsMarkup: true);
         if (prompt.GetArrayLength() > MaxParts)
             throw ApiErrors.Invalid(path, $"Invalid '{path}': array too long. Expected at most {MaxParts} tokens and texts.", "array_above_max_length");
-        var tokens = new List<int>();
-        foreach (var (i, part) in prompt.EnumerateArray().Index())
-            if (part.ValueKind == JsonValueKind.String)
-                tokens.AddRange(Encode(JsonFields.TextOf(part, $"{path}[{i}]"), i == 0));
-            else
-                tokens.Add(TokenIds.ReadOne(part, path, i, tokenizer.VocabularySize));
-        return [.. tokens];
-
-        int[] Encode(string text, bool isFirst) => tokenizer.Encode(text, addSpecial: isFirst, parseSpecial: true);
+        var parts = prompt.EnumerateArray().Select((part, i) => (part.ValueKind == JsonValueKind.String ? JsonFields.TextOf(part, $"{path}[{i}]") : null, TokenIds.IdOf(part)));
+        return new(path, [.. parts], ReadsMarkup: true);
     }
 }

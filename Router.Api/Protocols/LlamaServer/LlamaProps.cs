@@ -4,8 +4,9 @@ using Mesh.Chat.Tools;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
-using Mesh.Inference.Tokenizer;
+using Mesh.Pools;
 using Mesh.Pools.Queueing;
+using Mesh.Templates;
 using Microsoft.Extensions.Options;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;
@@ -18,22 +19,21 @@ namespace Router.Api.Protocols.LlamaServer;
 internal static class LlamaProps
 {
     /// <param name="model">An expert; the mixture without one.</param>
-    public static Task GetAsync(
-        HttpContext context, SettingsReader reader, TokenizerSource tokenizers, IExpertPool pool, IOptions<RouterOptions> limits, string? model = null)
+    public static async Task GetAsync(HttpContext context, ModelDirectory models, IOptions<RouterOptions> limits, string? model = null)
     {
-        var name = string.IsNullOrEmpty(model) ? SettingsReader.MixtureName : model;
-        var only = reader.Resolve(name);
-        var tokenizer = tokenizers.For(only);
-        return context.SendJsonAsync(json =>
+        var name = string.IsNullOrEmpty(model) ? ModelDirectory.Mixture : model;
+        using var lease = await models.LeaseAsync(name, new(ModelUse.Inspect, Waits: false), context.RequestAborted);
+        var tokenizer = lease.Tokenizer;
+        await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();
             json.WriteStartObject("default_generation_settings"u8);
             json.WriteStartObject("params"u8);
             SamplingJson.Write(json, new() { Temperature = 1, MinP = (float)limits.Value.MinP });
             json.WriteEndObject();
-            json.WriteNumber("n_ctx"u8, ContextLength(pool, only));
+            json.WriteNumber("n_ctx"u8, ContextLength(lease.Pool, lease.Only));
             json.WriteEndObject();
-            json.WriteNumber("total_slots"u8, limits.Value.MaxConcurrent);
+            json.WriteNumber("total_slots"u8, lease.Pool.Queue.Limits.MaxConcurrent);
             json.WriteString("model_alias"u8, name);
             json.WriteStartObject("modalities"u8);
             json.WriteBoolean("vision"u8, false);
@@ -46,12 +46,13 @@ internal static class LlamaProps
         });
     }
 
-    /// <summary>A slot is a place for an answer.</summary>
-    public static Task ListSlotsAsync(HttpContext context, GenerationQueue queue, IExpertPool pool, IOptions<RouterOptions> limits) => context.SendJsonAsync(json =>
+    /// <summary>A slot is a place for an answer of the mixture.</summary>
+    public static Task ListSlotsAsync(HttpContext context, ModelDirectory models) => context.SendJsonAsync(json =>
     {
-        var (length, running) = (ContextLength(pool, null), queue.Running);
+        var queue = models.Default.Queue;
+        var (length, running) = (ContextLength(models.Default, null), queue.Running);
         json.WriteStartArray();
-        for (var slot = 0; slot < limits.Value.MaxConcurrent; slot++)
+        for (var slot = 0; slot < queue.Limits.MaxConcurrent; slot++)
         {
             json.WriteStartObject();
             json.WriteNumber(Names.Id, slot);
@@ -63,13 +64,14 @@ internal static class LlamaProps
     });
 
     /// <summary>The text that a model reads for a conversation.</summary>
-    public static async Task ApplyTemplateAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers)
+    public static async Task ApplyTemplateAsync(HttpContext context, SettingsReader reader, ModelDirectory models)
     {
         IReadOnlyList<(string Text, bool)> prompt;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            var tokenizer = tokenizers.For(reader.Resolve(SettingsReader.ReadModel(body)));
+            using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
+            var tokenizer = model.Tokenizer;
             var turns = ChatMessages.Read(body);
             prompt = ChatPrompt.Write(tokenizer, turns, ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
         }
@@ -81,8 +83,8 @@ internal static class LlamaProps
         });
     }
 
-    private static int ContextLength(IExpertPool pool, ExpertId? only) =>
-        pool.Peers.Where(peer => only is { } id ? peer.Id == id : peer.Writes).Select(peer => peer.Card.ContextLength).DefaultIfEmpty().Min();
+    private static int ContextLength(ModelPool pool, ExpertId? only) =>
+        pool.Experts.Peers.Where(peer => only is { } id ? peer.Id == id : peer.Writes).Select(peer => peer.Card.ContextLength).DefaultIfEmpty().Min();
 
-    private static string TextOf(ModelTokenizer tokenizer, int token) => token >= 0 ? tokenizer.DecodeWhole([token]) : "";
+    private static string TextOf(ITokenizer tokenizer, int token) => token >= 0 ? tokenizer.DecodeWhole([token]) : "";
 }

@@ -1,7 +1,8 @@
 using System.Text.Json;
 using System.Text.Unicode;
 using Mesh.Contracts.Requests;
-using Mesh.Inference.Tokenizer;
+using Mesh.Pools;
+using Mesh.Templates;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Workers;
@@ -13,15 +14,16 @@ internal static class LlamaTokens
 {
     private const int MaxTokens = 131_072;
 
-    public static async Task TokenizeAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers)
+    public static async Task TokenizeAsync(HttpContext context, SettingsReader reader, ModelDirectory models)
     {
         int[] tokens;
         bool withPieces;
-        ModelTokenizer tokenizer;
+        ITokenizer tokenizer;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            tokenizer = tokenizers.For(reader.Resolve(SettingsReader.ReadModel(body)));
+            using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
+            tokenizer = model.Tokenizer;
             withPieces = body.Flag("with_pieces");
             tokens = tokenizer.Encode(body.Text("content") ?? "", body.Flag("add_special"), body.Flag("parse_special", otherwise: true));
         }
@@ -39,13 +41,14 @@ internal static class LlamaTokens
         });
     }
 
-    public static async Task DetokenizeAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers)
+    public static async Task DetokenizeAsync(HttpContext context, SettingsReader reader, ModelDirectory models)
     {
         string text;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            var tokenizer = tokenizers.For(reader.Resolve(SettingsReader.ReadModel(body)));
+            using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
+            var tokenizer = model.Tokenizer;
             var tokens = body.Array("tokens", MaxTokens) ?? throw ApiErrors.Missing("tokens");
             text = tokenizer.DecodeWhole(TokenIds.Read(tokens, "tokens", tokenizer.VocabularySize));
         }
@@ -58,7 +61,7 @@ internal static class LlamaTokens
     }
 
     /// <summary>As text, or as bytes where they are no whole character.</summary>
-    private static void WritePiece(Utf8JsonWriter json, ModelTokenizer tokenizer, int token)
+    private static void WritePiece(Utf8JsonWriter json, ITokenizer tokenizer, int token)
     {
         json.WriteStartObject();
         json.WriteNumber(Names.Id, token);

@@ -2,43 +2,40 @@ using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Answers;
 using Router.Api.Http.Errors;
+using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Protocols.OpenAI;
 
 /// <summary>What OpenAI's chat and text completions have in common as streams: chunks without a name, usage last where it is asked for, and <c>[DONE]</c>.</summary>
-internal abstract class ChunkFormat : ICompletionFormat
+internal abstract class ChunkFormat : AnswerFormat
 {
-    public void Begin(EventStream events, Completion completion)
-    {
-    }
+    private static readonly JsonEncodedText Receipt = JsonEncodedText.Encode("mesh.receipt");
 
-    public abstract void Open(EventStream events, Completion completion, CompletionChoice choice);
-
-    public void Add(EventStream events, Completion completion, CompletionChoice choice)
+    public override void Add(EventStream events, Completion completion, CompletionChoice choice)
     {
         WriteChunk(events.Begin(), completion, choice);
         events.End();
     }
 
-    public void TakeBack(EventStream events, Completion completion, CompletionChoice choice, Withdrawal withdrawal)
+    public override void TakeBack(EventStream events, Completion completion, CompletionChoice choice, Withdrawal withdrawal)
     {
         WithdrawalJson.Write(events.Begin(), completion, choice, withdrawal);
         events.End();
     }
 
-    public void Close(EventStream events, Completion completion, CompletionChoice choice)
+    public override void Close(EventStream events, Completion completion, CompletionChoice choice)
     {
         WriteClosing(events.Begin(), completion, choice);
         events.End();
     }
 
-    public void End(EventStream events, Completion completion)
+    public override void End(EventStream events, Completion completion)
     {
-        if (completion.Receipt is not null)
+        if (HasReceipt)
         {
-            CompletionJson.WriteReceipt(events.Begin(), completion);
+            WriteReceipt(events.Begin(), completion);
             events.End();
         }
         if (completion.Settings.IncludeUsage)
@@ -49,14 +46,6 @@ internal abstract class ChunkFormat : ICompletionFormat
         events.Mark("[DONE]"u8);
     }
 
-    public void Fail(EventStream events, Completion completion, ApiException error)
-    {
-        ErrorBody.Write(events.Begin(), error);
-        events.End();
-    }
-
-    public abstract void WriteWhole(Utf8JsonWriter json, Completion completion);
-
     /// <summary>A chunk with the text that is ready.</summary>
     protected abstract void WriteChunk(Utf8JsonWriter json, Completion completion, CompletionChoice choice);
 
@@ -65,4 +54,14 @@ internal abstract class ChunkFormat : ICompletionFormat
 
     /// <summary>The last chunk: what was used.</summary>
     protected abstract void WriteUsage(Utf8JsonWriter json, Completion completion);
+
+    /// <summary>The event of a stream with the receipt. It has no choices, so that a client that looks only at those reads past it.</summary>
+    private void WriteReceipt(Utf8JsonWriter json, Completion completion)
+    {
+        CompletionJson.WriteHead(json, completion, Receipt);
+        json.WriteStartArray(Names.Choices);
+        json.WriteEndArray();
+        WriteMesh(json, completion);
+        CompletionJson.WriteChunkTail(json, completion);
+    }
 }

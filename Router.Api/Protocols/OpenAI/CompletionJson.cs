@@ -9,7 +9,7 @@ namespace Router.Api.Protocols.OpenAI;
 /// <summary>The parts of the JSON that both kinds of completion share.</summary>
 internal static class CompletionJson
 {
-    private static readonly JsonEncodedText Stop = JsonEncodedText.Encode("stop"), Length = JsonEncodedText.Encode("length"), Receipt = JsonEncodedText.Encode("mesh.receipt");
+    private static readonly JsonEncodedText Stop = JsonEncodedText.Encode("stop"), Length = JsonEncodedText.Encode("length");
 
     public static void WriteHead(Utf8JsonWriter json, Completion completion, JsonEncodedText kind)
     {
@@ -22,23 +22,11 @@ internal static class CompletionJson
     }
 
     /// <summary>Ends what <see cref="WriteHead"/> began, for a chunk: its usage is null where it is asked for at the end.</summary>
-    /// <param name="isLast">Of an answer: it says the label, if that was asked for.</param>
-    public static void WriteChunkTail(Utf8JsonWriter json, Completion completion, bool isLast = false)
+    public static void WriteChunkTail(Utf8JsonWriter json, Completion completion)
     {
-        if (isLast)
-            AnswerLabelJson.Write(json, completion);
         if (completion.Settings.IncludeUsage)
             json.WriteNull(Names.Usage);
         json.WriteEndObject();
-    }
-
-    /// <summary>The event of a stream with the receipt. It has no choices, so that a client that looks only at those reads past it.</summary>
-    public static void WriteReceipt(Utf8JsonWriter json, Completion completion)
-    {
-        WriteHead(json, completion, Receipt);
-        json.WriteStartArray(Names.Choices);
-        json.WriteEndArray();
-        WriteChunkTail(json, completion, isLast: true);
     }
 
     public static void WriteFinish(Utf8JsonWriter json, FinishReason reason)
@@ -59,7 +47,7 @@ internal static class CompletionJson
         json.WriteStartObject("prompt_tokens_details"u8);
         json.WriteNumber("cached_tokens"u8, completion.CachedTokens);
         json.WriteEndObject();
-        if (completion.Settings.Thoughts is not null)
+        if (completion.MayThink)
         {
             json.WriteStartObject("completion_tokens_details"u8);
             json.WriteNumber(Names.ReasoningTokens, completion.ThoughtTokens);

@@ -3,7 +3,8 @@ using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
-using Mesh.Inference.Tokenizer;
+using Mesh.Pools;
+using Mesh.Templates;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
@@ -25,16 +26,16 @@ internal static class TokenEndpoints
     }
 
     /// <summary><c>{"text": ...}</c> or <c>{"messages": [...]}</c>.</summary>
-    private static async Task TokenizeAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers)
+    private static async Task TokenizeAsync(HttpContext context, ModelDirectory models)
     {
         int[] tokens;
         bool pieces;
-        var tokenizer = tokenizers.Current;
+        ITokenizer tokenizer;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            if (body.Text("model", 256) is { } model)
-                reader.Resolve(model);
+            using var model = await models.LeaseAsync(body.Text("model", 256), new(ModelUse.Inspect), context.RequestAborted);
+            tokenizer = model.Pool.Tokenizers.Current;
             pieces = body.Flag("with_pieces");
             tokens = body.Has("messages")
                 ? EncodeChat(tokenizer, body)
@@ -54,13 +55,13 @@ internal static class TokenEndpoints
         });
     }
 
-    private static int[] EncodeChat(ModelTokenizer tokenizer, in JsonFields body)
+    private static int[] EncodeChat(ITokenizer tokenizer, in JsonFields body)
     {
         var turns = ChatMessages.Read(body);
         return ChatPrompt.Render(tokenizer, turns, ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
     }
 
-    private static void WritePieces(Utf8JsonWriter json, ModelTokenizer tokenizer, int[] tokens)
+    private static void WritePieces(Utf8JsonWriter json, ITokenizer tokenizer, int[] tokens)
     {
         json.WriteStartArray(Pieces);
         foreach (var token in tokens)
@@ -68,9 +69,10 @@ internal static class TokenEndpoints
         json.WriteEndArray();
     }
 
-    private static async Task DetokenizeAsync(HttpContext context, TokenizerSource tokenizers)
+    private static async Task DetokenizeAsync(HttpContext context, ModelDirectory models)
     {
-        var tokenizer = tokenizers.Current;
+        using var model = await models.LeaseAsync(null, new(ModelUse.Inspect), context.RequestAborted);
+        var tokenizer = model.Tokenizer;
         int[] tokens;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
             tokens = TokenIds.Read(

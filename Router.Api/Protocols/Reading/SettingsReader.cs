@@ -1,10 +1,12 @@
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Mixing;
+using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Serving.Requests;
 using Microsoft.Extensions.Options;
@@ -14,9 +16,8 @@ using Router.Api.Settings;
 namespace Router.Api.Protocols.Reading;
 
 /// <summary>Reads <see cref="CompletionSettings"/> from a request's body.</summary>
-internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOptions> limits, RoutingSource routing)
+internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptions> limits)
 {
-    public const string MixtureName = "mesh";
     private const int MaxStops = 4, MaxStopTokens = 256;
     private const int MaxStopLength = 256;
     private const int MostProbabilities = 20;
@@ -59,11 +60,10 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
         return new()
         {
             Model = model,
-            Only = Resolve(model),
             Stream = body.Flag("stream"),
             Sampling = SamplingReader.Read(body, limits.Value.MinP),
             Trace = mesh?.Flag("trace") ?? false,
-            Background = mesh?.Flag("background") ?? false,
+            Kind = mesh?.Flag("background") == true ? RequestKind.Background : RequestKind.User,
             Receipt = mesh?.Flag("receipt") ?? false,
             Labels = mesh is { } labels ? LabelFields.Read(labels) : new(),
             Hold = (int)(mesh?.Integer("hold", 0, MostHold) ?? 0),
@@ -73,30 +73,19 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
     }
 
     /// <summary>The model's name; the mixture's where the request has none.</summary>
-    public static string ReadModel(in JsonFields body) => body.Has("model") ? body.RequiredText("model", 256) : MixtureName;
+    /// <exception cref="ApiException">No model has that name. That is told before the faults of the fields that are read later.</exception>
+    public string ReadModel(in JsonFields body)
+    {
+        var model = body.Has("model") ? body.RequiredText("model", 256) : ModelDirectory.Mixture;
+        _ = models.Find(model);
+        return model;
+    }
 
     /// <summary>The most tokens of an answer that a request may ask for, under the name its API has for it; -1 is as many as there is room for, and so is Ollama's -2.</summary>
     public int? ReadMaxTokens(in JsonFields body, string name, int least = 1) =>
         new Field(body, name) is var field && (field.IsNoBound || (name == "num_predict" && field.Is(-2)))
             ? limits.Value.MaxTokens
             : (int?)body.Integer(name, least, limits.Value.MaxTokens);
-
-    /// <summary>The expert that a model name stands for; null for the mixture.</summary>
-    /// <exception cref="ApiException">404 when there is none, 503 when it cannot answer now.</exception>
-    public ExpertId? Resolve(string model)
-    {
-        if (model == MixtureName)
-            return experts.IsStarting ? throw ApiErrors.NoExperts("The experts are still being loaded. GET /mesh/experts says how far they are.", new(null)) : null;
-        if (experts.Named(model) is not { Id: var id } status)
-            throw ApiErrors.ModelNotFound(model.Length <= 64 ? model : model[..64] + "...");
-        if (experts.IsOffline(id))
-            throw ApiErrors.NoExperts($"The expert '{id}' was taken offline.");
-        if (!routing.Current.Control.Experts.Admits(id))
-            throw ApiErrors.NoExperts($"The expert '{id}' was quarantined or removed by people, or is only being tried.");
-        return status.State == ExpertState.Ready
-            ? id
-            : throw ApiErrors.NoExperts($"The expert '{id}' is {status.State.ToString().ToLowerInvariant()}{(status.Reason is { } why ? $": {why}" : ".")}", new(id));
-    }
 
     /// <summary>Fields that a client must not believe to have had an effect; those that only describe the request are read past.</summary>
     private static void RefuseWhatWouldBeMissed(in JsonFields body)
@@ -129,7 +118,7 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
     }
 
     /// <summary>The settings that the request names instead of the mesh's.</summary>
-    public EnsembleOverrides ReadEnsemble(in JsonFields mesh)
+    public static EnsembleOverrides ReadEnsemble(in JsonFields mesh)
     {
         var gate = ReadGate(mesh);
         var settings = gate is null ? new EnsembleSettings() : new() { ["gate"] = GateKind.Learned };
@@ -157,24 +146,11 @@ internal sealed class SettingsReader(IExpertDirectory experts, IOptions<RouterOp
     {
         if (mesh.Text("gate_hash", 64) is not { } hash)
             return null;
-        if (!GateArtifacts.IsHash(hash))
+        if (!ValueHash.IsHash(hash))
             throw ApiErrors.Invalid(mesh.Path("gate_hash"), $"Invalid '{mesh.Path("gate_hash")}': expected the SHA-256 of a gate file that governance keeps, 64 lower hex digits.");
         return mesh.Text("gate") is null or "learned" ? hash : throw ApiErrors.Invalid(mesh.Path("gate"), $"Invalid '{mesh.Path("gate")}': a trained gate, '{mesh.Path("gate_hash")}', is used by 'learned' alone.");
     }
 
-    /// <summary>Those that may answer, of the ones that can.</summary>
-    private IReadOnlyList<ExpertId>? ReadExperts(JsonFields mesh) =>
-        mesh.Array("experts", Mixture.MostExperts, minimum: 1)?.EnumerateArray().Select((name, i) => Named(JsonFields.TextOf(name, mesh.Path($"experts[{i}]")), mesh.Path($"experts[{i}]"))).ToList();
-
-    private ExpertId Named(string name, string path)
-    {
-        try
-        {
-            return Resolve(name) ?? throw ApiErrors.Invalid(path, $"Invalid '{path}': '{MixtureName}' is all of them. Name experts, or leave 'experts' out.");
-        }
-        catch (ApiException unknown) when (unknown.Kind == ErrorKind.NotFound)
-        {
-            throw ApiErrors.Invalid(path, $"Invalid '{path}': there is no expert '{(name.Length <= 64 ? name : name[..64] + "...")}'. GET /mesh/experts lists them.", "expert_not_found");
-        }
-    }
+    private static List<string>? ReadExperts(JsonFields mesh) =>
+        mesh.Array("experts", Mixture.MostExperts, minimum: 1)?.EnumerateArray().Select((name, i) => JsonFields.TextOf(name, mesh.Path($"experts[{i}]"))).ToList();
 }

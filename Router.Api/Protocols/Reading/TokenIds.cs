@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
+using Mesh.Serving.Requests;
 
 namespace Router.Api.Protocols.Reading;
 
@@ -8,15 +9,16 @@ internal static class TokenIds
 {
     private const int Most = 131_072;
 
-    public static int[] Read(JsonElement array, string path, int vocabularySize)
-    {
-        if (array.GetArrayLength() > Most)
-            throw ApiErrors.Invalid(path, $"Invalid '{path}': array too long. Expected at most {Most} tokens.", "array_above_max_length");
-        return [.. array.EnumerateArray().Select((element, i) => ReadOne(element, path, i, vocabularySize))];
-    }
+    public static int[] Read(JsonElement array, string path, int vocabularySize) =>
+        [.. Ids(array, path).Select((id, i) => id >= 0 && id < vocabularySize ? id : throw ApiErrors.UnknownToken(path, i, vocabularySize))];
 
-    public static int ReadOne(JsonElement element, string path, int index, int vocabularySize) =>
-        element.ValueKind == JsonValueKind.Number && element.TryGetInt32(out var id) && id >= 0 && id < vocabularySize
-            ? id
-            : throw ApiErrors.Invalid($"{path}[{index}]", $"Invalid '{path}[{index}]': expected a token id from 0 to {vocabularySize - 1}.", "invalid_token");
+    /// <summary>As a text whose ids are checked once its model is known.</summary>
+    public static RawText ReadText(JsonElement array, string path) => new(path, [.. Ids(array, path).Select(id => ((string?)null, id))]);
+
+    /// <summary>-1 for what is no integer.</summary>
+    public static int IdOf(JsonElement element) => element.ValueKind == JsonValueKind.Number && element.TryGetInt32(out var id) ? id : -1;
+
+    private static IEnumerable<int> Ids(JsonElement array, string path) => array.GetArrayLength() <= Most
+        ? array.EnumerateArray().Select(IdOf)
+        : throw ApiErrors.Invalid(path, $"Invalid '{path}': array too long. Expected at most {Most} tokens.", "array_above_max_length");
 }

@@ -1,43 +1,91 @@
 using System.Text.Json;
+using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Router.Api.Http.Errors;
+using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 
 namespace Router.Api.Protocols.Writing;
 
 /// <summary>
-/// One API's words for what the runner generates. A stream is <see cref="Begin"/>, then for each answer <see cref="Open"/>, <see cref="Add"/> as often as there is news and
-/// <see cref="Close"/>, then <see cref="End"/>, or <see cref="Fail"/> instead of whatever was to come. Calls never overlap, so that a format may count and remember; one that does
-/// serves one request. A failure before the first event is no stream at all: it gets a status and the body of the endpoint's <see cref="IErrorFormat"/>.
+/// One API's words for the events of one request. A stream is <see cref="Begin"/>, then for each answer <see cref="Open"/>, <see cref="Add"/> as often as there is news and
+/// <see cref="Close"/>, then <see cref="End"/>, or <see cref="Fail"/> instead of whatever was to come. Calls never overlap, so that a format may count and remember.
+/// A failure before the first event is no stream at all: it gets a status and the body of the endpoint's <see cref="IErrorFormat"/>.
 /// </summary>
-internal interface ICompletionFormat
+internal abstract class AnswerFormat
 {
+    private AnswerLabel? _label;
+    private byte[]? _receipt;
+
+    /// <summary>A stream tells of a prompt that is too long in its events, not by its status.</summary>
+    public virtual bool StreamsOverflow => false;
+
+    protected bool HasReceipt => _receipt is not null;
+
     /// <summary>What comes before all answers, once the first token of any is there or the stream must be kept alive.</summary>
-    void Begin(EventStream events, Completion completion);
+    public virtual void Begin(EventStream events, Completion completion) { }
 
     /// <summary>What comes before an answer's text.</summary>
-    void Open(EventStream events, Completion completion, CompletionChoice choice);
+    public virtual void Open(EventStream events, Completion completion, CompletionChoice choice) { }
 
-    /// <summary>The text, calls and tokens that are ready.</summary>
-    void Add(EventStream events, Completion completion, CompletionChoice choice);
+    /// <summary>The text, calls and tokens that are ready. Only a format that is never streamed has no words for them.</summary>
+    public virtual void Add(EventStream events, Completion completion, CompletionChoice choice) => throw new NotSupportedException();
 
     /// <summary>The reader has to drop the end of what it has. Only where <see cref="CompletionSettings.Events"/> is set, which some APIs have no words for.</summary>
-    void TakeBack(EventStream events, Completion completion, CompletionChoice choice, Withdrawal withdrawal) => throw new NotSupportedException();
+    public virtual void TakeBack(EventStream events, Completion completion, CompletionChoice choice, Withdrawal withdrawal) => throw new NotSupportedException();
 
     /// <summary>Why an answer ended.</summary>
-    void Close(EventStream events, Completion completion, CompletionChoice choice);
+    public virtual void Close(EventStream events, Completion completion, CompletionChoice choice) { }
 
     /// <summary>All answers are there, and nothing holds a place in the queue any more: what must happen before <see cref="End"/> or <see cref="WriteWhole"/>.</summary>
-    ValueTask CompleteAsync(Completion completion, CancellationToken cancellationToken) => ValueTask.CompletedTask;
+    public virtual ValueTask CompleteAsync(Completion completion, CancellationToken cancellationToken) => ValueTask.CompletedTask;
 
     /// <summary>What comes after all answers, and the mark of the end if there is one.</summary>
-    void End(EventStream events, Completion completion);
+    public virtual void End(EventStream events, Completion completion) { }
 
-    /// <summary>The end of a stream that had begun.</summary>
-    void Fail(EventStream events, Completion completion, ApiException error);
+    /// <summary>The end of a stream that had begun: OpenAI's error object, unless the API has another.</summary>
+    public virtual void Fail(EventStream events, Completion completion, ApiException error)
+    {
+        ErrorBody.Write(events.Begin(), error);
+        events.End();
+    }
 
     /// <summary>All answers at once, without streaming.</summary>
-    void WriteWhole(Utf8JsonWriter json, Completion completion);
+    public abstract void WriteWhole(Utf8JsonWriter json, Completion completion);
+
+    public void OnLabel(AnswerLabel label) => _label = label;
+
+    public void OnReceipt(byte[] json) => _receipt = json;
+
+    /// <summary>The <c>mesh</c> of an answer's body: its label where <c>mesh.labels</c> asks for it, and its receipt once there is one.</summary>
+    public void WriteMesh(Utf8JsonWriter json, Completion completion)
+    {
+        var label = completion.Settings.Labels.IsShown ? _label : null;
+        if (label is null && _receipt is null)
+            return;
+        json.WriteStartObject(Names.Mesh);
+        if (label is not null)
+            WriteLabel(json, label);
+        if (_receipt is not null)
+        {
+            json.WritePropertyName("receipt"u8);
+            json.WriteRawValue(_receipt);
+        }
+        json.WriteEndObject();
+    }
+
+    private static void WriteLabel(Utf8JsonWriter json, AnswerLabel label)
+    {
+        json.WriteString("label"u8, label.Label.Name());
+        if (label.Override is { } used)
+        {
+            json.WriteStartObject("override"u8);
+            json.WriteString(Names.Id, used.Id);
+            json.WriteString("member"u8, used.Member);
+            json.WriteString("reason"u8, used.Reason);
+            json.WriteEndObject();
+        }
+    }
 }

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Inference.Tokenizer;
 using Mesh.Serving.Answers;
+using Mesh.Templates;
 using Router.Api.Features;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http.Json;
@@ -17,21 +17,21 @@ internal static class TraceJson
             return;
         json.WriteStartObject(Names.Mesh);
         WriteTokens(json, completion, choice);
-        if (choice.Tokens.Count > 0 && choice.Tokens[^1].Event.Trace?.Routing is SessionSnapshot routing)
+        if (choice.Tokens.Count > 0 && choice.Tokens[^1].Event.Trace?.Routing is IGovernedRouting routing)
             WriteRouting(json, routing);
         json.WriteEndObject();
     }
 
     /// <summary>What held for the newest of the tokens.</summary>
-    private static void WriteRouting(Utf8JsonWriter json, SessionSnapshot routing)
+    private static void WriteRouting(Utf8JsonWriter json, IGovernedRouting routing)
     {
         json.WriteNumber("configuration"u8, routing.Version);
-        json.WriteString("arm"u8, routing.Arm == Arm.Candidate ? "candidate"u8 : "control"u8);
-        if (routing.Phase.Effective is { } phase)
+        json.WriteString("arm"u8, routing.IsCandidate ? "candidate"u8 : "control"u8);
+        if (routing.EffectivePhase is { } phase)
             json.WriteNumber("phase"u8, phase);
         else
             json.WriteNull("phase"u8);
-        json.WriteBoolean("degraded"u8, routing.Phase.IsDegraded);
+        json.WriteBoolean("degraded"u8, routing.IsDegraded);
     }
 
     public static void WriteTokens(Utf8JsonWriter json, Completion completion, CompletionChoice choice)
@@ -42,7 +42,7 @@ internal static class TraceJson
         json.WriteEndArray();
     }
 
-    private static void WriteToken(Utf8JsonWriter json, ModelTokenizer tokenizer, in ListedToken listed)
+    private static void WriteToken(Utf8JsonWriter json, ITokenizer tokenizer, in ListedToken listed)
     {
         var token = listed.Event;
         json.WriteStartObject();

@@ -7,7 +7,7 @@ namespace Mesh.Chat.Text;
 /// that may turn out to be the start of a stop string. Bytes are UTF-8 throughout.
 /// </summary>
 /// <param name="keepsStop">The text ends behind the stop string, and not before it.</param>
-internal sealed class TextAssembler(IReadOnlyList<byte[]> stops, bool keepsStop = false)
+public sealed class TextAssembler(IReadOnlyList<byte[]> stops, bool keepsStop = false)
 {
     private static readonly byte[] Replacement = [0xEF, 0xBF, 0xBD];
 

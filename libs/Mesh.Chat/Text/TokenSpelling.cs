@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Mesh.Inference.Tokenizer;
+using Mesh.Grammar.Tokens;
 using Mesh.Templates;
 
 namespace Mesh.Chat.Text;
@@ -8,7 +8,7 @@ namespace Mesh.Chat.Text;
 /// <summary>
 /// The bytes of tokens, with those control tokens that mark thoughts and calls: they have no text, so each gets a byte that is in no UTF-8 text.
 /// </summary>
-internal sealed class TokenSpelling
+public sealed class TokenSpelling : ITokenSpelling
 {
     /// <summary>Bytes from here on are control tokens.</summary>
     public const byte FirstControl = 0xF8;
@@ -16,12 +16,12 @@ internal sealed class TokenSpelling
     /// <summary>For tokens that are such a byte themselves, which no text has either.</summary>
     private static readonly byte[] Broken = [FirstControl - 1];
     private static readonly byte[] ControlBytes = [0xF8, 0xF9, 0xFA, 0xFB, 0xFC, 0xFD, 0xFE, 0xFF];
-    private readonly ModelTokenizer _tokenizer;
+    private readonly ITokenizer _tokenizer;
     private readonly int[] _controls;
     private readonly Dictionary<string, byte> _marks = [];
 
     /// <param name="thoughts">Their marks, whose control tokens come first.</param>
-    public TokenSpelling(ModelTokenizer tokenizer, ThoughtMarks? thoughts, ToolCallForm? calls)
+    public TokenSpelling(ITokenizer tokenizer, ThoughtMarks? thoughts, ToolCallForm? calls)
     {
         _tokenizer = tokenizer;
         string[] marks = [.. ToolCallForm.MarksIn($"{thoughts?.Opening}{thoughts?.Closing}{thoughts?.Answer}").Concat(calls?.Marks ?? []).Distinct()];
@@ -33,7 +33,7 @@ internal sealed class TokenSpelling
     }
 
     /// <summary>Of a model's own marks.</summary>
-    public static TokenSpelling Of(ModelTokenizer tokenizer) => new(tokenizer, tokenizer.Thoughts, tokenizer.Calls);
+    public static TokenSpelling Of(ITokenizer tokenizer) => new(tokenizer, tokenizer.Thoughts, tokenizer.Calls);
 
     public ReadOnlySpan<byte> Spell(int token)
     {
@@ -52,6 +52,5 @@ internal sealed class TokenSpelling
         return [.. parts.SelectMany(part => _marks.TryGetValue(part, out var control) ? [control] : Encoding.UTF8.GetBytes(part))];
     }
 
-    /// <summary>The control token of that byte.</summary>
     public int? Control(byte value) => value >= FirstControl && value - FirstControl < _controls.Length ? _controls[value - FirstControl] : null;
 }

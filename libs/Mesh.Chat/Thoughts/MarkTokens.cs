@@ -1,18 +1,17 @@
 using System.Runtime.InteropServices;
 using Mesh.Chat.Text;
-using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
 
 namespace Mesh.Chat.Thoughts;
 
 /// <summary>The marks of a model's thoughts, as its tokens spell them.</summary>
-internal sealed class MarkTokens
+public sealed class MarkTokens
 {
     private const byte OtherControl = TokenSpelling.FirstControl - 1;
     private const int LongestOpening = 32;   // in tokens, white space behind it included
     private readonly TokenSpelling _spelling;
 
-    public MarkTokens(ModelTokenizer tokenizer, ThoughtMarks marks)
+    public MarkTokens(ITokenizer tokenizer, ThoughtMarks marks)
     {
         _spelling = new(tokenizer, marks, tokenizer.Calls);
         (Opening, Closing, Answer) = (Spell(marks.Opening), Spell(marks.Closing), Spell(marks.Answer));
@@ -29,7 +28,7 @@ internal sealed class MarkTokens
     public byte[] Answer { get; }
 
     /// <summary>Null for a model that has none.</summary>
-    public static MarkTokens? Of(ModelTokenizer tokenizer) => tokenizer.Thoughts is { } marks ? new(tokenizer, marks) : null;
+    public static MarkTokens? Of(ITokenizer tokenizer) => tokenizer.Thoughts is { } marks ? new(tokenizer, marks) : null;
 
     public ReadOnlySpan<byte> Spell(int token) => _spelling.Spell(token);
 

@@ -5,7 +5,7 @@ using Mesh.Contracts.Requests;
 namespace Mesh.Chat.Thoughts;
 
 /// <summary>What a request hands to the model's chat template: whether and how much to think, and whatever else that template knows.</summary>
-internal static class TemplateVariables
+public static class TemplateVariables
 {
     private const string Thinking = "enable_thinking", Effort = "reasoning_effort", More = "chat_template_kwargs";
     private const int Most = 32, MaxName = 64, MaxText = 4096, MaxEffort = 32;

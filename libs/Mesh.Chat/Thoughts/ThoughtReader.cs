@@ -4,14 +4,14 @@ namespace Mesh.Chat.Thoughts;
 
 /// <summary>How an answer's thought is told from it.</summary>
 /// <param name="IsOpen">The prompt has the opening mark already.</param>
-internal sealed record ThoughtStart(MarkTokens Marks, bool IsOpen);
+public sealed record ThoughtStart(MarkTokens Marks, bool IsOpen);
 
 /// <summary>
 /// Parts the thought that an answer may begin with from the answer itself. The marks go, and the white space beside them. An answer that begins with anything else has no
 /// thought: then every byte is its own.
 /// </summary>
 /// <param name="keepsMarks">Control tokens of the answer stay in it, for whoever reads calls.</param>
-internal sealed class ThoughtReader(ThoughtStart start, bool keepsMarks = false)
+public sealed class ThoughtReader(ThoughtStart start, bool keepsMarks = false)
 {
     private enum Place { Before, Inside, Behind, Over }
 

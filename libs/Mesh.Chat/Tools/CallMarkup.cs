@@ -1,11 +1,10 @@
 using Mesh.Chat.Text;
-using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
 
 namespace Mesh.Chat.Tools;
 
 /// <summary>A model's form of calls, as its tokens spell it.</summary>
-internal sealed class CallMarkup
+public sealed class CallMarkup
 {
     private CallMarkup(ToolCallForm form, TokenSpelling spelling)
     {
@@ -32,5 +31,5 @@ internal sealed class CallMarkup
     public CallMarkup? Other { get; }
 
     /// <summary>That of the model's template; where that tells nothing of tools, the form in which <see cref="ToolPrompt"/> does.</summary>
-    public static CallMarkup Of(ModelTokenizer tokenizer) => new(tokenizer.Calls ?? ToolCallForm.Hermes, TokenSpelling.Of(tokenizer));
+    public static CallMarkup Of(ITokenizer tokenizer) => new(tokenizer.Calls ?? ToolCallForm.Hermes, TokenSpelling.Of(tokenizer));
 }

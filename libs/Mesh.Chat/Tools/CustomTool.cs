@@ -9,7 +9,7 @@ using Mesh.Templates;
 namespace Mesh.Chat.Tools;
 
 /// <summary>OpenAI's tool that takes a text and no JSON. Open models know only functions, so they see a function with the one argument <c>input</c>.</summary>
-internal static class CustomTool
+public static class CustomTool
 {
     /// <summary>A regular expression is enforced as a pattern is. A grammar in Lark is only told to the model.</summary>
     /// <param name="space">Its namespace.</param>

@@ -7,7 +7,7 @@ namespace Mesh.Chat.Tools;
 /// Tools that OpenAI and Anthropic run themselves or teach their own models. Coding agents declare them by default, so they are left out unless the
 /// request forces one.
 /// </summary>
-internal static partial class HostedTools
+public static partial class HostedTools
 {
     /// <summary>Whether this <c>type</c> is one of them.</summary>
     public static bool Has(string type) => Types().IsMatch(type);

@@ -5,7 +5,7 @@ namespace Mesh.Chat.Tools;
 /// <summary>A call in the making.</summary>
 /// <param name="name">As the model wrote it.</param>
 /// <param name="tool">Null where the request has none of that name.</param>
-internal sealed class ToolCall(int index, string name, Tool? tool)
+public sealed class ToolCall(int index, string name, Tool? tool)
 {
     private readonly MemoryStream _arguments = new();
     private readonly CustomInput? _input = tool?.IsCustom == true ? new() : null;

@@ -5,7 +5,7 @@ using Mesh.Templates;
 namespace Mesh.Chat.Tools;
 
 /// <summary>Parts the calls of an answer from the text before them.</summary>
-internal sealed class ToolCallFinder
+public sealed class ToolCallFinder
 {
     private readonly ToolSet _tools;
     private readonly CallStart _start;

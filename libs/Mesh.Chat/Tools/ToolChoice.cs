@@ -3,7 +3,7 @@ using Mesh.Contracts.Requests;
 
 namespace Mesh.Chat.Tools;
 
-internal enum ToolMode
+public enum ToolMode
 {
     /// <summary>The model may call or answer.</summary>
     Auto,

@@ -6,7 +6,7 @@ using Mesh.Contracts.Requests;
 namespace Mesh.Chat.Tools;
 
 /// <summary>A function in the nested form of chat that models were shown, for APIs that have another.</summary>
-internal static class ToolDefinition
+public static class ToolDefinition
 {
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
     private static readonly JsonElement NoParameters = JsonElement.Parse("""{"type":"object","properties":{}}""");

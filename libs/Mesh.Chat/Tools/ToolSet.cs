@@ -9,7 +9,7 @@ namespace Mesh.Chat.Tools;
 /// <summary>A function that the model may ask the client to call.</summary>
 /// <param name="Name">As the model calls it.</param>
 /// <param name="Definition">Its description for the model: JSON in OpenAI's form of chat.</param>
-internal sealed record Tool(string Name, string Definition, Rule Arguments)
+public sealed record Tool(string Name, string Definition, Rule Arguments)
 {
     public const int MaxName = 128;
 
@@ -35,7 +35,7 @@ internal sealed record Tool(string Name, string Definition, Rule Arguments)
 }
 
 /// <summary>The tools of a request and what the client wants done with them.</summary>
-internal sealed record ToolSet(IReadOnlyList<Tool> Tools, ToolMode Mode, bool Parallel)
+public sealed record ToolSet(IReadOnlyList<Tool> Tools, ToolMode Mode, bool Parallel)
 {
     /// <summary>Coding agents send every tool of every MCP server.</summary>
     public const int MaxTools = 512;

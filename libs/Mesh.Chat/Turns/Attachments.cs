@@ -7,7 +7,7 @@ namespace Mesh.Chat.Turns;
 /// Images, sounds and files, which the models cannot read. Clients send the whole history with every request, so a refusal would end a conversation
 /// for good. The model reads a note in their place.
 /// </summary>
-internal static class Attachments
+public static class Attachments
 {
     /// <summary>
     /// The index of the message in which they are refused: the last one, so that whoever asks about an image is told. It is -1 for a request with tools,

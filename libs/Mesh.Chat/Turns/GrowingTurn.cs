@@ -4,7 +4,7 @@ using Mesh.Templates;
 namespace Mesh.Chat.Turns;
 
 /// <summary>A turn that grows by what the same speaker says next. That costs what is added, however long the turn is already.</summary>
-internal sealed class GrowingTurn(ChatTurn first)
+public sealed class GrowingTurn(ChatTurn first)
 {
     private readonly StringBuilder _content = new(first.Content), _thoughts = new(first.Thoughts);
     private readonly List<ChatCall> _calls = [.. first.Calls];

@@ -5,7 +5,7 @@ using Mesh.Contracts.Requests;
 namespace Mesh.Chat.Turns;
 
 /// <summary>Where a text stands in a request.</summary>
-internal enum TextPlace
+public enum TextPlace
 {
     History,
     /// <summary>See <see cref="Attachments.QuestionIn"/>.</summary>
@@ -14,7 +14,7 @@ internal enum TextPlace
 }
 
 /// <summary>Reads what a speaker said: a string, or an array of parts that each hold one.</summary>
-internal static partial class TextParts
+public static partial class TextParts
 {
     private const int Most = 256;
 

@@ -27,14 +27,17 @@ public static class ApiErrors
     public static ApiException ModelNotFound(string model) =>
         new(ErrorKind.NotFound, $"The model '{model}' does not exist. GET /v1/models lists those that do.", "model", "model_not_found");
 
+    public static ApiException UnknownToken(string path, int index, int vocabularySize) =>
+        Invalid($"{path}[{index}]", $"Invalid '{path}[{index}]': expected a token id from 0 to {vocabularySize - 1}.", "invalid_token");
+
     public static ApiException ContextLength(string parameter, int tokens, int limit, ContextLimit cause = ContextLimit.Model)
     {
         var overflow = new Overflow(tokens, limit, cause);
         return new(ErrorKind.Invalid, overflow.ForOpenAI(parameter), parameter, "context_length_exceeded") { Overflow = overflow };
     }
 
-    public static ApiException NoExperts(string message, MissingModel? lacks = null) =>
-        new(ErrorKind.Unavailable, message, code: NoneReady) { RetryAfter = TimeSpan.FromSeconds(5), Lacks = lacks };
+    public static ApiException NoExperts(string message) =>
+        new(ErrorKind.Unavailable, message, code: NoneReady) { RetryAfter = TimeSpan.FromSeconds(5) };
 
     public static ApiException NoStore(string reason) =>
         new(ErrorKind.Unavailable, $"Nothing was changed. {reason}", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };

@@ -1,5 +1,3 @@
-using Mesh.Contracts.Experts;
-
 namespace Mesh.Contracts.Requests;
 
 /// <summary>Why a request gets no result. Each protocol has its own words and numbers for these.</summary>
@@ -30,15 +28,9 @@ public class ApiException(ErrorKind kind, string message, string? parameter = nu
     /// <summary>It is the mesh's own work that was refused, and no user.</summary>
     public bool IsBackground { get; init; }
 
-    /// <summary>Set where the request lacks nothing but a model that is ready.</summary>
-    public MissingModel? Lacks { get; init; }
-
     /// <summary>Set where the prompt is too long.</summary>
     public Overflow? Overflow { get; init; }
 
     /// <summary>When it is worth trying again.</summary>
     public TimeSpan? RetryAfter { get; init; }
 }
-
-/// <param name="Expert">Null for the mixture.</param>
-public sealed record MissingModel(ExpertId? Expert);

@@ -34,8 +34,8 @@ public sealed record GenerationRequest
     /// <summary>The prompt's token ids, at least one.</summary>
     public required ReadOnlyMemory<int> Prompt { get; init; }
 
-    /// <summary>Asked once for every expert of a session: the prompt in its own markup, or null where it reads <see cref="Prompt"/>.</summary>
-    public Func<ExpertPeer, OwnPrompt?>? PromptOf { get; init; }
+    /// <summary>Null: all experts read <see cref="Prompt"/>.</summary>
+    public IOwnPrompts? OwnPrompts { get; init; }
 
     public SamplingOptions Sampling { get; init; } = SamplingOptions.Default;
 
@@ -84,6 +84,13 @@ public sealed record GenerationRequest
     public int TopLogProbabilities { get; init; }
 }
 
+/// <summary>The prompt for experts that were trained on another markup.</summary>
+public interface IOwnPrompts
+{
+    /// <summary>Asked once for every expert of a session; null where it reads <see cref="GenerationRequest.Prompt"/>.</summary>
+    OwnPrompt? Of(ExpertPeer expert);
+}
+
 /// <summary>A conversation in the markup that one expert was trained on. The tokens of the answer are common to all.</summary>
 /// <param name="Tokens">The prompt's token ids, at least one.</param>
 /// <param name="Ends">Tokens that end a text in this markup alone: what the expert gives them is given to <paramref name="End"/>.</param>
@@ -97,7 +104,7 @@ public interface IGenerationObserver
     bool WantsPromptScores => false;
 
     /// <summary>The mixture's log-probabilities of those of the prompt's tokens that the experts were asked for.</summary>
-    void OnPrompt(double sum, int tokens);
+    void OnPrompt(double sum, int tokens) { }
 
     /// <summary>The gate's score of an expert that answered for the first token, or that the gate did not need to ask, with all priors, in nats.</summary>
     void OnFirstScore(ExpertId expert, double score)
@@ -105,16 +112,16 @@ public interface IGenerationObserver
     }
 
     /// <summary>A round has ended, with one token or several.</summary>
-    void OnRound(TimeSpan elapsed, int tokens);
+    void OnRound(TimeSpan elapsed, int tokens) { }
 
     /// <summary>After a round, for every expert that was asked and could have been awaited.</summary>
     /// <param name="weight">Its share of the mixture.</param>
     /// <param name="answered">How long its answer took; null: the tokens were drawn without it.</param>
     /// <param name="tokens">The round's.</param>
-    void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens);
+    void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) { }
 
     /// <summary>At the end, for every expert that scored tokens of the text: by how much it foresaw them better than the mixture, in nats.</summary>
-    void OnExpert(ExpertId expert, double sum, int tokens);
+    void OnExpert(ExpertId expert, double sum, int tokens) { }
 }
 
 /// <summary>Says when a generation may go on: it stands still between two rounds, and asks nobody ahead of its turn.</summary>

@@ -46,7 +46,7 @@ internal sealed class SessionRouting
 
     /// <summary>Null for one that reads the session's own prompt.</summary>
     public Translation? PromptOf(ExpertPeer peer) =>
-        _request.PromptOf?.Invoke(peer) is { } own && (own.Ends.Count > 0 || !own.Tokens.Span.SequenceEqual(_request.Prompt.Span)) ? new(_request.Prompt.Span, own) : null;
+        _request.OwnPrompts?.Of(peer) is { } own && (own.Ends.Count > 0 || !own.Tokens.Span.SequenceEqual(_request.Prompt.Span)) ? new(_request.Prompt.Span, own) : null;
 
     /// <summary>An expert joins; returns its number at the gate.</summary>
     public int Add(ExpertPeer peer) => Gate.Add(peer.Id, Sum(_loop.Priors, peer) + (Snapshot.Prior is { } own ? Sum([own], peer) : 0));

@@ -8,7 +8,7 @@ namespace Mesh.Grammar.Gbnf;
 /// Compiles a grammar in llama.cpp's notation to rules over bytes. A rule reads one byte at least; what may be empty is an <see cref="OptionalRule"/>
 /// around the texts that are not.
 /// </summary>
-internal sealed class GbnfCompiler
+public sealed class GbnfCompiler
 {
     public const string Root = "root";
     private const int LongestText = 1 << 16;
@@ -32,7 +32,7 @@ internal sealed class GbnfCompiler
     }
 
     /// <param name="path">The field that holds it, for errors.</param>
-    /// <exception cref="ApiException">It is malformed, too large, or begins with itself.</exception>
+    /// <exception cref="GrammarException">It is malformed, too large, or begins with itself.</exception>
     public static Rule Compile(string grammar, string path)
     {
         try
@@ -47,7 +47,7 @@ internal sealed class GbnfCompiler
         }
         catch (GbnfException e)
         {
-            throw ApiErrors.Invalid(path, $"Invalid '{path}': {e.Message}.", "invalid_grammar");
+            throw new GrammarException(path, $"Invalid '{path}': {e.Message}.", "invalid_grammar");
         }
     }
 

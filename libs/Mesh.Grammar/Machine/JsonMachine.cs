@@ -4,7 +4,7 @@ namespace Mesh.Grammar.Machine;
 /// Reads a text byte by byte against a grammar, every possible reading at once, and knows how many bytes it takes at least to end it.
 /// Allocates nothing once its threads have grown.
 /// </summary>
-internal sealed class JsonMachine
+public sealed class JsonMachine
 {
     /// <summary>Readings beyond this are dropped: fewer texts are allowed then, never wrong ones.</summary>
     private const int MaxThreads = 64;

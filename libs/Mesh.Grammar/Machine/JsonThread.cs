@@ -1,7 +1,7 @@
 namespace Mesh.Grammar.Machine;
 
 /// <summary>One way in which the text so far can be read: the rules that are open, the innermost on top.</summary>
-internal sealed class JsonThread
+public sealed class JsonThread
 {
     /// <summary>Deeper texts are not allowed; most parsers stop at 64.</summary>
     public const int MaxDepth = 48;

@@ -3,7 +3,7 @@ namespace Mesh.Grammar.Machine;
 /// <summary>
 /// One part of a grammar over bytes. Rules are shared and never change once compiled; where a text stands in them is a <see cref="Frame"/>.
 /// </summary>
-internal abstract class Rule
+public abstract class Rule
 {
     /// <summary>More than any text may have; a rule that still has it after compilation can never end.</summary>
     public const int Endless = 1 << 28;
@@ -40,7 +40,7 @@ internal abstract class Rule
 }
 
 /// <summary>How far the text is in one rule; what the numbers mean is the rule's affair.</summary>
-internal struct Frame
+public struct Frame
 {
     public Rule Rule;
     public int State;

@@ -1,7 +1,7 @@
 namespace Mesh.Grammar.Patterns;
 
 /// <summary>Unicode scalar values as ranges, ascending and apart.</summary>
-internal sealed class CharSet
+public sealed class CharSet
 {
     public const int Last = 0x10FFFF;
 

@@ -1,9 +1,9 @@
 namespace Mesh.Grammar.Patterns;
 
-internal enum LanguageKind { Nothing, Empty, One, Then, Either, Both, Not, Many }
+public enum LanguageKind { Nothing, Empty, One, Then, Either, Both, Not, Many }
 
 /// <summary>A set of texts. Equal ones made by the same <see cref="Languages"/> are mostly the same object.</summary>
-internal sealed record Language(int Id, LanguageKind Kind, CharSet? Set, IReadOnlyList<Language> Parts, bool HoldsEmpty)
+public sealed record Language(int Id, LanguageKind Kind, CharSet? Set, IReadOnlyList<Language> Parts, bool HoldsEmpty)
 {
     public bool Equals(Language? other) => ReferenceEquals(this, other);
 
@@ -14,7 +14,7 @@ internal sealed record Language(int Id, LanguageKind Kind, CharSet? Set, IReadOn
 /// Makes languages and their derivatives (Brzozowski): what may follow a first character. Unlike textbook automata these do intersection and
 /// complement, which look-ahead and a <c>format</c> beside a <c>pattern</c> need.
 /// </summary>
-internal sealed class Languages
+public sealed class Languages
 {
     private const int MaxCount = 50_000, MaxSteps = 500_000;   // hostile patterns end here
 

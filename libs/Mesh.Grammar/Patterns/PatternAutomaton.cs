@@ -3,7 +3,7 @@ using Mesh.Grammar.Machine;
 namespace Mesh.Grammar.Patterns;
 
 /// <summary>A language as a table: from a state by a character to a state, each with the bytes that a JSON string needs at least to end from there.</summary>
-internal sealed class PatternAutomaton
+public sealed class PatternAutomaton
 {
     private const int MaxStates = 5000;
 

@@ -7,7 +7,7 @@ namespace Mesh.Grammar.Rules;
 /// <summary>A string that differs from those before it: items of an array that are unique, keys that an object does not have yet.</summary>
 /// <param name="count">How many there may be of it.</param>
 /// <param name="taken">JSON texts without quotes that it must never be.</param>
-internal class DistinctTextRule(PatternAutomaton text, int count, IReadOnlyList<byte[]> taken) : PatternRule(text)
+public class DistinctTextRule(PatternAutomaton text, int count, IReadOnlyList<byte[]> taken) : PatternRule(text)
 {
     private const byte EndOfText = 0xFF;   // no byte of UTF-8
 
@@ -134,7 +134,7 @@ internal class DistinctTextRule(PatternAutomaton text, int count, IReadOnlyList<
 }
 
 /// <summary>The name of a property that the schema does not name: none of those that it does, and none twice.</summary>
-internal sealed class FreeKeyRule : DistinctTextRule
+public sealed class FreeKeyRule : DistinctTextRule
 {
     public FreeKeyRule(PatternAutomaton text, IReadOnlyList<byte[]> taken) : base(text, ObjectRule.MaxOthers, taken) => Measure();
 

@@ -4,7 +4,7 @@ using Mesh.Grammar.Patterns;
 namespace Mesh.Grammar.Rules;
 
 /// <summary>Grammars without a schema, and the last steps of compiling any.</summary>
-internal static class JsonRules
+public static class JsonRules
 {
     private const string PlainKey = "^[^\\x00-\\x1f\"\\\\]{1,64}$";
 

@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace Mesh.Grammar.Rules;
 
 /// <summary>Values as the JSON that a model would write: no escapes but those JSON needs.</summary>
-internal static class JsonTexts
+public static class JsonTexts
 {
     private static readonly JsonSerializerOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 

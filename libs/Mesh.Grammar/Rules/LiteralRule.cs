@@ -3,7 +3,7 @@ using Mesh.Grammar.Machine;
 namespace Mesh.Grammar.Rules;
 
 /// <summary>One of several texts, exactly.</summary>
-internal sealed class LiteralRule : Rule
+public sealed class LiteralRule : Rule
 {
     private readonly byte[][] _texts;
 

@@ -3,15 +3,15 @@ using Mesh.Grammar.Machine;
 namespace Mesh.Grammar.Rules;
 
 /// <param name="Key">The name as JSON, quotes included.</param>
-internal sealed record Property(byte[] Key, Rule Value, bool Required);
+public sealed record Property(byte[] Key, Rule Value, bool Required);
 
 /// <summary>Properties that the schema does not name, or only by a pattern.</summary>
-internal sealed record OtherProperties(FreeKeyRule Key, Rule Value);
+public sealed record OtherProperties(FreeKeyRule Key, Rule Value);
 
 /// <summary>
 /// A JSON object: its properties in the order of the schema, optional ones perhaps left out, then any others where those are allowed.
 /// </summary>
-internal sealed class ObjectRule : Rule
+public sealed class ObjectRule : Rule
 {
     /// <summary>An object has no more properties beyond those of the schema.</summary>
     public const int MaxOthers = 64;

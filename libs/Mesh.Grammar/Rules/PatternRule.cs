@@ -4,7 +4,7 @@ using Mesh.Grammar.Patterns;
 namespace Mesh.Grammar.Rules;
 
 /// <summary>A JSON string whose text is of a pattern's language. Characters are written plainly, or escaped where JSON demands it.</summary>
-internal class PatternRule : Rule
+public class PatternRule : Rule
 {
     protected const int Opening = 0, Body = 1, Escape = 2, Continuation = 3;   // from 3 on: bytes of the whole character, plus 1
 

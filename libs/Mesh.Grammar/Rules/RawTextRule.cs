@@ -4,7 +4,7 @@ using Mesh.Grammar.Patterns;
 namespace Mesh.Grammar.Rules;
 
 /// <summary>A text without quotes and escapes, and the mark that ends it, which the text cannot hold.</summary>
-internal sealed class RawTextRule : Rule
+public sealed class RawTextRule : Rule
 {
     private const int Dead = -1;
     private readonly byte[] _end;

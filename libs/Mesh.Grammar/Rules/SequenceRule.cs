@@ -3,7 +3,7 @@ using Mesh.Grammar.Machine;
 namespace Mesh.Grammar.Rules;
 
 /// <summary>Rules one after the other.</summary>
-internal sealed class SequenceRule : Rule
+public sealed class SequenceRule : Rule
 {
     /// <summary>At least one. Set after construction where a part holds the sequence itself.</summary>
     public Rule[] Parts { get; set; } = [];

@@ -3,7 +3,7 @@ using Mesh.Grammar.Machine;
 namespace Mesh.Grammar.Rules;
 
 /// <summary>A JSON string of well-formed UTF-8, its length bounded in characters.</summary>
-internal sealed class StringRule : Rule
+public sealed class StringRule : Rule
 {
     private const int Opening = 0, Body = 1, Escape = 2, Hex = 3, SurrogateHex = 4, Continuation = 5;
 

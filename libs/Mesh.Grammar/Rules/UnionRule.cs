@@ -3,7 +3,7 @@ using Mesh.Grammar.Machine;
 namespace Mesh.Grammar.Rules;
 
 /// <summary>Any one of several rules, all tried at once.</summary>
-internal sealed class UnionRule : Rule
+public sealed class UnionRule : Rule
 {
     public List<Rule> Alternatives { get; } = [];
 

@@ -10,7 +10,7 @@ namespace Mesh.Grammar.Schemas;
 /// Compiles a schema that is not <c>strict</c>. A keyword that cannot be enforced is left out, and the rest is kept. Schemas of tools come from other
 /// programs and are sent with every request, so one refusal would end a whole session.
 /// </summary>
-internal static class LooseSchema
+public static class LooseSchema
 {
     /// <summary>Keywords that are left out one by one. Each costs one more compilation.</summary>
     private const int MaxRounds = 8;
@@ -25,11 +25,11 @@ internal static class LooseSchema
     public static Rule CompileArguments(JsonElement schema, string path) => Compile(schema, path, SchemaCompiler.CompileArguments, _ => true) ?? JsonRules.AnyObject;
 
     /// <summary>Of an answer.</summary>
-    /// <exception cref="ApiException">The schema is malformed.</exception>
+    /// <exception cref="GrammarException">The schema is malformed.</exception>
     public static Rule CompileAnswer(JsonElement schema, string path) =>
         Compile(schema, path, SchemaCompiler.Compile, error => error.Code == "unsupported_value") ?? JsonRules.AnyValue;
 
-    private static Rule? Compile(JsonElement schema, string path, Func<JsonElement, string, Rule> compile, Func<ApiException, bool> mayLoosen)
+    private static Rule? Compile(JsonElement schema, string path, Func<JsonElement, string, Rule> compile, Func<GrammarException, bool> mayLoosen)
     {
         JsonNode? loose = null;
         for (var round = 0; round <= 2 * MaxRounds; round++)
@@ -37,7 +37,7 @@ internal static class LooseSchema
             {
                 return compile(loose is null ? schema : JsonSerializer.SerializeToElement(loose), path);
             }
-            catch (ApiException error) when (round > 0 || mayLoosen(error))
+            catch (GrammarException error) when (round > 0 || mayLoosen(error))
             {
                 loose ??= Editable(JsonCopy.Of(schema, path));
                 // Where many keywords are at fault, all that bound values go at once.

@@ -10,7 +10,7 @@ namespace Mesh.Grammar.Schemas;
 /// Compiles a JSON schema to a grammar, so that every text of the grammar is valid under the schema. What this cannot promise is refused by name: a
 /// schema is never weakened.
 /// </summary>
-internal sealed class SchemaCompiler
+public sealed class SchemaCompiler
 {
     private const int MaxRules = 5000;
 
@@ -25,7 +25,7 @@ internal sealed class SchemaCompiler
     private SchemaCompiler(SchemaPlace root) => (_root, _arrays, _objects) = (root, new(_space, Compile), new(_space, Compile));
 
     /// <param name="path">Where the schema is in the request, for errors.</param>
-    /// <exception cref="ApiException">The schema is malformed, uses what cannot be promised, or admits no finite text.</exception>
+    /// <exception cref="GrammarException">The schema is malformed, uses what cannot be promised, or admits no finite text.</exception>
     public static Rule Compile(JsonElement schema, string path) => Run(schema, path, (_, root) => root);
 
     /// <summary>Of the schema's values only the objects; properties that it does not speak of are not meant.</summary>
@@ -34,10 +34,10 @@ internal sealed class SchemaCompiler
 
     private static Rule Run(JsonElement element, string path, Func<SchemaSpace, Schema, Schema> narrow)
     {
-        var document = new SchemaDocument(element, path);
-        var compiler = new SchemaCompiler(document.Root);
         try
         {
+            var document = new SchemaDocument(element, path);
+            var compiler = new SchemaCompiler(document.Root);
             var schema = narrow(compiler._space, new SchemaReader(compiler._space, document).Read(document.Root));
             var rule = compiler.Compile(schema);
             JsonRules.Complete(compiler._rules);
@@ -52,6 +52,10 @@ internal sealed class SchemaCompiler
         catch (PatternException e)
         {
             throw SchemaErrors.Unkept(path, $"its patterns cannot be kept: {e.Message}");
+        }
+        catch (ApiException e) when (e is not GrammarException)   // a keyword has the wrong type or range
+        {
+            throw new GrammarException(e.Parameter, e.Message, e.Code);
         }
     }
 
@@ -97,7 +101,7 @@ internal sealed class SchemaCompiler
     }
 
     /// <summary>Names the innermost place that nothing fits.</summary>
-    private ApiException Contradiction(Schema schema, string path, HashSet<int> seen)
+    private GrammarException Contradiction(Schema schema, string path, HashSet<int> seen)
     {
         path = schema.Path.Length > 0 ? schema.Path : path;
         seen.Add(schema.Id);

@@ -54,7 +54,7 @@ internal sealed class SchemaDocument(JsonElement root, string path)
             };
         return place;
 
-        ApiException Nothing() => SchemaErrors.Bad(keyword, $"'$ref' names nothing: '{SchemaErrors.Short(reference)}'");
+        GrammarException Nothing() => SchemaErrors.Bad(keyword, $"'$ref' names nothing: '{SchemaErrors.Short(reference)}'");
     }
 
     private Dictionary<string, SchemaPlace> Anchors()

@@ -80,10 +80,10 @@ internal sealed class SchemaSpace
     public IReadOnlyList<Shape> Union(IEnumerable<Shape> shapes, string path) =>
         shapes.Take(MaxShapes + 1).ToArray() is { Length: <= MaxShapes } all ? all : throw SchemaErrors.Unkept(path, "it has too many alternatives");
 
-    /// <exception cref="ApiException">It is nested too deeply.</exception>
+    /// <exception cref="GrammarException">It is nested too deeply.</exception>
     public Level Enter(string path) => ++_depth <= MaxDepth ? new(this) : throw Leave(SchemaErrors.Bad(path, "it is nested too deeply"));
 
-    private ApiException Leave(ApiException error)
+    private GrammarException Leave(GrammarException error)
     {
         _depth--;
         return error;

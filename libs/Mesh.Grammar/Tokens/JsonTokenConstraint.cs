@@ -1,7 +1,5 @@
-using Mesh.Chat.Text;
 using Mesh.Contracts.Tokens;
 using Mesh.Grammar.Machine;
-using Mesh.Inference.Tokenizer;
 
 namespace Mesh.Grammar.Tokens;
 
@@ -10,8 +8,7 @@ namespace Mesh.Grammar.Tokens;
 /// lets only those through from which the text can still be ended, a byte a token.
 /// </summary>
 /// <param name="spelling">For a grammar with control tokens in it.</param>
-internal sealed class JsonTokenConstraint(ModelTokenizer tokenizer, PieceIndex pieces, Rule grammar, int maxTokens, TokenSpelling? spelling = null)
-    : ITokenConstraint
+public sealed class JsonTokenConstraint(IVocabulary tokenizer, Rule grammar, int maxTokens, ITokenSpelling? spelling = null) : ITokenConstraint
 {
     private const int MostProposals = 64;
 
@@ -19,6 +16,7 @@ internal sealed class JsonTokenConstraint(ModelTokenizer tokenizer, PieceIndex p
     private const long MostToAllow = 1 << 18, MostToPropose = 1 << 21;
 
     private readonly JsonMachine _text = new(grammar), _trial = new(grammar);
+    private readonly PieceIndex _pieces = PieceIndex.Of(tokenizer);
     private readonly List<int> _proposals = [];
     private int _left = maxTokens;
     private long _work;
@@ -70,7 +68,7 @@ internal sealed class JsonTokenConstraint(ModelTokenizer tokenizer, PieceIndex p
             _trial.CopyFrom(_text);
             if (!_trial.Feed((byte)first))
                 continue;
-            var starting = spelling?.Control((byte)first) is { } control ? [control] : pieces.StartingWith((byte)first);
+            var starting = spelling?.Control((byte)first) is { } control ? [control] : _pieces.StartingWith((byte)first);
             foreach (var token in starting)
             {
                 if (_trial.Work > end && _proposals.Count > 0)

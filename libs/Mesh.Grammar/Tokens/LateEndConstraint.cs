@@ -1,10 +1,9 @@
 using Mesh.Contracts.Tokens;
-using Mesh.Inference.Tokenizer;
 
 namespace Mesh.Grammar.Tokens;
 
 /// <summary>Free text that does not end by itself before it has so many tokens.</summary>
-internal sealed class LateEndConstraint(ModelTokenizer tokenizer, int least) : ITokenConstraint
+public sealed class LateEndConstraint(IVocabulary tokenizer, int least) : ITokenConstraint
 {
     private int _made;
 

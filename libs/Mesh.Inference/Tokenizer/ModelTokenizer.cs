@@ -9,7 +9,7 @@ using Mesh.Templates.Refusals;
 namespace Mesh.Inference.Tokenizer;
 
 /// <summary>The tokenizer of a model file, loaded without its weights. Thread safe.</summary>
-public sealed unsafe class ModelTokenizer : IDisposable
+public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
 {
     private const int MaxRepeated = 16;   // characters of a text between markup that is tokenized once in a conversation
     private readonly ModelHandle _model;
@@ -42,7 +42,6 @@ public sealed unsafe class ModelTokenizer : IDisposable
         string TextOf(int token) => token >= 0 && token < texts.Count ? texts[token] : "";
     }
 
-    /// <summary>SHA-256, lower-case hex; equal where everything about two tokenizers is.</summary>
     public string Fingerprint { get; }
 
     /// <summary>SHA-256, lower-case hex; equal for models that can answer together.</summary>
@@ -53,16 +52,12 @@ public sealed unsafe class ModelTokenizer : IDisposable
 
     public int VocabularySize { get; }
 
-    /// <summary>In Jinja's language.</summary>
     public string ChatTemplate { get; }
 
-    /// <summary>The token that begins a text; -1 where there is none.</summary>
     public int Begin => Vocabulary.llama_vocab_bos(_vocabulary);
 
-    /// <summary>Tokens that end a text.</summary>
     public IReadOnlySet<int> EndTokens { get; }
 
-    /// <summary>The one of them that ends what a speaker says; -1 where there is none.</summary>
     public int End => Vocabulary.llama_vocab_eos(_vocabulary) is >= 0 and var end ? end : Vocabulary.llama_vocab_eot(_vocabulary);
 
     /// <param name="chatTemplate">In place of the file's own.</param>
@@ -74,15 +69,10 @@ public sealed unsafe class ModelTokenizer : IDisposable
         return new(file, ModelHandle.Load(modelPath, vocabularyOnly: true, gpuLayers: 0, progress: null), chatTemplate, time ?? TimeProvider.System);
     }
 
-    /// <summary>What is missing between two texts is to be written; null for a model that was not trained for it.</summary>
-    /// <param name="others">Other files of the same project.</param>
     public int[]? EncodeInfill(string before, string behind, IReadOnlyList<(string Name, string Text)> others) => _infill.Encode(before, behind, others);
 
-    /// <summary>A query and a document as a reranker reads them, together.</summary>
     public int[] EncodePair(string query, string document) => _pair.Encode(query, document);
 
-    /// <param name="addSpecial">Add the begin token where the model wants one.</param>
-    /// <param name="parseSpecial">Read control tokens written out in the text as such; never for text of users.</param>
     public int[] Encode(string text, bool addSpecial = false, bool parseSpecial = false)
     {
         var tokens = new List<int>();
@@ -90,23 +80,14 @@ public sealed unsafe class ModelTokenizer : IDisposable
         return [.. tokens];
     }
 
-    /// <summary>The marks of the model's thoughts, as its chat template has them; null where it has none.</summary>
-    /// <exception cref="TemplateException">The chat template cannot be read.</exception>
     public ThoughtMarks? Thoughts => _chat.Value.Thoughts;
 
-    /// <summary>How the model writes calls, as its chat template teaches it; null where the template does not tell it of tools.</summary>
-    /// <exception cref="TemplateException">The chat template cannot be read.</exception>
     public ToolCallForm? Calls => _tools.Value.Calls;
 
-    /// <summary>A conversation in the model's own chat format. Markup becomes control tokens; what speakers say never does.</summary>
-    /// <param name="variables">More of the template's variables, each a plain value, such as <c>enable_thinking</c>.</param>
-    /// <param name="tools">Functions that the model may call: JSON in OpenAI's form. Only for a template that tells of them, see <see cref="Calls"/>.</param>
-    /// <exception cref="ArgumentException">A role is no plain word: it would be markup.</exception>
-    /// <exception cref="TemplateException">The model's chat template refuses the conversation (<see cref="ConversationRefusedException"/>), or has a fault.</exception>
+    /// <summary>The tokens of what <see cref="WriteChat"/> writes.</summary>
     public int[] EncodeChat(IReadOnlyList<ChatTurn> turns, ChatEnd end = ChatEnd.NewAnswer, JsonObject? variables = null, IEnumerable<string>? tools = null) =>
         Encode(WriteChat(turns, end, variables, tools));
 
-    /// <summary>As <see cref="EncodeChat"/>, as text in pieces, each either markup or not.</summary>
     public IReadOnlyList<(string Text, bool IsMarkup)> WriteChat(
         IReadOnlyList<ChatTurn> turns, ChatEnd end = ChatEnd.NewAnswer, JsonObject? variables = null, IEnumerable<string>? tools = null)
     {
@@ -120,7 +101,6 @@ public sealed unsafe class ModelTokenizer : IDisposable
         }
     }
 
-    /// <summary>What <see cref="WriteChat"/> wrote.</summary>
     public int[] Encode(IReadOnlyList<(string Text, bool IsMarkup)> chat)
     {
         var tokens = new List<int>();
@@ -137,8 +117,6 @@ public sealed unsafe class ModelTokenizer : IDisposable
         return [.. tokens];
     }
 
-    /// <summary>The bytes a token stands for; empty for control tokens. May end inside a character.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">No token of this vocabulary.</exception>
     public ReadOnlySpan<byte> Piece(int token)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)token, (uint)VocabularySize, nameof(token));
@@ -155,7 +133,6 @@ public sealed unsafe class ModelTokenizer : IDisposable
         return text.Append(decoder.Flush()).ToString();
     }
 
-    /// <summary>As above, with the names of control tokens.</summary>
     public string DecodeWhole(ReadOnlySpan<int> tokens)
     {
         var text = new MemoryStream();

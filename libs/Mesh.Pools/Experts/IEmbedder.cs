@@ -1,16 +1,17 @@
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 
 namespace Mesh.Pools.Experts;
 
 /// <summary>Turns tokens into vectors with an expert's model.</summary>
-internal interface IEmbedder
+public interface IEmbedder
 {
     /// <summary>For each text the normalised mean of the model's final hidden states over its tokens.</summary>
     /// <param name="texts">Each of 1 to the expert's context length.</param>
-    /// <exception cref="Errors.ApiException">503: the expert did not do it.</exception>
+    /// <exception cref="ApiException">Unavailable: the expert did not do it.</exception>
     Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken);
 
     /// <summary>The model's normalised final hidden state at the last token of a text.</summary>
-    /// <exception cref="Errors.ApiException">503: the expert did not do it.</exception>
+    /// <exception cref="ApiException">Unavailable: the expert did not do it.</exception>
     Task<float[]> LastStateAsync(ExpertPeer expert, int[] text, CancellationToken cancellationToken);
 }

@@ -1,9 +1,8 @@
 using Mesh.Contracts.Experts;
-using Router.Api.Settings;
 
 namespace Mesh.Pools.Experts;
 
-/// <summary>The experts' actors, wherever they are. Every call ends within <see cref="RegistryOptions.CallTimeout"/>.</summary>
+/// <summary>The experts' actors, wherever they are. Every call ends within <c>Mesh:CallTimeout</c>.</summary>
 /// <remarks>All methods throw <see cref="ExpertUnreachableException"/> when nobody answered or the actor failed.</remarks>
 public interface IExpertActors
 {

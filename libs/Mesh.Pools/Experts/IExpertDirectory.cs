@@ -1,5 +1,4 @@
 using Mesh.Contracts.Experts;
-using Router.Api.Workers;
 
 namespace Mesh.Pools.Experts;
 
@@ -45,22 +44,11 @@ public interface IExpertDirectory
     /// </summary>
     /// <param name="joined">Those of machines that joined.</param>
     Task GovernAsync(IReadOnlyList<ExpertSpec> admitted, IReadOnlyList<ExpertId> removed, CancellationToken cancellationToken, IReadOnlyList<JoinedExpert>? joined = null);
-
-    /// <summary>The one tokenizer of this mesh, known once its first expert is ready (<see cref="ModelCard.TokenizerFingerprint"/>).</summary>
-    string? TokenizerFingerprint { get; }
-
-    /// <summary>A GGUF file with that tokenizer; set together with <see cref="TokenizerFingerprint"/>.</summary>
-    string? TokenizerModelPath { get; }
-
-    /// <summary>The text of a chat template that takes the place of that file's own, if any.</summary>
-    string? TokenizerChatTemplate => null;
-
-    /// <summary>Where the mesh's tokenizer most likely comes from, as soon as a worker reads the weights of that file; null where that is never told.</summary>
-    Task<TokenizerFile?> ExpectedTokenizer => Task.FromResult<TokenizerFile?>(null);
-
-    /// <summary>Completes when at least one expert is ready, hence the tokenizer known.</summary>
-    Task WaitUntilReadyAsync(CancellationToken cancellationToken);
 }
 
-/// <param name="ChatTemplate">In place of the file's own.</param>
-public sealed record TokenizerFile(string Path, string? ChatTemplate);
+/// <summary>An expert on a machine that joined.</summary>
+/// <param name="IsOwn">The machine belongs to the people of the mesh.</param>
+public sealed record JoinedExpert(ExpertSpec Spec, bool IsOwn);
+
+/// <summary>The state store did not take or give the registered experts.</summary>
+public sealed class SpecStoreException(string message, Exception? inner = null) : Exception(message, inner);

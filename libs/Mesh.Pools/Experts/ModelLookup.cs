@@ -3,7 +3,7 @@ using Mesh.Contracts.Experts;
 namespace Mesh.Pools.Experts;
 
 /// <summary>Finds the expert that a client means by <c>model</c>.</summary>
-internal static class ModelLookup
+public static class ModelLookup
 {
     /// <summary>By its id, or by the name that the catalogue gives it. Upper and lower case count only between two such names.</summary>
     public static ExpertStatus? Named(this IExpertDirectory experts, string model)

@@ -1,23 +1,21 @@
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
-using Microsoft.Extensions.Options;
-using Router.Api.Settings;
 
 namespace Mesh.Pools.Queueing;
 
 /// <summary>
-/// Keeps the mesh's own work out of users' way. It has places of its own, <see cref="RouterOptions.BackgroundShare"/> as many as users, taken for one round at a time: while a
+/// Keeps the mesh's own work out of users' way. It has places of its own, <see cref="QueueLimits.BackgroundShare"/> as many as users, taken for one round at a time: while a
 /// user's completion runs or waits none is given, but for what users' tokens have paid for. So it has at most its share, and does not starve.
 /// </summary>
-internal sealed class BackgroundPace(IOptions<RouterOptions> options, TimeProvider time) : IGenerationPace
+public sealed class BackgroundPace(QueueLimits limits, TimeProvider time) : IGenerationPace
 {
     /// <summary>Tokens that are decoded together take less time than one after the other: so many more cost as much as one.</summary>
     private const int TokensAsOne = 8;
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Place> _waiting = new();
-    private readonly int _places = Math.Max(1, (int)(options.Value.MaxConcurrent * options.Value.BackgroundShare));
-    private readonly double _price = 1 / options.Value.BackgroundShare - 1;   // of a token, in users' tokens
+    private readonly int _places = Math.Max(1, (int)(limits.MaxConcurrent * limits.BackgroundShare));
+    private readonly double _price = 1 / limits.BackgroundShare - 1;   // of a token, in users' tokens
     private int _requests, _users, _running;
     private double _paid;
     private volatile bool _standsStill;
@@ -33,13 +31,13 @@ internal sealed class BackgroundPace(IOptions<RouterOptions> options, TimeProvid
     }
 
     /// <summary>A request begins; <see cref="End"/> must follow.</summary>
-    /// <exception cref="ApiException">429: as many wait as may.</exception>
+    /// <exception cref="ApiException">Busy: as many wait as may.</exception>
     public void Begin()
     {
         lock (_gate)
-            _requests = _requests < _places + options.Value.MaxQueued ? _requests + 1 : throw Busy(
+            _requests = _requests < _places + limits.MaxQueued ? _requests + 1 : throw Busy(
                 $"Too much of the mesh's own work is running and waiting. At most {_places} requests run (Mesh__Router__BackgroundShare) "
-                + $"and {options.Value.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.");
+                + $"and {limits.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.");
     }
 
     public void End()
@@ -78,7 +76,7 @@ internal sealed class BackgroundPace(IOptions<RouterOptions> options, TimeProvid
         }
     }
 
-    /// <exception cref="ApiException">429: it was not to go on for as long as a user waits for a turn at most.</exception>
+    /// <exception cref="ApiException">Busy: it was not to go on for as long as a user waits for a turn at most.</exception>
     public async ValueTask<IDisposable> EnterAsync(int tokens, CancellationToken cancellationToken)
     {
         var place = new Place(this, tokens);
@@ -89,7 +87,7 @@ internal sealed class BackgroundPace(IOptions<RouterOptions> options, TimeProvid
         }
         if (place.Task.IsCompleted)
             return place;
-        using var timer = time.CreateTimer(static waiting => ((Place)waiting!).GiveUp(default), place, options.Value.QueueTimeout, Timeout.InfiniteTimeSpan);
+        using var timer = time.CreateTimer(static waiting => ((Place)waiting!).GiveUp(default), place, limits.QueueTimeout, Timeout.InfiniteTimeSpan);
         using var registration = cancellationToken.UnsafeRegister(static (waiting, cancelled) => ((Place)waiting!).GiveUp(cancelled), place);
         await place.Task;
         return place;
@@ -134,9 +132,9 @@ internal sealed class BackgroundPace(IOptions<RouterOptions> options, TimeProvid
     }
 
     private ApiException WaitedTooLong() =>
-        Busy($"The mesh's own work waited too long for users. The limit is {options.Value.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.");
+        Busy($"The mesh's own work waited too long for users. The limit is {limits.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.");
 
-    private ApiException Busy(string message) => ApiErrors.Busy(message, options.Value.QueueTimeout, isBackground: true);
+    private ApiException Busy(string message) => ApiErrors.Busy(message, limits.QueueTimeout, isBackground: true);
 
     /// <summary>One round's place; completed when it may begin.</summary>
     private sealed class Place : TaskCompletionSource, IDisposable

@@ -1,39 +1,40 @@
 using System.Threading.RateLimiting;
 using Mesh.Contracts.Requests;
-using Mesh.Governance.Http;
-using Microsoft.Extensions.Options;
-using Router.Api.Settings;
 
 namespace Mesh.Pools.Queueing;
 
-/// <summary>Lets <see cref="RouterOptions.MaxConcurrent"/> completions run and <see cref="RouterOptions.MaxQueued"/> wait, oldest first.</summary>
-internal sealed class GenerationQueue(IOptions<RouterOptions> options, BackgroundPace background, Shutdown shutdown, IMeshNode node, TimeProvider time) : IDisposable
+/// <summary>Lets <see cref="QueueLimits.MaxConcurrent"/> completions run and <see cref="QueueLimits.MaxQueued"/> wait, oldest first.</summary>
+public sealed class GenerationQueue(QueueLimits limits, BackgroundPace background, Shutdown shutdown, IHaltSwitch halt, TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan LongestHint = TimeSpan.FromMinutes(1);
 
     private readonly Lock _entering = new();
     private readonly ConcurrencyLimiter _limiter = new(new()
     {
-        PermitLimit = options.Value.MaxConcurrent,
+        PermitLimit = limits.MaxConcurrent,
         QueueLimit = int.MaxValue,   // the bound holds for those who come, not for those who come back
         QueueProcessingOrder = QueueProcessingOrder.OldestFirst,
     });
 
     private double _meanSeconds = 1;   // of a completion, smoothed; a lost update does no harm
 
-    public int Running => options.Value.MaxConcurrent - (int)(_limiter.GetStatistics()?.CurrentAvailablePermits ?? 0);
+    public QueueLimits Limits => limits;
+    public BackgroundPace Background => background;
+    public Shutdown Shutdown => shutdown;
+
+    public int Running => limits.MaxConcurrent - (int)(_limiter.GetStatistics()?.CurrentAvailablePermits ?? 0);
 
     public int Waiting => (int)(_limiter.GetStatistics()?.CurrentQueuedCount ?? 0);
 
     /// <summary>A slot for <paramref name="completions"/> completions; dispose it when they are done.</summary>
-    /// <exception cref="ApiException">429: the queue is full or the wait was too long. 503: the router is stopping, or the mesh is halted.</exception>
+    /// <exception cref="ApiException">Busy: the queue is full or the wait was too long. Unavailable: the router is stopping, or the mesh is halted.</exception>
     public async Task<QueueSlot> EnterAsync(int completions, CancellationToken cancellationToken)
     {
         var halted = Open();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, shutdown.Begun, halted);
         try
         {
-            var slot = new QueueSlot(this, Math.Min(completions, options.Value.MaxConcurrent), time, halted);
+            var slot = new QueueSlot(this, Math.Min(completions, limits.MaxConcurrent), time, halted);
             await slot.TakeAsync(comesBack: false, either.Token);
             return slot;
         }
@@ -86,14 +87,14 @@ internal sealed class GenerationQueue(IOptions<RouterOptions> options, Backgroun
         if (shutdown.Begun.IsCancellationRequested)
             throw ApiErrors.Stopping();
         // Read before it is asked whether the mesh may speak: a halt between the two is not missed.
-        var halted = node.Halted;
-        return node.MaySpeak && !halted.IsCancellationRequested ? halted : throw ApiErrors.Halted();
+        var halted = halt.Halted;
+        return halt.MaySpeak && !halted.IsCancellationRequested ? halted : throw ApiErrors.Halted();
     }
 
     private async Task<RateLimitLease> WaitAsync(int completions, bool comesBack, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var timer = time.CreateTimer(static source => ((CancellationTokenSource)source!).Cancel(), deadline, options.Value.QueueTimeout, Timeout.InfiniteTimeSpan);
+        using var timer = time.CreateTimer(static source => ((CancellationTokenSource)source!).Cancel(), deadline, limits.QueueTimeout, Timeout.InfiniteTimeSpan);
         ValueTask<RateLimitLease> place;
         lock (_entering)
         {
@@ -101,10 +102,10 @@ internal sealed class GenerationQueue(IOptions<RouterOptions> options, Backgroun
             if (lease.IsAcquired)
                 return lease;
             lease.Dispose();
-            if (!comesBack && Waiting + completions > options.Value.MaxQueued)
+            if (!comesBack && Waiting + completions > limits.MaxQueued)
                 throw ApiErrors.Busy(
-                    $"Too many requests are running and waiting. At most {options.Value.MaxConcurrent} run (Mesh__Router__MaxConcurrent) "
-                    + $"and {options.Value.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.", Hint());
+                    $"Too many requests are running and waiting. At most {limits.MaxConcurrent} run (Mesh__Router__MaxConcurrent) "
+                    + $"and {limits.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.", Hint());
             place = _limiter.AcquireAsync(completions, deadline.Token);
         }
         try
@@ -114,12 +115,12 @@ internal sealed class GenerationQueue(IOptions<RouterOptions> options, Backgroun
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw ApiErrors.Busy(
-                $"The request waited too long for its turn. The limit is {options.Value.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.",
+                $"The request waited too long for its turn. The limit is {limits.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.",
                 Hint());
         }
     }
 
     /// <summary>When the queue will have moved on, going by how long completions took lately.</summary>
     private TimeSpan Hint() => TimeSpan.FromSeconds(
-        Math.Clamp(_meanSeconds * (Waiting + 1) / options.Value.MaxConcurrent, 1, LongestHint.TotalSeconds));
+        Math.Clamp(_meanSeconds * (Waiting + 1) / limits.MaxConcurrent, 1, LongestHint.TotalSeconds));
 }

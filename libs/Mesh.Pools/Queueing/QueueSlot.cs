@@ -8,7 +8,7 @@ namespace Mesh.Pools.Queueing;
 /// slow readers could hold them all.
 /// </summary>
 /// <param name="completions">0: the mesh's own work, whose every round waits for its place by itself.</param>
-internal sealed class QueueSlot(GenerationQueue queue, int completions, TimeProvider time, CancellationToken halted) : IDisposable
+public sealed class QueueSlot(GenerationQueue queue, int completions, TimeProvider time, CancellationToken halted) : IDisposable
 {
     private RateLimitLease? _places;
     private long _since;
@@ -33,7 +33,7 @@ internal sealed class QueueSlot(GenerationQueue queue, int completions, TimeProv
     }
 
     /// <summary>Waits for the places again, behind those who wait already.</summary>
-    /// <exception cref="ApiException">429: the wait was too long.</exception>
+    /// <exception cref="ApiException">Busy: the wait was too long.</exception>
     public Task ReturnAsync(CancellationToken cancellationToken) => TakeAsync(comesBack: true, cancellationToken);
 
     /// <param name="comesBack">It has begun already, so a full queue does not turn it away.</param>

@@ -1,20 +1,17 @@
-using Microsoft.Extensions.Options;
-using Router.Api.Settings;
-
 namespace Mesh.Pools.Queueing;
 
-/// <summary>The end of the router: nothing new begins once it was told to stop, what runs has <see cref="RouterOptions.ShutdownGrace"/> to end by itself.</summary>
-internal sealed class Shutdown : IDisposable
+/// <summary>The end of the router: nothing new begins once it was told to stop, what runs has a grace to end by itself.</summary>
+public sealed class Shutdown : IDisposable
 {
     private readonly CancellationTokenSource _over = new();
     private readonly CancellationTokenRegistration _stopping;
     private ITimer? _timer;
 
-    public Shutdown(IHostApplicationLifetime lifetime, IOptions<RouterOptions> options, TimeProvider time)
+    public Shutdown(TimeSpan grace, TimeProvider time, CancellationToken stopping)
     {
-        (Begun, Over) = (lifetime.ApplicationStopping, _over.Token);
-        _stopping = lifetime.ApplicationStopping.Register(() =>
-            _timer = time.CreateTimer(static over => ((CancellationTokenSource)over!).Cancel(), _over, options.Value.ShutdownGrace, Timeout.InfiniteTimeSpan));
+        (Begun, Over) = (stopping, _over.Token);
+        _stopping = stopping.Register(() =>
+            _timer = time.CreateTimer(static over => ((CancellationTokenSource)over!).Cancel(), _over, grace, Timeout.InfiniteTimeSpan));
     }
 
     /// <summary>The router was told to stop.</summary>

@@ -1,92 +1,58 @@
 using System.Runtime.InteropServices;
-using System.Text.Json;
 using Mesh.Contracts.Labels;
-using Mesh.Contracts.Requests;
-using Router.Api.Features.Labels;
-using Router.Api.Http.Sending;
-using Router.Api.Protocols.Writing;
+using Mesh.Serving.Requests;
 
 namespace Mesh.Serving.Answers;
 
-/// <summary>A format that also remembers what it hands on, by hashes: clients send answers back, and their labels have to be known then.</summary>
-/// <param name="before">The last value of the request that is no answer.</param>
-internal sealed class LabelledFormat(ICompletionFormat format, AnswerLabels answers, string? before) : ICompletionFormat
+/// <summary>Hashes the text of each choice and the arguments of each call as they go out, without keeping them. See <see cref="ValueHash"/>.</summary>
+public sealed class AnswerHashes(CompletionSettings settings)
 {
-    private const int Text = -1;
+    /// <summary>Stands for a choice's text where the others have the index of a call.</summary>
+    public const int Text = -1;
 
-    /// <summary>Of each answer's text, and of the arguments of each of its calls.</summary>
     private readonly SortedDictionary<(int Choice, int Call), ValueHash> _values = [];
 
-    /// <summary>The same in UTF-8, where a stream may take back what it said.</summary>
+    /// <summary>The values in UTF-8, where a stream may take back what it said.</summary>
     private readonly Dictionary<(int Choice, int Call), List<byte>> _texts = [];
 
-    public void Begin(EventStream events, Completion completion) => format.Begin(events, completion);
-
-    public void Open(EventStream events, Completion completion, CompletionChoice choice) => format.Open(events, completion, choice);
-
-    public void Add(EventStream events, Completion completion, CompletionChoice choice)
+    /// <summary>For every such event of a stream.</summary>
+    public void Add(AnswerEvent.Grown grown)
     {
-        Append(completion, choice);
-        format.Add(events, completion, choice);
+        if (grown.Withdrawal is { } withdrawal)
+        {
+            Shorten((grown.Choice.Index, Text), withdrawal.Characters);
+            foreach (var call in withdrawal.Calls)
+                Shorten((grown.Choice.Index, call.Index), call.IsWhole ? int.MaxValue : call.Characters);
+        }
+        Append(grown.Choice);
     }
 
-    public void TakeBack(EventStream events, Completion completion, CompletionChoice choice, Withdrawal withdrawal)
+    /// <summary>Once, when the answer is finished: each value that is not empty, with its length in bytes.</summary>
+    public IReadOnlyList<(int Choice, int Call, string Hash, long Length)> Finish(Completion completion)
     {
-        Shorten((choice.Index, Text), withdrawal.Characters);
-        foreach (var call in withdrawal.Calls)
-            Shorten((choice.Index, call.Index), call.IsWhole ? int.MaxValue : call.Characters);
-        format.TakeBack(events, completion, choice, withdrawal);
-    }
-
-    public void Close(EventStream events, Completion completion, CompletionChoice choice) => format.Close(events, completion, choice);
-
-    public ValueTask CompleteAsync(Completion completion, CancellationToken cancellationToken)
-    {
-        if (!completion.Settings.Stream)
+        if (!settings.Stream)
             foreach (var choice in completion.Choices)
-                Append(completion, choice);
+                Append(choice);
         foreach (var (value, text) in _texts)
             HashOf(value).Append(CollectionsMarshal.AsSpan(text));
-        if (completion.Settings.Background)
-            return format.CompleteAsync(completion, cancellationToken);   // nobody sends them back, and there are many
-        var label = completion.Label!;
-        var reason = label.Override is { } used ? $"It was made of a quarantined value that {used.Member} allowed once: {used.Reason}" : null;
-        var keys = new HashSet<string>();
-        var texts = new Dictionary<(int, int), string>();
-        foreach (var (value, hash) in _values)
-        {
-            var (length, text) = (hash.Length, hash.Finish());
-            hash.Dispose();
-            texts[value] = text;
-            if (length > 0)
-                keys.Add(AnswerLabels.KeyOf(text, length, before));
-        }
-        foreach (var choice in completion.Best)
-        {
-            completion.TextHashes.Add(texts.GetValueOrDefault((choice.Index, Text)) ?? ValueHash.Of(""));
-            foreach (var call in choice.Calls)
-                completion.TextHashes.AddRange([ValueHash.Of(call.Name), texts.GetValueOrDefault((choice.Index, call.Index)) ?? ValueHash.Of("")]);
-        }
-        answers.Remember(completion.Id, [.. keys], new(label.Label, reason));
-        return format.CompleteAsync(completion, cancellationToken);
+        var hashes = new List<(int, int, string, long)>();
+        foreach (var ((choice, call), hash) in _values)
+            using (hash)
+                if (hash.Length is > 0 and var length)
+                    hashes.Add((choice, call, hash.Finish(), length));
+        return hashes;
     }
 
-    public void End(EventStream events, Completion completion) => format.End(events, completion);
-
-    public void Fail(EventStream events, Completion completion, ApiException error) => format.Fail(events, completion, error);
-
-    public void WriteWhole(Utf8JsonWriter json, Completion completion) => format.WriteWhole(json, completion);
-
-    private void Append(Completion completion, CompletionChoice choice)
+    private void Append(CompletionChoice choice)
     {
-        Append(completion, (choice.Index, Text), choice.Text);
-        foreach (var call in choice.Calls)
-            Append(completion, (choice.Index, call.Index), call.Arguments);
+        Append((choice.Index, Text), choice.Text);
+        for (var i = 0; i < choice.Calls.Count; i++)
+            Append((choice.Index, choice.Calls[i].Index), choice.Calls[i].Arguments);
     }
 
-    private void Append(Completion completion, (int, int) value, ReadOnlySpan<byte> text)
+    private void Append((int, int) value, ReadOnlySpan<byte> text)
     {
-        if (completion.Settings is not { Stream: true, Events: true })
+        if (settings is not { Stream: true, Events: true })
             HashOf(value).Append(text);
         else if (_texts.TryGetValue(value, out var known))
             known.AddRange(text);

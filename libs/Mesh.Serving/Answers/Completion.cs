@@ -1,63 +1,49 @@
-using System.Collections.Concurrent;
-using Mesh.Chat.Thoughts;
-using Mesh.Chat.Tools;
-using Mesh.Contracts.Experts;
-using Mesh.Contracts.Tokens;
-using Mesh.Ensemble.Experts;
+using System.Security.Cryptography;
+using System.Text;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Grammar.Machine;
-using Mesh.Grammar.Tokens;
-using Mesh.Inference.Tokenizer;
 using Mesh.Serving.Requests;
-using Router.Api.Features.Governance.Routing;
-using Router.Api.Features.Labels;
+using Mesh.Templates;
 
 namespace Mesh.Serving.Answers;
 
-/// <summary>One accepted request: everything its chunks repeat, and its answers.</summary>
-internal sealed class Completion
+/// <summary>The answer to one request: what all its chunks repeat, and its choices. Only the runner changes it.</summary>
+public sealed class Completion
 {
-    public required string Id { get; init; }
-    public required long Created { get; init; }
-    public required string SystemFingerprint { get; init; }
-    public required CompletionSettings Settings { get; init; }
-    public required ModelTokenizer Tokenizer { get; init; }
-    public required MeshSession Session { get; init; }
+    private readonly AnswerPlan _plan;
 
-    /// <summary>One for each prompt; every prompt has <see cref="CompletionSettings.Candidates"/> answers, in order.</summary>
-    public required IReadOnlyList<int[]> Prompts { get; init; }
+    internal Completion(AnswerPlan plan, TimeProvider time)
+    {
+        (_plan, Created, CreatedAt, SystemFingerprint) = (plan, time.GetUtcNow().ToUnixTimeSeconds(), time.GetTimestamp(), Fingerprint(plan));
+        Choices = [.. Enumerable.Range(0, Prompts.Count * Settings.Candidates).Select(i => new CompletionChoice(i, plan.Model.Tokenizer, plan.Settings, plan.Thoughts))];
+    }
 
-    /// <summary>The prompt of an expert that reads the conversation in a markup of its own; null for a text, which is the same for all.</summary>
-    public Func<ExpertPeer, OwnPrompt?>? PromptFor { get; init; }
+    public string Id => _plan.Id;
 
-    public required IReadOnlyList<CompletionChoice> Choices { get; init; }
+    /// <summary>Unix seconds.</summary>
+    public long Created { get; }
 
-    /// <summary>The field that an over-long prompt is blamed on.</summary>
-    public required string PromptParameter { get; init; }
-
-    /// <summary>Most tokens of one answer.</summary>
-    public required int MaxTokens { get; init; }
-
-    /// <summary>Tokens that the window of the experts has room for, prompt included.</summary>
-    public required int ContextLength { get; init; }
-
-    /// <summary>Known before anything is generated, from the parts of the request.</summary>
-    public AnswerLabel? Label { get; set; }
-
-    /// <summary>Once all answers are there: see <see cref="Mesh.Governance.Acts.AnswerStatement.Texts"/>.</summary>
-    public List<string> TextHashes { get; } = [];
-
-    /// <summary>What each expert weighed in all tokens together, where the request asks for a receipt.</summary>
-    public ConcurrentDictionary<ExpertId, double> Weights { get; } = new();
-
-    /// <summary>JSON, where the request asks for one and people govern.</summary>
-    public byte[]? Receipt { get; set; }
+    /// <summary>The same moment as a timestamp of the router's clock.</summary>
+    public long CreatedAt { get; }
 
     /// <summary>When the first token of any answer came, by the router's clock; 0 before.</summary>
-    public long FirstTokenAt { get; set; }
+    public long FirstTokenAt { get; internal set; }
 
-    /// <summary>Made on first use by a constraint.</summary>
-    public required Func<PieceIndex> Pieces { get; init; }
+    /// <summary>Changes when what answers changes: the tokenizer, the experts, how they are mixed, or the feedback that counts.</summary>
+    public string SystemFingerprint { get; }
+
+    public CompletionSettings Settings => _plan.Settings;
+    public ITokenizer Tokenizer => _plan.Model.Tokenizer;
+
+    /// <inheritdoc cref="AnswerPlan.Prompts"/>
+    public IReadOnlyList<int[]> Prompts => _plan.Prompts;
+
+    public IReadOnlyList<CompletionChoice> Choices { get; }
+
+    /// <summary>Whether thoughts can come before its text.</summary>
+    public bool MayThink => _plan.Thoughts is not null;
+
+    /// <inheritdoc cref="Pools.ModelLease.Halted"/>
+    public CancellationToken Halted => _plan.Model.Halted;
 
     /// <summary>The answers to send: of each prompt's candidates the most probable ones.</summary>
     public IEnumerable<CompletionChoice> Best => Settings.Candidates == Settings.Choices ? Choices
@@ -80,52 +66,11 @@ internal sealed class Completion
 
     public int[] PromptOf(CompletionChoice choice) => Prompts[choice.Index / Settings.Candidates];
 
-    public GenerationRequest RequestFor(CompletionChoice choice)
+    private static string Fingerprint(AnswerPlan plan)
     {
-        var sampling = Settings.Sampling;
-        var prompt = PromptOf(choice);
-        return new()
-        {
-            Prompt = prompt,
-            PromptOf = PromptFor,
-            // Answers to one prompt must differ though they share a seed.
-            Sampling = sampling.Seed is { } seed ? sampling with { Seed = unchecked(seed + choice.Index % Settings.Candidates) } : sampling,
-            MaxTokens = MaxTokens,
-            EndTokens = Settings.StopTokens.Count == 0 ? Tokenizer.EndTokens : Tokenizer.EndTokens.Union(Settings.StopTokens).ToHashSet(),
-            Only = Settings.Only,
-            Routing = Session,
-            NewConstraint = () => Constrain(Math.Min(MaxTokens, ContextLength - prompt.Length)),
-            Hold = Settings.Stream ? Settings.Hold : 0,
-            TakesBack = Settings.TakesBack,
-            Answer = Id,
-            // A prompt that is scored first was computed by this very request.
-            OnCached = Settings is { Echo: true, LogProbabilities: not null } ? null : tokens => choice.CachedTokens = tokens,
-            Trace = Settings.Trace,
-            TopLogProbabilities = Settings.LogProbabilities ?? 0,
-        };
-    }
-
-    private ITokenConstraint? Constrain(int maxTokens)
-    {
-        if (Settings.Tools is not { } tools)
-            return Settings.Grammar is { } grammar ? new JsonTokenConstraint(Tokenizer, Pieces(), grammar, maxTokens)
-                : Settings.LeastTokens > 0 ? new LateEndConstraint(Tokenizer, Settings.LeastTokens)
-                : null;
-        var markup = CallMarkup.Of(Tokenizer);
-        if (!tools.IsForced && Settings.Grammar is { } answer)
-            return Hold(CallGrammar.Beside(answer, tools, markup), maxTokens);
-        var calls = CallGrammar.Of(tools, markup);
-        if (tools.IsForced)
-        {
-            var forced = Hold(calls, maxTokens);
-            forced.Feed(markup.Opening);   // the prompt has it
-            return forced;
-        }
-        var start = new CallStart(tools, markup, isFirst: false);
-        return Settings.Thoughts is { } thoughts ? new ThoughtConstraint(new(thoughts, keepsMarks: true), MayCall, maxTokens) : MayCall(maxTokens);
-
-        ToolTokenConstraint MayCall(int most) => new(markup.Spelling, start, left => Hold(calls, left), most);
-
-        JsonTokenConstraint Hold(Rule rule, int most) => new(Tokenizer, Pieces(), rule, most, markup.Spelling);
+        var (model, options, gate) = (plan.Model, plan.Routing.Current.Options, plan.Routing.Current.GateModel);
+        var peers = string.Join('|', plan.Writers.Select(p => $"{p.Id}={p.Card.Name}"));
+        var facts = $"{model.Tokenizer.Fingerprint}|{model.Only}|{options.K},{options.Gate},{options.Mix},{options.EvidenceDecay},{options.EvidenceWeight},{gate?.Hash}|{peers}";
+        return "fp_" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts + plan.Basis)).AsSpan(0, 5));
     }
 }

@@ -3,24 +3,24 @@ using Mesh.Chat.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Inference.Tokenizer;
 using Mesh.Serving.Requests;
+using Mesh.Templates;
 
 namespace Mesh.Serving.Answers;
 
 /// <summary>One token as log-probabilities and traces list it.</summary>
-internal readonly record struct ListedToken(TokenEvent Event, int TextOffset)
+public readonly record struct ListedToken(TokenEvent Event, int TextOffset)
 {
     /// <summary>It adds nothing to the answer's text: log-probabilities leave it out.</summary>
     public bool IsThought { get; init; }
 }
 
 /// <summary>One answer in the making: its text, how it ended, and what was asked for about its tokens.</summary>
-internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, CompletionSettings settings)
+public sealed class CompletionChoice(int index, ITokenizer tokenizer, CompletionSettings settings, ThoughtStart? thoughts)
 {
     private TextAssembler _text = new(settings.Stops, settings.KeepsStop);
-    private ThoughtReader? _thoughts = ThoughtsOf(settings);
-    private readonly TokenSpelling? _spelling = settings.Tools is null ? null : TokenSpelling.Of(tokenizer);
+    private ThoughtReader? _thoughts = ThoughtsOf(settings, thoughts);
+    private readonly TokenSpelling? _spelling = settings.Form.Tools is null ? null : TokenSpelling.Of(tokenizer);
     private ToolCallFinder? _calls = CallsOf(settings, tokenizer);
     private readonly bool _list = settings.LogProbabilities is not null || settings.Trace;
     private readonly List<TokenEvent>? _added = settings.TakesBack ? [] : null;   // the text is made anew from them
@@ -35,7 +35,7 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
     public int TokenCount { get; private set; }
 
     /// <summary>Tokens of its prompt that no expert had to compute; known with the first token.</summary>
-    public int CachedTokens { get; set; }
+    public int CachedTokens { get; internal set; }
 
     /// <summary>Of those, the tokens of its thought.</summary>
     public int ThoughtTokens => _thoughts?.TokenCount ?? 0;
@@ -59,7 +59,7 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
     public IReadOnlyList<ToolCall> Calls => _calls?.Calls ?? [];
 
     /// <summary>True when the answer ended by itself in calls that were the model's own choice: OpenAI calls the end of a named one <c>stop</c>.</summary>
-    public bool EndedInCalls => Finish == FinishReason.Stop && Calls.Count > 0 && settings.Tools?.Mode != ToolMode.Named;
+    public bool EndedInCalls => Finish == FinishReason.Stop && Calls.Count > 0 && settings.Form.Tools?.Mode != ToolMode.Named;
 
     /// <summary>Mean log-probability of the tokens so far, by which <c>best_of</c> chooses.</summary>
     public double MeanLogProbability { get; private set; }
@@ -83,14 +83,14 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
     }
 
     /// <summary>Takes in the next token; after <see cref="Finish"/> is set nothing more may come.</summary>
-    public void Add(in TokenEvent token)
+    internal void Add(in TokenEvent token)
     {
         _added?.Add(token);
         TakeIn(token);
     }
 
     /// <summary>Becomes what it would be without its newest tokens, which <see cref="CompletionSettings.TakesBack"/> allows.</summary>
-    public void TakeBack(int tokens)
+    internal void TakeBack(int tokens)
     {
         // What was ready has been written, or nothing of it: so the reader has too much by the difference of both texts.
         var before = _isWritten ? Restart() : default;
@@ -111,7 +111,7 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
     }
 
     /// <summary>What the reader has to drop before it gets anything else; null when it has nothing too much.</summary>
-    public Withdrawal? TakeWithdrawal()
+    internal Withdrawal? TakeWithdrawal()
     {
         var withdrawal = _withdrawal;
         _withdrawal = null;
@@ -121,7 +121,7 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
     /// <summary>Reads all tokens again. Gives the characters of its text, thought and calls.</summary>
     private (int Text, int Thought, int[] Calls) Restart()
     {
-        (_text, _thoughts, _calls, _offset) = (new(settings.Stops, settings.KeepsStop), ThoughtsOf(settings), CallsOf(settings, tokenizer), 0);
+        (_text, _thoughts, _calls, _offset) = (new(settings.Stops, settings.KeepsStop), ThoughtsOf(settings, thoughts), CallsOf(settings, tokenizer), 0);
         (TokenCount, Drawn, MeanLogProbability, Finish) = (0, 0, 0, FinishReason.None);
         Tokens.Clear();
         if (_echo is var (prompt, scores))
@@ -160,7 +160,7 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
 
     /// <summary>Puts the prompt before the answer.</summary>
     /// <param name="scores">Log-probabilities of its tokens, where they are listed.</param>
-    public void Echo(int[] prompt, float[]? scores)
+    internal void Echo(int[] prompt, float[]? scores)
     {
         _echo = (prompt, scores);
         _text.Begin(Encoding.UTF8.GetBytes(tokenizer.Decode(prompt)));
@@ -173,10 +173,10 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
     }
 
     /// <summary>Ends an answer that was to have no tokens.</summary>
-    public void EndEmpty() => Finish = FinishReason.Length;
+    internal void EndEmpty() => Finish = FinishReason.Length;
 
     /// <summary>What is ready has been written.</summary>
-    public void Take()
+    internal void Take()
     {
         _isWritten = true;
         Forget();
@@ -193,11 +193,11 @@ internal sealed class CompletionChoice(int index, ModelTokenizer tokenizer, Comp
         Tokens.Clear();
     }
 
-    private static ThoughtReader? ThoughtsOf(CompletionSettings settings) => settings.Thoughts is { } start ? new(start, keepsMarks: settings.Tools is not null) : null;
+    private static ThoughtReader? ThoughtsOf(CompletionSettings settings, ThoughtStart? start) => start is null ? null : new(start, keepsMarks: settings.Form.Tools is not null);
 
     /// <summary>Beside a schema the answer is a call from its first byte on, or never: its strings may hold the mark.</summary>
-    private static ToolCallFinder? CallsOf(CompletionSettings settings, ModelTokenizer tokenizer) =>
-        settings.Tools is { } tools ? new(tools, CallMarkup.Of(tokenizer), isFirst: settings.Grammar is not null) : null;
+    private static ToolCallFinder? CallsOf(CompletionSettings settings, ITokenizer tokenizer) =>
+        settings.Form.Tools is { } tools ? new(tools, CallMarkup.Of(tokenizer), isFirst: settings.Form.Grammar is not null) : null;
 
     /// <summary>Marks the newest token as one of the thought where it gave the answer nothing. If the answer begins without a thought, all were the answer's.</summary>
     private ReadOnlySpan<byte> BehindThought(ReadOnlySpan<byte> piece)

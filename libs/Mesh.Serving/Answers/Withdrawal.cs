@@ -7,11 +7,11 @@ namespace Mesh.Serving.Answers;
 /// <param name="ThoughtCharacters">Of the thought.</param>
 /// <param name="Tokens">Of the listed ones, where log-probabilities or traces were asked for.</param>
 /// <param name="Calls">Only those that change.</param>
-internal sealed record Withdrawal(int Characters, int ThoughtCharacters, int Tokens, IReadOnlyList<WithdrawnCall> Calls)
+public sealed record Withdrawal(int Characters, int ThoughtCharacters, int Tokens, IReadOnlyList<WithdrawnCall> Calls)
 {
     public bool IsEmpty => this is { Characters: 0, ThoughtCharacters: 0, Tokens: 0, Calls.Count: 0 };
 }
 
 /// <param name="Characters">Of its arguments.</param>
 /// <param name="IsWhole">There is no such call any more: the next one has its index.</param>
-internal readonly record struct WithdrawnCall(int Index, int Characters, bool IsWhole);
+public readonly record struct WithdrawnCall(int Index, int Characters, bool IsWhole);

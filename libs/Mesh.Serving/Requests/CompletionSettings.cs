@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Experts;
@@ -7,22 +8,26 @@ using Mesh.Grammar.Machine;
 
 namespace Mesh.Serving.Requests;
 
-/// <summary>What chat and text completions have in common, read and checked.</summary>
-internal sealed record CompletionSettings
+/// <summary>Whose request it is.</summary>
+public enum RequestKind
+{
+    User,
+    /// <summary>The mesh's own work, which users do not wait for.</summary>
+    Background,
+    /// <summary>Shows who would answer. Nothing is measured, labelled or learned.</summary>
+    Preview,
+}
+
+/// <summary>How a request wants to be answered, read and checked.</summary>
+public sealed record CompletionSettings
 {
     private readonly int? _logProbabilities;
 
     /// <summary>The name that was asked for and that the answer repeats.</summary>
     public required string Model { get; init; }
 
-    /// <summary>The expert of that name, or null for the mixture.</summary>
-    public ExpertId? Only { get; init; }
-
     public bool Stream { get; init; }
     public bool IncludeUsage { get; init; }
-
-    /// <summary>A stream tells of a prompt that is too long in its events, not by its status.</summary>
-    public bool StreamsOverflow { get; init; }
 
     public int Choices { get; init; } = 1;
 
@@ -64,24 +69,11 @@ internal sealed record CompletionSettings
     /// <summary>Repeat the prompt before the answer; then an answer may have no tokens of its own.</summary>
     public bool Echo { get; init; }
 
-    /// <summary>What the answer must look like; null for free text.</summary>
-    public Rule? Grammar { get; init; }
-
-    public ToolSet? Tools { get; init; }
-
-    /// <summary>What the request hands to the model's chat template.</summary>
-    public JsonObject? Template { get; init; }
-
-    /// <summary>An answer that must have a form has it from its first token on.</summary>
-    public bool MayThink => Grammar is null && Tools?.IsForced != true;
-
-    /// <summary>Null where no thoughts can come.</summary>
-    public ThoughtStart? Thoughts { get; init; }
+    public AnswerForm Form { get; init; }
 
     public bool Trace { get; init; }
 
-    /// <summary>The mesh's own work, which users do not wait for.</summary>
-    public bool Background { get; init; }
+    public RequestKind Kind { get; init; }
 
     /// <summary>The answer comes with a proof of what it was made of.</summary>
     public bool Receipt { get; init; }

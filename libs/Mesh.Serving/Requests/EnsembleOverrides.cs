@@ -5,19 +5,16 @@ using Mesh.Ensemble.Gating;
 namespace Mesh.Serving.Requests;
 
 /// <summary>Settings that a request names itself; they stay whatever people change meanwhile. Null is the mesh's.</summary>
-internal sealed record EnsembleOverrides
+public sealed record EnsembleOverrides
 {
     /// <summary>In range.</summary>
     public EnsembleSettings Settings { get; init; } = new();
 
-    /// <summary>The only ones that may take part; null is all.</summary>
-    public IReadOnlyList<ExpertId>? Experts { get; init; }
+    /// <summary>Names of the only experts that may take part; null is all.</summary>
+    public IReadOnlyList<string>? Experts { get; init; }
 
     /// <summary>The gate file it wants, of those that governance keeps.</summary>
     public string? GateHash { get; init; }
-
-    /// <summary>That file, once it is here.</summary>
-    public GateModel? Gate { get; init; }
 
     /// <summary>Feedback has no say in its answer, and nothing is kept to learn from.</summary>
     public bool SkipsLearning { get; init; }

@@ -8,7 +8,7 @@ namespace Mesh.Serving.Requests;
 /// <param name="Purpose">What the answer is for: values that are promoted for it count as derived.</param>
 /// <param name="Override">The id of the entry that allows a quarantined value, once.</param>
 /// <param name="IsShown">Whether the answer's body says its label.</param>
-internal sealed record LabelFields(Label Named = Label.Trusted, string? Purpose = null, string? Override = null, bool IsShown = false)
+public sealed record LabelFields(Label Named = Label.Trusted, string? Purpose = null, string? Override = null, bool IsShown = false)
 {
     private const int MostPurpose = 64, MostOverride = 128;
 

@@ -2,12 +2,11 @@ using System.Text;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Templates;
-using Router.Api.Protocols.OpenAI.Responses;
 
 namespace Mesh.Serving.Requests;
 
 /// <summary>Where a part of a request comes from.</summary>
-internal enum PartSource
+public enum PartSource
 {
     /// <summary>Who asks: system, developer and user messages, and texts to go on with.</summary>
     People,
@@ -23,7 +22,7 @@ internal enum PartSource
 /// <param name="Hash">See <see cref="ValueHash"/>.</param>
 /// <param name="Length">UTF-8 bytes.</param>
 /// <param name="Named">What the request says of it.</param>
-internal sealed record RequestPart(PartSource Source, string Hash, long Length, Label Named = Label.Trusted)
+public sealed record RequestPart(PartSource Source, string Hash, long Length, Label Named = Label.Trusted)
 {
     public static RequestPart Of(PartSource source, string text, Label named = Label.Trusted)
     {
@@ -47,13 +46,4 @@ internal sealed record RequestPart(PartSource Source, string Hash, long Length, 
             .Select((message, i) => LabelFields.ReadOf(JsonFields.Of(message, $"messages[{i}]"))).ToArray();
         return [.. turns.Zip(Enumerable.Repeat(Label.Trusted, turns.Count - named.Length).Concat(named)).SelectMany(both => Of(both.First, both.Second))];
     }
-
-    public static IReadOnlyList<RequestPart> Of(string? instructions, IEnumerable<ConversationItem> items) =>
-    [
-        .. instructions is { Length: > 0 } ? [Of(PartSource.People, instructions)] : Array.Empty<RequestPart>(),
-        .. items.Where(item => item.Text.Length > 0 && item.Kind is not (ItemKind.Reasoning or ItemKind.Reference)).Select(item => Of(SourceOf(item), item.Text, item.Named)),
-    ];
-
-    private static PartSource SourceOf(ConversationItem item) =>
-        item.Kind == ItemKind.FunctionCallOutput ? PartSource.Outside : item.Kind == ItemKind.FunctionCall || item.Role == "assistant" ? PartSource.Answer : PartSource.People;
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
 
 namespace Mesh.Serving.Running;
 
@@ -9,19 +10,19 @@ namespace Mesh.Serving.Running;
 /// </summary>
 internal static class CompletionSpan
 {
-    public static void Begin(Completion completion)
+    public static void Begin(AnswerPlan plan)
     {
         if (Activity.Current is not { IsAllDataRequested: true } span)
             return;
-        var settings = completion.Settings;
-        span.SetTag("gen_ai.operation.name", completion.PromptParameter == "prompt" ? "text_completion" : "chat");
+        var settings = plan.Settings;
+        span.SetTag("gen_ai.operation.name", plan.Request.Input is AnswerInput.Chat ? "chat" : "text_completion");
         span.SetTag("gen_ai.provider.name", "mesh");
         span.SetTag("gen_ai.request.model", settings.Model);
-        span.SetTag("gen_ai.request.max_tokens", completion.MaxTokens);
+        span.SetTag("gen_ai.request.max_tokens", plan.MaxTokens);
         span.SetTag("gen_ai.request.temperature", settings.Sampling.Temperature);
         span.SetTag("gen_ai.request.choice.count", settings.Choices);
-        span.SetTag("gen_ai.response.id", completion.Id);
-        span.SetTag("gen_ai.usage.input_tokens", completion.PromptTokens);
+        span.SetTag("gen_ai.response.id", plan.Id);
+        span.SetTag("gen_ai.usage.input_tokens", plan.Prompts.Sum(p => p.Length));
         span.SetTag("mesh.stream", settings.Stream);
     }
 

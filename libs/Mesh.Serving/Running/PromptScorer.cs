@@ -5,8 +5,8 @@ using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Mixing;
+using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
-using Router.Api.Features.Governance.Routing;
 
 namespace Mesh.Serving.Running;
 
@@ -23,9 +23,9 @@ internal sealed class PromptScorer(TimeProvider time)
     /// <exception cref="ApiException">The mix is geometric, which needs whole distributions.</exception>
     /// <exception cref="NoExpertException">None answered.</exception>
     /// <exception cref="ContextLengthException">The prompt is longer than the window of an expert.</exception>
-    public async Task<float[]> ScoreAsync(int[] prompt, MeshSession session, CancellationToken cancellationToken)
+    public async Task<float[]> ScoreAsync(int[] prompt, RoutingSnapshot routing, ExpertPeer[] peers, CancellationToken cancellationToken)
     {
-        var (ensemble, model, peers) = (session.Current.Options, session.Current.GateModel, session.Peers.ToArray());
+        var (ensemble, model) = (routing.Options, routing.GateModel);
         if (ensemble.Mix == MixMode.Geometric && peers.Length > 1)
             throw ApiErrors.Unsupported("logprobs", "Unsupported value: 'logprobs' with 'echo' needs the arithmetic mix, since an expert scores a prompt without its whole distributions. "
                 + "Send 'mesh': {'mix': 'arithmetic'}, name one expert as 'model', or set Mesh__Ensemble__Mix=Arithmetic.");
@@ -42,7 +42,7 @@ internal sealed class PromptScorer(TimeProvider time)
         {
             if (answers[i] is not { } answer)
                 continue;
-            gate.Add(peers[i].Id, PriorOf(session.Current.Prior, prompt, peers[i]));
+            gate.Add(peers[i].Id, PriorOf(routing.Prior, prompt, peers[i]));
             scores.Add(answer);
         }
         return scores.Count > 0 ? Mix(scores, prompt, gate, ensemble) : throw new NoExpertException("No expert could score the prompt.");

@@ -25,7 +25,7 @@ public sealed class TranslationTests
             var request = new GenerationRequest
             {
                 Prompt = common,
-                PromptOf = Own("own", own),
+                OwnPrompts = Own("own", own),
                 EndTokens = NoEnd,
                 MaxTokens = 24,
                 Trace = true,
@@ -50,7 +50,7 @@ public sealed class TranslationTests
     [Fact]
     public void A_longer_markup_leaves_less_room()
     {
-        var request = new GenerationRequest { Prompt = new[] { 1, 2, 3 }, PromptOf = Own("own", [1, 5, 5, 5, 5, 2, 3]), EndTokens = NoEnd, MaxTokens = 100 };
+        var request = new GenerationRequest { Prompt = new[] { 1, 2, 3 }, OwnPrompts = Own("own", [1, 5, 5, 5, 5, 2, 3]), EndTokens = NoEnd, MaxTokens = 100 };
         Assert.Equal(20 - 7 + 1, Run([Expert("common", 1, context: 20), Expert("own", 2, context: 20)], request).Count);
         Assert.Equal(100, Run([Expert("common", 1, context: 20), Expert("own", 2, context: 20)], request, new() { SlideAnchor = 2 }).Count);
     }
@@ -63,7 +63,7 @@ public sealed class TranslationTests
         var request = new GenerationRequest
         {
             Prompt = new[] { 1, 2 },
-            PromptOf = _ => new(new[] { 1, 2 }, [OwnEnd], End),
+            OwnPrompts = new Prompts(_ => new(new[] { 1, 2 }, [OwnEnd], End)),
             EndTokens = new HashSet<int> { End },
             MaxTokens = 200,
             Sampling = new() { Temperature = 0 },
@@ -77,7 +77,12 @@ public sealed class TranslationTests
         Assert.Equal(Math.Log(Math.Exp(row[OwnEnd]) + Math.Exp(row[End])), last.LogProbability, 1e-4);
     }
 
-    private static Func<ExpertPeer, OwnPrompt?> Own(string expert, int[] prompt) => peer => peer.Id.Value == expert ? new(prompt, [], 0) : null;
+    private static Prompts Own(string expert, int[] prompt) => new(peer => peer.Id.Value == expert ? new(prompt, [], 0) : null);
+
+    private sealed class Prompts(Func<ExpertPeer, OwnPrompt?> write) : IOwnPrompts
+    {
+        public OwnPrompt? Of(ExpertPeer expert) => write(expert);
+    }
 
     private static ToyExpert Expert(string name, int seed, int context = 4096) => new(ExpertId.Parse(name), new WholeTextModel(seed), context);
 

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
+using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Router.Api.Workers;
 
@@ -11,8 +12,8 @@ namespace Router.Api.Features.Governance.Routing;
 /// version does not wait for them.
 /// </summary>
 internal sealed partial class ConfigurationFollower(
-    IMeshNode node, RoutingSource routing, GateArtifacts gates, PoolArtifacts pools, IExpertDirectory experts, TimeProvider time, ILogger<ConfigurationFollower> log)
-    : BackgroundService
+    IMeshNode node, ModelDirectory models, PoolGovernance governance, GateArtifacts gates, PoolArtifacts pools, IExpertDirectory experts, TimeProvider time,
+    ILogger<ConfigurationFollower> log) : BackgroundService
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
 
@@ -69,7 +70,8 @@ internal sealed partial class ConfigurationFollower(
         return done;
     }
 
-    private void Apply(MeshConfiguration? configuration) => routing.Apply(configuration, gates.Find, hash => pools.Find(hash) is not null);
+    /// <summary>A routing that names no pool is the default pool's.</summary>
+    private void Apply(MeshConfiguration? configuration) => governance.Of(models.Default).Routing.Apply(configuration, gates.Find, hash => pools.Find(hash) is not null);
 
     /// <summary>Both sides' experts are loaded; who may vote for whom is the routing's.</summary>
     private Task GovernAsync(MeshConfiguration configuration, CancellationToken cancellationToken)

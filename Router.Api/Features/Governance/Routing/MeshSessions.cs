@@ -1,38 +1,32 @@
-using Mesh.Contracts.Experts;
-using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
-using Mesh.Serving.Requests;
+using Mesh.Ensemble.Routing;
+using Mesh.Serving.Answers;
 using Router.Api.Features.Governance.Canary;
 
 namespace Router.Api.Features.Governance.Routing;
 
-/// <summary>Begins sessions: says which side of a canary each is on.</summary>
-internal sealed class MeshSessions(RoutingSource routing, IExpertPool pool, ExpertStandings standings, CanaryMeter meter)
+/// <summary>One pool under people's decisions. Begins its sessions, and says which side of a canary each is on.</summary>
+internal sealed class MeshSessions
 {
-    /// <summary>Names the session that a request belongs to, where it is one of several.</summary>
-    public const string Header = "x-mesh-session";
+    private readonly IExpertPool _experts;
 
-    private const int MaxLength = 512;
+    /// <param name="own">The pool's own settings and gate.</param>
+    public MeshSessions(IExpertPool experts, RoutingSnapshot own, ILogger<RoutingSource> log) => (_experts, Routing) = (experts, new(own, Meter, log));
 
-    /// <exception cref="ApiException">The expert that was named cannot write.</exception>
-    /// <param name="completion">Its id; the session's too, unless the request names one by <see cref="Header"/> or <c>user</c>.</param>
-    public MeshSession Begin(HttpContext context, string completion, CompletionSettings settings)
+    public RoutingSource Routing { get; }
+    public CanaryMeter Meter { get; } = new();
+    public ExpertStandings Standings { get; } = new();
+
+    /// <summary>A user's session. Its side follows from the name that the request gives it, else from <c>user</c>, else from the answer's id.</summary>
+    public MeshSession Begin(AnswerPlan plan)
     {
-        var named = context.Request.Headers[Header].ToString();
-        if (named.Length > MaxLength)
-            throw ApiErrors.Invalid(Header, $"Invalid '{Header}': string too long. Expected at most {MaxLength} characters, but got {named.Length} instead.", "string_above_max_length");
-        var (only, overrides) = (settings.Only, settings.Ensemble);
-        if (only is { } asked && pool.Peers.Any(p => p.Id == asked && !p.Writes))
-            throw ApiErrors.Invalid("model", $"The model '{asked}' is for embeddings only. Ask it at /v1/embeddings, or name another model.", "model_not_supported");
-        if (settings.Background)
-            return Peek(only, overrides);
-        var (mesh, peers) = (routing.Current, pool.Peers);
-        var arm = mesh.ArmOf(named.Length > 0 ? named : settings.User ?? completion, id => peers.Any(p => p.Id == id));
+        var (mesh, peers) = (Routing.Current, _experts.Peers);
+        var arm = mesh.ArmOf(plan.Request.Session ?? plan.Settings.User ?? plan.Id, id => peers.Any(p => p.Id == id));
         // An expert that answers alone is no part of what is tried; who names settings has the same ones on both sides.
-        var measured = only is null && overrides is null or { IsEmpty: true } && mesh.Candidate is not null ? meter.Begin(completion, mesh.Canary!.Proposal, arm) : null;
-        return new(arm, measured, routing, pool, standings, only, overrides);
+        var isMeasured = plan.Model.Only is null && plan.Settings.Ensemble is null or { IsEmpty: true } && mesh.Candidate is not null;
+        return new(arm, isMeasured ? Meter.Begin(plan.Id, mesh.Canary!.Proposal, arm) : null, Routing, _experts, Standings, plan.Model.Wanted);
     }
 
-    /// <summary>What a request would be answered with that is no user's session: it is not measured, and nothing is learned from it.</summary>
-    public MeshSession Peek(ExpertId? only, EnsembleOverrides? overrides) => new(Arm.Control, null, routing, pool, standings, only, overrides) { IsObserved = false };
+    /// <summary>What a request would be answered with that is no user's session.</summary>
+    public MeshSession Peek(ExpertFilter wanted) => new(Arm.Control, null, Routing, _experts, Standings, wanted);
 }

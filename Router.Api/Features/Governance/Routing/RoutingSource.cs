@@ -13,21 +13,22 @@ using Router.Api.Workers;
 namespace Router.Api.Features.Governance.Routing;
 
 /// <summary>
-/// What this router answers with: its own settings, and over them the newest configuration that can be used. One that is out of range is refused as a whole; a
+/// What a pool answers with: its own settings, and over them the newest configuration that can be used. One that is out of range is refused as a whole; a
 /// gate file that is not here yet leaves the old one in place, and a candidate is not tried before all it needs is here.
 /// </summary>
 internal sealed partial class RoutingSource : IAppliedVersion
 {
     private readonly EnsembleOptions _own;
-    private readonly GateSource _gates;
+    private readonly GateModel? _gate;
     private readonly CanaryMeter _meter;
     private readonly ILogger<RoutingSource> _log;
     private MeshRouting _current;
     private long _applied;
 
-    public RoutingSource(IOptions<EnsembleOptions> own, GateSource gates, CanaryMeter meter, ILogger<RoutingSource> log)
+    /// <param name="own">The settings and gate of the pool.</param>
+    public RoutingSource(RoutingSnapshot own, CanaryMeter meter, ILogger<RoutingSource> log)
     {
-        (_own, _gates, _meter, _log) = (own.Value, gates, meter, log);
+        (_own, _gate, _meter, _log) = (own.Options, own.GateModel, meter, log);
         _current = Ungoverned;
     }
 
@@ -38,7 +39,7 @@ internal sealed partial class RoutingSource : IAppliedVersion
 
     public long Applied => Volatile.Read(ref _applied);
 
-    private MeshRouting Ungoverned => new(0, new(_own, _gates.Model, ExpertFilter.All, null, []), null, null, new TierPolicy().PhaseThresholds);
+    private MeshRouting Ungoverned => new(0, new(_own, _gate, ExpertFilter.All, null, []), null, null, new TierPolicy().PhaseThresholds);
 
     /// <summary>Takes over a configuration, or goes back to the router's own settings.</summary>
     /// <param name="gateOf">The gate file of that hash, where it is here.</param>
@@ -64,7 +65,7 @@ internal sealed partial class RoutingSource : IAppliedVersion
     /// </summary>
     /// <param name="tokenizer">Of the experts that answer; null: none does.</param>
     public GateModel? GateFor(ArmRouting side, string? tokenizer) =>
-        _gates.Model is { } own && own.Tokenizer == tokenizer && side.Gate?.Tokenizer != tokenizer ? own : side.Gate;
+        _gate is { } own && own.Tokenizer == tokenizer && side.Gate?.Tokenizer != tokenizer ? own : side.Gate;
 
     /// <summary>The hashes of both sides' pools.</summary>
     public static string[] PoolsOf(MeshConfiguration? configuration) =>
@@ -94,7 +95,7 @@ internal sealed partial class RoutingSource : IAppliedVersion
     }
 
     /// <param name="otherwise">While it is not here.</param>
-    private GateModel? GateOf(string? hash, Func<string, GateModel?> gateOf, GateModel? otherwise) => hash is null ? _gates.Model : gateOf(hash) ?? otherwise;
+    private GateModel? GateOf(string? hash, Func<string, GateModel?> gateOf, GateModel? otherwise) => hash is null ? _gate : gateOf(hash) ?? otherwise;
 
     private static ExpertFilter FilterOf(ExpertSettings experts, IEnumerable<ExpertId> tried) => new(null, [.. experts.Quarantined, .. experts.Removed, .. tried]);
 

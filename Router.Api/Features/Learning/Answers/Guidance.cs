@@ -1,15 +1,18 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Gating;
+using Mesh.Ensemble.Gating.Priors;
+using Mesh.Ensemble.Routing;
 using Mesh.Governance.Configurations;
 using Mesh.Learning;
 using Mesh.Learning.Choices;
 using Mesh.Learning.Questions;
+using Mesh.Serving.Answers;
 
 namespace Router.Api.Features.Learning.Answers;
 
 /// <summary>What feedback says for one answer: a bonus for each expert, drawn once. It also hears how the answer went, and makes the <see cref="Decision"/> of both.</summary>
-internal sealed class Guidance : IGatePrior
+internal sealed class Guidance : IGatePrior, IChoiceObserver
 {
     /// <summary>Of more experts, those with the least part in the answer are not kept.</summary>
     private const int MostParts = 16;
@@ -18,6 +21,7 @@ internal sealed class Guidance : IGatePrior
     private readonly Question _question;
     private readonly string? _note;
     private readonly Dictionary<ExpertId, Tally> _experts;
+    private PriorSum? _both;
 
     /// <param name="draw">The bonus of an expert.</param>
     public Guidance(LearningMethod method, Question question, IReadOnlyList<Candidate> experts, Advice? advice, Func<Candidate, Belief, float> draw)
@@ -35,6 +39,11 @@ internal sealed class Guidance : IGatePrior
 
     public bool IsNeutral => _experts.Values.All(expert => expert.Bonus == 0);
 
+    /// <summary>The routing with these bonuses, while they count. The prior stays the same object, so a running answer keeps its gate.</summary>
+    public RoutingSnapshot AddTo(RoutingSnapshot routing) => routing is SessionSnapshot { Phase.Effective: not 1 } session && session.Learning == Settings
+        ? routing with { Prior = routing.Prior is { } standings ? _both ??= new(standings, this) : this }
+        : routing;
+
     /// <summary>An expert that came later has no bonus.</summary>
     public void Add(ReadOnlySpan<int> prompt, ReadOnlySpan<ExpertPeer> experts, Span<double> scores)
     {
@@ -49,7 +58,7 @@ internal sealed class Guidance : IGatePrior
             tally.Score = (float)score;
     }
 
-    public void OnVote(ExpertId expert, float weight, int tokens)
+    public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens)
     {
         if (_experts.TryGetValue(expert, out var tally))
             tally.Weight += weight * tokens;

@@ -9,6 +9,9 @@ using Mesh.Ensemble.Sampling;
 using Mesh.Learning;
 using Mesh.Learning.Choices;
 using Mesh.Learning.Questions;
+using Mesh.Serving;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Learning.Teaching;
@@ -16,7 +19,7 @@ using Router.Api.Features.Learning.Teaching;
 namespace Router.Api.Features.Learning.Answers;
 
 /// <summary>Asks the learner before an answer, and keeps the decision after it.</summary>
-internal sealed class Guide(Learners learners, LessonBook book, DecisionLog decisions)
+internal sealed class Guide(Learners learners, LessonBook book, DecisionLog decisions) : IAnswerFilter
 {
     private long _answers, _changed;
 
@@ -31,12 +34,26 @@ internal sealed class Guide(Learners learners, LessonBook book, DecisionLog deci
         : routing.Options.Deterministic ? "The mesh is deterministic."
         : null;
 
-    /// <summary>Gives the session its guidance. Where feedback has no say that is neutral, and the decision is kept all the same: feedback on it counts later.</summary>
-    /// <param name="sampling">Null: nothing is tried out, every expert gets the bonus that is expected.</param>
-    public async ValueTask BeginAsync(MeshSession session, Question question, int[] prompt, SamplingOptions? sampling, CancellationToken cancellationToken)
+    /// <summary>Gives the answer its guidance. Where feedback has no say that is neutral, and the decision is kept all the same: feedback on it counts later.</summary>
+    public async Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
     {
-        var routing = session.Current;
-        var experts = Candidates([.. session.Peers], routing, prompt);
+        if (plan is { Question: { } text, Settings: { Kind: not RequestKind.Background, Ensemble: null or { SkipsLearning: false } } settings })
+        {
+            var guidance = await AdviseAsync(plan, QuestionReader.Read(text, settings.Form.Tools is not null), cancellationToken);
+            if (!guidance.IsNeutral)
+                plan = plan.Amended(guidance.AddTo);
+            if (settings.Kind == RequestKind.User)
+                plan = plan.ObservedBy(new Observer(this, guidance), guidance.Basis);
+        }
+        await next(plan, sink, cancellationToken);
+    }
+
+    private async ValueTask<Guidance> AdviseAsync(AnswerPlan plan, Question question, CancellationToken cancellationToken)
+    {
+        var (routing, prompt) = ((SessionSnapshot)plan.Routing.Current, plan.Prompts[0]);
+        // A preview tries nothing out: every expert gets the bonus that is expected.
+        var sampling = plan.Settings.Kind == RequestKind.Preview ? null : plan.Settings.Sampling;
+        var experts = Candidates([.. plan.Writers], routing, prompt);
         var method = learners.MethodOf(routing.Learning);
         if (WhyIdle(method, routing) is not null)
             method = LearningMethod.Off;
@@ -44,15 +61,15 @@ internal sealed class Guide(Learners learners, LessonBook book, DecisionLog deci
             ? null
             : await learners.AdviseAsync(routing.Learning, routing.Phase.Effective, question, experts, cancellationToken);
         var basis = advice is null ? "" : $"|{method},{routing.Version},{book.Lessons.Count},{book.Lessons.LastOrDefault()?.At.UtcTicks}";
-        session.Follow(new Guidance(method, question, experts, advice, Draw) { Settings = routing.Learning, Basis = basis });
+        return new(method, question, experts, advice, Draw) { Settings = routing.Learning, Basis = basis };
 
         float Draw(Candidate expert, Belief belief) => sampling is null || belief.Spread == 0 ? belief.Expected() : belief.Draw(NoiseOf(sampling, prompt, expert));
     }
 
     /// <summary>The answer has ended, or its reader has left.</summary>
-    public void End(string answer, Guidance? guidance)
+    private void End(string answer, Guidance guidance)
     {
-        if (guidance?.Decide() is not { } decision)
+        if (guidance.Decide() is not { } decision)
             return;
         decisions.Add(answer, decision);
         Interlocked.Increment(ref _answers);
@@ -74,4 +91,12 @@ internal sealed class Guide(Learners learners, LessonBook book, DecisionLog deci
     private static Random NoiseOf(SamplingOptions sampling, int[] prompt, Candidate expert) => sampling is { Seed: null, Temperature: > 0 }
         ? Random.Shared
         : new(BinaryPrimitives.ReadInt32LittleEndian(SHA256.HashData([.. MemoryMarshal.AsBytes(prompt.AsSpan()), .. Encoding.UTF8.GetBytes($"{sampling.Seed}/{expert.Expert}")])));
+
+    private sealed class Observer(Guide guide, Guidance guidance) : IAnswerObserver
+    {
+        /// <summary>Feedback names a completion, and is taken to mean its first answer.</summary>
+        public IChoiceObserver? Observe(Completion completion, CompletionChoice choice) => choice.Index == 0 ? guidance : null;
+
+        public void OnEnd(Completion completion, Ending ending, TimeSpan held) => guide.End(completion.Id, guidance);
+    }
 }

@@ -24,7 +24,7 @@ internal static class FeedbackEndpoints
         app.MapPost("/mesh/feedback", KeepAsync).Accepts<FeedbackRequest>("application/json").Produces(StatusCodes.Status204NoContent)
             .Describe("Mesh", $"Keeps what a person thought of an answer, and learns from it. The header {Teacher.Header} says whether it could.");
 
-    private static async Task KeepAsync(HttpContext context, FeedbackStore store, CanaryMeter canary, Teacher teacher, TimeProvider time)
+    private static async Task KeepAsync(HttpContext context, FeedbackStore store, IRatingListener canary, Teacher teacher, TimeProvider time)
     {
         var line = new ArrayBufferWriter<byte>();
         string completion;
@@ -51,7 +51,7 @@ internal static class FeedbackEndpoints
             json.WriteEndObject();
         }
         await store.AppendAsync(line.WrittenMemory, context.RequestAborted);
-        canary.OnFeedback(completion, up);
+        canary.OnRating(completion, up);
         // What was begun is ended, also when the caller leaves: the file has it already.
         var learned = await teacher.TakeAsync(completion, FeedbackChoice.CallerOf(context), up, implied is null ? 1 : ImpliedWeight, CancellationToken.None);
         context.Response.Headers[Teacher.Header] = learned;

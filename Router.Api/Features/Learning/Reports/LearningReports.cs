@@ -1,8 +1,10 @@
 using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Routing;
 using Mesh.Learning;
 using Mesh.Learning.Choices;
 using Mesh.Learning.Evaluation;
 using Mesh.Learning.Lessons;
+using Mesh.Pools;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Answers;
@@ -13,15 +15,18 @@ using Router.Api.Features.Learning.Teaching;
 namespace Router.Api.Features.Learning.Reports;
 
 /// <summary>What feedback has changed, and what it was worth.</summary>
-internal sealed class LearningReports(LessonBook book, Regressions regressions, Learners learners, Guide guide, MeshSessions sessions, IOptions<LearningOptions> options)
+internal sealed class LearningReports(
+    LessonBook book, Regressions regressions, Learners learners, Guide guide, ModelDirectory models, IPoolRules rules, IOptions<LearningOptions> options)
 {
     private const int MostReplayed = 500, MostMoves = 20;
 
     private int _isEvaluating;
 
+    private SessionSnapshot Routing => (SessionSnapshot)rules.RoutingOf(models.Default, ExpertFilter.All).Current;
+
     public LearningStatus Status(string caller)
     {
-        var routing = sessions.Peek(null, null).Current;
+        var routing = Routing;
         var (method, all) = (learners.MethodOf(routing.Learning), book.Lessons);
         var (idle, counted) = (Guide.WhyIdle(method, routing), Regressions.Counted(all, routing.Learning));
         var replayed = counted.Select(lesson => lesson.Decision).Where(decision => decision.Parts.Count > 1).TakeLast(MostReplayed).Select(Now).ToList();
@@ -57,7 +62,7 @@ internal sealed class LearningReports(LessonBook book, Regressions regressions, 
             throw ApiErrors.Busy("Another evaluation is running. Please try again later.", TimeSpan.FromSeconds(5));
         try
         {
-            var lessons = Regressions.Counted(book.Lessons, sessions.Peek(null, null).Current.Learning);
+            var lessons = Regressions.Counted(book.Lessons, Routing.Learning);
             List<Lesson> judging = [.. lessons.Where(Judges)];
             return new(
                 PastTraffic.AsAnswered(judging), PastTraffic.GateAlone(judging), PastTraffic.Regression(lessons, _ => true, Judges, cancellationToken),

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Mesh.Learning.Choices;
+using Mesh.Serving.Answers;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Learning.Settings;
 
@@ -43,7 +44,7 @@ internal sealed partial class DecisionLog(ILearningStore store, IOptions<Learnin
     /// <exception cref="LearningStoreException">The store does not answer.</exception>
     public async Task<Decision?> FindAsync(string answer, CancellationToken cancellationToken)
     {
-        if (!Generation.CompletionFactory.IsId(answer))
+        if (!AnswerPlan.IsId(answer))
             return null;
         if (await LookAsync(answer, cancellationToken) is { } known)
             return known;

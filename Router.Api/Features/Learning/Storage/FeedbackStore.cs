@@ -7,7 +7,7 @@ using Router.Api.Http;
 namespace Router.Api.Features.Learning.Storage;
 
 /// <summary>What people thought of answers: one JSON object a line in <c>feedback.jsonl</c> under <c>Mesh:Data</c>. Lines go only when people take them back.</summary>
-internal sealed class FeedbackStore(IConfiguration configuration) : IDisposable
+internal sealed class FeedbackStore(IConfiguration configuration) : IRatingFile, IDisposable
 {
     private const long MaxFileBytes = 1L << 30;
 

@@ -2,7 +2,6 @@ using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
-using Mesh.Inference.Tokenizer;
 using Mesh.Serving;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
@@ -10,6 +9,7 @@ using Router.Api.Features.Labels;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
+using Router.Api.Protocols.Writing;
 using Router.Api.Workers;
 
 namespace Router.Api.Protocols.OpenAI.Chat;
@@ -18,40 +18,32 @@ namespace Router.Api.Protocols.OpenAI.Chat;
 internal static class ChatEndpoints
 {
     private const int MostTopLogProbabilities = 20;
-    private static readonly ChatFormat Format = new();
 
     public static void MapChat(this IEndpointRouteBuilder app) => app.MapPost("/v1/chat/completions", CompleteAsync)
         .Describe<ChatCompletionRequest, ChatCompletionResponse>("OpenAI", "Answers a conversation, whole or as server-sent events.");
 
-    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers, CompletionFactory factory, LabelledRunner runner)
+    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder)
     {
-        CompletionSettings settings;
-        IReadOnlyList<ChatTurn> turns;
-        ChatEnd end;
-        IReadOnlyList<RequestPart> parts;
+        AnswerRequest request;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
+            request = Read(new(document.RootElement), reader);
+        await responder.AnswerAsync(context, request, new ChatFormat());
+    }
+
+    private static AnswerRequest Read(in JsonFields body, SettingsReader reader)
+    {
+        var turns = ChatMessages.Read(body);
+        var end = ChatMessages.ReadEnd(body, turns);
+        var parts = RequestPart.Read(body, turns);
+        var settings = reader.Read(body) with
         {
-            var body = new JsonFields(document.RootElement);
-            turns = ChatMessages.Read(body);
-            end = ChatMessages.ReadEnd(body, turns);
-            parts = RequestPart.Read(body, turns);
-            settings = reader.Read(body) with
-            {
-                LogProbabilities = ReadLogProbabilities(body),
-                Grammar = ResponseFormat.Read(body),
-                Tools = ToolSet.Read(body),
-                Template = TemplateVariables.Read(body),
-            };
-        }
-        if (end == ChatEnd.Open && settings.Grammar is not null)
+            LogProbabilities = ReadLogProbabilities(body),
+            Form = new(ResponseFormat.Read(body), ToolSet.Read(body), TemplateVariables.Read(body)),
+        };
+        if (end == ChatEnd.Open && settings.Form.Grammar is not null)
             throw ApiErrors.Invalid("continue_final_message",
                 "Invalid 'continue_final_message': with a 'response_format' or a 'grammar' the answer is whole; it cannot go on from a message.");
-        var tokenizer = tokenizers.For(settings.Only);
-        var prompt = Write(tokenizer);
-        var answered = ChatPrompt.ReadThoughts(settings, tokenizer, prompt, end);
-        await runner.RunAsync(context, await factory.CreateAsync(context, "chatcmpl-", answered, tokenizer, [prompt], "messages", int.MaxValue, Write, turns), parts, Format);
-
-        int[] Write(ModelTokenizer own) => ChatPrompt.Encode(own, turns, settings, end);
+        return new("chatcmpl-", new AnswerInput.Chat("messages", turns, end), settings) { Parts = parts };
     }
 
     private static int? ReadLogProbabilities(in JsonFields body)

@@ -17,7 +17,7 @@ internal sealed class ChatFormat : ChunkFormat
         var json = events.Begin();
         WriteChunkHead(json, completion, choice);
         json.WriteString(Names.Role, Names.Assistant);
-        if (completion.Settings.Tools?.IsForced == true)
+        if (completion.Settings.Form.Tools?.IsForced == true)
             json.WriteNull(Names.Content);   // no text will come
         else
             json.WriteString(Names.Content, ""u8);
@@ -86,7 +86,7 @@ internal sealed class ChatFormat : ChunkFormat
         }
         json.WriteEndArray();
         CompletionJson.WriteUsage(json, completion);
-        AnswerLabelJson.Write(json, completion);
+        WriteMesh(json, completion);
         json.WriteEndObject();
     }
 
@@ -114,11 +114,13 @@ internal sealed class ChatFormat : ChunkFormat
         json.WriteStartObject(Names.Delta);
     }
 
-    private static void WriteChunkTail(Utf8JsonWriter json, Completion completion, FinishReason reason, bool inCalls = false)
+    private void WriteChunkTail(Utf8JsonWriter json, Completion completion, FinishReason reason, bool inCalls = false)
     {
         WriteFinish(json, reason, inCalls);
         json.WriteEndObject();
         json.WriteEndArray();
-        CompletionJson.WriteChunkTail(json, completion, isLast: reason != FinishReason.None);
+        if (reason != FinishReason.None)
+            WriteMesh(json, completion);
+        CompletionJson.WriteChunkTail(json, completion);
     }
 }

@@ -1,12 +1,13 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Mesh.Inference.Tokenizer;
 using Mesh.Serving;
 using Mesh.Serving.Requests;
+using Mesh.Templates;
 using Router.Api.Features.Labels;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
+using Router.Api.Protocols.Writing;
 using Router.Api.Workers;
 
 namespace Router.Api.Protocols.OpenAI.Completions;
@@ -18,34 +19,31 @@ internal static class CompletionEndpoints
     private const int MaxPrompts = 64;
     private const int MaxBestOf = 20;   // OpenAI's
     private const int MostLogProbabilities = 5;
-    private static readonly TextFormat Format = new();
 
     public static void MapCompletions(this IEndpointRouteBuilder app) => app.MapPost("/v1/completions", CompleteAsync)
         .Describe<CompletionRequest, CompletionResponse>("OpenAI", "Continues a text, whole or as server-sent events.");
 
-    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers, CompletionFactory factory, LabelledRunner runner)
+    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder)
     {
-        CompletionSettings settings;
-        ModelTokenizer tokenizer;
-        IReadOnlyList<int[]> prompts;
+        AnswerRequest request;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
+            request = Read(new(document.RootElement), reader);
+        await responder.AnswerAsync(context, request, new TextFormat());
+    }
+
+    private static AnswerRequest Read(in JsonFields body, SettingsReader reader)
+    {
+        var echo = body.Flag("echo");
+        var settings = reader.Read(body, leastTokens: echo ? 0 : 1) with
         {
-            var body = new JsonFields(document.RootElement);
-            var echo = body.Flag("echo");
-            settings = reader.Read(body, leastTokens: echo ? 0 : 1) with
-            {
-                Echo = echo,
-                LogProbabilities = (int?)body.Integer("logprobs", 0, MostLogProbabilities),
-                Grammar = ResponseFormat.Read(body),
-            };
-            settings = settings with { Candidates = ReadBestOf(body, settings) };
-            if (body.Text("suffix") is { Length: > 0 })
-                throw ApiErrors.Unsupported("suffix", "Unsupported value: 'suffix' is not supported by this model.");
-            tokenizer = tokenizers.Current;
-            prompts = TextInputs.Read(body, "prompt", tokenizer, MaxPrompts);
-        }
-        var parts = prompts.Select(prompt => RequestPart.Of(PartSource.People, tokenizer.Decode(prompt))).ToArray();
-        await runner.RunAsync(context, await factory.CreateAsync(context, "cmpl-", settings, tokenizer, prompts, "prompt", DefaultMaxTokens), parts, Format);
+            Echo = echo,
+            LogProbabilities = (int?)body.Integer("logprobs", 0, MostLogProbabilities),
+            Form = new(ResponseFormat.Read(body)),
+        };
+        settings = settings with { Candidates = ReadBestOf(body, settings) };
+        if (body.Text("suffix") is { Length: > 0 })
+            throw ApiErrors.Unsupported("suffix", "Unsupported value: 'suffix' is not supported by this model.");
+        return new("cmpl-", new AnswerInput.Text("prompt", TextInputs.Read(body, "prompt", MaxPrompts)), settings) { DefaultMaxTokens = DefaultMaxTokens };
     }
 
     private static int ReadBestOf(in JsonFields body, CompletionSettings settings)

@@ -12,10 +12,6 @@ internal sealed class TextFormat : ChunkFormat
 {
     private static readonly JsonEncodedText Kind = JsonEncodedText.Encode("text_completion");
 
-    public override void Open(EventStream events, Completion completion, CompletionChoice choice)
-    {
-    }
-
     protected override void WriteChunk(Utf8JsonWriter json, Completion completion, CompletionChoice choice)
     {
         WriteHead(json, completion);
@@ -35,7 +31,8 @@ internal sealed class TextFormat : ChunkFormat
         CompletionJson.WriteFinish(json, choice.Finish);
         json.WriteEndObject();
         json.WriteEndArray();
-        CompletionJson.WriteChunkTail(json, completion, isLast: true);
+        WriteMesh(json, completion);
+        CompletionJson.WriteChunkTail(json, completion);
     }
 
     protected override void WriteUsage(Utf8JsonWriter json, Completion completion)
@@ -53,7 +50,7 @@ internal sealed class TextFormat : ChunkFormat
             WriteChoice(json, completion, choice, index, choice.Text, choice.Finish, trace: true);
         json.WriteEndArray();
         CompletionJson.WriteUsage(json, completion);
-        AnswerLabelJson.Write(json, completion);
+        WriteMesh(json, completion);
         json.WriteEndObject();
     }
 

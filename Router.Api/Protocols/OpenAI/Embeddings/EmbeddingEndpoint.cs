@@ -7,6 +7,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
+using Mesh.Serving.Requests;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -25,33 +26,30 @@ internal static class EmbeddingEndpoint
     public static void MapEmbeddings(this IEndpointRouteBuilder app) =>
         app.MapPost("/v1/embeddings", EmbedAsync).Describe<EmbeddingRequest, EmbeddingResponse>("OpenAI", "Vectors of texts, pooled as the model says and normalised.");
 
-    private static async Task EmbedAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers, MeshSessions sessions, IEmbedder embedder, GenerationQueue queue, AnswerBuffers buffers)
+    private static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
-        string model;
-        ExpertPeer expert;
-        IReadOnlyList<int[]> inputs;
+        string name;
+        IReadOnlyList<RawText> inputs;
         bool base64;
         int? dimensions;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            model = SettingsReader.ReadModel(body);
             base64 = body.OneOf("encoding_format", ("float", false), ("base64", true)) ?? false;
             dimensions = (int?)body.Integer("dimensions", 1, 1 << 16);
-            expert = EmbeddingExpert.Choose(reader.Resolve(model), sessions);
-            inputs = TextInputs.Read(body, "input", tokenizers.Of(expert), MaxInputs, mayBeEmpty: false);
+            name = reader.ReadModel(body);
+            inputs = TextInputs.Read(body, "input", MaxInputs, mayBeEmpty: false);
         }
-        EmbeddingExpert.Check(expert, inputs, "input");
-        float[][] vectors;
-        using var slot = await queue.EnterAsync(1, context.RequestAborted);
-        using (var stop = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, slot.Halted))
-            vectors = [.. (await embedder.EmbedAsync(expert, inputs, stop.Token)).Select(vector => Shorten(vector, dimensions))];
-        slot.Leave();   // a slow reader holds no place, and is halted all the same
-        using var answer = buffers.Bounded(context, JsonResponse.ContentType, slot.Halted);
+        using var model = await models.LeaseAsync(name, new(ModelUse.Embed), context.RequestAborted);
+        int[][] texts = [.. inputs.Select(input => input.Encode(model.Tokenizer))];
+        model.CheckInputs(texts, "input");
+        float[][] vectors = [.. (await model.EmbedAsync(texts, context.RequestAborted)).Select(vector => Shorten(vector, dimensions))];
+
+        using var answer = buffers.Bounded(context, JsonResponse.ContentType, model.Halted);
         var sending = answer.SendAsync();
         try
         {
-            await WriteAsync(answer, model, vectors, inputs.Sum(i => i.Length), base64);
+            await WriteAsync(answer, name, vectors, texts.Sum(i => i.Length), base64);
         }
         catch (OperationCanceledException) when (answer.ReaderGone.IsCancellationRequested)
         {

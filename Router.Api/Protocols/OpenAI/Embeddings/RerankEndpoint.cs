@@ -27,44 +27,38 @@ internal static class RerankEndpoint
     public static void MapRerank(this IEndpointRouteBuilder app) =>
         app.MapPost("/v1/rerank", RankAsync).Describe<RerankRequest, RerankResponse>("Mesh", "Documents by their nearness to a query, best first.");
 
-    private static async Task RankAsync(HttpContext context, SettingsReader reader, TokenizerSource tokenizers, MeshSessions sessions, IEmbedder embedder, GenerationQueue queue, AnswerBuffers buffers)
+    private static async Task RankAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
-        string model, field;
-        ExpertPeer expert;
+        string name, query, field;
         string[] documents;
-        int[][] texts;
         int most;
         bool repeat, isTei, raw;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            model = SettingsReader.ReadModel(body);
-            expert = EmbeddingExpert.Choose(reader.Resolve(model), sessions);
-            var query = body.RequiredText("query");
+            name = reader.ReadModel(body);
+            query = body.RequiredText("query");
             isTei = body.Has("texts") && !body.Has("documents");
             field = isTei ? "texts" : "documents";
             documents = [.. (body.Array(field, MaxDocuments, minimum: 1) ?? throw ApiErrors.Missing(field)).EnumerateArray().Select((text, i) => Read(text, $"{field}[{i}]"))];
             most = (int)(body.Integer("top_n", 1, int.MaxValue) ?? documents.Length);
             repeat = isTei ? body.Flag("return_text") : body.Flag("return_documents", otherwise: true);
             raw = isTei && body.Flag("raw_scores");
-            var tokenizer = tokenizers.Of(expert);
-            texts = expert.Card.Ranks
-                ? [.. documents.Select(text => tokenizer.EncodePair(query, text))]
-                : [.. documents.Prepend(query).Select(text => tokenizer.Encode(text, addSpecial: true))];
         }
-        if (!expert.Card.Ranks)
-            EmbeddingExpert.Check(expert, texts[..1], "query");
-        EmbeddingExpert.Check(expert, expert.Card.Ranks ? texts : texts[1..], field);
+        using var model = await models.LeaseAsync(name, new(ModelUse.Embed), context.RequestAborted);
+        var ranks = model.Embedder!.Card.Ranks;
+        int[][] texts = ranks
+            ? [.. documents.Select(text => model.Tokenizer.EncodePair(query, text))]
+            : [.. documents.Prepend(query).Select(text => model.Tokenizer.Encode(text, addSpecial: true))];
+        if (!ranks)
+            model.CheckInputs(texts[..1], "query");
+        model.CheckInputs(ranks ? texts : texts[1..], field);
+        var vectors = await model.EmbedAsync(texts, context.RequestAborted);
 
-        IReadOnlyList<float[]> vectors;
-        using var slot = await queue.EnterAsync(1, context.RequestAborted);
-        using (var stop = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, slot.Halted))
-            vectors = await embedder.EmbedAsync(expert, texts, stop.Token);
-        slot.Leave();   // a slow reader holds no place, and is halted all the same
-        var ranked = Enumerable.Range(0, documents.Length).Select(i => (Index: i, Score: expert.Card.Ranks ? Relevance(vectors[i], raw) : Score(vectors[0], vectors[i + 1], raw)))
+        var ranked = Enumerable.Range(0, documents.Length).Select(i => (Index: i, Score: ranks ? Relevance(vectors[i], raw) : Score(vectors[0], vectors[i + 1], raw)))
             .OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);
         var shown = repeat ? documents : null;
-        await buffers.SendWholeAsync(context, isTei ? json => WriteTei(json, ranked, shown) : json => Write(json, model, ranked, shown, texts.Sum(t => t.Length)), slot.Halted);
+        await buffers.SendWholeAsync(context, isTei ? json => WriteTei(json, ranked, shown) : json => Write(json, name, ranked, shown, texts.Sum(t => t.Length)), model.Halted);
     }
 
     private static string Read(JsonElement document, string name) => document.ValueKind == JsonValueKind.Object

@@ -1,7 +1,6 @@
 using Mesh.Chat;
 using Mesh.Chat.Tools;
 using Mesh.Chat.Turns;
-using Mesh.Inference.Tokenizer;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
 
@@ -53,31 +52,14 @@ internal static class Conversation
         }
     }
 
-    /// <summary>The prompt, without the oldest turns where it would not fit: system turns at the start and the last turn stay.</summary>
-    /// <param name="room">Most tokens.</param>
-    public static int[] EncodeWithin(int room, ModelTokenizer tokenizer, IReadOnlyList<ChatTurn> turns, CompletionSettings settings)
-    {
-        var prompt = ChatPrompt.Encode(tokenizer, turns, settings);
-        if (prompt.Length <= room)
-            return prompt;
-        var head = turns.TakeWhile(t => t.Role == System).Count();
-        // The fewest to leave out, by halving: what is left grows shorter with each.
-        var (least, most) = (1, turns.Count - head - 1);
-        while (least <= most)
-        {
-            var middle = (least + most) / 2;
-            var left = turns.Skip(head + middle);
-            // Templates refuse results whose calls are gone.
-            if (turns[^1].Role != Tool)
-                left = left.SkipWhile(t => t.Role == Tool);
-            var shorter = ChatPrompt.Encode(tokenizer, [.. turns.Take(head), .. left], settings);
-            if (shorter.Length > room)
-            {
-                least = middle + 1;
-                continue;
-            }
-            (prompt, most) = (shorter, middle - 1);
-        }
-        return prompt;   // if even the last turn alone does not fit, the refusal names the whole
-    }
+    /// <summary>The values of a request, for their labels.</summary>
+    public static IReadOnlyList<RequestPart> Parts(string? instructions, IEnumerable<ConversationItem> items) =>
+    [
+        .. instructions is { Length: > 0 } ? [RequestPart.Of(PartSource.People, instructions)] : Array.Empty<RequestPart>(),
+        .. items.Where(item => item.Text.Length > 0 && item.Kind is not (ItemKind.Reasoning or ItemKind.Reference))
+            .Select(item => RequestPart.Of(SourceOf(item), item.Text, item.Named)),
+    ];
+
+    private static PartSource SourceOf(ConversationItem item) =>
+        item.Kind == ItemKind.FunctionCallOutput ? PartSource.Outside : item.Kind == ItemKind.FunctionCall || item.Role == "assistant" ? PartSource.Answer : PartSource.People;
 }

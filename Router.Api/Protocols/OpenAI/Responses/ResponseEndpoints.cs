@@ -1,13 +1,14 @@
 using Mesh.Chat;
 using Mesh.Contracts.Requests;
-using Mesh.Inference.Tokenizer;
 using Mesh.Serving;
 using Mesh.Serving.Requests;
+using Mesh.Templates;
 using Router.Api.Features.Labels;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 using Router.Api.Protocols.Reading;
+using Router.Api.Protocols.Writing;
 using Router.Api.Workers;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
@@ -22,7 +23,7 @@ internal static class ResponseEndpoints
     }
 
     private static async Task CreateAsync(
-        HttpContext context, SettingsReader reader, TokenizerSource tokenizers, CompletionFactory factory, LabelledRunner runner, ResponseHistory history, IResponseStore store, TimeProvider time, ILogger<ResponsesFormat> log)
+        HttpContext context, SettingsReader reader, Responder responder, ResponseHistory history, IResponseStore store, TimeProvider time, ILogger<ResponsesFormat> log)
     {
         ResponseRequest request;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
@@ -34,15 +35,9 @@ internal static class ResponseEndpoints
         var turns = Conversation.Turns(request.Instructions, items);
         if (turns.Count == 0)
             throw ApiErrors.Invalid("input", "Invalid 'input': it says nothing.", "empty_input");
-        var tokenizer = tokenizers.For(request.Settings.Only);
-        var prompt = Write(tokenizer);
-        // Codex knows a prompt that is too long only by the event response.failed.
-        var settings = ChatPrompt.ReadThoughts(request.Settings, tokenizer, prompt) with { StreamsOverflow = true };
-        var completion = await factory.CreateAsync(context, ItemIds.Prefix, settings, tokenizer, [prompt], "input", int.MaxValue, Write, turns);
-        await runner.RunAsync(context, completion, RequestPart.Of(request.Instructions, items), new ResponsesFormat(request, input, past.Responses, owner, store, time, log));
-
-        int[] Write(ModelTokenizer own) => request.Truncate
-            ? Conversation.EncodeWithin(factory.RoomFor(request.Settings), own, turns, request.Settings)
-            : ChatPrompt.Encode(own, turns, request.Settings);
+        var chat = new AnswerInput.Chat("input", turns, Truncates: request.Truncate);
+        await responder.AnswerAsync(
+            context, new(ItemIds.Prefix, chat, request.Settings) { Parts = Conversation.Parts(request.Instructions, items) },
+            new ResponsesFormat(request, input, past.Responses, owner, store, time, log));
     }
 }

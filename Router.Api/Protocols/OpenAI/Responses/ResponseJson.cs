@@ -11,7 +11,8 @@ namespace Router.Api.Protocols.OpenAI.Responses;
 internal static class ResponseJson
 {
     /// <param name="isOver">False while it is being made: then it has neither output nor usage.</param>
-    public static void Write(Utf8JsonWriter json, Completion completion, ResponseRequest request, ResponseOutput output, bool isOver, bool isStored, long? endedAt, ApiException? error)
+    public static void Write(
+        Utf8JsonWriter json, Completion completion, AnswerFormat format, ResponseRequest request, ResponseOutput output, bool isOver, bool isStored, long? endedAt, ApiException? error)
     {
         var isIncomplete = isOver && error is null && output.IsIncomplete;
         json.WriteStartObject();
@@ -53,7 +54,7 @@ internal static class ResponseJson
         WriteUsage(json, isOver ? completion : null);
         json.WriteString("user"u8, request.User);
         Write(json, "metadata", request.Metadata, "{}"u8);
-        AnswerLabelJson.Write(json, completion);
+        format.WriteMesh(json, completion);
         json.WriteEndObject();
     }
 

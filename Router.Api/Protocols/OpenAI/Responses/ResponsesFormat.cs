@@ -13,7 +13,7 @@ namespace Router.Api.Protocols.OpenAI.Responses;
 /// <param name="before">The responses it goes on from.</param>
 internal sealed partial class ResponsesFormat(
     ResponseRequest request, IReadOnlyList<ConversationItem> input, IReadOnlyList<string> before, string? owner, IResponseStore store, TimeProvider time, ILogger<ResponsesFormat> log)
-    : ICompletionFormat
+    : AnswerFormat
 {
     private ItemIds _ids = null!;
     private ResponseOutput _output = null!;
@@ -22,7 +22,10 @@ internal sealed partial class ResponsesFormat(
     private bool _isStored = request.Store;
     private long? _endedAt;
 
-    public void Begin(EventStream events, Completion completion)
+    /// <summary>Codex knows a prompt that is too long only by the event <c>response.failed</c>.</summary>
+    public override bool StreamsOverflow => true;
+
+    public override void Begin(EventStream events, Completion completion)
     {
         _events = new(events, completion);
         Start(completion, _events);
@@ -32,15 +35,11 @@ internal sealed partial class ResponsesFormat(
         events.Ping();
     }
 
-    public void Open(EventStream events, Completion completion, CompletionChoice choice)
-    {
-    }
+    public override void Add(EventStream events, Completion completion, CompletionChoice choice) => _output.Add(choice);
 
-    public void Add(EventStream events, Completion completion, CompletionChoice choice) => _output.Add(choice);
+    public override void Close(EventStream events, Completion completion, CompletionChoice choice) => _output.Close(choice.Finish);
 
-    public void Close(EventStream events, Completion completion, CompletionChoice choice) => _output.Close(choice.Finish);
-
-    public async ValueTask CompleteAsync(Completion completion, CancellationToken cancellationToken)
+    public override async ValueTask CompleteAsync(Completion completion, CancellationToken cancellationToken)
     {
         if (!completion.Settings.Stream)
         {
@@ -62,13 +61,13 @@ internal sealed partial class ResponsesFormat(
         }
     }
 
-    public void End(EventStream events, Completion completion) =>
+    public override void End(EventStream events, Completion completion) =>
         _events.Write(_output.IsIncomplete ? "response.incomplete" : "response.completed", json => Write(json, completion, isOver: true));
 
-    public void Fail(EventStream events, Completion completion, ApiException error) =>
-        _events.Write("response.failed", json => ResponseJson.Write(json, completion, request, _output, isOver: true, isStored: false, null, error));
+    public override void Fail(EventStream events, Completion completion, ApiException error) =>
+        _events.Write("response.failed", json => ResponseJson.Write(json, completion, this, request, _output, isOver: true, isStored: false, null, error));
 
-    public void WriteWhole(Utf8JsonWriter json, Completion completion) => Write(json, completion, isOver: true);
+    public override void WriteWhole(Utf8JsonWriter json, Completion completion) => Write(json, completion, isOver: true);
 
     private void Start(Completion completion, ItemEvents? events)
     {
@@ -78,7 +77,7 @@ internal sealed partial class ResponsesFormat(
     }
 
     private void Write(Utf8JsonWriter json, Completion completion, bool isOver) =>
-        ResponseJson.Write(json, completion, request, _output, isOver, _isStored, isOver ? _endedAt : null, null);
+        ResponseJson.Write(json, completion, this, request, _output, isOver, _isStored, isOver ? _endedAt : null, null);
 
     private static JsonElement ToElement(Action<Utf8JsonWriter> write)
     {

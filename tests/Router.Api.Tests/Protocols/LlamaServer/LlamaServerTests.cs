@@ -84,7 +84,7 @@ public sealed class LlamaServerTests
     {
         await using var router = await RouterHost.StartAsync();
         var routes = router.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>();
-        Assert.Equal(LlamaEndpoints.Paths.Order(), routes.Where(r => r.Metadata.GetMetadata<LlamaErrors>() is not null).Select(r => r.RoutePattern.RawText).Order());
+        Assert.Equal(RateLimits.LlamaPaths.Order(), routes.Where(r => r.Metadata.GetMetadata<LlamaErrors>() is not null).Select(r => r.RoutePattern.RawText).Order());
     }
 
     [Fact]

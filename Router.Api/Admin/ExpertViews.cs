@@ -1,0 +1,30 @@
+using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
+using Mesh.Pools;
+using Mesh.Pools.Experts;
+using Router.Api.Features.Audits;
+using Router.Api.Features.Governance.Routing;
+
+namespace Router.Api.Admin;
+
+/// <summary>Says of an expert what the registry, people and audits know of it.</summary>
+internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory models, PoolGovernance governance, IMeshNode node, AuditBook audits)
+{
+    public ExpertView Of(ExpertStatus status)
+    {
+        var routing = governance.Of(models.PoolOf(status.Id)).Routing;
+        var (state, reason) = experts.IsOffline(status.Id) ? ("offline", audits.IsWrong(status.Id) ? "It answered otherwise than the model that it declares: see /mesh/audits." : "Taken offline by hand.")
+            : !node.MaySpeak && IsLoaded(status) ? ("halted", node.IsHalted ? "The mesh is halted; it stays loaded." : "This router has lost its lease; it stays loaded.")
+            : status.State == ExpertState.Ready && !routing.Current.Control.Experts.Admits(status.Id)
+            ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "Only the sessions of a canary have it.") : ("quarantined", "People took it out of every mixture; it stays loaded.")
+            : (status.State.ToString().ToLowerInvariant(), status.Reason);
+        return new(
+            status.Id.Value, state, reason,
+            status.Progress, status.Worker, status.ActiveSessions, status.Model is { } card ? ModelView.Of(card, status.Speed) : null, status.Alignment,
+            experts.ModelPathOf(status.Id) is { } path ? ModelSource.Of(path) : null,
+            audits.Of(status.Id) is { Sessions: > 0 } known ? AuditView.Of(status.Id, known, audits) : null);
+    }
+
+    /// <summary>A loaded one that is not connected has all of its model, and waits.</summary>
+    private static bool IsLoaded(ExpertStatus status) => status.State == ExpertState.Ready || status is { State: ExpertState.Loading, Progress: 1 };
+}

@@ -1,0 +1,50 @@
+using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Gating;
+using Mesh.Serving;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+using Router.Api.Features.Governance.Routing;
+
+namespace Router.Api.Features.Governance;
+
+/// <summary>Gives a user's request its session, which follows people's decisions, and brings the gate file that a request names for itself.</summary>
+internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts gates) : IAnswerFilter
+{
+    private const string Parameter = "mesh.gate_hash";
+
+    public async Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
+    {
+        var gate = plan.Settings.Ensemble?.GateHash is { } hash ? await BringAsync(hash, plan.Model.Pool.Tokenizers.Fingerprint, cancellationToken) : null;
+        if (plan.Settings.Kind == RequestKind.User)
+        {
+            var session = governance.Of(plan.Model.Pool).Begin(plan);
+            plan = plan.RoutedBy(session).ObservedBy(session);
+        }
+        await next(gate is null ? plan : plan.Amended(routing => routing with { GateModel = gate }), sink, cancellationToken);
+    }
+
+    /// <param name="tokenizer">Fingerprint of the one that the experts have.</param>
+    /// <exception cref="ApiException">Invalid: there is no such gate, or it is of no use here. Unavailable: governance, which has it, does not answer.</exception>
+    private async Task<GateModel> BringAsync(string hash, string? tokenizer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var gate = await gates.EnsureAsync(hash, cancellationToken);
+            return gate.Tokenizer == tokenizer
+                ? gate
+                : throw ApiErrors.Invalid(Parameter, $"Invalid '{Parameter}': that gate was trained for another tokenizer than the experts have.");
+        }
+        catch (ArtifactUnavailableException missing) when (missing.IsMissing)
+        {
+            throw ApiErrors.Invalid(Parameter, $"Invalid '{Parameter}': governance keeps no artifact {hash}.", "gate_not_found");
+        }
+        catch (ArtifactUnavailableException away)
+        {
+            throw new ApiException(ErrorKind.Unavailable, $"The gate that was asked for is not here. {away.Message}", Parameter, "gate_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
+        }
+        catch (InvalidDataException fault)
+        {
+            throw ApiErrors.Invalid(Parameter, $"Invalid '{Parameter}': it is no gate file. {fault.Message}");
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using System.Runtime.InteropServices;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Observations;
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Serving;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+
+namespace Router.Api.Features.Observations;
+
+/// <summary>Tells the window what users' answers were like, and the meter how much work they and the mesh's own requests were.</summary>
+internal sealed class ObservationFilter(ObservationWindow window, RouterMeter meter, TimeProvider time) : IAnswerFilter, IAnswerObserver
+{
+    public Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken) =>
+        next(plan.Settings.Kind == RequestKind.Preview ? plan : plan.ObservedBy(this), sink, cancellationToken);
+
+    public void OnStart(Completion completion)
+    {
+        if (completion.Settings.Kind == RequestKind.User)
+            window.OnBegin();
+    }
+
+    public IChoiceObserver? Observe(Completion completion, CompletionChoice choice) =>
+        completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(window, completion, choice, time) : null;
+
+    public void OnEnd(Completion completion, Ending ending, TimeSpan held)
+    {
+        if (completion.Settings.Kind == RequestKind.Background)
+        {
+            meter.OnBackground(completion.PromptTokens + completion.CompletionTokens);
+            return;
+        }
+        if (ending != Ending.Abandoned)
+            window.OnCompletion(ending == Ending.Failed);
+        window.OnEnd();
+        meter.OnCompletion(completion.PromptTokens, completion.CompletionTokens, held);
+    }
+
+    private sealed class ChoiceObserver(ObservationWindow window, Completion completion, CompletionChoice choice, TimeProvider time) : IChoiceObserver
+    {
+        private readonly long _begun = time.GetTimestamp();
+        private readonly List<int> _tokens = [];   // the first ones, where texts are kept
+        private bool _isFirst = true;
+
+        public void OnRound(TimeSpan elapsed, int tokens)
+        {
+            window.OnRound(elapsed, tokens, _isFirst);
+            if (_isFirst)
+                window.OnFirstToken(time.GetElapsedTime(_begun));
+            _isFirst = false;
+        }
+
+        public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) => window.OnVote(expert, weight, answered, tokens);
+
+        public void OnToken(in TokenEvent token)
+        {
+            if (token.TakenBack > 0)
+            {
+                CollectionsMarshal.SetCount(_tokens, Math.Min(_tokens.Count, choice.TokenCount));
+                return;
+            }
+            if (window.KeepsTexts && token.Finish != FinishReason.Stop && _tokens.Count < RouterObservations.MostText)
+                _tokens.Add(token.Token);
+            if (choice.Finish != FinishReason.None)
+                window.OnAnswer(completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens), choice.MeanLogProbability, choice.Drawn);
+        }
+    }
+}

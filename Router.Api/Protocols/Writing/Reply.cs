@@ -1,0 +1,48 @@
+using Mesh.Contracts.Labels;
+using Mesh.Serving;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+using Router.Api.Http.Sending;
+
+namespace Router.Api.Protocols.Writing;
+
+/// <summary>The events of one request as one JSON document, sent when all is there.</summary>
+internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buffers) : IAnswerSink
+{
+    private const string LabelHeader = "x-mesh-label", OverrideHeader = "x-mesh-override";
+
+    protected HttpContext Context => context;
+    protected AnswerFormat Format => format;
+    protected AnswerBuffers Buffers => buffers;
+
+    /// <summary>Set by <see cref="AnswerEvent.Started"/>.</summary>
+    protected Completion Completion { get; private set; } = null!;
+
+    public virtual async Task SendAsync(ModelServer server, AnswerRequest request)
+    {
+        await server.AnswerAsync(request, this, context.RequestAborted);
+        await buffers.SendWholeAsync(context, json => format.WriteWhole(json, Completion), Completion.Halted);
+    }
+
+    public virtual ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken)
+    {
+        switch (next)
+        {
+            case AnswerEvent.Labelled(var label):
+                format.OnLabel(label);
+                context.Response.Headers[LabelHeader] = label.Label.Name();
+                if (label.Override is { } used)
+                    context.Response.Headers[OverrideHeader] = used.Id;
+                break;
+            case AnswerEvent.Started(var completion):
+                Completion = completion;
+                break;
+            case AnswerEvent.Finished(var completion):
+                return format.CompleteAsync(completion, cancellationToken);
+            case AnswerEvent.Receipt(var json):
+                format.OnReceipt(json);
+                break;
+        }
+        return ValueTask.CompletedTask;
+    }
+}

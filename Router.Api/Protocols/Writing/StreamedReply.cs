@@ -1,0 +1,143 @@
+using System.Runtime.ExceptionServices;
+using Mesh.Contracts.Requests;
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Serving;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+using Router.Api.Http.Sending;
+
+namespace Router.Api.Protocols.Writing;
+
+/// <summary>The events of one request as server-sent events. The response begins with the first of those, so a failure before it still has its own status.</summary>
+internal sealed partial class StreamedReply(HttpContext context, AnswerFormat format, AnswerBuffers buffers, ILogger log) : Reply(context, format, buffers)
+{
+    private Wire? _wire;   // null until the request has its places in the queue
+    private KeepAlive? _keepAlive;
+    private bool _hasBegun;
+
+    public override async Task SendAsync(ModelServer server, AnswerRequest request)
+    {
+        Exception? fault = null;
+        try
+        {
+            await server.AnswerAsync(request, this, Context.RequestAborted);
+        }
+        catch (Exception e) when (_wire is not null)
+        {
+            fault = e;
+        }
+        using var wire = _wire!;
+        try
+        {
+            await StopKeepAliveAsync();
+            if (fault is null)
+                Format.End(wire.Events, Completion);
+            else if (!wire.Answer.ReaderGone.IsCancellationRequested)   // else nobody is there to tell
+                Fail(wire, fault);
+        }
+        finally
+        {
+            await wire.Answer.Writer.CompleteAsync();
+            await wire.Sending;
+        }
+        if (wire.Answer.IsCut && (fault is not null || wire.Answer.HasDropped) && !wire.Answer.ReaderGone.IsCancellationRequested)
+            await EndHaltedAsync(wire);
+    }
+
+    public override async ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken)
+    {
+        if (next is AnswerEvent.Grown or AnswerEvent.Closed)
+        {
+            await _wire!.Events.EnterAsync(cancellationToken);
+            try
+            {
+                if (Write(_wire, next) && (await _wire.Events.FlushAsync(cancellationToken)).IsCompleted)
+                    throw new OperationCanceledException("The reader is gone.");
+            }
+            finally
+            {
+                _wire.Events.Leave();
+            }
+            return;
+        }
+        if (next is AnswerEvent.Finished)
+            await StopKeepAliveAsync();
+        await base.WriteAsync(next, cancellationToken);
+        if (next is AnswerEvent.Started)
+        {
+            _wire = new(Buffers.Bounded(Context, EventStream.ContentType, Completion.Halted), Completion.Choices.Count);
+            _keepAlive = new(_wire.Events, Begin, Buffers.Time, cancellationToken);
+        }
+    }
+
+    /// <returns>False where <see cref="AnswerEvent.Closed"/> follows at once: both go out together.</returns>
+    private bool Write(Wire wire, AnswerEvent next)
+    {
+        if (next is not AnswerEvent.Grown(var choice, var withdrawal))
+        {
+            Format.Close(wire.Events, Completion, ((AnswerEvent.Closed)next).Choice);
+            return true;
+        }
+        Begin();
+        if (!wire.IsOpen[choice.Index])
+            Format.Open(wire.Events, Completion, choice);
+        wire.IsOpen[choice.Index] = true;
+        if (withdrawal is not null)
+            Format.TakeBack(wire.Events, Completion, choice, withdrawal);
+        if (choice.HasNews)
+            Format.Add(wire.Events, Completion, choice);
+        return choice.Finish == FinishReason.None;
+    }
+
+    private void Begin()
+    {
+        if (!_hasBegun)
+            Format.Begin(_wire!.Events, Completion);
+        _hasBegun = true;
+    }
+
+    private void Fail(Wire wire, Exception fault)
+    {
+        var error = fault as ApiException;
+        if (error?.Overflow is not null && Format.StreamsOverflow)
+            Begin();
+        if (wire.Events.IsEmpty)
+            ExceptionDispatchInfo.Throw(fault);
+        if (error is null)
+            LogDefect(fault, Completion.Id);
+        if (!wire.Answer.IsCut)
+            Format.Fail(wire.Events, Completion, error ?? ApiErrors.Internal());
+    }
+
+    /// <summary>What the reader had not taken yet is gone: the next thing it reads is that the mesh was halted.</summary>
+    private async Task EndHaltedAsync(Wire wire)
+    {
+        if (!Context.Response.HasStarted)
+            throw ApiErrors.Halted();
+        wire.Events.GoOn(wire.Answer.LastWord);
+        Format.Fail(wire.Events, Completion, ApiErrors.Halted());
+        await wire.Answer.EndAsync();
+    }
+
+    private ValueTask StopKeepAliveAsync() => Interlocked.Exchange(ref _keepAlive, null)?.DisposeAsync() ?? default;
+
+    [LoggerMessage(LogLevel.Error, "Completion {Id} failed in mid-stream")]
+    private partial void LogDefect(Exception e, string id);
+
+    /// <summary>The way to the reader.</summary>
+    private sealed class Wire(AnswerBuffer answer, int choices) : IDisposable
+    {
+        public AnswerBuffer Answer { get; } = answer;
+        public EventStream Events { get; } = new(answer.Writer);
+        public Task Sending { get; } = answer.SendAsync();
+
+        /// <summary>For each choice, whether its stream has begun.</summary>
+        public bool[] IsOpen { get; } = new bool[choices];
+
+        public void Dispose()
+        {
+            Events.Dispose();
+            Answer.Dispose();
+        }
+    }
+}

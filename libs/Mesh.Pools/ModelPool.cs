@@ -1,0 +1,48 @@
+using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
+using Mesh.Ensemble.Routing;
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools.Experts;
+using Mesh.Pools.Queueing;
+
+namespace Mesh.Pools;
+
+/// <summary>
+/// A family of experts with all that answers for it: tokenizer, gate, settings, token loop and queue. Requests get to a pool only through a
+/// <see cref="ModelLease"/>, so nothing above it knows how many there are.
+/// </summary>
+public sealed class ModelPool : IDisposable
+{
+    /// <summary>Those that are ready.</summary>
+    public required IExpertPool Experts { get; init; }
+
+    public required ITokenizerSource Tokenizers { get; init; }
+
+    /// <summary>Its own settings and gate. What people decide goes over them, see <see cref="IPoolRules"/>.</summary>
+    public required RoutingSnapshot Settings { get; init; }
+
+    public required GateReader GateReader { get; init; }
+    public required ITokenLoop Loop { get; init; }
+    public required IEmbedder Embedder { get; init; }
+    public required GenerationQueue Queue { get; init; }
+
+    /// <summary>The experts that could write an answer now.</summary>
+    public IEnumerable<ExpertPeer> Writers(RoutingSnapshot routing) => Experts.Peers.Where(peer => peer.Writes && routing.Experts.Admits(peer.Id));
+
+    public void Dispose()
+    {
+        GateReader.Dispose();
+        Queue.Dispose();
+    }
+}
+
+/// <summary>What people have decided for the pools.</summary>
+public interface IPoolRules : IHaltSwitch
+{
+    /// <summary>False for an expert that was quarantined or removed, or is only being tried.</summary>
+    bool Admits(ModelPool pool, ExpertId expert);
+
+    /// <summary>What a request is answered with that is no user's session. It follows later decisions.</summary>
+    /// <param name="wanted">The experts that the request allows.</param>
+    IRoutingSource RoutingOf(ModelPool pool, ExpertFilter wanted);
+}

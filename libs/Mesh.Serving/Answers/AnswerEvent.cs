@@ -1,0 +1,53 @@
+using Mesh.Contracts.Labels;
+using Mesh.Contracts.Requests;
+using Mesh.Serving.Requests;
+
+namespace Mesh.Serving.Answers;
+
+/// <summary>
+/// What a protocol hears of a request, in this order: <see cref="Labelled"/>, <see cref="Started"/>, for each choice of a stream <see cref="Grown"/> after every
+/// token and then <see cref="Closed"/>, <see cref="Finished"/>, <see cref="Receipt"/>. A failure is an exception instead of what was to come.
+/// </summary>
+public abstract record AnswerEvent
+{
+    /// <summary>The label that the answer will have.</summary>
+    public sealed record Labelled(AnswerLabel Label) : AnswerEvent;
+
+    /// <summary>The request has its places in the queue.</summary>
+    public sealed record Started(Completion Completion) : AnswerEvent;
+
+    /// <summary>The choice holds what is new since its last event, which may be nothing. It forgets that once the event is written.</summary>
+    /// <param name="Withdrawal">What the reader has to drop first; only where <see cref="CompletionSettings.Events"/> is set.</param>
+    public sealed record Grown(CompletionChoice Choice, Withdrawal? Withdrawal = null) : AnswerEvent;
+
+    /// <summary>The choice has ended.</summary>
+    public sealed record Closed(CompletionChoice Choice) : AnswerEvent;
+
+    /// <summary>All choices are there, and the places in the queue are free again.</summary>
+    public sealed record Finished(Completion Completion) : AnswerEvent;
+
+    /// <param name="Json">The proof of what the answer was made of.</param>
+    public sealed record Receipt(byte[] Json) : AnswerEvent;
+}
+
+/// <summary>Takes the events of one request. Calls never overlap.</summary>
+public interface IAnswerSink
+{
+    /// <returns>Not completed while the reader is too far behind. The request gives up its places in the queue meanwhile.</returns>
+    ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken);
+}
+
+/// <summary>An answer's label: at least derived, and as bad as the worst part of what it answers.</summary>
+/// <param name="Override">What allowed its quarantined part.</param>
+public sealed record AnswerLabel(Label Label, UsedOverride? Override = null);
+
+/// <summary>An override that an answer was made with.</summary>
+/// <param name="Id">Of its entry in the ledger.</param>
+public sealed record UsedOverride(string Id, string Member, string Reason);
+
+/// <summary>A request contains a quarantined value, and no override allows it.</summary>
+/// <param name="hash">Of the value.</param>
+public sealed class QuarantinedException(string hash, string message) : ApiException(ErrorKind.Invalid, message, code: ApiErrors.QuarantinedValue)
+{
+    public string Hash { get; } = hash;
+}

@@ -1,0 +1,18 @@
+using Mesh.Serving.Answers;
+
+namespace Mesh.Serving;
+
+/// <summary>Puts the request's own settings over the pool's, and has the gate read the question.</summary>
+public sealed class GateFilter : IAnswerFilter
+{
+    public async Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
+    {
+        if (plan.Settings.Ensemble is { Settings.IsEmpty: false } own)
+            plan = plan.Amended(routing => routing with { Options = own.Over(routing.Options) });
+        if (plan is { Question: { } question, Settings.MaxTokens: not 0 }
+            && await plan.Model.Pool.GateReader.ReadAsync(plan.Routing.Current, plan.Writers, question, cancellationToken) is { } scores)
+            // The scores hold also under another gate that reads questions: a running answer keeps its expert.
+            plan = plan.Amended(routing => routing.GateModel?.Question is null ? routing : routing with { Question = scores });
+        await next(plan, sink, cancellationToken);
+    }
+}

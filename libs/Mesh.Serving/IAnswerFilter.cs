@@ -1,0 +1,14 @@
+using Mesh.Contracts.Requests;
+using Mesh.Serving.Answers;
+
+namespace Mesh.Serving;
+
+/// <summary>The rest of a request's way: the later filters, and then the token loop.</summary>
+public delegate Task AnswerStep(AnswerPlan plan, IAnswerSink sink, CancellationToken cancellationToken);
+
+/// <summary>Stands around the generation of every answer. One instance serves all requests and all pools.</summary>
+public interface IAnswerFilter
+{
+    /// <summary>Calls <paramref name="next"/> once, or refuses with an <see cref="ApiException"/>. It may write events of its own before and after that.</summary>
+    Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken);
+}

@@ -1,0 +1,57 @@
+using Mesh.Contracts.Requests;
+using Mesh.Contracts.Tokens;
+using Mesh.Templates;
+
+namespace Mesh.Serving.Requests;
+
+/// <summary>A request for text, whichever API it came by. It is plain data: nothing in it depends on the model.</summary>
+/// <param name="IdPrefix">The answer's id begins with it, such as <c>chatcmpl-</c>.</param>
+public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, CompletionSettings Settings)
+{
+    /// <summary>The values that the input is made of, for their labels. Prompts without a conversation are added as the model reads them.</summary>
+    public IReadOnlyList<RequestPart> Parts { get; init; } = [];
+
+    /// <summary>Most tokens of an answer where the settings name none.</summary>
+    public int DefaultMaxTokens { get; init; } = int.MaxValue;
+
+    /// <summary>The session that the request belongs to, where the client names one.</summary>
+    public string? Session { get; init; }
+}
+
+/// <summary>What the model reads.</summary>
+/// <param name="Field">The field of the request that an empty or over-long prompt is blamed on.</param>
+public abstract record AnswerInput(string Field)
+{
+    /// <summary>A conversation, which each model's chat template writes.</summary>
+    /// <param name="Truncates">The oldest turns are left out where it does not fit.</param>
+    public sealed record Chat(string Field, IReadOnlyList<ChatTurn> Turns, ChatEnd End = ChatEnd.NewAnswer, bool Truncates = false) : AnswerInput(Field);
+
+    /// <summary>Texts to go on with; each gets answers of its own.</summary>
+    public sealed record Text(string Field, IReadOnlyList<RawText> Texts) : AnswerInput(Field);
+
+    /// <summary>What is missing between two texts.</summary>
+    /// <param name="Files">Other files of the same project.</param>
+    public sealed record Infill(string Field, string Before, string Behind, IReadOnlyList<(string Name, string Text)> Files) : AnswerInput(Field);
+}
+
+/// <summary>A text that no template writes: pieces of text and token ids that follow each other.</summary>
+/// <param name="Path">Its place in the request, for errors.</param>
+/// <param name="Parts">Each a text, or else a token id that is not checked yet.</param>
+/// <param name="ReadsMarkup">Control tokens that are written out in it are read as such.</param>
+public sealed record RawText(string Path, IReadOnlyList<(string? Text, int Token)> Parts, bool ReadsMarkup = false)
+{
+    public static RawText Of(string path, string text, bool readsMarkup = false) => new(path, [(text, 0)], readsMarkup);
+
+    /// <summary>With the begin token, where it starts with text and the model wants one.</summary>
+    /// <exception cref="ApiException">Invalid: an id is no token of this vocabulary.</exception>
+    public int[] Encode(IVocabulary tokenizer)
+    {
+        var tokens = new List<int>();
+        foreach (var (i, (text, token)) in Parts.Index())
+            if (text is not null)
+                tokens.AddRange(tokenizer.Encode(text, addSpecial: i == 0, parseSpecial: ReadsMarkup));
+            else
+                tokens.Add(token >= 0 && token < tokenizer.VocabularySize ? token : throw ApiErrors.UnknownToken(Path, i, tokenizer.VocabularySize));
+        return [.. tokens];
+    }
+}

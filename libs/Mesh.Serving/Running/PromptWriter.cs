@@ -1,0 +1,56 @@
+using Mesh.Chat;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Experts;
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools;
+using Mesh.Serving.Requests;
+using Mesh.Templates;
+using Mesh.Templates.Refusals;
+using Microsoft.Extensions.Logging;
+
+namespace Mesh.Serving.Running;
+
+/// <summary>Turns a request's input into tokens: once for its model, and again for each expert of a mixture that reads conversations in a markup of its own.</summary>
+internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSettings settings, ModelLease model, ILogger log) : IOwnPrompts
+{
+    /// <exception cref="ApiException">The model cannot read this input.</exception>
+    public static IReadOnlyList<int[]> Write(AnswerRequest request, ModelLease model) => request.Input switch
+    {
+        AnswerInput.Chat chat => [Write(chat, request.Settings, model, model.Tokenizer)],
+        AnswerInput.Text text => [.. text.Texts.Select(one => one.Encode(model.Tokenizer))],
+        AnswerInput.Infill gap when model.Tokenizer.EncodeInfill(gap.Before, gap.Behind, gap.Files) is { } prompt => [prompt],
+        _ => throw new ApiException(ErrorKind.NotSupported, "This model was not trained to write what is missing in a text. Take a code model."),
+    };
+
+    public OwnPrompt? Of(ExpertPeer expert)
+    {
+        var common = model.Tokenizer;
+        try
+        {
+            var own = model.Pool.Tokenizers.Of(expert.Id, expert.Card);
+            // Calls have one form in an answer: whoever was taught another reads how the mesh writes them.
+            return own == common || (settings.Form.Tools is not null && own.Calls != common.Calls)
+                ? null
+                : new(Write(chat, settings, model, own), [.. own.EndTokens.Where(end => !common.EndTokens.Contains(end))], common.End);
+        }
+        catch (Exception fault) when (fault is TemplateException or ApiException)
+        {
+            // It takes part all the same: as long as the others can read the conversation, so can it.
+            LogOtherMarkup(expert.Id, fault.Message);
+            return null;
+        }
+    }
+
+    private static int[] Write(AnswerInput.Chat chat, CompletionSettings settings, ModelLease model, ITokenizer tokenizer)
+    {
+        if (!chat.Truncates)
+            return ChatPrompt.Encode(tokenizer, chat.Turns, settings.Form, chat.End);
+        // The answer gets the room that was asked for, up to half the window, or a quarter of it.
+        var window = model.Pool.Writers(model.Routing.Current).Select(p => p.Card.ContextLength).DefaultIfEmpty(int.MaxValue).Min();
+        return ChatPrompt.EncodeWithin(window - Math.Min(settings.MaxTokens ?? window / 4, window / 2), tokenizer, chat.Turns, settings.Form);
+    }
+
+    [LoggerMessage(LogLevel.Information, "Expert {Expert} reads the conversation in the markup of the mesh, not in its own: {Reason}")]
+    private partial void LogOtherMarkup(ExpertId expert, string reason);
+}

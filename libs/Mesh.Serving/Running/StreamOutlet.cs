@@ -1,0 +1,51 @@
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools.Queueing;
+using Mesh.Serving.Answers;
+
+namespace Mesh.Serving.Running;
+
+/// <summary>Lets the choices of a stream take turns at its sink, and gives up the request's places in the queue while the reader is behind.</summary>
+internal sealed class StreamOutlet(AnswerPlan plan, Completion completion, IAnswerSink sink, QueueSlot slot) : IDisposable
+{
+    private readonly SemaphoreSlim _turn = new(1, 1);
+
+    /// <summary>Also without news: while another choice waits here for the reader, this one waits too, so that none works without a place for long.</summary>
+    public async ValueTask WriteAsync(AnswerEvent.Grown grown, CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken);
+        try
+        {
+            var choice = grown.Choice;
+            if (choice.TakeWithdrawal() is { IsEmpty: false } withdrawal)
+                grown = grown with { Withdrawal = withdrawal };
+            foreach (var observer in plan.Observers)
+                observer.OnGrown(grown);
+            await HandOver(grown, cancellationToken);
+            if (choice.HasNews)
+                choice.Take();
+            if (choice.Finish != FinishReason.None)
+                await HandOver(new AnswerEvent.Closed(choice), cancellationToken);
+            if (slot.IsHeld || completion.IsFinished)
+                return;
+            await slot.ReturnAsync(cancellationToken);
+            CompletionSpan.OnSlot();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    public void Dispose() => _turn.Dispose();
+
+    private ValueTask HandOver(AnswerEvent next, CancellationToken cancellationToken)
+    {
+        var written = sink.WriteAsync(next, cancellationToken);
+        if (!written.IsCompleted)
+        {
+            slot.Leave();
+            CompletionSpan.OnPause();
+        }
+        return written;
+    }
+}
