@@ -10,7 +10,6 @@ using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
-using Router.Api.Workers;
 
 namespace Router.Api.Admin;
 

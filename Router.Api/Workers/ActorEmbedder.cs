@@ -3,6 +3,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Retries;
 using Microsoft.Extensions.Options;
 
 namespace Router.Api.Workers;

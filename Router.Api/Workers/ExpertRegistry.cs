@@ -4,6 +4,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Retries;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Retries;
 using Router.Api.Settings;
 
 namespace Router.Api.Workers;

@@ -7,7 +7,6 @@ using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests;
 

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Pools.Experts;
-using Router.Api.Workers;
+using Mesh.Pools.Retries;
 
 namespace Router.Api.Features.Audits;
 

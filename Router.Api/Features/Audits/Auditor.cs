@@ -10,7 +10,6 @@ using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Labels;
-using Router.Api.Workers;
 
 namespace Router.Api.Features.Audits;
 

@@ -11,7 +11,6 @@ using Mesh.Pools.Experts;
 using Router.Api.Http;
 using Router.Api.Http.Apps;
 using Router.Api.Http.Security;
-using Router.Api.Workers;
 
 namespace Router.Api.Protocols.Grpc;
 

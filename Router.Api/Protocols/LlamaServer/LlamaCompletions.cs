@@ -7,7 +7,6 @@ using Router.Api.Features.Labels;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
-using Router.Api.Workers;
 
 namespace Router.Api.Protocols.LlamaServer;
 

@@ -8,7 +8,6 @@ using Router.Api.Features.Governance.Routing;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
-using Router.Api.Workers;
 
 namespace Router.Api.Protocols.LlamaServer;
 

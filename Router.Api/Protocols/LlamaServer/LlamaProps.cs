@@ -11,7 +11,6 @@ using Microsoft.Extensions.Options;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Settings;
-using Router.Api.Workers;
 
 namespace Router.Api.Protocols.LlamaServer;
 

@@ -5,7 +5,6 @@ using Mesh.Pools;
 using Mesh.Templates;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;
-using Router.Api.Workers;
 
 namespace Router.Api.Protocols.LlamaServer;
 

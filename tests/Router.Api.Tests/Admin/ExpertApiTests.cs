@@ -1,7 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Admin;
 

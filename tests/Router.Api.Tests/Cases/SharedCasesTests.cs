@@ -1,8 +1,8 @@
-using Mesh.Testing;
 using System.Text;
 using System.Text.Json;
 using Json.Schema;
-using Router.Api.Tests.Constraints;
+using Mesh.Grammar.Tests;
+using Mesh.Testing;
 
 namespace Router.Api.Tests.Cases;
 

@@ -1,9 +1,9 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference.Tokenizer;
+using Mesh.Testing.Models;
 using Mesh.Testing.Npm;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Tests.Tools;
 
 namespace Router.Api.Tests.Clients;
 

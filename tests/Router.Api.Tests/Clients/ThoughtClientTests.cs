@@ -1,4 +1,4 @@
-using Router.Api.Tests.Thoughts;
+using Router.Api.Tests.Protocols.Thoughts;
 
 namespace Router.Api.Tests.Clients;
 

@@ -1,4 +1,4 @@
-using Router.Api.Tests.Thoughts;
+using Router.Api.Tests.Protocols.Thoughts;
 using static Microsoft.Playwright.Assertions;
 
 namespace Router.Api.Tests.Console;

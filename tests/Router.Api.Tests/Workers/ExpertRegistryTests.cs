@@ -2,7 +2,6 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Testing;
 using Router.Api.Settings;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;
 

@@ -4,7 +4,6 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Experiments.Priors;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;
 

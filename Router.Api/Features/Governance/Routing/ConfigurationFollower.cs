@@ -3,7 +3,7 @@ using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
-using Router.Api.Workers;
+using Mesh.Pools.Retries;
 
 namespace Router.Api.Features.Governance.Routing;
 

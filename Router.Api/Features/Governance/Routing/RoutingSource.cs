@@ -8,7 +8,6 @@ using Mesh.Governance.Phases;
 using Mesh.Governance.Tiers;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Governance.Canary;
-using Router.Api.Workers;
 
 namespace Router.Api.Features.Governance.Routing;
 

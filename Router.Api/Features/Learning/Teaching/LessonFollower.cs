@@ -1,9 +1,9 @@
 using System.Threading.Channels;
 using Mesh.Governance.Http;
+using Mesh.Pools.Retries;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Learning.Settings;
 using Router.Api.Features.Learning.Storage;
-using Router.Api.Workers;
 
 namespace Router.Api.Features.Learning.Teaching;
 

@@ -10,7 +10,6 @@ using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
-using Router.Api.Workers;
 
 namespace Router.Api.Protocols.OpenAI.Chat;
 

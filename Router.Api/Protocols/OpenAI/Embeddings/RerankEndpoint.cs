@@ -11,7 +11,6 @@ using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
-using Router.Api.Workers;
 
 namespace Router.Api.Protocols.OpenAI.Embeddings;
 

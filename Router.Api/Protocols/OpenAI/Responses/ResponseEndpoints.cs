@@ -9,7 +9,6 @@ using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
-using Router.Api.Workers;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 

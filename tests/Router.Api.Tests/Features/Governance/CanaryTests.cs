@@ -8,7 +8,6 @@ using Mesh.Governance.Http;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Governance.Canary;
-using Router.Api.Tests.Workers;
 
 namespace Router.Api.Tests.Features.Governance;
 

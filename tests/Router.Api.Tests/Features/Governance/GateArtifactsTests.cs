@@ -5,7 +5,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features;
 using Router.Api.Features.Governance.Routing;
-using Router.Api.Tests.Workers;
 
 namespace Router.Api.Tests.Features.Governance;
 

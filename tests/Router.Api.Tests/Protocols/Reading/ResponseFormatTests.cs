@@ -1,4 +1,4 @@
-using Router.Api.Tests.Constraints;
+using Mesh.Grammar.Tests;
 
 namespace Router.Api.Tests.Protocols.Reading;
 

@@ -1,0 +1,113 @@
+using System.Net.Http.Json;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Gating;
+using Mesh.Pools;
+using Mesh.Templates;
+using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Features.Governance.Routing;
+using Router.Api.Features.Learning.Answers;
+
+namespace Router.Api.Tests.Serving;
+
+/// <summary>A gate whose reader is alpha: a question with a digit is beta's, any other gamma's. It does not know delta.</summary>
+public sealed class GateReaderTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly List<int[]> _read = [];
+
+    [Fact]
+    public async Task The_last_question_alone_chooses_who_answers()
+    {
+        await using var router = await StartAsync();
+        Assert.Equal(["beta"], await SelectAsync(router, new { messages = new[] { Turn("system", "Be kind."), Turn("user", "What is 17 + 25?") } }));
+        Assert.Equal(QuestionPrompt.Encode(FakeExperts.Tokenizer, "What is 17 + 25?"), Assert.Single(_read));
+        Assert.Equal(["beta"], await SelectAsync(router, new { text = "17 + 25 =" }));
+        var messages = new[] { Turn("user", "What is 17 + 25?"), Turn("assistant", "42"), Turn("user", "Who are you?") };
+        await router.AskAsync("/v1/chat/completions", new { model = "mesh", messages, max_tokens = 20 });
+        Assert.Equal([false, true, true, false], router.Experts.Toys.Select(toy => toy.Steps > 0));
+        Assert.Equal("alpha", (await router.Client.GetFromJsonAsync<JsonElement>("/mesh/status")).GetProperty("gate_reader").GetString());
+    }
+
+    [Fact]
+    public async Task Nothing_is_read_where_the_gate_has_no_say()
+    {
+        await using var router = await StartAsync();
+        var messages = new[] { Turn("user", "What is 17 + 25?") };
+        await router.AskAsync("/v1/chat/completions", new { model = "gamma", messages, max_tokens = 1 });
+        await router.AskAsync("/v1/chat/completions", new { model = "mesh", messages, max_tokens = 1, mesh = new { gate = "evidence" } });
+        await router.AskAsync("/v1/completions", new { model = "mesh", prompt = "17 + 25", max_tokens = 0, echo = true, logprobs = 0 });
+        Assert.Empty(_read);
+    }
+
+    [Fact]
+    public async Task An_answer_goes_on_with_everybody_when_the_reader_fails_is_slow_is_another_model_or_is_away()
+    {
+        await using var router = await StartAsync("--Mesh:Router:QuestionTimeout=00:00:00.01");
+        var question = new { text = "17 + 25 =" };
+        router.Experts.OnRead = (_, _, _) => throw ApiErrors.NoExperts("Its worker is gone.");
+        Assert.Equal(4, (await SelectAsync(router, question)).Length);
+        router.Experts.OnRead = (_, _, stop) => new TaskCompletionSource<float[]>().Task.WaitAsync(stop);
+        Assert.Equal(4, (await SelectAsync(router, question)).Length);
+        router.Experts.OnRead = (_, _, _) => Task.FromResult(new float[7]);
+        Assert.Equal(4, (await SelectAsync(router, question)).Length);
+        await router.Experts.SetOfflineAsync(ExpertId.Parse("alpha"), offline: true, default);
+        Assert.Equal(3, (await SelectAsync(router, question)).Length);
+    }
+
+    /// <summary>At the actor they would run into the short deadline of a call.</summary>
+    [Fact]
+    public async Task The_questions_of_a_burst_wait_in_the_router()
+    {
+        await using var router = await StartAsync("--Mesh:Router:QuestionTimeout=00:01:00");
+        var (state, calls) = (new TaskCompletionSource<float[]>(), 0);
+        router.Experts.OnRead = (_, _, _) =>
+        {
+            Interlocked.Increment(ref calls);
+            return state.Task;
+        };
+        var sessions = Enumerable.Range(0, 5).Select(_ => router.Services.GetRequiredService<MeshSessions>().Peek(null, null)).ToArray();
+        var readings = sessions.Select(session => router.Services.GetRequiredService<GateReader>().ReadAsync(session, "17 + 25", default).AsTask()).ToArray();
+        Assert.Equal(1, calls);
+        state.SetResult([1]);
+        await Task.WhenAll(readings);
+        Assert.All(sessions, session => Assert.NotNull(session.Current.Question));
+    }
+
+    [Fact]
+    public async Task Feedback_learns_what_the_gate_made_of_the_question()
+    {
+        await using var router = await StartAsync();
+        var session = router.Services.GetRequiredService<MeshSessions>().Peek(null, null);
+        await router.Services.GetRequiredService<GateReader>().ReadAsync(session, "17 + 25", default);
+        await router.Services.GetRequiredService<Guide>().BeginAsync(session, Mesh.Learning.Questions.QuestionReader.Read("17 + 25", false), [1], null, default);
+        session.Guidance!.OnFirstScore(ExpertId.Parse("beta"), 0);
+        session.Guidance.OnVote(ExpertId.Parse("beta"), 1, 1);
+        Assert.Equal(Math.Log(1500), Assert.Single(session.Guidance.Decide()!.Parts).Prior, 0.01);
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private static object Turn(string role, string content) => new { role, content };
+
+    private static async Task<string[]> SelectAsync(RouterHost router, object body) =>
+        [.. (await router.AskAsync("/mesh/select", body)).GetProperty("experts").EnumerateArray().Select(vote => vote.GetProperty("expert").GetString()!)];
+
+    private async Task<RouterHost> StartAsync(params string[] settings)
+    {
+        var path = Path.Combine(_folder.Path, "gate.json");
+        var map = new QuestionMap("alpha", 0.9, [0, 0, 0], MemoryMarshal.AsBytes<float>([0, 20, -20]).ToArray());
+        new GateModel(FakeExperts.Tokenizer.Fingerprint, ["alpha", "beta", "gamma"], [], [0, 0, 0], 0, 0.999, 1, map).Save(path, null);
+        var router = await RouterHost.StartToysAsync(settings: [$"--Mesh:GateFile={path}", .. settings]);
+        router.Experts.OnRead = (reader, text, _) =>
+        {
+            Assert.Equal("alpha", reader.Id.Value);
+            _read.Add(text);
+            return Task.FromResult<float[]>([FakeExperts.Tokenizer.Decode(text).Any(char.IsDigit) ? 1 : -1]);
+        };
+        return router;
+    }
+}
