@@ -6,7 +6,6 @@ using Mesh.Templates;
 using Mesh.Templates.Refusals;
 using Mesh.Testing;
 using Mesh.Testing.Models;
-using Router.Api.Tests;
 
 namespace Mesh.Chat.Tests;
 
@@ -87,22 +86,12 @@ public sealed class TemplateFitTests
         Assert.Contains("{\"name\": \"look\"", template.Render(System.Text.Json.Nodes.JsonNode.Parse(request)!.AsObject(), DateTimeOffset.UnixEpoch));
     }
 
-    [SkippableFact]
-    public async Task Two_messages_of_the_user_are_one_turn_in_responses_where_turns_must_alternate()
-    {
-        using var model = new TemplateModel(SharedTemplates.Read("gemma3"));
-        await using var router = await RouterHost.StartAsync(model.Experts);
-        await router.AskAsync("/v1/responses", new { model = "mesh", input = new[] { new { role = "user", content = "One." }, new { role = "user", content = "Two." } } });
-        Assert.Contains("One.\nTwo.", model.Tokenizer.Decode(router.Loop.Requests.Single().Prompt.Span));
-    }
-
     [Theory, InlineData("{{ messages[0].content.nothing() }}"), InlineData("{% if %}")]
-    public async Task A_template_that_fails_is_named_and_is_no_500(string template)
+    public void A_template_that_fails_is_the_fault_of_the_messages(string template)
     {
-        using var model = new TemplateModel(template);
-        await using var router = await RouterHost.StartAsync(model.Experts);
-        var error = await RouterHost.ErrorAsync(await router.PostAsync("/v1/chat/completions", """{"messages":[{"role":"user","content":"Hi"}]}"""), 400);
-        Assert.Equal("chat_template_failed", error.GetProperty("code").GetString());
+        using var tokenizer = Load(template);
+        var error = Assert.Throws<ApiException>(() => Write(tokenizer, Turns("u"), null));
+        Assert.Equal((ErrorKind.Invalid, "messages", "chat_template_failed"), (error.Kind, error.Parameter, error.Code));
     }
 
     [Fact]
@@ -115,7 +104,7 @@ public sealed class TemplateFitTests
         {
             ChatTurn[] turns = [.. Enumerable.Range(0, count).Select(i => new ChatTurn(i % 2 == 0 ? "user" : "assistant", new('a', 1_000_000 / count)))];
             var before = GC.GetAllocatedBytesForCurrentThread();
-            FakeExperts.Tokenizer.WriteChat(turns);
+            TinyModel.Tokenizer.WriteChat(turns);
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }
@@ -146,7 +135,7 @@ public sealed class TemplateFitTests
                 .Append(tools is null ? "" : "Looks.").Where(text => !prompt.Contains(text, StringComparison.Ordinal)).ToArray();
             return missing.Length == 0 ? null : $"left out: {string.Join(' ', missing)}";
         }
-        catch (TemplateException fault)
+        catch (ApiException fault)
         {
             return fault.Message;
         }

@@ -1,7 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Grammar.Gbnf;
 using Mesh.Grammar.Machine;
-using Router.Api.Http;
 
 namespace Mesh.Grammar.Tests;
 
@@ -43,7 +42,7 @@ public sealed class GbnfTests
     {
         if (texts is null)
         {
-            Assert.Equal(400, Assert.Throws<ApiException>(() => GbnfCompiler.Compile(grammar, "grammar")).Status);
+            Assert.Throws<GrammarException>(() => GbnfCompiler.Compile(grammar, "grammar"));
             return;
         }
         var rule = GbnfCompiler.Compile(grammar, "grammar");
@@ -93,8 +92,8 @@ public sealed class GbnfTests
     [InlineData(" ", "'root'")]
     public void A_grammar_that_cannot_be_kept_is_refused_with_the_reason(string grammar, string reason)
     {
-        var error = Assert.Throws<ApiException>(() => GbnfCompiler.Compile(grammar, "grammar"));
-        Assert.Equal((400, "grammar"), (error.Status, error.Parameter));
+        var error = Assert.Throws<GrammarException>(() => GbnfCompiler.Compile(grammar, "grammar"));
+        Assert.Equal("grammar", error.Parameter);
         Assert.Contains(reason, error.Message);
     }
 
@@ -112,7 +111,7 @@ public sealed class GbnfTests
     [Theory]
     [MemberData(nameof(Large))]
     public void A_grammar_beyond_a_bound_is_refused(string grammar, string bound) =>
-        Assert.Contains(bound, Assert.Throws<ApiException>(() => GbnfCompiler.Compile(grammar, "grammar")).Message);
+        Assert.Contains(bound, Assert.Throws<GrammarException>(() => GbnfCompiler.Compile(grammar, "grammar")).Message);
 
     [Fact]
     public void A_byte_takes_a_bounded_number_of_steps_however_ambiguous_the_grammar_is()
@@ -141,7 +140,7 @@ public sealed class GbnfTests
                 var rule = GbnfCompiler.Compile(grammar.ToString(), "grammar");
                 Assert.True(expected.SequenceEqual(texts.Where(t => Grammar.Accepts(rule, t))), grammar.ToString());
             }
-            catch (ApiException e) when (e.Message.Contains("no text ends"))
+            catch (GrammarException e) when (e.Message.Contains("no text ends"))
             {
                 Assert.Empty(expected);
             }

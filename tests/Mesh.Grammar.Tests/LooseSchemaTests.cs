@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Grammar.Machine;
 using Mesh.Grammar.Schemas;
-using Router.Api.Tests;
 
 namespace Mesh.Grammar.Tests;
 
@@ -50,18 +49,6 @@ public sealed class LooseSchemaTests
     [Theory, InlineData("""{"type":"string"}"""), InlineData("false"), InlineData("""{"$ref":"#"}"""), InlineData("""{"type":"object","type":"dict"}""")]
     public void Arguments_are_an_object_whatever_the_schema_says(string schema) =>
         Assert.Equal((true, false), (Grammar.Accepts(Compile(schema), "{}"), Grammar.Accepts(Compile(schema), "3")));
-
-    [Theory]
-    [InlineData("\\\\bx", ""","strict":false""", 200), InlineData("\\\\bx", "", 400), InlineData("\\\\bx", ""","strict":true""", 400), InlineData("(", ""","strict":false""", 400)]
-    public async Task The_schema_of_an_answer_is_loosened_only_where_the_client_allows_it(string pattern, string strict, int status)
-    {
-        await using var router = await RouterHost.StartAsync();
-        var format = $$"""  "name":"x","schema":{"type":"string","pattern":"{{pattern}}"}{{strict}}  """;
-        using var chat = await router.PostAsync("/v1/chat/completions",
-            $$$"""{"messages":[{"role":"user","content":"Hi"}],"response_format":{"type":"json_schema","json_schema":{ {{{format}}} } }}""");
-        using var response = await router.PostAsync("/v1/responses", $$$"""{"model":"mesh","input":"Hi","text":{"format":{"type":"json_schema",{{{format}}} } }}""");
-        Assert.Equal((status, status), ((int)chat.StatusCode, (int)response.StatusCode));
-    }
 
     private static Rule Compile(string schema) => LooseSchema.CompileArguments(JsonElement.Parse(schema), "tools[0].parameters");
 }

@@ -1,7 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Grammar.Machine;
 using Mesh.Testing;
-using Router.Api.Http;
 
 namespace Mesh.Grammar.Tests;
 
@@ -25,9 +24,9 @@ public sealed class RandomSchemaTests(Xunit.Abstractions.ITestOutputHelper outpu
             {
                 rule = Grammar.Compile(schema);
             }
-            catch (ApiException e)
+            catch (GrammarException e)
             {
-                Assert.Equal(400, e.Status);
+                Assert.StartsWith("schema", e.Parameter);
                 Assert.StartsWith("schema", e.Parameter);
                 var keyword = $"{e.Code} {e.Parameter!.Split('.')[^1]}: {e.Message[(e.Message.IndexOf("': ", StringComparison.Ordinal) + 3)..]}";
                 refused[keyword] = refused.GetValueOrDefault(keyword) + 1;

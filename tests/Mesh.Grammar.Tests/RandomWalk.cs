@@ -2,20 +2,19 @@ using Mesh.Contracts.Tokens;
 using Mesh.Grammar.Machine;
 using Mesh.Grammar.Tokens;
 using Mesh.Inference.Tokenizer;
-using Router.Api.Tests;
+using Mesh.Testing;
 
 namespace Mesh.Grammar.Tests;
 
 /// <summary>A model that knows nothing, held by a constraint.</summary>
 internal static class RandomWalk
 {
-    public static readonly PieceIndex Pieces = new(FakeExperts.Tokenizer);
-
-    private static ModelTokenizer Tokenizer => FakeExperts.Tokenizer;
+    private static readonly ModelTokenizer Tokenizer = ModelTokenizer.Load(Checkout.Model("generalist"));
+    private static readonly PieceIndex Pieces = PieceIndex.Of(Tokenizer);
 
     /// <summary>The text, which must end within the bound.</summary>
     /// <param name="of">What fails, if it fails.</param>
-    public static string Take(Rule rule, int maxTokens, Random random, string of) => Take(new JsonTokenConstraint(Tokenizer, Pieces, rule, maxTokens), maxTokens, random, of);
+    public static string Take(Rule rule, int maxTokens, Random random, string of) => Take(new JsonTokenConstraint(Tokenizer, rule, maxTokens), maxTokens, random, of);
 
     public static string Take(ITokenConstraint constraint, int maxTokens, Random random, string of) =>
         Tokenizer.Decode(Tokens(constraint, maxTokens, random, Tokenizer, of));

@@ -1,6 +1,5 @@
 using System.Text;
 using Mesh.Contracts.Requests;
-using Router.Api.Http;
 
 namespace Mesh.Grammar.Tests;
 
@@ -23,7 +22,7 @@ public sealed class SchemaRefusalTests
     [InlineData("""{"type":"object","properties":{"x":{"type":"string","format":"date","maxLength":3}},"required":["x"]}""", "schema.properties.x.format")]
     public void What_cannot_be_kept_is_named(string schema, string parameter)
     {
-        var error = Assert.Throws<ApiException>(() => Grammar.Compile(schema));
+        var error = Assert.Throws<GrammarException>(() => Grammar.Compile(schema));
         Assert.Equal(("unsupported_value", parameter), (error.Code, error.Parameter));
     }
 
@@ -33,7 +32,7 @@ public sealed class SchemaRefusalTests
     public void A_pattern_that_is_no_regular_expression_is_named(string pattern)
     {
         var schema = System.Text.Json.JsonSerializer.Serialize(new { type = "object", properties = new { a = new { type = "string", pattern } } });
-        var error = Assert.Throws<ApiException>(() => Grammar.Compile(schema));
+        var error = Assert.Throws<GrammarException>(() => Grammar.Compile(schema));
         Assert.Equal(("invalid_schema", "schema.properties.a.pattern"), (error.Code, error.Parameter));
     }
 
@@ -57,7 +56,7 @@ public sealed class SchemaRefusalTests
     [InlineData("""{"$ref":"#/$defs/none"}""", "schema.$ref")]
     public void A_schema_that_nothing_fits_is_named(string schema, string parameter)
     {
-        var error = Assert.Throws<ApiException>(() => Grammar.Compile(schema));
+        var error = Assert.Throws<GrammarException>(() => Grammar.Compile(schema));
         Assert.Equal(("invalid_schema", parameter), (error.Code, error.Parameter));
     }
 
@@ -68,7 +67,7 @@ public sealed class SchemaRefusalTests
     [InlineData("""{"enum":[]}""", "empty_array")]
     [InlineData("""{"const":"\ud800"}""", "invalid_unicode")]
     [InlineData("""{"type":"string","pattern":5}""", "invalid_type")]
-    public void A_malformed_keyword_is_refused(string schema, string code) => Assert.Equal(code, Assert.Throws<ApiException>(() => Grammar.Compile(schema)).Code);
+    public void A_malformed_keyword_is_refused(string schema, string code) => Assert.Equal(code, Assert.Throws<GrammarException>(() => Grammar.Compile(schema)).Code);
 
     public static TheoryData<string, string> Hostile => new()
     {
@@ -88,8 +87,8 @@ public sealed class SchemaRefusalTests
     [Theory, MemberData(nameof(Hostile)), Trait("Tier", "CI")]
     public void A_schema_without_measure_is_refused(string name, string schema)
     {
-        var error = Assert.Throws<ApiException>(() => Grammar.Compile(schema));
-        Assert.True(error.Status == 400 && error.Parameter!.StartsWith("schema", StringComparison.Ordinal), name);
+        var error = Assert.Throws<GrammarException>(() => Grammar.Compile(schema));
+        Assert.True(error.Parameter!.StartsWith("schema", StringComparison.Ordinal), name);
     }
 
     private static string Chain(int count, string link) =>

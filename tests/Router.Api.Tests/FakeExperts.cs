@@ -7,11 +7,12 @@ using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
+using Router.Api.Workers;
 
 namespace Router.Api.Tests;
 
 /// <summary>A directory and pool of experts that were never loaded, with the tokenizer of the embedded models.</summary>
-internal sealed class FakeExperts : IExpertDirectory, IExpertPool, IEmbedder
+internal sealed class FakeExperts : IExpertDirectory, IExpertFamily, IEmbedder
 {
     private readonly Dictionary<ExpertId, ExpertPeer> _real = [];
     // Replaced, never changed: a page's requests read them while a test puts experts.
@@ -102,13 +103,9 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertPool, IEmbedder
     /// <summary>Completes when a request has begun to wait.</summary>
     public TaskCompletionSource Awaited { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private int _askedForLoading;
-
     public bool IsLoading(ExpertId? id)
     {
-        // The first question comes before the endpoint.
-        if (Interlocked.Increment(ref _askedForLoading) > 1)
-            Awaited.TrySetResult();
+        Awaited.TrySetResult();
         return IsAwaited && _known.Values.Any(e => e.State == ExpertState.Loading && (id is null || e.Id == id));
     }
 

@@ -7,6 +7,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Http;
 using Mesh.Inference;
+using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Swarm;
 using Mesh.Swarm.Simulation;
@@ -19,10 +20,12 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Protocols.OpenAI.Responses;
+using Router.Api.Workers;
 using ServiceDefaults;
 
 namespace Router.Api.Tests;
@@ -51,6 +54,8 @@ internal sealed class RouterHost : IAsyncDisposable
     public Uri GrpcAddress => new(Urls.Single(url => new Uri(url) != Address));
     public MemoryResponses Responses => (MemoryResponses)Services.GetRequiredService<IResponseStore>();
     public IServiceProvider Services => _app.Services;
+    public ModelPool Pool => Services.GetRequiredService<ModelDirectory>().Default;
+    public MeshSessions Sessions => Services.GetRequiredService<PoolGovernance>().Of(Pool);
 
     public static Task<RouterHost> StartAsync(FakeExperts? experts = null, ScriptedLoop? loop = null, params string[] settings) =>
         StartAsync(experts ?? new("alpha", "beta", "gamma"), loop ??= new(), loop, null, settings);
@@ -113,8 +118,8 @@ internal sealed class RouterHost : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.AddServiceDefaults();
         builder.Services.AddSingleton<IExpertDirectory>(experts);
-        builder.Services.AddSingleton<IExpertPool>(experts);
-        builder.Services.AddSingleton(loop);
+        builder.Services.AddSingleton<IExpertFamily>(experts);
+        builder.Services.AddSingleton<TokenLoopFactory>((_, _) => loop);
         builder.Services.AddSingleton<IEmbedder>(experts);
         builder.Services.AddSingleton<IResponseStore, MemoryResponses>();
         builder.Services.AddSingleton<ILearningStore, MemoryLearningStore>();

@@ -3,7 +3,7 @@ using Polly;
 namespace Mesh.Pools.Retries;
 
 /// <summary>No pause at first, then pauses that double from an eightieth of the longest one, each shortened at random by up to a quarter.</summary>
-internal static class Backoff
+public static class Backoff
 {
     /// <param name="earlier">Failures in a row before this one.</param>
     public static TimeSpan Pause(int earlier, TimeSpan longest) =>

@@ -6,7 +6,7 @@ namespace Mesh.Pools.Retries;
 /// A question to an actor that may be asked again. An expert stays ready on its old stream while its actor moves, but its calls go to the new worker at once.
 /// There they fail until the sidecars agree and the worker has its lease, and are answered with nothing until the model is loaded.
 /// </summary>
-internal static class PatientCall
+public static class PatientCall
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20), LongestPause = TimeSpan.FromSeconds(2);
 

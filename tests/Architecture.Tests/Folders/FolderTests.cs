@@ -12,7 +12,6 @@ public sealed class FolderTests
         "Mesh.Inference",
         "Mesh.Simulation",
         "Mesh.Swarm",
-        "Router.Api",
         "mesh",
     ];
 

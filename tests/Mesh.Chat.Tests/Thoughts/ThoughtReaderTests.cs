@@ -1,13 +1,12 @@
 using System.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Templates;
-using Router.Api.Tests;
 
 namespace Mesh.Chat.Tests.Thoughts;
 
 public sealed class ThoughtReaderTests
 {
-    private static readonly MarkTokens Marks = new(FakeExperts.Tokenizer, new("<think>", "</think>"));
+    private static readonly MarkTokens Marks = new(TinyModel.Tokenizer, new("<think>", "</think>"));
 
     [Theory]
     [InlineData("<think>Hm.</think>Yes.", "Hm.", "Yes.")]
@@ -21,18 +20,18 @@ public sealed class ThoughtReaderTests
     [InlineData("", "", "")]
     public void A_thought_is_parted_from_its_answer_however_the_tokens_split(string text, string thought, string answer)
     {
-        Assert.Equal((thought, answer), Read(new(Marks, IsOpen: false), FakeExperts.Tokenizer.Encode(text)));
-        Assert.Equal((thought, answer), Read(new(Marks, IsOpen: false), [.. text.EnumerateRunes().SelectMany(rune => FakeExperts.Tokenizer.Encode(rune.ToString()))]));
+        Assert.Equal((thought, answer), Read(new(Marks, IsOpen: false), TinyModel.Tokenizer.Encode(text)));
+        Assert.Equal((thought, answer), Read(new(Marks, IsOpen: false), [.. text.EnumerateRunes().SelectMany(rune => TinyModel.Tokenizer.Encode(rune.ToString()))]));
     }
 
     [Fact]
     public void An_answer_may_begin_inside_of_a_thought() =>
-        Assert.Equal(("Hm.", "Yes."), Read(new(Marks, IsOpen: true), FakeExperts.Tokenizer.Encode("\nHm.\n</think>\nYes.")));
+        Assert.Equal(("Hm.", "Yes."), Read(new(Marks, IsOpen: true), TinyModel.Tokenizer.Encode("\nHm.\n</think>\nYes.")));
 
     [Fact]
     public void Marks_may_be_control_tokens()
     {
-        var tokenizer = FakeExperts.Tokenizer;
+        var tokenizer = TinyModel.Tokenizer;
         var marks = new MarkTokens(tokenizer, new ThoughtMarks("<|im_start|>thought", "<|im_end|>"));
         Assert.Equal(("Hm.", "Yes."), Read(new(marks, IsOpen: false), tokenizer.Encode("<|im_start|>thought\nHm.<|im_end|>Yes.", parseSpecial: true)));
         Assert.Equal(("", "other"), Read(new(marks, IsOpen: false), tokenizer.Encode("<|im_start|>other", parseSpecial: true)));
@@ -43,7 +42,7 @@ public sealed class ThoughtReaderTests
     [Fact]
     public void An_answer_without_a_thought_may_have_a_mark_too()
     {
-        var tokenizer = FakeExperts.Tokenizer;
+        var tokenizer = TinyModel.Tokenizer;
         var marks = new MarkTokens(tokenizer, new ThoughtMarks("<|im_start|>thought", "<|im_end|><|im_start|>final") { Answer = "<|im_start|>final" });
         Assert.Equal(("", "Yes."), Read(new(marks, IsOpen: false), tokenizer.Encode("<|im_start|>final Yes.", parseSpecial: true)));
         Assert.Equal(("Hm.", "Yes."), Read(new(marks, IsOpen: false), tokenizer.Encode("<|im_start|>thought Hm.<|im_end|><|im_start|>final Yes.", parseSpecial: true)));
@@ -53,8 +52,8 @@ public sealed class ThoughtReaderTests
     public void Tokens_of_the_thought_are_counted_with_its_marks()
     {
         var reader = new ThoughtReader(new(Marks, IsOpen: false));
-        var thought = FakeExperts.Tokenizer.Encode("<think>Hm.</think>");
-        foreach (var token in thought.Concat(FakeExperts.Tokenizer.Encode("\nYes, and more.")))
+        var thought = TinyModel.Tokenizer.Encode("<think>Hm.</think>");
+        foreach (var token in thought.Concat(TinyModel.Tokenizer.Encode("\nYes, and more.")))
             if (!reader.IsOver)
                 reader.Append(token);
         Assert.Equal(thought.Length, reader.TokenCount);
@@ -66,7 +65,7 @@ public sealed class ThoughtReaderTests
         var (thought, answer) = (new List<byte>(), new List<byte>());
         foreach (var token in tokens)
         {
-            answer.AddRange(reader.IsOver ? FakeExperts.Tokenizer.Piece(token) : reader.Append(token));
+            answer.AddRange(reader.IsOver ? TinyModel.Tokenizer.Piece(token) : reader.Append(token));
             thought.AddRange(reader.Text);
             reader.Take();
         }

@@ -1,4 +1,5 @@
 using Mesh.Inference.Tokenizer;
+using Mesh.Templates;
 using Mesh.Templates.Refusals;
 
 namespace Mesh.Inference.Tests.Tokenizer;

@@ -1,15 +1,12 @@
 using Mesh.Contracts.Requests;
 using Mesh.Pools.Queueing;
 using Mesh.Simulation.Time;
-using Microsoft.Extensions.Options;
-using Router.Api.Http;
-using Router.Api.Settings;
 
 namespace Mesh.Pools.Tests.Queueing;
 
 public sealed class BackgroundPaceTests
 {
-    private static readonly RouterOptions Defaults = new();
+    private static readonly QueueLimits Defaults = new(MaxConcurrent: 16, MaxQueued: 64, TimeSpan.FromSeconds(60), BackgroundShare: 0.1);
 
     [Fact]
     public void Without_users_it_goes_on_and_with_them_it_stands_still() => Run(1, async (pace, time) =>
@@ -59,7 +56,7 @@ public sealed class BackgroundPaceTests
         pace.OnUser();
         var first = pace.EnterAsync(1, default).AsTask();
         await Task.WhenAny(first);
-        Assert.Equal(429, Assert.IsType<ApiException>(first.Exception!.InnerException).Status);
+        Assert.Equal(ErrorKind.Busy, Assert.IsType<ApiException>(first.Exception!.InnerException).Kind);
         using var leave = new CancellationTokenSource(TimeSpan.FromSeconds(1), time);
         var second = pace.EnterAsync(1, leave.Token).AsTask();
         await Task.WhenAny(second);
@@ -74,7 +71,7 @@ public sealed class BackgroundPaceTests
     {
         pace.Begin();
         pace.Begin();
-        Assert.Equal(429, Assert.Throws<ApiException>(pace.Begin).Status);
+        Assert.Equal(ErrorKind.Busy, Assert.Throws<ApiException>(pace.Begin).Kind);
         pace.End();
         pace.Begin();
         return Task.CompletedTask;
@@ -135,9 +132,9 @@ public sealed class BackgroundPaceTests
         }
     }
 
-    private static void Run(int seed, Func<BackgroundPace, VirtualTime, Task> body, RouterOptions? options = null)
+    private static void Run(int seed, Func<BackgroundPace, VirtualTime, Task> body, QueueLimits? options = null)
     {
         var time = new VirtualTime(seed);
-        time.Run(() => body(new(Options.Create(options ?? Defaults), time), time));
+        time.Run(() => body(new(options ?? Defaults, time), time));
     }
 }

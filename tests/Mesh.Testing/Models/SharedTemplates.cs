@@ -1,7 +1,9 @@
+using Xunit;
+
 namespace Mesh.Testing.Models;
 
 /// <summary>Chat templates of real model families beside the checkout; tests are skipped where they are absent.</summary>
-internal static class SharedTemplates
+public static class SharedTemplates
 {
     public static string Read(string name) => File.ReadAllText(Files().First(file => Path.GetFileNameWithoutExtension(file) == name));
 

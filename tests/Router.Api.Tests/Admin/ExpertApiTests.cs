@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
 
 namespace Router.Api.Tests.Admin;
 

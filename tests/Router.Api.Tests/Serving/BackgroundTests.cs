@@ -32,7 +32,7 @@ public sealed class BackgroundTests
     public async Task Every_endpoint_stands_still_for_a_user_and_goes_on_after_him()
     {
         await using var router = await RouterHost.StartToysAsync(null, "--Mesh:Router:MaxConcurrent=2", "--Mesh:Router:MaxChoices=2");
-        var (queue, pace) = (router.Services.GetRequiredService<GenerationQueue>(), router.Services.GetRequiredService<BackgroundPace>());
+        var (queue, pace) = (router.Pool.Queue, router.Pool.Queue.Background);
         var user = await queue.EnterAsync(1, default);
         var asked = Endpoints.Select(e => router.Client.PostAsJsonAsync(e.Path, e.Body)).ToList();
         await Eventually.HoldsAsync(() => pace.Waiting == Endpoints.Length + 1);    // of two texts each waits
@@ -49,7 +49,7 @@ public sealed class BackgroundTests
     public async Task What_waits_is_bounded_halted_and_left_like_a_users()
     {
         await using var router = await RouterHost.StartToysAsync(null, "--Mesh:Router:MaxQueued=1");
-        var (queue, pace) = (router.Services.GetRequiredService<GenerationQueue>(), router.Services.GetRequiredService<BackgroundPace>());
+        var (queue, pace) = (router.Pool.Queue, router.Pool.Queue.Background);
         using var user = await queue.EnterAsync(1, default);
         var (path, body) = Endpoints[0];
         var first = router.Client.PostAsJsonAsync(path, body);
@@ -75,9 +75,9 @@ public sealed class BackgroundTests
     {
         await using var router = await RouterHost.StartToysAsync();
         await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new() { Ensemble = new() { ["k"] = 1 } })));
-        var standings = router.Services.GetRequiredService<ExpertStandings>();
+        var standings = router.Sessions.Standings;
         Assert.Equal("control", await ArmAsync(new { background = true, trace = true }));
-        var report = router.Services.GetRequiredService<CanaryMeter>().Read()!;
+        var report = router.Sessions.Meter.Read()!;
         Assert.Equal((0L, 0L), (report.Control.Sessions, report.Candidate.Sessions));
         Assert.All(router.Experts.Peers, p => Assert.Equal(0, standings.MeanOf(p.Id)));
         Assert.Equal("candidate", await ArmAsync(new { trace = true }));
@@ -94,7 +94,7 @@ public sealed class BackgroundTests
         const int UsersTokens = 300;
         var order = new OrderLoop();
         await using var router = await RouterHost.StartRealAsync(["arithmetic", "generalist", "lexicon"], new InferenceOptions(), new EnsembleOptions { K = 3 }, order.Around);
-        var (queue, pace) = (router.Services.GetRequiredService<GenerationQueue>(), router.Services.GetRequiredService<BackgroundPace>());
+        var (queue, pace) = (router.Pool.Queue, router.Pool.Queue.Background);
         // Either stream takes less than a second, so each waits for the other: else one may be over before the other moves.
         order.After = (isUsers, tokens) => (isUsers, tokens) switch
         {

@@ -4,12 +4,14 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Gating;
+using Mesh.Ensemble.Routing;
 using Mesh.Pools;
 using Mesh.Templates;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Answers;
+using Router.Api.Features.Learning.Storage;
 
 namespace Router.Api.Tests.Serving;
 
@@ -69,24 +71,20 @@ public sealed class GateReaderTests : IDisposable
             Interlocked.Increment(ref calls);
             return state.Task;
         };
-        var sessions = Enumerable.Range(0, 5).Select(_ => router.Services.GetRequiredService<MeshSessions>().Peek(null, null)).ToArray();
-        var readings = sessions.Select(session => router.Services.GetRequiredService<GateReader>().ReadAsync(session, "17 + 25", default).AsTask()).ToArray();
+        var routing = router.Sessions.Peek(ExpertFilter.All).Current;
+        var readings = Enumerable.Range(0, 5).Select(_ => router.Pool.GateReader.ReadAsync(routing, router.Pool.Writers(routing), "17 + 25", default).AsTask()).ToArray();
         Assert.Equal(1, calls);
         state.SetResult([1]);
-        await Task.WhenAll(readings);
-        Assert.All(sessions, session => Assert.NotNull(session.Current.Question));
+        Assert.All(await Task.WhenAll(readings), Assert.NotNull);
     }
 
     [Fact]
     public async Task Feedback_learns_what_the_gate_made_of_the_question()
     {
         await using var router = await StartAsync();
-        var session = router.Services.GetRequiredService<MeshSessions>().Peek(null, null);
-        await router.Services.GetRequiredService<GateReader>().ReadAsync(session, "17 + 25", default);
-        await router.Services.GetRequiredService<Guide>().BeginAsync(session, Mesh.Learning.Questions.QuestionReader.Read("17 + 25", false), [1], null, default);
-        session.Guidance!.OnFirstScore(ExpertId.Parse("beta"), 0);
-        session.Guidance.OnVote(ExpertId.Parse("beta"), 1, 1);
-        Assert.Equal(Math.Log(1500), Assert.Single(session.Guidance.Decide()!.Parts).Prior, 0.01);
+        var answer = await router.AskAsync("/v1/completions", new { prompt = "17 + 25", max_tokens = 1 });
+        var decision = await router.Services.GetRequiredService<DecisionLog>().FindAsync(answer.GetProperty("id").GetString()!, default);
+        Assert.Equal(Math.Log(1500), decision!.Parts.Single(part => part.Expert == "beta").Prior, 0.01);
     }
 
     public void Dispose() => _folder.Dispose();

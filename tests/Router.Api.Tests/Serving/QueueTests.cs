@@ -17,7 +17,7 @@ public sealed class QueueTests
         var release = new TaskCompletionSource();
         var loop = new ScriptedLoop { Before = (_, ct) => release.Task.WaitAsync(ct) };
         await using var router = await RouterHost.StartAsync(loop: loop, settings: ["--Mesh:Router:MaxConcurrent=1", "--Mesh:Router:MaxChoices=1", "--Mesh:Router:MaxQueued=1"]);
-        var queue = router.Services.GetRequiredService<GenerationQueue>();
+        var queue = router.Pool.Queue;
         var first = router.Client.PostAsJsonAsync(Path, Hello);
         await Eventually.HoldsAsync(() => queue.Running == 1);
         var second = router.Client.PostAsJsonAsync(Path, Hello);

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Pools.Experts;
 using Mesh.Testing;
 using Router.Api.Settings;
 

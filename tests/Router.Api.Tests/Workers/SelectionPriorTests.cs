@@ -3,7 +3,9 @@ using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Experiments.Priors;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;
 
@@ -23,8 +25,8 @@ public sealed class SelectionPriorTests
     [Fact]
     public async Task They_reach_the_token_loop()
     {
-        await using var router = await RouterHost.StartAsync(new ScriptedLoop(), builder => builder.AddEnsemble(), "--Mesh:Ensemble:Fatigue=1", "--Mesh:Ensemble:Exploration=0.5");
-        var loop = Assert.IsType<EnsembleTokenLoop>(router.Services.GetRequiredService<ITokenLoop>());
+        await using var router = await RouterHost.StartAsync(new ScriptedLoop(), builder => builder.Services.RemoveAll<TokenLoopFactory>().AddPools(), "--Mesh:Ensemble:Fatigue=1", "--Mesh:Ensemble:Exploration=0.5");
+        var loop = Assert.IsType<EnsembleTokenLoop>(router.Pool.Loop);
         Assert.Collection(loop.SelectionPriors, prior => Assert.IsType<FatiguePrior>(prior), prior => Assert.IsType<ExplorationPrior>(prior));
     }
 

@@ -10,6 +10,7 @@ using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Router.Api.Features.Audits;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Workers;
@@ -40,7 +41,7 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
             ["--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings]);
         builder.Services.AddSingleton<IExpertActors>(mesh).AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
-        builder.AddEnsemble();
+        builder.Services.AddAudits();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
         builder.Logging.ClearProviders();

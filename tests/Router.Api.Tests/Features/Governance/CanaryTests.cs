@@ -161,7 +161,7 @@ public sealed class CanaryTests
         Assert.Equal((2L, 0.0), (Report(router).Candidate.Feedback.Count, Report(router).Candidate.Feedback.Sum));
     }
 
-    private static CanaryReport Report(RouterHost router) => router.Services.GetRequiredService<CanaryMeter>().Read()!;
+    private static CanaryReport Report(RouterHost router) => router.Sessions.Meter.Read()!;
 
     private static object Body(string? user) => new { model = "mesh", max_tokens = 8, user, mesh = new { trace = true }, messages = new[] { new { role = "user", content = "Hi there" } } };
 

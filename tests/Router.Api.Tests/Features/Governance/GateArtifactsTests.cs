@@ -1,5 +1,6 @@
 using System.Text;
 using Mesh.Ensemble;
+using Mesh.Ensemble.Routing;
 using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -57,7 +58,7 @@ public sealed class GateArtifactsTests : IDisposable
         var hash = _store.Put(GateStore.GateFile());
         await using var router = await RouterHost.StartToysAsync(builder => builder.Services.AddSingleton<IArtifactSource>(_store), $"--Mesh:Data={_folder.Path}");
         await router.GovernAsync(Configurations.Of(1, Configurations.Quarantine("alpha") with { Gate = hash, Ensemble = new() { ["k"] = 2, ["gate"] = "learned" } }, new(1, Configurations.Proposal, new() { Gate = hash })));
-        var routing = router.Services.GetRequiredService<RoutingSource>();
+        var routing = router.Sessions.Routing;
         Assert.Equal((2, false, null, null), (routing.Current.Control.Options.K, routing.Current.Control.Experts.Admits(Mesh.Contracts.Experts.ExpertId.Parse("alpha")), routing.Current.Control.Gate, routing.Current.Candidate));
         _store.Away = false;
         await Eventually.HoldsAsync(() => routing.Current is { Control.Gate: not null, Candidate.Gate: not null });
@@ -74,9 +75,9 @@ public sealed class GateArtifactsTests : IDisposable
         await using var router = await RouterHost.StartToysAsync(
             builder => builder.Services.AddSingleton<IArtifactSource>(_store), $"--Mesh:Data={_folder.Path}", $"--Mesh:GateFile={own}");
         await router.GovernAsync(Configurations.Of(1, new() { Gate = hash }));
-        var routing = router.Services.GetRequiredService<RoutingSource>();
+        var routing = router.Sessions.Routing;
         await Eventually.HoldsAsync(() => routing.Applied == 1, "the gate is here");
-        Assert.Equal(bias, router.Services.GetRequiredService<MeshSessions>().Peek(null, null).Current.GateModel!.Biases[0]);
+        Assert.Equal(bias, router.Sessions.Peek(ExpertFilter.All).Current.GateModel!.Biases[0]);
     }
 
     public void Dispose() => _folder.Dispose();

@@ -60,7 +60,7 @@ public sealed class HaltTests
                     break;
             }
         }
-        var queue = router.Services.GetRequiredService<GenerationQueue>();
+        var queue = router.Pool.Queue;
         await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 } && loop.Running == 0);
     }
 
@@ -84,7 +84,7 @@ public sealed class HaltTests
         Assert.All(router.Experts.Toys, toy => Assert.InRange(toy.Sessions, 1, ToyStreams));
         await router.Node.HaltAsync("halt", default);
         Assert.All(await Task.WhenAll(answers.Select(a => a.Content.ReadAsStringAsync())), text => Assert.Contains("mesh_halted", text[text.LastIndexOf("data: ", StringComparison.Ordinal)..]));
-        var queue = router.Services.GetRequiredService<GenerationQueue>();
+        var queue = router.Pool.Queue;
         await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 } && router.Experts.Toys.All(toy => toy.Sessions == 0));
     }
 
@@ -135,7 +135,7 @@ public sealed class HaltTests
         router.Experts.Dimensions = 8192;   // some 30 MB in all
         using var socket = Ask(router, JsonSerializer.Serialize(new { model = "alpha", input = Enumerable.Range(0, 2048).Select(i => $"text {i}") }), "/v1/embeddings");
         await Eventually.HoldsAsync(() => socket.Available > 0);   // more than sockets and the server hold is still to come
-        Assert.Equal(0, router.Services.GetRequiredService<GenerationQueue>().Running);
+        Assert.Equal(0, router.Pool.Queue.Running);
         await router.Node.HaltAsync("halt", default);
         await Assert.ThrowsAsync<IOException>(() => ReadAsync(socket));
     }
@@ -148,7 +148,7 @@ public sealed class HaltTests
         var first = ReadAsync(router, Kinds[0]);
         await Eventually.HoldsAsync(() => loop.Running == 1);
         var second = router.PostAsync("/v1/chat/completions", """{"model":"mesh","messages":[{"role":"user","content":"Hi"}]}""");
-        var queue = router.Services.GetRequiredService<GenerationQueue>();
+        var queue = router.Pool.Queue;
         await Eventually.HoldsAsync(() => queue.Waiting == 1);
         await router.Node.HaltAsync("halt", default);
         Assert.Equal("mesh_halted", (await RouterHost.ErrorAsync(await second, 503)).GetProperty("code").GetString());

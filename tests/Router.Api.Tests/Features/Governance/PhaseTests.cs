@@ -2,6 +2,7 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
+using Mesh.Ensemble.Routing;
 using Mesh.Governance.Configurations;
 using Mesh.Simulation.Experts;
 using Microsoft.Extensions.Configuration;
@@ -16,13 +17,15 @@ namespace Router.Api.Tests.Features.Governance;
 
 public sealed class PhaseTests
 {
-    private readonly ExpertStandings _standings = new();
+    private readonly ExpertStandings _standings;
     private readonly SimulatedPool _pool = new();
     private readonly RoutingSource _routing;
+    private readonly MeshSessions _sessions;
 
     public PhaseTests()
     {
-        _routing = new(Options.Create(new EnsembleOptions { K = 3, Gate = GateKind.Evidence }), new GateSource(new ConfigurationBuilder().Build()), new CanaryMeter(), NullLogger<RoutingSource>.Instance);
+        _sessions = new(_pool, new(new() { K = 3, Gate = GateKind.Evidence }), NullLogger<RoutingSource>.Instance);
+        (_routing, _standings) = (_sessions.Routing, _sessions.Standings);
         Online("a", "b", "c", "d");
     }
 
@@ -89,14 +92,24 @@ public sealed class PhaseTests
     }
 
     [Fact]
-    public void What_a_request_names_itself_holds_in_every_phase()
+    public void The_experts_that_a_request_names_hold_in_every_phase()
     {
         Apply(1);
-        var session = new MeshSessions(_routing, _pool, _standings, new()).Peek(null, new() { Settings = new() { ["gate"] = "evidence" }, Experts = [ExpertId.Parse("a"), ExpertId.Parse("b")] });
-        Assert.Equal(("ab", GateKind.Evidence), (Names(session.Current), session.Current.Options.Gate));
+        var session = _sessions.Peek(new([ExpertId.Parse("a"), ExpertId.Parse("b")]));
+        Assert.Equal("ab", Names(session.Current));
         Apply(0);
         Assert.Equal("b", Names(session.Current));
-        Assert.Equal("a", Names(new MeshSessions(_routing, _pool, _standings, new()).Peek(ExpertId.Parse("a"), null).Current));
+        Assert.Equal("a", Names(_sessions.Peek(new([ExpertId.Parse("a")])).Current));
+    }
+
+    [Fact]
+    public async Task The_settings_that_a_request_names_hold_in_every_phase()
+    {
+        await using var router = await RouterHost.StartAsync();
+        await router.GovernAsync(Configurations.Of(5, Configurations.Quarantine() with { Phase = 1 }));
+        await router.AskAsync("/v1/completions", new { prompt = "Hi" });
+        await router.AskAsync("/v1/completions", new { prompt = "Hi", mesh = new { gate = "evidence" } });
+        Assert.Equal([GateKind.Uniform, GateKind.Evidence], router.Loop.Requests.Select(request => request.Routing!.Current.Options.Gate));
     }
 
     [Fact]
@@ -128,7 +141,7 @@ public sealed class PhaseTests
     private void Apply(int? phase, params string[] quarantined) =>
         _routing.Apply(Configurations.Of(1, Configurations.Quarantine(quarantined) with { Phase = phase }), _ => null, _ => false);
 
-    private MeshSession Session() => new MeshSessions(_routing, _pool, _standings, new()).Peek(null, null);
+    private MeshSession Session() => _sessions.Peek(ExpertFilter.All);
 
     private SessionSnapshot Snapshot(int? phase)
     {

@@ -27,7 +27,7 @@ public sealed class SlowReaderTests
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: EightPlaces);
         using Socket first = Ask(router, stream: true), second = Ask(router, stream: true);
         await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 16);
-        var queue = router.Services.GetRequiredService<GenerationQueue>();
+        var queue = router.Pool.Queue;
         await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 });
         Assert.False(router.Loop.Abandoned.Task.IsCompleted, "They are still to be answered.");
         router.Loop.Answer = "Quick.";
@@ -40,7 +40,7 @@ public sealed class SlowReaderTests
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: EightPlaces);
         using var reader = Ask(router, stream: false);
         await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8);
-        var queue = router.Services.GetRequiredService<GenerationQueue>();
+        var queue = router.Pool.Queue;
         await Eventually.HoldsAsync(() => queue is { Running: 0, Waiting: 0 });
         router.Loop.Answer = "Quick.";
         Assert.Equal("Quick.", Content(await router.AskAsync(Path, Hello)));
@@ -53,7 +53,7 @@ public sealed class SlowReaderTests
     {
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: [.. EightPlaces, "--Mesh:Router:ReadAheadBytes=4096"]);
         using var reader = Ask(router, stream: true);
-        var queue = router.Services.GetRequiredService<GenerationQueue>();
+        var queue = router.Pool.Queue;
         await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
         var texts = new StringBuilder[8];
         foreach (var line in Unchunk(await ReadAsync(reader)).Split("\n\n").Where(l => l.StartsWith("data: {", StringComparison.Ordinal)))
@@ -94,7 +94,7 @@ public sealed class SlowReaderTests
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: EightPlaces);
         using (var reader = Ask(router, stream: true))
         {
-            var queue = router.Services.GetRequiredService<GenerationQueue>();
+            var queue = router.Pool.Queue;
             await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
         }
         await router.Loop.Abandoned.Task.WaitAsync(TimeSpan.FromMinutes(2));
@@ -105,7 +105,7 @@ public sealed class SlowReaderTests
     {
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = Long }, settings: [.. EightPlaces, "--Mesh:Router:MaxQueued=1"]);
         using var reader = Ask(router, stream: true);
-        var queue = router.Services.GetRequiredService<GenerationQueue>();
+        var queue = router.Pool.Queue;
         await Eventually.HoldsAsync(() => router.Loop.Requests.Count == 8 && queue.Running == 0);
         var release = new TaskCompletionSource();
         router.Loop.Before = (i, ct) => i == 0 ? release.Task.WaitAsync(ct) : Task.CompletedTask;   // those that wait for their reader are past it

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Http.Security;
 using Router.Api.Protocols.LlamaServer;
 
 namespace Router.Api.Tests.Protocols.LlamaServer;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Grammar.Tests;
 
 namespace Router.Api.Tests.Protocols.Reading;
 
@@ -125,7 +126,7 @@ public sealed class RequestFieldTests
     {
         await using var router = await RouterHost.StartAsync();
         await TextAsync(router, field);
-        Assert.Matches(pattern, Constraints.RandomWalk.Take(router.Loop.Requests.Single().Constraint!, 16, new Random(1), field));
+        Assert.Matches(pattern, RandomWalk.Take(router.Loop.Requests.Single().Constraint!, 16, new Random(1), field));
     }
 
     [Fact]

@@ -73,4 +73,16 @@ public sealed class ResponseFormatTests
             Assert.True(validator.Fits(text), text);
         }
     }
+
+    [Theory]
+    [InlineData("\\\\bx", ""","strict":false""", 200), InlineData("\\\\bx", "", 400), InlineData("\\\\bx", ""","strict":true""", 400), InlineData("(", ""","strict":false""", 400)]
+    public async Task The_schema_of_an_answer_is_loosened_only_where_the_client_allows_it(string pattern, string strict, int status)
+    {
+        await using var router = await RouterHost.StartAsync();
+        var format = $$"""  "name":"x","schema":{"type":"string","pattern":"{{pattern}}"}{{strict}}  """;
+        using var chat = await router.PostAsync("/v1/chat/completions",
+            $$$"""{"messages":[{"role":"user","content":"Hi"}],"response_format":{"type":"json_schema","json_schema":{ {{{format}}} } }}""");
+        using var response = await router.PostAsync("/v1/responses", $$$"""{"model":"mesh","input":"Hi","text":{"format":{"type":"json_schema",{{{format}}} } }}""");
+        Assert.Equal((status, status), ((int)chat.StatusCode, (int)response.StatusCode));
+    }
 }

@@ -1,5 +1,6 @@
 using Dapr.Client;
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
 using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;

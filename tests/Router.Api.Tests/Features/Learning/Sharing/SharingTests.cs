@@ -49,7 +49,7 @@ public sealed class SharingTests
     public async Task A_candidate_is_not_tried_and_the_version_not_applied_before_the_pool_is_here()
     {
         await using var router = await StartAsync();
-        var (pool, routing) = (Put(("lab", Liking("gamma"))), router.Host.Services.GetRequiredService<RoutingSource>());
+        var (pool, routing) = (Put(("lab", Liking("gamma"))), router.Host.Sessions.Routing);
         _store.Away = true;
         await router.Host.GovernAsync(Configurations.Of(++_version, new() { Phase = 3 }, new(1, Configurations.Proposal, new() { Phase = 3, Learning = new() { Pool = pool } })));
         await Eventually.HoldsAsync(() => Task.FromResult(_store.Asked > 0));
@@ -106,5 +106,5 @@ public sealed class SharingTests
         LearningRouter.StartAsync(null, builder => builder.Services.AddSingleton<IArtifactSource>(_store), settings);
 
     private Task AppliedAsync(LearningRouter router) =>
-        Eventually.HoldsAsync(() => Task.FromResult(router.Host.Services.GetRequiredService<RoutingSource>().Applied == _version));
+        Eventually.HoldsAsync(() => Task.FromResult(router.Host.Sessions.Routing.Applied == _version));
 }

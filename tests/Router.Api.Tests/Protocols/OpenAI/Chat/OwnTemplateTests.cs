@@ -2,6 +2,7 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Simulation.Experts;
+using Mesh.Testing.Models;
 
 namespace Router.Api.Tests.Protocols.OpenAI.Chat;
 
@@ -58,6 +59,24 @@ public sealed class OwnTemplateTests
         experts.PutToy("common", 1, around: toy => _common.Over(toy));
         experts.PutToy("own", 2, around: toy => _own.Over(toy), chatTemplate: template);
         return RouterHost.StartToysAsync(experts);
+    }
+
+    [SkippableFact]
+    public async Task Two_messages_of_the_user_are_one_turn_in_responses_where_turns_must_alternate()
+    {
+        using var model = new TemplateModel(SharedTemplates.Read("gemma3"));
+        await using var router = await RouterHost.StartAsync(model.Experts);
+        await router.AskAsync("/v1/responses", new { model = "mesh", input = new[] { new { role = "user", content = "One." }, new { role = "user", content = "Two." } } });
+        Assert.Contains("One.\nTwo.", model.Tokenizer.Decode(router.Loop.Requests.Single().Prompt.Span));
+    }
+
+    [Theory, InlineData("{{ messages[0].content.nothing() }}"), InlineData("{% if %}")]
+    public async Task A_template_that_fails_is_named_and_is_no_500(string template)
+    {
+        using var model = new TemplateModel(template);
+        await using var router = await RouterHost.StartAsync(model.Experts);
+        var error = await RouterHost.ErrorAsync(await router.PostAsync("/v1/chat/completions", """{"messages":[{"role":"user","content":"Hi"}]}"""), 400);
+        Assert.Equal("chat_template_failed", error.GetProperty("code").GetString());
     }
 
     /// <summary>The first question to an expert.</summary>

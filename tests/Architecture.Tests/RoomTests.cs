@@ -1,0 +1,89 @@
+using Architecture.Tests.Folders;
+
+namespace Architecture.Tests;
+
+/// <summary>The table of references in docs/architecture.md.</summary>
+public sealed class RoomTests
+{
+    /// <summary>What a library may reference. It also reaches what those reach.</summary>
+    private static readonly Dictionary<string, string[]> Libraries = new()
+    {
+        ["Mesh.Contracts"] = [],
+        ["Mesh.Platform"] = ["Mesh.Contracts"],
+        ["Mesh.Templates"] = ["Mesh.Contracts"],
+        ["Mesh.Grammar"] = ["Mesh.Contracts"],
+        ["Mesh.Chat"] = ["Mesh.Grammar", "Mesh.Templates"],
+        ["Mesh.Inference"] = ["Mesh.Platform", "Mesh.Templates"],
+        ["Mesh.Ensemble"] = ["Mesh.Contracts"],
+        ["Mesh.Pools"] = ["Mesh.Ensemble", "Mesh.Chat"],
+        ["Mesh.Serving"] = ["Mesh.Pools"],
+        ["Mesh.Ledger"] = ["Mesh.Platform"],
+    };
+
+    /// <summary>Of each room of the router, the other rooms that it may use and the libraries that it may reach. The project's own files put them together.</summary>
+    private static readonly Dictionary<string, (string[] Rooms, string[] Libraries)> Rooms = new()
+    {
+        ["Settings"] = ([], ["Mesh.Platform"]),
+        // Keys, limits and errors follow what people decided.
+        ["Http"] = (["Settings"], ["Mesh.Governance.Http"]),
+        ["Workers"] = (["Settings"], ["Mesh.Pools", "Mesh.Inference", "Mesh.Governance.Http"]),
+        ["Protocols"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Platform"]),
+        ["Protocols/Grpc"] = (["Settings", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
+        ["Features"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint"]),
+        ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http"]),
+        ["Console"] = (["Http"], ["Mesh.Ensemble"]),
+    };
+
+    public static TheoryData<string> LibraryNames => [.. Libraries.Keys];
+
+    private static IEnumerable<FolderUse> RouterUses => ProjectSource.Of("Router.Api").Uses.Where(use => use.From.Length > 0);
+
+    [Theory, MemberData(nameof(LibraryNames))]
+    public void A_library_references_only_what_the_table_allows(string library) => Assert.Empty(ReferencesOf(library).Except(Reach(Libraries[library])));
+
+    [Fact]
+    public void A_room_of_the_router_uses_only_the_rooms_that_the_table_allows() =>
+        Assert.Empty(RouterUses.Where(use => Top(use.To) != Top(use.From) && !RoomOf(use.From).Rooms.Contains(Top(use.To))));
+
+    [Fact]
+    public void A_room_of_the_router_uses_only_the_libraries_that_the_table_allows()
+    {
+        var libraries = Repository.Projects.Where(p => p.Layer is "libs" or "labs").Select(p => p.Name).OrderByDescending(name => name.Length).ToArray();
+        Assert.Empty(
+            from file in RouterFiles()
+            let allowed = Reach(RoomOf(file.Path).Libraries)
+            from line in file.Lines
+            let library = libraries.FirstOrDefault(name => line.StartsWith($"using {name}.", StringComparison.Ordinal) || line == $"using {name};")
+            where library is not null && !allowed.Contains(library)
+            select $"{file.Path} uses {library}");
+    }
+
+    /// <summary>What they share lies above them: the files of <c>Features</c>, and <c>Reading</c> and <c>Writing</c> of the protocols.</summary>
+    [Theory, InlineData("Features"), InlineData("Protocols")]
+    public void No_feature_uses_another_and_no_protocol_does(string room) => Assert.Empty(RouterUses.Where(use =>
+        use.From.Split('/') is [var top, var from, ..] && use.To.Split('/') is [var other, var to and not ("Reading" or "Writing"), ..]
+        && top == room && other == room && from != to));
+
+    [Fact]
+    public void Filters_and_workers_know_no_HTTP_request() => Assert.Empty(RouterFiles()
+        .Where(file => Top(file.Path) == "Workers" || file.Lines.Any(line => line.Contains(": IAnswerFilter", StringComparison.Ordinal)))
+        .Where(file => file.Lines.Any(line => line.Contains("HttpContext", StringComparison.Ordinal))).Select(file => file.Path));
+
+    private static string Top(string path) => path.Split('/')[0];
+
+    private static (string[] Rooms, string[] Libraries) RoomOf(string path) =>
+        Rooms.Where(room => $"{path}/".StartsWith($"{room.Key}/", StringComparison.Ordinal)).MaxBy(room => room.Key.Length).Value;
+
+    private static IEnumerable<string> ReferencesOf(string project) =>
+        Repository.Projects.Single(p => p.Name == project).References.Select(path => Path.GetFileNameWithoutExtension(path));
+
+    private static HashSet<string> Reach(IEnumerable<string> libraries) => [.. libraries.SelectMany(library => Reach(ReferencesOf(library)).Append(library))];
+
+    /// <summary>Those in its rooms.</summary>
+    private static IEnumerable<(string Path, string[] Lines)> RouterFiles()
+    {
+        var root = Path.Combine(Repository.Root, "Router.Api");
+        return Directory.GetFiles(root, "*.cs", SearchOption.AllDirectories).Select(file => Path.GetRelativePath(root, file).Replace('\\', '/'))
+            .Where(path => path.Contains('/') && Top(path) is not ("bin" or "obj")).Select(path => (path, File.ReadAllLines(Path.Combine(root, path))));
+    }
+}

@@ -1,0 +1,82 @@
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
+using Mesh.Pools.Experts;
+
+namespace Mesh.Pools.Tests;
+
+public sealed class ModelDirectoryTests : IDisposable
+{
+    private static readonly ModelNeeds Write = new(ModelUse.Write);
+
+    private readonly ToyMesh _mesh = new(("A", ["alpha", "beta", "encoder"]), ("B", ["other"]));
+
+    [Fact]
+    public async Task A_name_leads_to_the_pool_of_its_expert_and_the_mixture_to_the_first()
+    {
+        using var mixture = await LeaseAsync("mesh", Write);
+        using var other = await LeaseAsync("other", Write);
+        Assert.Equal((_mesh.Models.Pools[0], null, "A"), (mixture.Pool, mixture.Only?.Value, mixture.Tokenizer.ChatTemplate));
+        Assert.Equal((_mesh.Models.Pools[1], "other", "B"), (other.Pool, other.Only?.Value, other.Tokenizer.ChatTemplate));
+    }
+
+    [Fact]
+    public async Task A_full_queue_refuses_nobody_of_another_pool_and_a_lease_gives_its_places_back()
+    {
+        using (var first = await LeaseAsync("mesh", Write))
+        {
+            await first.EnterAsync(2, isBackground: false, default);
+            using var second = await LeaseAsync("alpha", Write);
+            Assert.Equal(ErrorKind.Busy, (await Assert.ThrowsAsync<ApiException>(() => second.EnterAsync(1, isBackground: false, default).AsTask())).Kind);
+            using var other = await LeaseAsync("other", Write);
+            await other.EnterAsync(1, isBackground: false, default);
+            Assert.Equal([2, 1], _mesh.Models.Pools.Select(pool => pool.Queue.Running));
+        }
+        Assert.All(_mesh.Models.Pools, pool => Assert.Equal(0, pool.Queue.Running));
+    }
+
+    [Theory]
+    [InlineData("nobody", null, ErrorKind.NotFound, "model_not_found")]
+    [InlineData("encoder", null, ErrorKind.Invalid, "model_not_supported")]
+    [InlineData("beta", null, ErrorKind.Unavailable, "no_experts")]
+    [InlineData("mesh", "nobody", ErrorKind.Invalid, "expert_not_found")]
+    [InlineData("mesh", "mesh", ErrorKind.Invalid, "invalid_value")]
+    [InlineData("mesh", "beta", ErrorKind.Unavailable, "no_experts")]
+    public async Task A_model_that_cannot_do_what_is_needed_is_refused(string model, string? member, ErrorKind kind, string code)
+    {
+        _mesh.Quarantined.Add("beta");
+        var error = await Assert.ThrowsAsync<ApiException>(() => LeaseAsync(model, Write with { Experts = member is null ? null : [member] }));
+        Assert.Equal((kind, code), (error.Kind, error.Code));
+    }
+
+    [Fact]
+    public async Task The_members_that_a_request_names_are_the_only_writers()
+    {
+        using var lease = await LeaseAsync("mesh", Write with { Experts = ["beta"] });
+        Assert.Equal("beta", Assert.Single(lease.Pool.Writers(lease.Routing.Current)).Id.Value);
+    }
+
+    [Theory, InlineData("mesh", "encoder"), InlineData("beta", "beta")]
+    public async Task Vectors_are_those_of_the_named_expert_else_of_an_encoder(string model, string embedder)
+    {
+        using var lease = await LeaseAsync(model, new(ModelUse.Embed));
+        Assert.Equal(embedder, lease.Embedder!.Id.Value);
+        Assert.Equal(3f, Assert.Single(await lease.EmbedAsync([[1, 2, 3]], default))[0]);
+        Assert.Equal(0, lease.Pool.Queue.Running);
+    }
+
+    [Fact]
+    public async Task A_lease_waits_for_a_model_that_is_being_loaded_unless_told_not_to()
+    {
+        _mesh.Set("other", ExpertState.Loading);
+        await Assert.ThrowsAsync<NotReadyException>(() => LeaseAsync("other", Write with { Waits = false }));
+        var waiting = LeaseAsync("other", Write);
+        Assert.False(waiting.IsCompleted);
+        _mesh.Set("other", ExpertState.Ready);
+        using var lease = await waiting;
+        Assert.Equal("other", lease.Only?.Value);
+    }
+
+    public void Dispose() => _mesh.Dispose();
+
+    private Task<ModelLease> LeaseAsync(string model, ModelNeeds needs) => _mesh.Models.LeaseAsync(model, needs, default).AsTask();
+}
