@@ -27,7 +27,7 @@ internal sealed class ActorEmbedder(IExpertActors actors, IOptions<EnsembleOptio
         {
             var vectors = new List<float[]>();
             foreach (var batch in Batches(texts))
-                vectors.AddRange(await EmbedAsync(expert.Id, batch, isLastState, either.Token));
+                vectors.AddRange(await EmbedAsync(expert.Replica, batch, isLastState, either.Token));
             return vectors;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -40,13 +40,13 @@ internal sealed class ActorEmbedder(IExpertActors actors, IOptions<EnsembleOptio
         }
     }
 
-    private async Task<float[][]> EmbedAsync(ExpertId expert, IReadOnlyList<ReadOnlyMemory<int>> batch, bool isLastState, CancellationToken cancellationToken)
+    private async Task<float[][]> EmbedAsync(ReplicaId replica, IReadOnlyList<ReadOnlyMemory<int>> batch, bool isLastState, CancellationToken cancellationToken)
     {
         var texts = EmbeddingCodec.Write(batch, isLastState);
         // An answer can go on without the last state, so it does not wait for an actor that fails.
         var grace = isLastState ? TimeSpan.Zero : options.Value.NoExpertGrace;
         var vectors = await PatientCall.AskAsync(
-            async () => await actors.EmbedAsync(expert, texts, cancellationToken) is { Length: > 0 } done ? done : null, grace, time, cancellationToken);
+            async () => await actors.EmbedAsync(replica, texts, cancellationToken) is { Length: > 0 } done ? done : null, grace, time, cancellationToken);
         return EmbeddingCodec.ReadVectors(vectors, batch.Count);
     }
 

@@ -19,6 +19,7 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
     /// <summary>Steps in one call, so that their answers stay well under the body limit too.</summary>
     private const int MostBatchSteps = 64;
 
+    private readonly ReplicaId _replica;
     private readonly IExpertActors _actors;
     private readonly ExpertMetrics _metrics;
     private readonly ILogger _logger;
@@ -31,15 +32,15 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
     private readonly Task _pumping;
     private List<SessionId> _released = [];
 
-    public ActorExpertChannel(ExpertId expert, IExpertActors actors, ExpertMetrics metrics, ILogger logger)
+    public ActorExpertChannel(ReplicaId replica, IExpertActors actors, ExpertMetrics metrics, ILogger logger)
     {
-        (Expert, _actors, _metrics, _logger) = (expert, actors, metrics, logger);
-        _pending = new PendingReplies(expert, metrics);
+        (_replica, _actors, _metrics, _logger) = (replica, actors, metrics, logger);
+        _pending = new PendingReplies(Expert, metrics);
         _pumping = Task.Run(PumpAsync);
-        metrics.OnConnected(expert);
+        metrics.OnConnected(Expert);
     }
 
-    public ExpertId Expert { get; }
+    public ExpertId Expert => _replica.Name;
 
     public Task<string> Closed => _closed.Task;
 
@@ -97,7 +98,7 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
                     continue;
                 }
                 _metrics.OnSent(Expert, batch.WrittenCount);
-                Take(await _actors.StepAsync(Expert, batch.WrittenSpan.ToArray(), _stop.Token));
+                Take(await _actors.StepAsync(_replica, batch.WrittenSpan.ToArray(), _stop.Token));
             }
         }
         catch (ExpertUnreachableException unreachable)
@@ -138,7 +139,7 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
         var bytes = new byte[8 * released.Count];
         for (var i = 0; i < released.Count; i++)
             BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(8 * i), released[i].Value);
-        await _actors.ReleaseAsync(Expert, bytes, _stop.Token);
+        await _actors.ReleaseAsync(_replica, bytes, _stop.Token);
     }
 
     private void Close(string reason)

@@ -14,54 +14,55 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
 {
     // Own handler: retries and time-outs of ordinary clients would repeat turns of an actor.
     private readonly SocketsHttpHandler _handler = new() { EnableMultipleHttp2Connections = true, ConnectTimeout = TimeSpan.FromSeconds(2) };
-    private readonly ConcurrentDictionary<ExpertId, ActorProxy> _proxies = [];
-    private readonly ConcurrentDictionary<ExpertId, string> _types = [];
+    private readonly ConcurrentDictionary<ReplicaId, ActorProxy> _proxies = [];
+    private readonly ConcurrentDictionary<ReplicaId, string> _types = [];
     private readonly string _router = configuration["Mesh:Instance"] ?? configuration["OTEL_SERVICE_NAME"] ?? $"router on {Environment.MachineName}";
     private ActorProxyFactory? _factory;
 
     /// <summary>Always the first call: it says which type of actor the expert is.</summary>
-    public Task<ExpertStatus> ConfigureAsync(ExpertSpec spec, CancellationToken cancellationToken)
+    public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken)
     {
         var type = ExpertActorContract.ActorTypeOf(spec);
-        if (_types.GetValueOrDefault(spec.Id, ExpertActorContract.ActorType) != type)
+        if (_types.GetValueOrDefault(replica, ExpertActorContract.ActorType) != type)
         {
-            _types[spec.Id] = type;
-            _proxies.TryRemove(spec.Id, out _);
+            _types[replica] = type;
+            _proxies.TryRemove(replica, out _);
         }
-        return CallAsync(spec.Id, (actor, token) => actor.InvokeMethodAsync<ExpertSpec, ExpertStatus>(ExpertActorContract.Configure, spec, token), cancellationToken);
+        var named = spec with { Id = replica.Name };
+        return CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<ExpertSpec, ExpertStatus>(ExpertActorContract.Configure, named, token), cancellationToken);
     }
 
-    public Task<ExpertStatus> DescribeAsync(ExpertId expert, CancellationToken cancellationToken) =>
-        CallAsync(expert, (actor, token) => actor.InvokeMethodAsync<ExpertStatus>(ExpertActorContract.Describe, token), cancellationToken);
+    public Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<ExpertStatus>(ExpertActorContract.Describe, token), cancellationToken);
 
-    public Task<StreamAdmission> AdmitAsync(ExpertId expert, CancellationToken cancellationToken) =>
-        CallAsync(expert, (actor, token) => actor.InvokeMethodAsync<string, StreamAdmission>(ExpertActorContract.Admit, _router, token), cancellationToken);
+    public Task<StreamAdmission> AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<string, StreamAdmission>(ExpertActorContract.Admit, _router, token), cancellationToken);
 
-    public Task<byte[]> StepAsync(ExpertId expert, byte[] batch, CancellationToken cancellationToken) =>
-        CallAsync(expert, (actor, token) => actor.InvokeMethodAsync<byte[], byte[]>(ExpertActorContract.Step, batch, token), cancellationToken);
+    public Task<byte[]> StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken) =>
+        CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<byte[], byte[]>(ExpertActorContract.Step, batch, token), cancellationToken);
 
-    public Task ReleaseAsync(ExpertId expert, byte[] sessions, CancellationToken cancellationToken) =>
-        CallAsync(expert, async (actor, token) =>
+    public Task ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) =>
+        CallAsync(replica, async (actor, token) =>
         {
             await actor.InvokeMethodAsync(ExpertActorContract.Release, sessions, token);
             return true;
         }, cancellationToken);
 
-    public Task<byte[]> EmbedAsync(ExpertId expert, byte[] texts, CancellationToken cancellationToken) =>
-        CallAsync(expert, (actor, token) => actor.InvokeMethodAsync<byte[], byte[]>(ExpertActorContract.Embed, texts, token), cancellationToken);
+    public Task<byte[]> EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken) =>
+        CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<byte[], byte[]>(ExpertActorContract.Embed, texts, token), cancellationToken);
 
-    public Task<string> IdentifyAsync(ExpertId expert, CancellationToken cancellationToken) =>
-        CallAsync(expert, (actor, token) => actor.InvokeMethodAsync<string>(ExpertActorContract.Identify, token), cancellationToken);
+    public Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<string>(ExpertActorContract.Identify, token), cancellationToken);
 
-    public Task RejectAsync(ExpertId expert, string reason, CancellationToken cancellationToken) =>
-        _types.GetValueOrDefault(expert) != ExpertActorContract.MachineActorType ? RetireAsync(expert, cancellationToken) : CallAsync(expert, async (actor, token) =>
+    public Task RejectAsync(ReplicaId replica, string reason, CancellationToken cancellationToken) =>
+        _types.GetValueOrDefault(replica) != ExpertActorContract.MachineActorType ? RetireAsync(replica, cancellationToken) : CallAsync(replica, async (actor, token) =>
         {
             await actor.InvokeMethodAsync(ExpertActorContract.Reject, reason, token);
             return true;
         }, cancellationToken);
 
-    public Task RetireAsync(ExpertId expert, CancellationToken cancellationToken) =>
-        CallAsync(expert, async (actor, token) =>
+    public Task RetireAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        CallAsync(replica, async (actor, token) =>
         {
             await actor.InvokeMethodAsync(ExpertActorContract.Retire, token);
             return true;
@@ -69,27 +70,27 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
 
     public void Dispose() => _handler.Dispose();
 
-    private async Task<T> CallAsync<T>(ExpertId expert, Func<ActorProxy, CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+    private async Task<T> CallAsync<T>(ReplicaId replica, Func<ActorProxy, CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {
         var limit = options.Value.CallTimeout;
         using var deadline = new CancellationTokenSource(limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            return await call(ProxyOf(expert), either.Token) ?? throw new ExpertUnreachableException(expert, "Its actor answered nothing.");
+            return await call(ProxyOf(replica), either.Token) ?? throw new ExpertUnreachableException(replica.Name, "Its actor answered nothing.");
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is not ExpertUnreachableException)
         {
             var reason = deadline.IsCancellationRequested ? $"Its actor did not answer within {limit.TotalSeconds:0.#} s." : fault.Message;
-            throw new ExpertUnreachableException(expert, reason, fault);
+            throw new ExpertUnreachableException(replica.Name, reason, fault);
         }
     }
 
-    private ActorProxy ProxyOf(ExpertId expert) => _proxies.GetOrAdd(expert, static (id, self) =>
+    private ActorProxy ProxyOf(ReplicaId replica) => _proxies.GetOrAdd(replica, static (id, self) =>
     {
         var factory = self._factory ??= new ActorProxyFactory(
             new ActorProxyOptions { HttpEndpoint = self.Endpoint(), DaprApiToken = self.Token() }, self._handler);
-        return factory.Create(new ActorId(id.Value), self._types.GetValueOrDefault(id, ExpertActorContract.ActorType));
+        return factory.Create(new ActorId(id.Name.Value), self._types.GetValueOrDefault(id, ExpertActorContract.ActorType));
     }, this);
 
     private string? Token() => configuration["DAPR_API_TOKEN"];

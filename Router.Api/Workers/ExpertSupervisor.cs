@@ -7,11 +7,11 @@ using Router.Api.Settings;
 namespace Router.Api.Workers;
 
 /// <summary>
-/// Keeps one expert: configures its actor, waits until it is ready, opens a connection, watches it, and starts over when it is lost, wherever the
+/// Keeps one replica of an expert: configures its actor, waits until it is ready, opens a connection, watches it, and starts over when it is lost, wherever the
 /// actor comes up next. When the actor moves while its old stream works, that one is used until the new place is ready.
 /// </summary>
 internal sealed partial class ExpertSupervisor(
-    ExpertSpec spec, bool isOwn, IExpertActors actors, IExpertTransport transport,
+    ExpertSpec spec, ReplicaId replica, bool isOwn, IExpertActors actors, IExpertTransport transport,
     Func<ExpertId, ModelCard, CancellationToken, Task<string?>> rejects, Func<ModelCard, string> tokenizerOf,
     RegistryOptions options, IdlePace pace, TimeProvider time, ILogger<ExpertSupervisor> logger, Action changed)
 {
@@ -34,6 +34,7 @@ internal sealed partial class ExpertSupervisor(
     private Task _running = Task.CompletedTask;
 
     public ExpertSpec Spec => spec;
+    public ReplicaId Replica => replica;
 
     public ExpertStatus Status => _status;
 
@@ -80,7 +81,7 @@ internal sealed partial class ExpertSupervisor(
         {
             try
             {
-                var status = configured ? await actors.DescribeAsync(spec.Id, cancellationToken) : await actors.ConfigureAsync(spec, cancellationToken);
+                var status = configured ? await actors.DescribeAsync(replica, cancellationToken) : await actors.ConfigureAsync(replica, spec, cancellationToken);
                 // An actor that knows nothing has lost its state: it is told again.
                 configured = status.State != ExpertState.Unknown;
                 Publish(status.State == ExpertState.Ready ? status with { State = ExpertState.Loading, Progress = 1 } : status);
@@ -146,7 +147,7 @@ internal sealed partial class ExpertSupervisor(
         {
             while (true)
             {
-                Peer = new ExpertPeer(CardOf(status), connection) { Tokenizer = tokenizerOf(status.Model!), Standing = _standing };
+                Peer = new ExpertPeer(CardOf(status), connection) { Id = spec.Id, Tokenizer = tokenizerOf(status.Model!), Standing = _standing };
                 Publish(status);
                 if (old is not null)
                     finishing = Task.WhenAll(finishing, FinishAsync(old));
@@ -207,13 +208,13 @@ internal sealed partial class ExpertSupervisor(
             pause = options.WatchInterval;
             try
             {
-                var now = await actors.DescribeAsync(spec.Id, cancellationToken);
+                var now = await actors.DescribeAsync(replica, cancellationToken);
                 if (now.State == ExpertState.Unknown)
-                    now = await actors.ConfigureAsync(spec, cancellationToken);
+                    now = await actors.ConfigureAsync(replica, spec, cancellationToken);
                 var isHere = now.StreamUrl == connected.StreamUrl;
                 movingSince = isHere ? null : movingSince ?? time.GetTimestamp();
                 if (isHere && now.State == ExpertState.Ready && now.Model == connected.Model)
-                    _status = now;
+                    _status = now with { Id = spec.Id };
                 else if (isHere || !IsKeptDuringMove(connection, now.State, movingSince!.Value)
                     || now.Model is { } card && card.TokenizerFingerprint != connected.Model!.TokenizerFingerprint)
                     return (null, isHere ? now.Reason ?? $"Its actor says {now.State}." : $"It is on {now.Worker} now.");
@@ -243,7 +244,7 @@ internal sealed partial class ExpertSupervisor(
     {
         try
         {
-            await actors.RejectAsync(spec.Id, reason, cancellationToken);
+            await actors.RejectAsync(replica, reason, cancellationToken);
         }
         catch (ExpertUnreachableException)
         {
@@ -271,7 +272,7 @@ internal sealed partial class ExpertSupervisor(
     {
         LoadingPath = MachineModel.MachineOf(spec.ModelPath) is null ? status.LoadingPath : null;
         // Those who ask for the experts are told no folder of this machine.
-        _status = status with { LoadingPath = null };
+        _status = status with { Id = spec.Id, LoadingPath = null };
         changed();
     }
 

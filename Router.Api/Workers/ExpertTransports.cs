@@ -18,7 +18,7 @@ internal sealed class DirectTransport(
 {
     public async Task<IExpertConnection> ConnectAsync(ExpertStatus status, CancellationToken cancellationToken)
     {
-        var admission = await actors.AdmitAsync(status.Id, cancellationToken);
+        var admission = await actors.AdmitAsync(new(status.Id), cancellationToken);
         var tls = admission.StreamUrl.StartsWith(Uri.UriSchemeHttps + ":", StringComparison.Ordinal) && certificate is not null ? await DialAsync(status.Id, certificate, cancellationToken) : null;
         return await DirectExpertChannel.OpenAsync(
             status.Id, admission, options.Value.CallTimeout, metrics, time, logger, cancellationToken, audits?.RecordsOf(status.Id), tls, pace?.IdleBeats ?? 1);
@@ -41,7 +41,7 @@ internal sealed class DirectTransport(
 internal sealed class ActorTransport(IExpertActors actors, ExpertMetrics metrics, ILogger<ActorExpertChannel> logger) : IExpertTransport
 {
     public Task<IExpertConnection> ConnectAsync(ExpertStatus status, CancellationToken cancellationToken) =>
-        Task.FromResult<IExpertConnection>(new ActorExpertChannel(status.Id, actors, metrics, logger));
+        Task.FromResult<IExpertConnection>(new ActorExpertChannel(new(status.Id), actors, metrics, logger));
 }
 
 /// <summary>The transport that the settings name. A machine that joined always gets a stream: a gateway hands on nothing else.</summary>

@@ -6,7 +6,7 @@ using Mesh.Pools.Retries;
 namespace Router.Api.Features.Audits;
 
 /// <summary>Who had a part in an answer, and what each says to compute with.</summary>
-internal sealed class AnswerParts(TimeProvider time, IExpertActors? actors = null)
+internal sealed class AnswerParts(IExpertDirectory experts, TimeProvider time, IExpertActors? actors = null)
 {
     /// <summary>An answer waits so long for the hash of a model; then its receipt goes without.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -25,8 +25,9 @@ internal sealed class AnswerParts(TimeProvider time, IExpertActors? actors = nul
     {
         try
         {
+            var replica = experts.ReplicaOf(expert);
             return actors is null ? null : await PatientCall.AskAsync(
-                async () => await actors.IdentifyAsync(expert, cancellationToken) is { Length: > 0 } identity ? identity : null, Patience, time, cancellationToken);
+                async () => await actors.IdentifyAsync(replica, cancellationToken) is { Length: > 0 } identity ? identity : null, Patience, time, cancellationToken);
         }
         catch (Exception fault) when (fault is ExpertUnreachableException or OperationCanceledException)
         {

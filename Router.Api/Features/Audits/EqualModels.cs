@@ -17,7 +17,7 @@ internal sealed class NoEqualModelException(string reason, string message) : Exc
 internal readonly record struct EqualModel(IExpertConnection Connection, long Parameters);
 
 /// <summary>
-/// Has the model of an audited expert loaded on another worker, as an expert of its own that is in no mixture, and keeps it for the next audit. For one audit at a time.
+/// Has the model of an audited expert loaded on another worker, as one more replica that is in no mixture, and keeps it for the next audit. For one audit at a time.
 /// </summary>
 internal sealed class EqualModels(IExpertActors actors, IExpertTransport transport, IExpertDirectory directory, IOptions<FieldprintOptions> options, TimeProvider time) : IAsyncDisposable
 {
@@ -42,13 +42,14 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         var isJoined = MachineModel.MachineOf(spec.ModelPath) is not null;
         // A gateway only passes a machine's answers on, so it may audit them.
         var host = isJoined ? null : directory.List().FirstOrDefault(e => e.Id == audited)?.Worker;
-        var identity = await (isJoined ? IdentityOfJoinedAsync(audited, cancellationToken) : IdentityOfAsync(audited, cancellationToken));
+        var replica = directory.ReplicaOf(audited);
+        var identity = await (isJoined ? IdentityOfJoinedAsync(replica, cancellationToken) : IdentityOfAsync(replica, cancellationToken));
         if (isJoined)
             spec = await OwnFilesAsync(audited, identity, cancellationToken);
         var status = await LoadAsync(spec with { Id = audited }, host, cancellationToken);
         try
         {
-            if (await IdentityOfAsync(status.Id, cancellationToken) != identity)
+            if (await IdentityOfAsync(new(status.Id), cancellationToken) != identity)
                 throw new NoEqualModelException("other-files", $"The worker '{status.Worker}' has other files than '{audited}' says to have, or another llama.cpp.");
             var model = new EqualModel(await transport.ConnectAsync(status, cancellationToken), status.Model!.Parameters);
             _open = (audited, model);
@@ -56,7 +57,7 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         }
         catch
         {
-            await actors.RetireAsync(status.Id, CancellationToken.None);
+            await actors.RetireAsync(new(status.Id), CancellationToken.None);
             throw;
         }
     }
@@ -67,7 +68,7 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         if (_open is not { } open)
             return;
         _open = null;
-        var id = open.Model.Connection.Expert;
+        var id = new ReplicaId(open.Model.Connection.Expert);
         await open.Model.Connection.DisposeAsync();
         await actors.RetireAsync(id, cancellationToken);
     }
@@ -92,7 +93,8 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         var experts = directory.List();
         var model = experts.FirstOrDefault(e => e.Id == audited)?.Model;
         foreach (var like in experts.Where(e => e.State == ExpertState.Ready && e.Model?.Parameters == model?.Parameters))
-            if (directory.SpecOf(like.Id) is { } spec && MachineModel.MachineOf(spec.ModelPath) is null && await IdentityOfAsync(like.Id, cancellationToken) == identity)
+            if (directory.SpecOf(like.Id) is { } spec && MachineModel.MachineOf(spec.ModelPath) is null
+                && await IdentityOfAsync(directory.ReplicaOf(like.Id), cancellationToken) == identity)
                 return spec;
         throw new NoEqualModelException("no-files", $"No worker of this mesh has the files of '{audited}'.");
     }
@@ -104,7 +106,7 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
             var id = NameOf(spec.Id, number);
             if ((await actors.DescribeAsync(id, cancellationToken)).Worker is not { } worker || worker == host)
                 continue;
-            var status = await actors.ConfigureAsync(spec with { Id = id }, cancellationToken);
+            var status = await actors.ConfigureAsync(id, spec, cancellationToken);
             for (var since = time.GetTimestamp(); status.State == ExpertState.Loading && time.GetElapsedTime(since) < Patience; status = await actors.DescribeAsync(id, cancellationToken))
                 await Task.Delay(Pause, time, cancellationToken);
             if (status is { State: ExpertState.Ready, Model: not null })
@@ -115,23 +117,23 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         throw new NoEqualModelException("one-worker", $"There is no other worker than '{host}', which cannot audit itself.");
     }
 
-    private async Task<string> IdentityOfAsync(ExpertId expert, CancellationToken cancellationToken)
+    private async Task<string> IdentityOfAsync(ReplicaId replica, CancellationToken cancellationToken)
     {
         for (var since = time.GetTimestamp(); time.GetElapsedTime(since) < Patience; await Task.Delay(Pause, time, cancellationToken))
-            if (await actors.IdentifyAsync(expert, cancellationToken) is { Length: > 0 } identity)
+            if (await actors.IdentifyAsync(replica, cancellationToken) is { Length: > 0 } identity)
                 return identity;
-        throw new NoEqualModelException("no-identity", $"What '{expert}' computes with was not found out within {Patience.TotalSeconds} s.");
+        throw new NoEqualModelException("no-identity", $"What '{replica}' computes with was not found out within {Patience.TotalSeconds} s.");
     }
 
     /// <summary>A machine is asked once. It may be gone for good or keep silent, and all other audits wait behind this one.</summary>
-    private async Task<string> IdentityOfJoinedAsync(ExpertId expert, CancellationToken cancellationToken) =>
-        await actors.IdentifyAsync(expert, cancellationToken) is { Length: > 0 } identity
+    private async Task<string> IdentityOfJoinedAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        await actors.IdentifyAsync(replica, cancellationToken) is { Length: > 0 } identity
             ? identity
-            : throw new NoEqualModelException("no-identity", $"The machine of '{expert}' has not said what it computes with. It is away, or still reads its files.");
+            : throw new NoEqualModelException("no-identity", $"The machine of '{replica}' has not said what it computes with. It is away, or still reads its files.");
 
-    private static ExpertId NameOf(ExpertId audited, int number)
+    private static ReplicaId NameOf(ExpertId audited, int number)
     {
         var name = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{number}.{audited}");
-        return ExpertId.Parse(name.Length <= 64 ? name : name[..64].TrimEnd('.', '_', '-'));
+        return new(ExpertId.Parse(name.Length <= 64 ? name : name[..64].TrimEnd('.', '_', '-')));
     }
 }

@@ -42,7 +42,7 @@ internal sealed class ActorMesh : IAsyncDisposable
             foreach (var spec in experts)
             {
                 var card = await mesh.ReadyAsync(spec);
-                var channel = new ActorExpertChannel(spec.Id, mesh._actors, mesh._metrics, NullLogger.Instance);
+                var channel = new ActorExpertChannel(new(spec.Id), mesh._actors, mesh._metrics, NullLogger.Instance);
                 mesh._channels.Add(channel);
                 peers.Add(new(card, channel));
             }
@@ -73,7 +73,7 @@ internal sealed class ActorMesh : IAsyncDisposable
         {
             try
             {
-                var status = await _actors.ConfigureAsync(spec, end);
+                var status = await _actors.ConfigureAsync(new(spec.Id), spec, end);
                 if (status is { State: ExpertState.Ready, Model: { } card })
                     return card;
                 last = $"{status.State} {status.Reason}";

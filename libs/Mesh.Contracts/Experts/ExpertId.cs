@@ -5,8 +5,8 @@ using System.Text.Json.Serialization;
 namespace Mesh.Contracts.Experts;
 
 /// <summary>
-/// The name of an expert, and the id of its virtual actor: 1 to 64 of <c>a-z 0-9 . _ -</c>, a letter or digit at both ends.
-/// Dapr passes actor ids unescaped into URLs and restricts reminder ids, so nothing else is allowed.
+/// The name of an expert, wherever it runs (see <see cref="ReplicaId"/>): 1 to 64 of <c>a-z 0-9 . _ -</c>, a letter or digit at both ends.
+/// Names become actor ids. Dapr passes those unescaped into URLs and restricts reminder ids, so nothing else is allowed.
 /// </summary>
 [JsonConverter(typeof(ExpertIdJsonConverter))]
 public readonly record struct ExpertId

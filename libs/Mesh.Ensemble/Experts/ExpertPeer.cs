@@ -6,7 +6,12 @@ namespace Mesh.Ensemble.Experts;
 /// <summary>An admitted expert: what it is and how to reach it. A new object for every (re)registration.</summary>
 public sealed class ExpertPeer(ModelCard card, IExpertChannel channel)
 {
-    public ExpertId Id => Channel.Expert;
+    /// <summary>Whose vote it gives. By default it is the expert's first replica.</summary>
+    public ExpertId Id { get; init; } = channel.Expert;
+
+    /// <summary>Where it runs: the other end of <see cref="Channel"/>.</summary>
+    public ReplicaId Replica => new(Channel.Expert);
+
     public ModelCard Card { get; } = card;
     public IExpertChannel Channel { get; } = channel;
     public ExpertLoad Load { get; } = new();

@@ -12,7 +12,7 @@ namespace Mesh.Ensemble.TokenLoop;
 /// <exception cref="ArgumentException">The options are out of range; the message lists every fault.</exception>
 public sealed class EnsembleTokenLoop : ITokenLoop
 {
-    private readonly ConcurrentDictionary<ExpertId, ExpertPace> _paces = new();
+    private readonly ConcurrentDictionary<ReplicaId, ExpertPace> _paces = new();
 
     /// <param name="options">Used by requests that bring none.</param>
     /// <param name="priors">Added up for every expert when it joins a session.</param>
@@ -41,7 +41,7 @@ public sealed class EnsembleTokenLoop : ITokenLoop
     /// </summary>
     public Action<ExpertId, IReadOnlyList<string>>? OnDisowned { get; set; }
 
-    internal ExpertPace PaceOf(ExpertPeer peer) => _paces.GetOrAdd(peer.Id, static (_, card) => new(card), peer.Card);
+    internal ExpertPace PaceOf(ExpertPeer peer) => _paces.GetOrAdd(peer.Replica, static (_, card) => new(card), peer.Card);
 
     public IAsyncEnumerable<TokenEvent> RunAsync(GenerationRequest request, CancellationToken cancellationToken = default)
     {

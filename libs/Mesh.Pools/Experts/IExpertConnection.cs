@@ -21,7 +21,7 @@ public interface IExpertConnection : IExpertChannel, IAsyncDisposable
 /// <summary>Opens connections to experts.</summary>
 public interface IExpertTransport
 {
-    /// <param name="status">What the ready expert has just said of itself.</param>
+    /// <param name="status">What the ready replica has just said of itself, under its own name.</param>
     /// <exception cref="ExpertUnreachableException">It could not be opened; the message says why.</exception>
     Task<IExpertConnection> ConnectAsync(ExpertStatus status, CancellationToken cancellationToken);
 }

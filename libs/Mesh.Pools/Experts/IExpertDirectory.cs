@@ -11,6 +11,9 @@ public interface IExpertDirectory
     /// <summary>What clients call it: the name that the catalogue gives it, else its id.</summary>
     string NameOf(ExpertId id) => id.Value;
 
+    /// <summary>Where the expert runs. Each has one replica.</summary>
+    ReplicaId ReplicaOf(ExpertId id) => ReplicaId.FirstOf(id);
+
     /// <summary>True when people took the expert out of the pool; it stays loaded and registered.</summary>
     bool IsOffline(ExpertId id);
 

@@ -67,11 +67,11 @@ public sealed class ActorEmbedderTests
         await using var worker = await WorkerHost.StartAsync(loader);
         var spec = WorkerHost.Spec("lexicon");
         var status = await worker.LoadAsync(spec);
-        await worker.RetireAsync(spec.Id, default);
+        await worker.RetireAsync(new(spec.Id), default);
         var loaded = new TaskCompletionSource();
         loader.LoadGate = _ => loaded.Task;
-        await worker.ConfigureAsync(spec, default);
-        Assert.Empty(await worker.EmbedAsync(spec.Id, EmbeddingCodec.Write([new[] { 1, 2 }.AsMemory()]), default));
+        await worker.ConfigureAsync(new(spec.Id), spec, default);
+        Assert.Empty(await worker.EmbedAsync(new(spec.Id), EmbeddingCodec.Write([new[] { 1, 2 }.AsMemory()]), default));
         // Loading is no failure, so it needs no grace.
         var vectors = Embedder(worker, TimeSpan.Zero).EmbedAsync(new ExpertPeer(status.Model!, new Nobody(spec.Id)), [[1, 2]], default);
         loaded.SetResult();

@@ -40,7 +40,7 @@ public sealed class DirectChannelTests(DirectChannelTests.Fixture fixture) : Exp
             var status = await _worker.LoadAsync(WorkerHost.Spec("lexicon"));
             Assert.Equal(ExpertState.Ready, status.State);
             _channel = await DirectExpertChannel.OpenAsync(
-                status.Id, await _worker.AdmitAsync(status.Id, default), TimeSpan.FromMinutes(1), new(), TimeProvider.System, NullLogger.Instance, default);
+                status.Id, await _worker.AdmitAsync(new(status.Id), default), TimeSpan.FromMinutes(1), new(), TimeProvider.System, NullLogger.Instance, default);
         }
 
         public async Task DisposeAsync()
@@ -68,7 +68,7 @@ public sealed class ActorChannelTests(ActorChannelTests.Fixture fixture) : Exper
             _worker = await WorkerHost.StartAsync();
             _worker.Turn = TimeSpan.FromMilliseconds(3);
             await _worker.LoadAsync(WorkerHost.Spec("lexicon"));
-            _channel = new ActorExpertChannel(ExpertId.Parse("lexicon"), _worker, new(), NullLogger.Instance);
+            _channel = new ActorExpertChannel(new(ExpertId.Parse("lexicon")), _worker, new(), NullLogger.Instance);
         }
 
         public async Task DisposeAsync()

@@ -1,7 +1,13 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools.Experts;
+using Mesh.Simulation.Experts;
 using Mesh.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
 using Router.Api.Settings;
+using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;
 
@@ -30,6 +36,30 @@ public sealed class ExpertSupervisorTests
         Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
         Assert.Equal("second", host.Status("unix").Worker);
         await first.DisposeAsync();
+    }
+
+    [Theory, InlineData(TransportKind.Direct), InlineData(TransportKind.Actor)]
+    public async Task A_replica_with_a_name_of_its_own_gives_the_vote_of_its_expert(TransportKind kind)
+    {
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader());
+        using var metrics = new ExpertMetrics();
+        var (spec, replica, options) = (WorkerHost.Spec("unix"), new ReplicaId(ExpertId.Parse("sam")), new RegistryOptions());
+        IExpertTransport transport = kind == TransportKind.Direct
+            ? new DirectTransport(worker, metrics, Options.Create(options), TimeProvider.System, NullLogger<DirectExpertChannel>.Instance)
+            : new ActorTransport(worker, metrics, NullLogger<ActorExpertChannel>.Instance);
+        var supervisor = new ExpertSupervisor(
+            spec, replica, isOwn: true, worker, transport, (_, _, _) => Task.FromResult<string?>(null), card => card.TokenizerFingerprint, options, new(),
+            TimeProvider.System, NullLogger<ExpertSupervisor>.Instance, () => { });
+        supervisor.Start();
+        await Eventually.HoldsAsync(() => supervisor.Status.State == ExpertState.Ready);
+
+        var peer = supervisor.Peer!;
+        Assert.Equal((spec.Id, spec.Id, replica), (supervisor.Status.Id, peer.Id, peer.Replica));
+        Assert.Equal((true, false), (worker.Experts.Find(replica.Name) is not null, worker.Experts.Find(spec.Id) is not null));
+        var loop = new EnsembleTokenLoop(new SimulatedPool { Peers = [peer] }, new(), TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
+        var token = await loop.RunAsync(new() { Prompt = new[] { 1 }, EndTokens = new HashSet<int>(), MaxTokens = 1, Only = spec.Id, Trace = true }).SingleAsync();
+        Assert.Equal(spec.Id, Assert.Single(token.Trace!.Votes).Expert);
+        await supervisor.StopAsync();
     }
 
     [Fact]

@@ -95,23 +95,23 @@ internal sealed class MovingActors : IExpertActors
     /// <summary>What the worker loads for a specification.</summary>
     public Func<ExpertSpec, ExpertSpec> Loads { get; set; } = spec => spec;
 
-    public Task<ExpertStatus> ConfigureAsync(ExpertSpec spec, CancellationToken cancellationToken) => Worker.ConfigureAsync(Loads(spec), cancellationToken);
+    public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) => Worker.ConfigureAsync(replica, Loads(spec), cancellationToken);
 
-    public Task<ExpertStatus> DescribeAsync(ExpertId expert, CancellationToken cancellationToken)
+    public Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _descriptions);
-        return Worker.DescribeAsync(expert, cancellationToken);
+        return Worker.DescribeAsync(replica, cancellationToken);
     }
 
-    public Task<StreamAdmission> AdmitAsync(ExpertId expert, CancellationToken cancellationToken) => Worker.AdmitAsync(expert, cancellationToken);
+    public Task<StreamAdmission> AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) => Worker.AdmitAsync(replica, cancellationToken);
 
-    public Task<byte[]> StepAsync(ExpertId expert, byte[] batch, CancellationToken cancellationToken) => Worker.StepAsync(expert, batch, cancellationToken);
+    public Task<byte[]> StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken) => Worker.StepAsync(replica, batch, cancellationToken);
 
-    public Task ReleaseAsync(ExpertId expert, byte[] sessions, CancellationToken cancellationToken) => Worker.ReleaseAsync(expert, sessions, cancellationToken);
+    public Task ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) => Worker.ReleaseAsync(replica, sessions, cancellationToken);
 
-    public Task<byte[]> EmbedAsync(ExpertId expert, byte[] texts, CancellationToken cancellationToken) => Worker.EmbedAsync(expert, texts, cancellationToken);
+    public Task<byte[]> EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken) => Worker.EmbedAsync(replica, texts, cancellationToken);
 
-    public Task RetireAsync(ExpertId expert, CancellationToken cancellationToken) => Worker.RetireAsync(expert, cancellationToken);
+    public Task RetireAsync(ReplicaId replica, CancellationToken cancellationToken) => Worker.RetireAsync(replica, cancellationToken);
 }
 
 /// <summary>A store that forgets nothing while the test lasts, and can be away.</summary>

@@ -73,31 +73,31 @@ internal sealed class WorkerHost : IExpertActors, IAsyncDisposable
     public async Task<ExpertStatus> LoadAsync(ExpertSpec spec)
     {
         await Experts.Ensure(spec).Loading.WaitAsync(TimeSpan.FromMinutes(1));
-        return await DescribeAsync(spec.Id, CancellationToken.None);
+        return await DescribeAsync(new(spec.Id), CancellationToken.None);
     }
 
-    public Task<ExpertStatus> ConfigureAsync(ExpertSpec spec, CancellationToken cancellationToken) =>
-        TurnAsync(spec.Id, () => Describe(Experts.Ensure(spec, again: true)));
+    public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
+        TurnAsync(replica.Name, () => Describe(Experts.Ensure(spec with { Id = replica.Name }, again: true)));
 
-    public Task<ExpertStatus> DescribeAsync(ExpertId expert, CancellationToken cancellationToken) => TurnAsync(expert, () => Experts.Find(expert) is { } hosted
+    public Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => TurnAsync(replica.Name, () => Experts.Find(replica.Name) is { } hosted
         ? Describe(hosted)
-        : new ExpertStatus { Id = expert, State = ExpertState.Unknown, Worker = Identity.Name });
+        : new ExpertStatus { Id = replica.Name, State = ExpertState.Unknown, Worker = Identity.Name });
 
-    public Task<StreamAdmission> AdmitAsync(ExpertId expert, CancellationToken cancellationToken) => TurnAsync(expert, () =>
+    public Task<StreamAdmission> AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) => TurnAsync(replica.Name, () =>
     {
-        var (ticket, expires) = Tickets.Issue(expert, "test");
-        return new StreamAdmission(Identity.StreamUrlOf(expert)!, ticket, expires);
+        var (ticket, expires) = Tickets.Issue(replica.Name, "test");
+        return new StreamAdmission(Identity.StreamUrlOf(replica.Name)!, ticket, expires);
     });
 
-    public async Task<byte[]> StepAsync(ExpertId expert, byte[] batch, CancellationToken cancellationToken)
+    public async Task<byte[]> StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken);
         try
         {
-            Fail(expert);
-            if (!_batches.TryGetValue(expert, out var steps))
-                _batches[expert] = steps = new StepBatch(Turn, TimeSpan.FromMilliseconds(5), TimeProvider.System);
-            var hosted = Experts.Find(expert) ?? throw new ExpertUnreachableException(expert, "It has no specification: configure it first.");
+            Fail(replica.Name);
+            if (!_batches.TryGetValue(replica.Name, out var steps))
+                _batches[replica.Name] = steps = new StepBatch(Turn, TimeSpan.FromMilliseconds(5), TimeProvider.System);
+            var hosted = Experts.Find(replica.Name) ?? throw new ExpertUnreachableException(replica.Name, "It has no specification: configure it first.");
             return await steps.RunAsync(hosted, batch);
         }
         finally
@@ -106,20 +106,20 @@ internal sealed class WorkerHost : IExpertActors, IAsyncDisposable
         }
     }
 
-    public Task ReleaseAsync(ExpertId expert, byte[] sessions, CancellationToken cancellationToken) => TurnAsync(expert, () =>
+    public Task ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) => TurnAsync(replica.Name, () =>
     {
         for (var i = 0; i < sessions.Length; i += 8)
-            Experts.Find(expert)!.Release(new SessionId(BitConverter.ToUInt64(sessions, i)));
+            Experts.Find(replica.Name)!.Release(new SessionId(BitConverter.ToUInt64(sessions, i)));
         return true;
     });
 
-    public async Task<byte[]> EmbedAsync(ExpertId expert, byte[] texts, CancellationToken cancellationToken)
+    public async Task<byte[]> EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken);
         try
         {
-            Fail(expert);
-            return await _embeddings.RunAsync(Experts.Find(expert)!, texts);
+            Fail(replica.Name);
+            return await _embeddings.RunAsync(Experts.Find(replica.Name)!, texts);
         }
         finally
         {
@@ -127,12 +127,12 @@ internal sealed class WorkerHost : IExpertActors, IAsyncDisposable
         }
     }
 
-    public Task<string> IdentifyAsync(ExpertId expert, CancellationToken cancellationToken) => _app.Services.GetRequiredService<ModelIdentities>().OfAsync(Experts.Find(expert)!);
+    public Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) => _app.Services.GetRequiredService<ModelIdentities>().OfAsync(Experts.Find(replica.Name)!);
 
-    public Task RetireAsync(ExpertId expert, CancellationToken cancellationToken)
+    public Task RetireAsync(ReplicaId replica, CancellationToken cancellationToken)
     {
-        Fail(expert);
-        return Experts.RemoveAsync(expert);
+        Fail(replica.Name);
+        return Experts.RemoveAsync(replica.Name);
     }
 
     public Task StopAsync() => _app.StopAsync();

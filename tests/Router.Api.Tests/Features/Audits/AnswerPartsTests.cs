@@ -13,10 +13,10 @@ public sealed class AnswerPartsTests
         var loaded = new TaskCompletionSource();
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loaded.Task });
         var spec = WorkerHost.Spec("lexicon");
-        await worker.ConfigureAsync(spec, default);
+        await worker.ConfigureAsync(new(spec.Id), spec, default);
         var weights = new Dictionary<ExpertId, double> { [spec.Id] = 3 };
         var time = new FakeTimeProvider();
-        var parts = new AnswerParts(time, worker);
+        var parts = new AnswerParts(new FakeExperts(), time, worker);
 
         var givenUp = parts.OfAsync(weights, default);
         time.Advance(TimeSpan.FromSeconds(10));

@@ -133,21 +133,21 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
     }
 
     /// <summary>As Dapr would place them, if its hash fell so.</summary>
-    private WorkerHost WorkerOf(ExpertId expert) => expert.Value.StartsWith("audit.", StringComparison.Ordinal) && !expert.Value.StartsWith("audit.1.", StringComparison.Ordinal) ? _other : _stranger;
+    private WorkerHost WorkerOf(ReplicaId replica) => replica.Name.Value.StartsWith("audit.", StringComparison.Ordinal) && !replica.Name.Value.StartsWith("audit.1.", StringComparison.Ordinal) ? _other : _stranger;
 
-    Task<ExpertStatus> IExpertActors.ConfigureAsync(ExpertSpec spec, CancellationToken cancellationToken) => WorkerOf(spec.Id).ConfigureAsync(spec, cancellationToken);
+    Task<ExpertStatus> IExpertActors.ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) => WorkerOf(replica).ConfigureAsync(replica, spec, cancellationToken);
 
-    Task<ExpertStatus> IExpertActors.DescribeAsync(ExpertId expert, CancellationToken cancellationToken) => WorkerOf(expert).DescribeAsync(expert, cancellationToken);
+    Task<ExpertStatus> IExpertActors.DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).DescribeAsync(replica, cancellationToken);
 
-    Task<StreamAdmission> IExpertActors.AdmitAsync(ExpertId expert, CancellationToken cancellationToken) => WorkerOf(expert).AdmitAsync(expert, cancellationToken);
+    Task<StreamAdmission> IExpertActors.AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).AdmitAsync(replica, cancellationToken);
 
-    Task<byte[]> IExpertActors.StepAsync(ExpertId expert, byte[] batch, CancellationToken cancellationToken) => WorkerOf(expert).StepAsync(expert, batch, cancellationToken);
+    Task<byte[]> IExpertActors.StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken) => WorkerOf(replica).StepAsync(replica, batch, cancellationToken);
 
-    Task IExpertActors.ReleaseAsync(ExpertId expert, byte[] sessions, CancellationToken cancellationToken) => WorkerOf(expert).ReleaseAsync(expert, sessions, cancellationToken);
+    Task IExpertActors.ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) => WorkerOf(replica).ReleaseAsync(replica, sessions, cancellationToken);
 
-    Task<byte[]> IExpertActors.EmbedAsync(ExpertId expert, byte[] texts, CancellationToken cancellationToken) => WorkerOf(expert).EmbedAsync(expert, texts, cancellationToken);
+    Task<byte[]> IExpertActors.EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken) => WorkerOf(replica).EmbedAsync(replica, texts, cancellationToken);
 
-    Task<string> IExpertActors.IdentifyAsync(ExpertId expert, CancellationToken cancellationToken) => WorkerOf(expert).IdentifyAsync(expert, cancellationToken);
+    Task<string> IExpertActors.IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).IdentifyAsync(replica, cancellationToken);
 
-    Task IExpertActors.RetireAsync(ExpertId expert, CancellationToken cancellationToken) => WorkerOf(expert).RetireAsync(expert, cancellationToken);
+    Task IExpertActors.RetireAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).RetireAsync(replica, cancellationToken);
 }

@@ -44,7 +44,7 @@ public sealed class EqualModelsTests : IAsyncLifetime
     public async Task A_machine_that_is_away_is_not_waited_for()
     {
         await JoinAsync();
-        await _worker.ConfigureAsync(_router.Registry.SpecOf(Sam)!, CancellationToken.None);
+        await _worker.ConfigureAsync(new(Sam), _router.Registry.SpecOf(Sam)!, CancellationToken.None);
         var refused = await Assert.ThrowsAsync<NoEqualModelException>(() => OpenAsync(Sam));
         Assert.Equal("no-identity", refused.Reason);
         Assert.Contains("It is away", refused.Message);

@@ -58,7 +58,7 @@ public abstract class SidecarFixture : IChannelFixture, IAsyncLifetime
     {
         ExpertStatus? status = null;
         await Eventually.HoldsAsync(
-            async () => (status = await actors.ConfigureAsync(spec, CancellationToken.None)).State == ExpertState.Ready, $"{spec.Id} is ready",
+            async () => (status = await actors.ConfigureAsync(new(spec.Id), spec, CancellationToken.None)).State == ExpertState.Ready, $"{spec.Id} is ready",
             seen: () => $"{status?.State} {status?.Reason}", notYet: fault => fault is ExpertUnreachableException);
         return status!;
     }
