@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Microsoft.Extensions.Options;
 using Router.Api.Http.Json;
 using Router.Api.Settings;
