@@ -1,7 +1,5 @@
 using Mesh.Pools;
-using Mesh.Pools.Queueing;
 using Mesh.Serving;
-using Mesh.Serving.Running;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Router.Api.Admin;
@@ -12,7 +10,6 @@ using Router.Api.Features.Labels;
 using Router.Api.Features.Learning;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Reports;
-using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Observations;
 using Router.Api.Http;
 using Router.Api.Http.Errors;

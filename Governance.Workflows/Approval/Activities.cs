@@ -1,8 +1,6 @@
 using Dapr.Workflow;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
-using Mesh.Governance;
-using Mesh.Governance.Acts;
 using Mesh.Governance.Members;
 using Mesh.Governance.State;
 using Mesh.Governance.Tiers;

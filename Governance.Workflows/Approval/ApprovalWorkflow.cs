@@ -1,6 +1,5 @@
 using Dapr.Workflow;
 using Governance.Workflows.Orchestration;
-using Microsoft.Extensions.Logging;
 
 namespace Governance.Workflows.Approval;
 

@@ -1,7 +1,6 @@
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
 using Governance.Workflows.Settings;
-using Mesh.Governance.Members;
 using Microsoft.Extensions.Options;
 
 namespace Governance.Workflows.Deployment;

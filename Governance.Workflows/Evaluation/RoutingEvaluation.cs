@@ -3,8 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Governance.Workflows.Nodes;
 using Mesh.Ensemble;
-using Mesh.Governance.Configurations;
-using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Statistics;
 

@@ -2,7 +2,6 @@ using Dapr.Workflow;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
 using Mesh.Governance;
-using Mesh.Governance.Acts;
 using Mesh.Governance.State;
 
 namespace Governance.Workflows.Halting;

@@ -3,7 +3,6 @@ using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
 using Governance.Workflows.Witnessing;
 using Mesh.Contracts.Experts;
-using Mesh.Governance.State;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Governance.Workflows.Machines;

@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Settings;
-using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Client;

@@ -1,6 +1,5 @@
 using Governance.Workflows.Errors;
 using Governance.Workflows.Ledger;
-using Governance.Workflows.Orchestration;
 using Mesh.Governance.Acts;
 using Mesh.Governance.State;
 using Microsoft.AspNetCore.Http.HttpResults;

@@ -4,7 +4,6 @@ using Governance.Workflows.Nodes;
 using Governance.Workflows.Telemetry;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
-using Mesh.Governance.State;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Log;
 using Mesh.Ledger.Signing;

@@ -1,11 +1,8 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
-using Mesh.Governance.Http;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Http.HttpResults;
-using Router.Api.Features.Audits;
-using Router.Api.Features.Governance.Routing;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;

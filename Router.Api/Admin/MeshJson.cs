@@ -1,13 +1,10 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Http;
-using Mesh.Pools.Experts;
 using Router.Api.Features.Audits;
-using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Admin;
 

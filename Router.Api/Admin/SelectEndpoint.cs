@@ -1,15 +1,9 @@
 using System.Text.Json;
 using Mesh.Chat;
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.TokenLoop;
-using Mesh.Learning.Questions;
 using Mesh.Pools;
-using Mesh.Pools.Queueing;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
-using Mesh.Templates;
-using Router.Api.Features.Governance.Routing;
-using Router.Api.Features.Learning.Answers;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;

@@ -5,14 +5,12 @@ using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Phases;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
-using Mesh.Pools.Queueing;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
-using Router.Api.Settings;
 
 namespace Router.Api.Admin;
 

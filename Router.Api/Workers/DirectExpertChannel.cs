@@ -3,7 +3,6 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Pools.Experts;
-using Router.Api.Features.Audits;
 
 namespace Router.Api.Workers;
 

@@ -1,8 +1,6 @@
-using Mesh.Ensemble.Experts;
 using Mesh.Governance.Http;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Features.Audits;
 using Router.Api.Settings;
 
 namespace Router.Api.Workers;

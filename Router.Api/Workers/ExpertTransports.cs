@@ -6,7 +6,6 @@ using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Members;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Audits;
 using Router.Api.Settings;
 
 namespace Router.Api.Workers;

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Experts;
-using Mesh.Pools.Experts;
 
 namespace Router.Api.Workers;
 

@@ -1,5 +1,4 @@
 using Mesh.Pools;
-using Mesh.Pools.Experts;
 
 namespace Router.Api.Workers;
 

@@ -1,9 +1,5 @@
-using System.Runtime.CompilerServices;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Experts;
-using Mesh.Ensemble.TokenLoop;
-using Mesh.Grammar.Tokens;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;

@@ -1,6 +1,5 @@
 using Mesh.Governance.Acts;
 using SelfPrompt.Agent.Findings;
-using SelfPrompt.Agent.Runs;
 using SelfPrompt.Agent.RunState;
 
 namespace SelfPrompt.Agent.Api;

@@ -13,7 +13,6 @@ using SelfPrompt.Agent.Runs;
 using SelfPrompt.Agent.Runs.Steps;
 using SelfPrompt.Agent.RunState;
 using SelfPrompt.Agent.Settings;
-using SelfPrompt.Agent.Tasks;
 using ServiceDefaults;
 
 namespace SelfPrompt.Agent.Hosting;

@@ -3,7 +3,6 @@ using Mesh.Contracts.Labels;
 using Mesh.Contracts.Observations;
 using Mesh.Ensemble;
 using Mesh.Governance;
-using Mesh.Governance.Configurations;
 using SelfPrompt.Agent.Client;
 using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Policy;

@@ -1,6 +1,5 @@
 using Dapr.Workflow;
 using SelfPrompt.Agent.Findings;
-using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Proposing;
 using SelfPrompt.Agent.Reviewing;
 using SelfPrompt.Agent.Runs.Steps;

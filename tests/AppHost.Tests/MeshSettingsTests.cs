@@ -1,5 +1,4 @@
 using AppHost.Starting;
-using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Configuration;
 
 namespace AppHost.Tests;

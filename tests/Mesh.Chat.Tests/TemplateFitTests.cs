@@ -3,7 +3,6 @@ using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
-using Mesh.Templates.Refusals;
 using Mesh.Testing;
 using Mesh.Testing.Models;
 

@@ -1,4 +1,3 @@
-using Mesh.Contracts.Requests;
 using Mesh.Grammar.Gbnf;
 using Mesh.Grammar.Machine;
 

@@ -1,4 +1,3 @@
-using Mesh.Contracts.Requests;
 using Mesh.Grammar.Machine;
 using Mesh.Testing;
 

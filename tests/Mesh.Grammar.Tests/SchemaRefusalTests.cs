@@ -1,5 +1,4 @@
 using System.Text;
-using Mesh.Contracts.Requests;
 
 namespace Mesh.Grammar.Tests;
 

@@ -1,4 +1,3 @@
-using Mesh.Ensemble;
 using Mesh.Governance.Operations;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Policy;

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
-using Mesh.Fieldprint.Audits;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Router.Api.Http.OpenApi;
 

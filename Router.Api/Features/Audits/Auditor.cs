@@ -9,7 +9,6 @@ using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Labels;
 
 namespace Router.Api.Features.Audits;
 

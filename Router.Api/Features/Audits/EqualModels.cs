@@ -1,6 +1,5 @@
 using System.Globalization;
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble.Experts;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 

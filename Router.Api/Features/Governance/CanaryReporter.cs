@@ -5,7 +5,6 @@ using Mesh.Contracts.Experts;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Http;
 using Mesh.Pools.Experts;
-using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Features.Governance;

@@ -5,7 +5,6 @@ using Mesh.Governance.Members;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Governance.Forwarding;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http.Apps;

@@ -1,12 +1,8 @@
 using Mesh.Contracts.Labels;
-using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
-using Mesh.Serving.Running;
-using Router.Api.Features.Audits;
-using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Features.Labels;
 

@@ -1,6 +1,5 @@
 using Mesh.Contracts.Observations;
 using Microsoft.AspNetCore.Http.HttpResults;
-using Router.Api.Features.Learning.Storage;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 

@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 using Mesh.Contracts.Experts;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
-using Mesh.Pools.Queueing;
 
 namespace Router.Api.Features.Observations;
 

@@ -1,6 +1,5 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
-using Mesh.Serving.Running;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 using ServiceDefaults;

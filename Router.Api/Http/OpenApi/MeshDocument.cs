@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 
 namespace Router.Api.Http.OpenApi;

@@ -1,9 +1,6 @@
 using Mesh.Chat;
 using Mesh.Pools;
-using Mesh.Serving;
 using Mesh.Serving.Requests;
-using Mesh.Templates;
-using Router.Api.Features.Labels;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;

@@ -2,7 +2,6 @@ using System.Text;
 using Grpc.Core;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Platform.Catalog;

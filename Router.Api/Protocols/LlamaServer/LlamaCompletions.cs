@@ -1,9 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Mesh.Serving;
 using Mesh.Serving.Requests;
-using Mesh.Templates;
-using Router.Api.Features.Labels;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;

@@ -1,10 +1,6 @@
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Experts;
 using Mesh.Pools;
-using Mesh.Pools.Experts;
-using Mesh.Pools.Queueing;
 using Mesh.Serving.Requests;
-using Router.Api.Features.Governance.Routing;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;

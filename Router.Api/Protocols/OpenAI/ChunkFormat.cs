@@ -1,7 +1,5 @@
 using System.Text.Json;
-using Mesh.Contracts.Requests;
 using Mesh.Serving.Answers;
-using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Writing;

@@ -6,7 +6,6 @@ using Mesh.Pools.Experts;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
-using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Protocols.OpenAI;
 

@@ -1,16 +1,12 @@
 using System.Text;
 using System.Text.Json;
-using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
-using Mesh.Contracts.Steps;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Mixing;
 using Mesh.Pools;
-using Mesh.Pools.Experts;
 using Mesh.Serving.Requests;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Governance.Routing;
 using Router.Api.Settings;
 
 namespace Router.Api.Protocols.Reading;

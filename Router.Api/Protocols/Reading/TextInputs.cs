@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
-using Mesh.Templates;
 
 namespace Router.Api.Protocols.Reading;
 

@@ -2,8 +2,6 @@ using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
 using Mesh.Templates;
-using Router.Api.Features;
-using Router.Api.Features.Governance.Routing;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Protocols.Writing;

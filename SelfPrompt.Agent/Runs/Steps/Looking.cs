@@ -2,14 +2,12 @@ using System.Globalization;
 using System.Text.Json;
 using Dapr.Workflow;
 using Mesh.Governance.Operations;
-using Microsoft.Extensions.Options;
 using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Json;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.Proposing;
 using SelfPrompt.Agent.RunState;
-using SelfPrompt.Agent.Sandboxing;
 using SelfPrompt.Agent.Tasks;
 
 namespace SelfPrompt.Agent.Runs.Steps;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Mesh.Bench.Running;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Inference.Sparse;

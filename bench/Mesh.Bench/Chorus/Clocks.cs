@@ -1,5 +1,3 @@
-using Mesh.Bench.Running;
-
 namespace Mesh.Bench.Chorus;
 
 /// <summary>What was measured at one N; as text a row of the table.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Mesh.Bench.Running;
 using Mesh.Ensemble.TokenLoop;
 
 namespace Mesh.Bench.Chorus;

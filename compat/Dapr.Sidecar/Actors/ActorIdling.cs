@@ -1,5 +1,3 @@
-using Dapr.Sidecar.Hosting;
-
 namespace Dapr.Sidecar.Actors;
 
 /// <summary>Deactivates actors that nobody called for their idle time, and all of them when the sidecar stops.</summary>

@@ -1,4 +1,3 @@
-using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Ledger.Checkpoints;

@@ -1,4 +1,3 @@
-using Mesh.Contracts.Experts;
 using Mesh.Simulation.Nodes;
 using Mesh.Simulation.Time;
 

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using Mesh.Grammar.Machine;
 using Mesh.Grammar.Rules;
 

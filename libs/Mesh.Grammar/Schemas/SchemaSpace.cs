@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Mesh.Contracts.Requests;
 using Mesh.Grammar.Patterns;
 
 namespace Mesh.Grammar.Schemas;

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Experts;
-using Mesh.Learning.Choices;
 using Mesh.Learning.Lessons;
 using Mesh.Learning.Questions;
 using Mesh.Learning.Regression;

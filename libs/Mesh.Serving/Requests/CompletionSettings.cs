@@ -1,10 +1,5 @@
-using System.Text.Json.Nodes;
 using Mesh.Chat;
-using Mesh.Chat.Thoughts;
-using Mesh.Chat.Tools;
-using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Sampling;
-using Mesh.Grammar.Machine;
 
 namespace Mesh.Serving.Requests;
 

@@ -1,6 +1,4 @@
-using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
-using Mesh.Ensemble.Gating;
 
 namespace Mesh.Serving.Requests;
 

@@ -1,7 +1,6 @@
 using Dapr.Common.Serialization;
 using Dapr.Workflow;
 using Dapr.Workflow.Worker;
-using Grpc.Core.Interceptors;
 using Grpc.Net.ClientFactory;
 using Mesh.Workflows.Ledger;
 using Mesh.Workflows.Payloads;

@@ -3,7 +3,6 @@ using Dapr.Actors.Client;
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
 using Mesh.Testing;
-using Deadline = Dapr.Conformance.Tests.Workflows.Hosting.Deadline;
 
 namespace Dapr.Conformance.Tests.Actors;
 

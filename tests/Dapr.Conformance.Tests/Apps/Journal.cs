@@ -1,4 +1,3 @@
-using Dapr.Conformance.Tests.Hosting;
 using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Apps;

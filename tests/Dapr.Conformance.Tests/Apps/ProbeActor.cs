@@ -1,6 +1,5 @@
 using System.Runtime.Serialization;
 using Dapr.Actors;
-using Dapr.Actors.Client;
 using Dapr.Actors.Runtime;
 
 namespace Dapr.Conformance.Tests.Apps;

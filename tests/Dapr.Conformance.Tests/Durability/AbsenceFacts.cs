@@ -1,6 +1,5 @@
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
-using Dapr.Conformance.Tests.Workflows.Hosting;
 using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Durability;

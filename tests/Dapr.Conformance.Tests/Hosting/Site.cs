@@ -1,7 +1,6 @@
 using Dapr.Actors.Client;
 using Dapr.Client;
 using Dapr.Conformance.Tests.Apps;
-using Dapr.Conformance.Tests.Workflows.Hosting;
 using Mesh.Testing;
 
 namespace Dapr.Conformance.Tests.Hosting;

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Dapr.Client;
 using Dapr.Conformance.Tests.Apps;
 using Dapr.Conformance.Tests.Hosting;
 using Grpc.Core;

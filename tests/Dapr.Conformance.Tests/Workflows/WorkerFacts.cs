@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Dapr.Conformance.Tests.Hosting;
 using Dapr.Conformance.Tests.Workflows.Hosting;
 using Dapr.Workflow;
 using Mesh.Testing;

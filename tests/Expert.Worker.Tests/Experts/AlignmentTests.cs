@@ -1,6 +1,5 @@
 using Expert.Worker.Experts;
 using Expert.Worker.Hosting;
-using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,6 @@
-using Mesh.Testing;
-using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Testing;
 
 namespace Expert.Worker.Tests.Experts;
 

@@ -1,6 +1,4 @@
-using Governance.Workflows.Orchestration;
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;

@@ -4,7 +4,6 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
-using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
 using Mesh.Testing;

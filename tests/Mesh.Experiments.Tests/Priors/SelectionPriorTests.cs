@@ -1,6 +1,5 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
-using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Experiments.Priors;

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using Json.Schema;
 using Mesh.Grammar.Tests;
 using Mesh.Testing;
 

@@ -3,11 +3,7 @@ using System.Runtime.CompilerServices;
 using Mesh.Ensemble;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference;
-using Mesh.Pools.Queueing;
 using Mesh.Testing;
-using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Governance.Canary;
-using Router.Api.Features.Governance.Routing;
 using Router.Api.Tests.Features.Governance;
 
 namespace Router.Api.Tests.Serving;

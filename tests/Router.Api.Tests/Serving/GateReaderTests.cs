@@ -5,12 +5,9 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
-using Mesh.Pools;
 using Mesh.Templates;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Router.Api.Features.Governance.Routing;
-using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Storage;
 
 namespace Router.Api.Tests.Serving;

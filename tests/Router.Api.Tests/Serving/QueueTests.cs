@@ -1,5 +1,4 @@
 using System.Net.Http.Json;
-using Mesh.Pools.Queueing;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,5 +1,5 @@
-using Mesh.Testing;
 using Mesh.Contracts.Experts;
+using Mesh.Testing;
 
 namespace Router.Api.Tests.Workers;
 

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble.Experts;
 using Mesh.Pools.Experts;
 using Mesh.Testing.Governance;
 using Router.Api.Workers;

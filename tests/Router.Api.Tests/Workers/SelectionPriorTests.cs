@@ -2,7 +2,6 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Experiments.Priors;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Router.Api.Workers;

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Mesh.Ensemble;
 using Mesh.Ensemble.Gating;
 using Mesh.Inference;
 using Mesh.Platform.Catalog;

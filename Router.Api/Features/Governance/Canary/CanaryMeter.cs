@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Mesh.Governance.Canaries;
-using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Features.Governance.Canary;
 

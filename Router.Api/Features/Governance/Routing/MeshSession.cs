@@ -2,15 +2,10 @@ using System.Collections.Immutable;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
-using Mesh.Ensemble.Gating;
-using Mesh.Ensemble.Gating.Priors;
 using Mesh.Ensemble.Routing;
-using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Phases;
 using Mesh.Serving.Answers;
-using Mesh.Serving.Requests;
 using Router.Api.Features.Governance.Canary;
-using Router.Api.Features.Learning.Answers;
 
 namespace Router.Api.Features.Governance.Routing;
 

@@ -6,7 +6,6 @@ using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Governance.Phases;
 using Mesh.Governance.Tiers;
-using Microsoft.Extensions.Options;
 using Router.Api.Features.Governance.Canary;
 
 namespace Router.Api.Features.Governance.Routing;

@@ -12,7 +12,6 @@ using Mesh.Learning.Questions;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
-using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Learning.Teaching;
 

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
-using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Learning.Teaching;
 using Router.Api.Http.Json;

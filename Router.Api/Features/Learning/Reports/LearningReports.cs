@@ -6,7 +6,6 @@ using Mesh.Learning.Evaluation;
 using Mesh.Learning.Lessons;
 using Mesh.Pools;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Settings;
 using Router.Api.Features.Learning.Storage;

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
 using Router.Api.Http.Json;
-using Router.Api.Http.Sending;
 using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Protocols.OpenAI.Completions;

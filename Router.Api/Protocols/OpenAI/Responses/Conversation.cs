@@ -1,4 +1,3 @@
-using Mesh.Chat;
 using Mesh.Chat.Tools;
 using Mesh.Chat.Turns;
 using Mesh.Serving.Requests;

@@ -13,7 +13,7 @@ internal sealed record StoredResponse(string? Owner, IReadOnlyList<string> Befor
     public IEnumerable<JsonElement> Output => Response.GetProperty("output").EnumerateArray();
 }
 
-/// <summary>Keeps responses for <see cref="Hosting.RouterOptions.ResponseTtl"/>.</summary>
+/// <summary>Keeps responses for <c>Mesh:Router:ResponseTtl</c>.</summary>
 internal interface IResponseStore
 {
     /// <summary>Null when there is none, or no longer.</summary>

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Dapr.Workflow;
-using Dapr.Workflow.Client;
 using Governance.Workflows.Approval;
 using Mesh.Bench.Durability;
 using Mesh.Bench.Governance.Halts;

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Experts;
-using Mesh.Fieldprint.Audits;
 using Mesh.Governance.Http.Joining;
 using Mesh.Governance.Members;
 using Microsoft.AspNetCore.Builder;

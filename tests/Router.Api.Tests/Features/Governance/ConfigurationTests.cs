@@ -1,8 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble;
-using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,8 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Configurations;
-using Mesh.Governance.Tiers;
 using Mesh.Testing;
-using Mesh.Testing.Governance;
 
 namespace Router.Api.Tests.Features.Governance;
 

@@ -1,5 +1,4 @@
 using System.Text;
-using Mesh.Ensemble;
 using Mesh.Ensemble.Routing;
 using Mesh.Testing;
 using Microsoft.Extensions.Configuration;

@@ -1,17 +1,12 @@
-using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
-using Mesh.Governance.Configurations;
 using Mesh.Simulation.Experts;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
 using Router.Api.Features;
-using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Governance.Routing;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Features.Governance;
 

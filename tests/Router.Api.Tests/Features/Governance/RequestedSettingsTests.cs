@@ -1,5 +1,4 @@
 using System.Net.Http.Json;
-using System.Text.Json;
 using Mesh.Ensemble;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;

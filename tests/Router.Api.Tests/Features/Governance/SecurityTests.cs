@@ -1,6 +1,5 @@
 using System.Net.Http.Headers;
 using System.Text;
-using Mesh.Governance.Configurations;
 using Mesh.Platform.Keys;
 
 namespace Router.Api.Tests.Features.Governance;

@@ -4,7 +4,6 @@ using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using Mesh.Pools.Queueing;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Router.Api.Tests.Protocols.OpenAI;
 
 public sealed class TokenTests

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
 using Mesh.Testing;

@@ -8,7 +8,6 @@ using Mesh.Testing;
 using Mesh.Testing.Learning;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features;
-using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Tests.Features.Governance;
 
