@@ -5,7 +5,7 @@ namespace Dapr.Sidecar.Actors;
 
 /// <summary>
 /// Spreads actors evenly again when a host has joined, as Dapr's placement does: those beyond a host's share leave it between two turns and come up elsewhere with
-/// their next call or reminder.
+/// their next call or reminder. Their timers end.
 /// </summary>
 internal sealed partial class ActorBalance(ActorTable table, ActorIdling idling, AppMonitor monitor, TimeProvider time, ILogger<ActorBalance> logger) : BackgroundService
 {

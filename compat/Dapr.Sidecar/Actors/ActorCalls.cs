@@ -21,7 +21,7 @@ internal sealed class ActorCalls(ActorTable table, TimeProvider time)
         return TurnAsync(actor, path, body, contentType, headers, reentrancyId, isMethod: true, cancellationToken);
     }
 
-    /// <summary>A reminder: a turn of its own; true when the app took it.</summary>
+    /// <summary>A reminder or timer: a turn of its own; true when the app took it.</summary>
     /// <exception cref="DaprError">No host, or it died under the call.</exception>
     public async Task<bool> TickAsync(ActorKey actor, string path, byte[] body, CancellationToken cancellationToken)
     {

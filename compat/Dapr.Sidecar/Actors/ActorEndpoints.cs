@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Dapr.Sidecar.Actors.Reminders;
+using Dapr.Sidecar.Actors.Timers;
 using Dapr.Sidecar.Errors;
 using Dapr.Sidecar.Hosting;
 using Dapr.Sidecar.Invocation;
@@ -8,7 +9,7 @@ using Dapr.Sidecar.State;
 
 namespace Dapr.Sidecar.Actors;
 
-/// <summary>/v1.0/actors: calls, state and reminders.</summary>
+/// <summary>/v1.0/actors: calls, state, reminders and timers.</summary>
 internal static class ActorEndpoints
 {
     public static IServiceCollection AddActors(this IServiceCollection services) => services
@@ -17,6 +18,7 @@ internal static class ActorEndpoints
         .AddSingleton<ActorState>()
         .AddSingleton<ReminderStore>()
         .AddSingleton<ActorReminders>()
+        .AddSingleton<ActorTimers>()
         .AddHostedService(s => s.GetRequiredService<ActorReminders>())
         .AddSingleton<ActorIdling>()
         .AddHostedService(s => s.GetRequiredService<ActorIdling>())
@@ -34,6 +36,12 @@ internal static class ActorEndpoints
         actor.MapDelete("/reminders/{name}", async (HttpContext context, AppRegistry apps, ActorReminders reminders, CancellationToken cancellationToken) =>
         {
             await reminders.DeleteAsync(apps.Of(context), Key(context), RequestBody.Segment(context, 5), cancellationToken);
+            return Results.NoContent();
+        });
+        actor.MapMethods("/timers/{name}", ["POST", "PUT"], StartTimer);
+        actor.MapDelete("/timers/{name}", (HttpContext context, ActorTimers timers) =>
+        {
+            timers.Delete(Key(context), RequestBody.Segment(context, 5));
             return Results.NoContent();
         });
     }
@@ -60,7 +68,7 @@ internal static class ActorEndpoints
     }
 
     /// <summary>Only 200 is success for an actor.</summary>
-    private static async Task<DaprError> FaultAsync(HttpResponseMessage response, ActorKey actor, string method, CancellationToken cancellationToken) => new(500, "ERR_ACTOR_INVOKE_METHOD",
+    public static async Task<DaprError> FaultAsync(HttpResponseMessage response, ActorKey actor, string method, CancellationToken cancellationToken) => new(500, "ERR_ACTOR_INVOKE_METHOD",
         response.StatusCode == HttpStatusCode.NotFound
             ? $"error invoke actor method: actor method not found: actors/{actor.Type}/{actor.Id}/method/{method}"
             : $"error invoke actor method: error from actor service: ({(int)response.StatusCode}) {await response.Content.ReadAsStringAsync(cancellationToken)}");
@@ -85,6 +93,13 @@ internal static class ActorEndpoints
     {
         using var body = await RequestBody.JsonAsync(context, JsonValueKind.Object);
         await reminders.SetAsync(apps.Of(context), Key(context), RequestBody.Segment(context, 5), Schedule.Read(body.RootElement), context.RequestAborted);
+        return Results.NoContent();
+    }
+
+    private static async Task<IResult> StartTimer(HttpContext context, AppRegistry apps, ActorTimers timers)
+    {
+        using var body = await RequestBody.JsonAsync(context, JsonValueKind.Object);
+        timers.Set(apps.Of(context), Key(context), RequestBody.Segment(context, 5), Schedule.Read(body.RootElement));
         return Results.NoContent();
     }
 }

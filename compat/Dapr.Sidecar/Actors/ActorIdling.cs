@@ -1,7 +1,9 @@
+using Dapr.Sidecar.Actors.Timers;
+
 namespace Dapr.Sidecar.Actors;
 
 /// <summary>Deactivates actors that nobody called for their idle time, and all of them when the sidecar stops.</summary>
-internal sealed partial class ActorIdling(ActorTable table, TimeProvider time, ILogger<ActorIdling> logger) : BackgroundService
+internal sealed partial class ActorIdling(ActorTable table, ActorTimers timers, TimeProvider time, ILogger<ActorIdling> logger) : BackgroundService
 {
     private static readonly TimeSpan Scan = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
@@ -45,7 +47,10 @@ internal sealed partial class ActorIdling(ActorTable table, TimeProvider time, I
             return;
         }
         if (moves)
+        {
             entry.Turns.Retire();
+            timers.DeleteAll(actor);
+        }
         try
         {
             using var request = new HttpRequestMessage(HttpMethod.Delete, owner.Url($"/actors/{actor.Type}/{actor.Id}"));

@@ -34,6 +34,9 @@ internal sealed partial class DaprService
         WriteAsync(request.StoreName, context, StatusCode.Aborted, $"failed deleting state with key {request.Key}",
             (store, app) => [new(StateStores.KeyOf(store, app, request.Key), null, request.Etag?.Value)]);
 
+    public override Task<Empty> DeleteBulkState(DeleteBulkStateRequest request, ServerCallContext context) =>
+        WriteAsync(request.StoreName, context, StatusCode.Aborted, "failed deleting state in bulk", (store, app) => request.States.Select(s => Write(store, app, s, isDelete: true, [])));
+
     public override Task<Empty> ExecuteStateTransaction(ExecuteStateTransactionRequest request, ServerCallContext context)
     {
         var common = Metadata(request.Metadata);

@@ -77,13 +77,11 @@ internal sealed partial class AppMonitor(AppRegistry apps, TimeProvider time, IL
         Changed?.Invoke(app);
     }
 
-    private async Task<AppPresence> AskAsync(AppInstance app, Line line, CancellationToken stop)
+    private static async Task<AppPresence> AskAsync(AppInstance app, Line line, CancellationToken stop)
     {
         using var actors = await AskAsync(app, line, "/dapr/config", stop);
         using var topics = await AskAsync(app, line, "/dapr/subscribe", stop);
-        return new(
-            actors is null ? ActorConfiguration.None : ActorConfiguration.Parse(actors.RootElement),
-            topics is null ? [] : Subscription.Parse(topics.RootElement, (topic, feature) => LogRefused(logger, app.AppId, topic, feature)));
+        return new(actors is null ? ActorConfiguration.None : ActorConfiguration.Parse(actors.RootElement), topics is null ? [] : Subscription.Parse(topics.RootElement));
     }
 
     private static async Task<JsonDocument?> AskAsync(AppInstance app, Line line, string path, CancellationToken stop)
@@ -151,9 +149,6 @@ internal sealed partial class AppMonitor(AppRegistry apps, TimeProvider time, IL
 
     [LoggerMessage(Level = LogLevel.Information, Message = "App {AppId} answers on port {Port}; actor types: {Types}; topics: {Topics}")]
     private static partial void LogUp(ILogger logger, string appId, int port, string types, string topics);
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "App {AppId} gets no events of topic {Topic}: the embedded sidecar has no {Feature}. Run daprd for that.")]
-    private static partial void LogRefused(ILogger logger, string appId, string topic, string feature);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "App {AppId} on port {Port} is gone")]
     private static partial void LogDown(ILogger logger, string appId, int port);

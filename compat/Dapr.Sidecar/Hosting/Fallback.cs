@@ -3,7 +3,7 @@ using Dapr.Sidecar.Invocation;
 
 namespace Dapr.Sidecar.Hosting;
 
-/// <summary>What no other route takes: an invocation when the header dapr-app-id names an app, else daprd's 404 with the reason.</summary>
+/// <summary>What no other route takes: an invocation when the header dapr-app-id names an app, else daprd's 404.</summary>
 internal static class Fallback
 {
     public static DaprError NoApp => new(404, "ERR_DIRECT_INVOKE", "failed getting app id either from the URL path or the header dapr-app-id");
@@ -11,6 +11,5 @@ internal static class Fallback
     public static void MapRest(this IEndpointRouteBuilder routes) => routes.MapFallback("{**path}", (HttpContext context, AppRegistry apps) =>
         context.Request.Headers[InvocationEndpoints.AppIdHeader] is [{ Length: > 0 } appId]
             ? InvocationEndpoints.InvokeAsync(appId, context, apps)
-            : throw new DaprError(NoApp.Status, NoApp.Code,
-                $"{NoApp.Message}. The embedded sidecar does not serve {context.Request.Method} {context.Request.Path}. For all of Dapr's API, run daprd."));
+            : throw NoApp);
 }

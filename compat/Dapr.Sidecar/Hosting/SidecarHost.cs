@@ -32,6 +32,7 @@ internal static class SidecarHost
         builder.Services.AddSingleton(TimeProvider.System);
         builder.Services.AddSingleton(_ => Database.OpenFile(Path.Combine(options.StateDirectory, "sidecar.db")));
         builder.Services.AddSingleton<StateStores>();
+        builder.Services.AddSingleton<ExtendedMetadata>();
         builder.Services.AddSingleton<AppMonitor>();
         builder.Services.AddActors();
         builder.Services.AddPubSub();

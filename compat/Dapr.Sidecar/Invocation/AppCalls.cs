@@ -3,7 +3,7 @@ using Dapr.Sidecar.Hosting;
 
 namespace Dapr.Sidecar.Invocation;
 
-/// <summary>A call from app to app.</summary>
+/// <summary>A call from app to app, whichever way it came in.</summary>
 internal static class AppCalls
 {
     private const int Tries = 4;

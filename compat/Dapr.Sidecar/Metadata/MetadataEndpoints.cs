@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Text;
 using Dapr.Sidecar.Actors;
 using Dapr.Sidecar.Components;
 using Dapr.Sidecar.Errors;
@@ -16,6 +18,11 @@ internal static class MetadataEndpoints
         routes.MapGet("/v1.0/healthz", Health);
         routes.MapGet("/v1.0/healthz/outbound", Health);
         routes.MapGet("/v1.0/metadata", Describe);
+        routes.MapPut("/v1.0/metadata/{name}", async (string name, HttpContext context, AppRegistry apps, ExtendedMetadata extended) =>
+        {
+            extended.Of(apps.Of(context))[name] = Encoding.UTF8.GetString(await RequestBody.BytesAsync(context));
+            return Results.NoContent();
+        });
     }
 
     private static IResult Health(HttpContext context, AppRegistry apps) =>
@@ -23,7 +30,7 @@ internal static class MetadataEndpoints
             ? throw new DaprError(500, "ERR_HEALTH_APPID_NOT_MATCH", "dapr app-id does not match")
             : Results.NoContent();
 
-    private static IResult Describe(HttpContext context, AppRegistry apps, ActorTable table, IReadOnlyList<Component> components)
+    private static IResult Describe(HttpContext context, AppRegistry apps, ActorTable table, IReadOnlyList<Component> components, ExtendedMetadata extended)
     {
         var app = apps.Of(context);
         var active = app.Actors.Types.Select(type => new { type, count = table.CountOf(app, type) }).ToArray();
@@ -34,12 +41,13 @@ internal static class MetadataEndpoints
             enabledFeatures = new[] { "ActorStateTTL", "SchedulerReminders" },
             actors = active,
             components = components.Where(c => c.IsFor(app.AppId)).Select(c => new { name = c.Name, type = c.Type, version = "v1", capabilities = Capabilities(c) }),
+            extended = extended.Of(app),
             subscriptions = (app.Presence?.Subscriptions ?? []).Select(s => new
             {
                 pubsubname = s.PubSub,
                 topic = s.Topic,
                 metadata = s.Metadata.Count > 0 ? s.Metadata : null,
-                rules = new[] { new { path = s.Route } },
+                rules = s.Rules.Select(r => new { match = r.Match?.Text, path = r.Path }),
                 deadLetterTopic = s.DeadLetterTopic,
                 type = "PROGRAMMATIC",
             }),
@@ -55,4 +63,12 @@ internal static class MetadataEndpoints
         "state.sqlite" or "state.in-memory" => ["ETAG", "TRANSACTIONAL", "TTL", "ACTOR"],
         _ => [],
     };
+}
+
+/// <summary>What apps note of themselves.</summary>
+internal sealed class ExtendedMetadata
+{
+    private readonly ConcurrentDictionary<AppInstance, ConcurrentDictionary<string, string>> _all = new();
+
+    public ConcurrentDictionary<string, string> Of(AppInstance app) => _all.GetOrAdd(app, _ => new() { ["daprRuntimeVersion"] = MetadataEndpoints.Version });
 }

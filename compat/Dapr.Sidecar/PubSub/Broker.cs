@@ -13,14 +13,14 @@ internal sealed class Broker(MessageStore store, IReadOnlyList<Component> compon
 
     /// <summary>Durable when this returns.</summary>
     /// <exception cref="DaprError">No such component for this app, or the topic is closed to it.</exception>
-    public async Task PublishAsync(AppInstance app, PublishedData message, IReadOnlyDictionary<string, string> metadata, CancellationToken cancellationToken)
+    public async Task PublishAsync(AppInstance app, string pubSub, string topic, IReadOnlyList<PublishedData> messages, Func<int, IReadOnlyDictionary<string, string>> metadata, CancellationToken cancellationToken)
     {
-        Check(app, message.PubSub, message.Topic);
-        var payload = CloudEvents.Wrap(message, metadata, time.GetUtcNow());
-        var apps = AppsOf(message.PubSub, message.Topic);
+        Check(app, pubSub, topic);
+        var payloads = messages.Select((m, i) => CloudEvents.Wrap(m, metadata(i), time.GetUtcNow())).ToArray();
+        var apps = AppsOf(pubSub, topic);
         if (apps.Length == 0)
             return; // nobody listens: as in daprd's in-memory broker, that is no error
-        await store.AddAsync(apps, message.PubSub, message.Topic, payload, cancellationToken);
+        await store.AddAsync(apps, pubSub, topic, payloads, cancellationToken);
     }
 
     public string[] AppsOf(string pubSub, string topic) => _subscribers.GetValueOrDefault((pubSub, topic)) ?? [];
@@ -37,7 +37,7 @@ internal sealed class Broker(MessageStore store, IReadOnlyList<Component> compon
     }
 
     /// <exception cref="DaprError">No such component for this app, or no topic.</exception>
-    private Component MustExist(AppInstance app, string pubSub, string topic)
+    public Component MustExist(AppInstance app, string pubSub, string topic)
     {
         if (Find(pubSub) is not { } component || !component.IsFor(app.AppId))
             throw new DaprError(404, "ERR_PUBSUB_NOT_FOUND", $"pubsub {pubSub} is not found");

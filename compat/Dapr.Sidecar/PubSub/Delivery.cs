@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using Dapr.Sidecar.Errors;
 using Dapr.Sidecar.Hosting;
@@ -8,9 +9,12 @@ namespace Dapr.Sidecar.PubSub;
 internal sealed partial class Delivery(Broker broker, MessageStore store, AppRegistry apps, AppMonitor monitor, TimeProvider time, ILogger<Delivery> logger) : BackgroundService
 {
     private const int Together = 64;
-    private const int Tries = 10;
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    internal const int Tries = 10;
+    internal static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private Dictionary<string, Line> _lines = [];
+
+    /// <summary>The ways to one app: one by one, and in bulk for topics that it wants so.</summary>
+    private sealed record Ways(string AppId, SemaphoreSlim Slots, ConcurrentDictionary<(string PubSub, string Topic), BulkDelivery> Bulk);
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -30,6 +34,7 @@ internal sealed partial class Delivery(Broker broker, MessageStore store, AppReg
     private async Task DeliverAllAsync(Line line, CancellationToken stop)
     {
         using var slots = new SemaphoreSlim(Together);
+        var ways = new Ways(line.AppId, slots, []);
         while (!stop.IsCancellationRequested)
         {
             try
@@ -37,10 +42,7 @@ internal sealed partial class Delivery(Broker broker, MessageStore store, AppReg
                 await line.WaitAsync(stop);
                 while (apps.Up(line.AppId) is not null && line.Take() is { Count: > 0 } batch)
                     foreach (var message in batch)
-                    {
-                        await slots.WaitAsync(stop);
-                        _ = DeliverAsync(message, slots, stop);
-                    }
+                        await RouteAsync(message, ways, stop);
             }
             catch (OperationCanceledException)
             {
@@ -49,11 +51,31 @@ internal sealed partial class Delivery(Broker broker, MessageStore store, AppReg
         }
     }
 
-    private async Task DeliverAsync(Message message, SemaphoreSlim slots, CancellationToken stop)
+    /// <summary>It is on its way when this returns.</summary>
+    private async Task RouteAsync(Message message, Ways ways, CancellationToken stop)
+    {
+        if (apps.Up(message.AppId)?.Presence?.SubscriptionTo(message)?.Bulk is not null)
+        {
+            await ways.Bulk.GetOrAdd((message.PubSub, message.Topic), topic =>
+            {
+                var bulk = new BulkDelivery(ways.AppId, apps, time, logger, SettleAsync, single => _ = RouteAsync(single, ways, stop));
+                _ = bulk.RunAsync(stop);
+                return bulk;
+            }).AddAsync(message, stop);
+            return;
+        }
+        await ways.Slots.WaitAsync(stop);
+        _ = DeliverAsync(message, ways, stop);
+    }
+
+    private async Task DeliverAsync(Message message, Ways ways, CancellationToken stop)
     {
         try
         {
-            await SettleAsync(message, await HandleAsync(message, stop));
+            if (await HandleAsync(message, stop) is { } letter)
+                await SettleAsync(message, letter);
+            else
+                _ = RouteAsync(message, ways, stop);
         }
         catch (OperationCanceledException)
         {
@@ -61,7 +83,7 @@ internal sealed partial class Delivery(Broker broker, MessageStore store, AppReg
         }
         finally
         {
-            slots.Release();
+            ways.Slots.Release();
         }
     }
 
@@ -82,8 +104,8 @@ internal sealed partial class Delivery(Broker broker, MessageStore store, AppReg
         }
     }
 
-    /// <returns>The topic of its dead letter, or "".</returns>
-    private async Task<string> HandleAsync(Message message, CancellationToken stop)
+    /// <returns>The topic of its dead letter, or ""; null when the app wants it in bulk by now.</returns>
+    private async Task<string?> HandleAsync(Message message, CancellationToken stop)
     {
         for (var tries = 0; ;)
         {
@@ -94,6 +116,8 @@ internal sealed partial class Delivery(Broker broker, MessageStore store, AppReg
             }
             if (presence.SubscriptionTo(message) is not { } subscription)
                 return "";
+            if (subscription.Bulk is not null)
+                return null;
             var outcome = Outcome.Drop;
             try
             {
@@ -120,19 +144,21 @@ internal sealed partial class Delivery(Broker broker, MessageStore store, AppReg
     private async Task<Outcome> OfferAsync(Message message, Subscription subscription, AppInstance app, CancellationToken stop)
     {
         var body = subscription.IsRaw ? CloudEvents.WrapRaw(message.PubSub, message.Topic, message.Payload) : message.Payload;
-        string? trace;
+        string? route, trace;
         try
         {
             using var envelope = JsonDocument.Parse(body, Json.Options);
             if (CloudEvents.HasExpired(envelope.RootElement, time.GetUtcNow()))
                 return Outcome.Drop;
+            route = subscription.RouteOf(envelope.RootElement);
             trace = Json.Text(envelope.RootElement, "traceparent");
         }
         catch (JsonException)
         {
             return Outcome.Drop; // published raw to an app that expects events
         }
-        var route = subscription.Route;
+        if (route is null)
+            return Outcome.Success; // no rule is for it
         using var request = new HttpRequestMessage(HttpMethod.Post, app.Url(route.StartsWith('/') ? route : "/" + route)) { Content = new ByteArrayContent(body) };
         request.Content.Headers.TryAddWithoutValidation("Content-Type", CloudEvents.ContentType);
         request.Headers.TryAddWithoutValidation("pubsubname", message.PubSub);
@@ -166,7 +192,7 @@ internal sealed partial class Delivery(Broker broker, MessageStore store, AppReg
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "App {AppId} refused a message of topic {Topic} {Tries} times; it is dropped, for there is no dead letter topic")]
-    private static partial void LogGivenUp(ILogger logger, string topic, string appId, int tries);
+    internal static partial void LogGivenUp(ILogger logger, string topic, string appId, int tries);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "A message of topic {Topic} for app {AppId} waits for the next start")]
     private static partial void LogStuck(ILogger logger, string topic, string appId, Exception fault);

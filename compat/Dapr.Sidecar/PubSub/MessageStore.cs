@@ -38,11 +38,11 @@ internal sealed class MessageStore : IAsyncDisposable
     /// <summary>Each new message, in the order in which they came to the disk.</summary>
     public event Action<Message>? Added;
 
-    /// <summary>On disk when this returns, for all apps or none.</summary>
-    public Task AddAsync(IReadOnlyList<string> apps, string pubSub, string topic, byte[] payload, CancellationToken cancellationToken) => _database.WriteAsync(c =>
+    /// <summary>On disk when this returns; all or none of the payloads.</summary>
+    public Task AddAsync(IReadOnlyList<string> apps, string pubSub, string topic, IReadOnlyList<byte[]> payloads, CancellationToken cancellationToken) => _database.WriteAsync(c =>
     {
         ForgetTaken(c);
-        return apps.Select(app => Insert(c, app, pubSub, topic, payload)).ToArray();
+        return payloads.SelectMany(payload => apps.Select(app => Insert(c, app, pubSub, topic, payload))).ToArray();
     }, Tell, cancellationToken);
 
     public IReadOnlyList<Message> After(string app, long id, int count) => _database.Read(c => c.Query(

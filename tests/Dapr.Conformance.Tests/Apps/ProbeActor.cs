@@ -21,6 +21,8 @@ public interface IProbe : IActor
     Task<string> Remind(Span span);
     Task<string> Reminder(string name);
     Task Forget(string name);
+    Task Time(Span span);
+    Task Untime(string name);
     Task<int> Nest(int depth);
     Task<string> WhoHosts();
 }
@@ -77,6 +79,17 @@ public class ProbeActor(ActorHost host, Journal journal, TestAppName app) : Acto
     public async Task<string> Reminder(string name) => await GetReminderAsync(name) is { } reminder ? reminder.Name : "none";
 
     public Task Forget(string name) => UnregisterReminderAsync(name);
+
+    public Task Time(Span span) => RegisterTimerAsync(span.Name, nameof(OnTimer), System.Text.Encoding.UTF8.GetBytes($"{span.Name} {span.Data}"),
+        TimeSpan.FromMilliseconds(span.DueMs), TimeSpan.FromMilliseconds(span.PeriodMs));
+
+    public Task Untime(string name) => UnregisterTimerAsync(name);
+
+    public Task OnTimer(byte[] data)
+    {
+        Note($"timer {System.Text.Encoding.UTF8.GetString(data)}");
+        return Task.CompletedTask;
+    }
 
     public async Task<int> Nest(int depth) => depth == 0 ? 0 : 1 + await ProxyFactory.Create(Id, Host.ActorTypeInfo.ActorTypeName).InvokeMethodAsync<int, int>(nameof(Nest), depth - 1);
 

@@ -16,7 +16,7 @@ public sealed class LineTests
         await using var database = Database.OpenFile(folder["messages.db"]);
         await using var store = new MessageStore(database, TimeProvider.System);
         for (var n = 0; n < before; n++)
-            await store.AddAsync(["app", "other"], "p", "t", [1], default);
+            await store.AddAsync(["app", "other"], "p", "t", [[1]], default);
         var line = new Line("app", store);
         store.Added += message =>
         {
@@ -28,7 +28,7 @@ public sealed class LineTests
         {
             for (var n = 0; n < each; n++)
             {
-                await store.AddAsync(n % 3 == 0 ? ["other", "app"] : ["app"], "p", "t", [2], default);
+                await store.AddAsync(n % 3 == 0 ? ["other", "app"] : ["app"], "p", "t", [[2]], default);
                 if (n % pause == 0)
                     await Task.Yield();
             }

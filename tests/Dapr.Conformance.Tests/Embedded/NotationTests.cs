@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Dapr.Sidecar.Actors;
 using Dapr.Sidecar.Actors.Reminders;
 using Dapr.Sidecar.Components;
@@ -39,7 +40,7 @@ public sealed class NotationTests
     [Fact]
     public void A_reminder_goes_on_from_its_own_times_and_does_not_catch_up()
     {
-        var reminder = Reminder.From(new("T", "1"), "r", new("10s", "R3/PT10S", "60s", null), Now);
+        var reminder = Reminder.From(new("T", "1"), "r", new("10s", "R3/PT10S", "60s", null, null), Now);
         Assert.Equal((Now.AddSeconds(10), 3), (reminder.Next, reminder.Left));
         var second = reminder.After(Now.AddSeconds(11))!;
         Assert.Equal((Now.AddSeconds(20), 2), (second.Next, second.Left));
@@ -48,6 +49,18 @@ public sealed class NotationTests
         Assert.Null(late.After(Now.AddSeconds(50)));
         Assert.Null((late with { Left = 2 }).After(Now.AddSeconds(66))); // past its end
     }
+
+    [Theory]
+    [InlineData("event.type == \"x\"", true)]
+    [InlineData("event.type=='x'", true)]
+    [InlineData("event.type != 'x'", false)]
+    [InlineData("event.type == 'y' || event.data.n == 5", true)]
+    [InlineData("event.type == 'x' && event.data.ok == true && event.data.big == 'a || b'", true)]
+    [InlineData("event.missing != 'x'", false)]
+    [InlineData("has(event.type)", false)]
+    [InlineData("", false)]
+    public void Rules_look_into_events(string rule, bool holds) =>
+        Assert.Equal(holds, EventRule.Parse(rule).Holds(JsonDocument.Parse("""{"type":"x","data":{"n":5,"ok":true,"big":"a || b"}}""").RootElement));
 
     [Theory]
     [InlineData("a", "open", true, true)]

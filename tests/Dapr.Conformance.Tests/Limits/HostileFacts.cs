@@ -88,7 +88,7 @@ public abstract class HostileFacts(Site site) : SidecarTest(site)
     [SkippableFact]
     public async Task Frames_of_noise_over_grpc_are_refused()
     {
-        string[] calls = ["GetState", "GetBulkState", "SaveState", "DeleteState", "ExecuteStateTransaction", "PublishEvent", "GetMetadata"];
+        string[] calls = ["GetState", "GetBulkState", "SaveState", "DeleteState", "ExecuteStateTransaction", "PublishEvent", "BulkPublishEventAlpha1", "InvokeActor", "RegisterActorReminder", "SetMetadata"];
         using var http = new HttpClient { BaseAddress = new(Site.Sidecars.Grpc(Site.AlphaIndex)), Timeout = TimeSpan.FromMinutes(1) };
         var random = new Random(13);
         for (var n = 0; n < 200; n++)

@@ -14,8 +14,17 @@ public abstract class MetadataFacts(Site site) : SidecarTest(site)
         Assert.Equal(["memory state.in-memory v1", "pubsub pubsub.in-memory v1", "shared state.sqlite v1", "statestore state.sqlite v1"],
             all.GetProperty("components").EnumerateArray().Select(c => $"{c.GetProperty("name")} {c.GetProperty("type")} {c.GetProperty("version")}").Order());
         Assert.Equal(Site.Alpha.Spec.Port, all.GetProperty("appConnectionProperties").GetProperty("port").GetInt32());
+        var ruled = all.GetProperty("subscriptions").EnumerateArray().Single(s => s.GetProperty("topic").GetString() == "ruled");
+        Assert.Equal(["/ruled-x", "/ruled-big", "/ruled"], ruled.GetProperty("rules").EnumerateArray().Select(r => "/" + r.GetProperty("path").GetString()!.TrimStart('/')));
         var drop = all.GetProperty("subscriptions").EnumerateArray().Single(s => s.GetProperty("topic").GetString() == "drop");
         Assert.Equal("dead-drop PROGRAMMATIC", $"{drop.GetProperty("deadLetterTopic")} {drop.GetProperty("type")}");
+    }
+
+    [SkippableFact]
+    public async Task Apps_may_note_something()
+    {
+        Assert.Equal(204, (await Http.PutAsync("/v1.0/metadata/color", "blue")).Status);
+        Assert.Equal("blue", (await Http.GetAsync("/v1.0/metadata")).Json.GetProperty("extended").GetProperty("color").GetString());
     }
 
     [SkippableFact]
@@ -24,6 +33,8 @@ public abstract class MetadataFacts(Site site) : SidecarTest(site)
         var metadata = await Site.Client.GetMetadataAsync();
         Assert.Equal("alpha", metadata.Id);
         Assert.Contains(metadata.Components, c => c.Name == "statestore" && c.Capabilities.Contains("ACTOR"));
+        await Site.Client.SetMetadataAsync("shape", "round");
+        Assert.Equal("round", (await Site.Client.GetMetadataAsync()).Extended["shape"]);
     }
 
     [SkippableFact]

@@ -134,6 +134,18 @@ public abstract class PubSubFacts(Site site) : SidecarTest(site)
     }
 
     [SkippableFact]
+    public async Task Rules_choose_the_route()
+    {
+        string Event(string type, string kind) => $$$"""{"specversion":"1.0","id":"{{{NewId()}}}","source":"me","type":"{{{type}}}","data":{"kind":"{{{kind}}}","of":"{{{_id}}}"}}""";
+        await PublishAsync("ruled", Event("x", "small"), Envelope);
+        await PublishAsync("ruled", Event("y", "big"), Envelope);
+        await PublishAsync("ruled", Event("y", "small"), Envelope);
+        Assert.Equal("x", (await GotAsync("ruled-x"))[0].GetProperty("type").GetString());
+        Assert.Equal("big", (await GotAsync("ruled-big"))[0].GetProperty("data").GetProperty("kind").GetString());
+        Assert.Equal("small", (await GotAsync("ruled"))[0].GetProperty("data").GetProperty("kind").GetString());
+    }
+
+    [SkippableFact]
     public async Task Unknown_components_and_closed_topics_are_refused()
     {
         (await Http.PostAsync("/v1.0/publish/nobody/t", "{}")).IsError(404, "ERR_PUBSUB_NOT_FOUND", "pubsub nobody is not found");
@@ -151,6 +163,8 @@ public abstract class PubSubFacts(Site site) : SidecarTest(site)
     {
         await Site.Client.PublishEventAsync("pubsub", "order", new Order(_id, 3));
         Assert.Equal($"{_id} 3", (await Site.Alpha.Journal.WaitAsync($"order {_id}"))[0] is var rest ? _id + rest : "");
+        await Site.Client.BulkPublishEventAsync("pubsub", "order", new[] { new Order(_id, 4), new Order(_id, 5) });
+        Assert.Equal([" 3", " 4", " 5"], (await Site.Alpha.Journal.WaitAsync($"order {_id}", 3)).Order());
     }
 
     [SkippableTheory, InlineData("nobody", "t", StatusCode.InvalidArgument), InlineData("pubsub", "secret", StatusCode.PermissionDenied)]

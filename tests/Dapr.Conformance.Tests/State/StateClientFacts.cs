@@ -63,6 +63,8 @@ public abstract class StateClientFacts(Site site) : SidecarTest(site)
         Assert.Equal(StatusCode.Internal, Assert.IsType<RpcException>(fault.InnerException).StatusCode);
         await Client.SaveBulkStateAsync<string>("statestore", [new(first, "a", ""), new(second, "b", "")]);
         Assert.Equal("b", await Client.GetStateAsync<string>("statestore", second));
+        await Client.DeleteBulkStateAsync("statestore", [new(first, "", null!, null!), new(second, "", null!, null!)]);
+        Assert.Null(await Client.GetStateAsync<string>("statestore", second));
     }
 
     [SkippableFact]

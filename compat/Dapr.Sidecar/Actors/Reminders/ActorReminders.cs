@@ -93,7 +93,7 @@ internal sealed partial class ActorReminders(ReminderStore store, ActorTable tab
 
     private async Task TickAsync(Reminder reminder, CancellationToken cancellationToken)
     {
-        var body = Schedule.TickBody(reminder.Data);
+        var body = Schedule.TickBody(reminder.Data, null, "", "");
         for (var tries = 0; tries < Tries;)
         {
             var hosts = _hosts.Task;
