@@ -19,13 +19,8 @@ internal static class SelectEndpoint
     public static void MapSelect(this IEndpointRouteBuilder app) =>
         app.MapPost("/mesh/select", SelectAsync).Describe<SelectRequest, SelectResponse>("Mesh", "Which experts would answer a text, and with which weights.");
 
-    private static async Task SelectAsync(HttpContext context, Responder responder)
-    {
-        AnswerRequest request;
-        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
-            request = Read(new(document.RootElement));
-        await responder.AnswerAsync(context, request, new SelectFormat());
-    }
+    private static async Task SelectAsync(HttpContext context, Responder responder) =>
+        await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => Read(body)), new SelectFormat());
 
     private static AnswerRequest Read(in JsonFields body) => new(
         "select-",

@@ -12,6 +12,14 @@ internal static class RequestBody
 
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = 48 };
 
+    /// <summary>What <paramref name="read"/> makes of the body. It must copy what it keeps: the document ends with this call.</summary>
+    /// <exception cref="ApiException">As below, or of <paramref name="read"/>.</exception>
+    public static async Task<T> ReadAsync<T>(HttpContext context, Func<JsonFields, T> read)
+    {
+        using var document = await ReadAsync(context.Request, context.RequestAborted);
+        return read(new(document.RootElement));
+    }
+
     /// <exception cref="ApiException">It is no JSON object: 400, or 415 when it does not even say that it is JSON, or is in an unknown encoding.</exception>
     public static async Task<JsonDocument> ReadAsync(HttpRequest request, CancellationToken cancellationToken)
     {

@@ -20,19 +20,12 @@ internal static class MessageEndpoints
             .Describe<CountTokensRequest, MessageTokensResponse, MessageErrorResponse>("Anthropic", "How many tokens a conversation has, its markup and tools included.");
     }
 
-    private static async Task CreateAsync(HttpContext context, SettingsReader reader, Responder responder)
-    {
-        AnswerRequest request;
-        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
-            request = MessageRequest.Read(new(document.RootElement), reader);
-        await responder.AnswerAsync(context, request, new MessagesFormat(context));
-    }
+    private static async Task CreateAsync(HttpContext context, SettingsReader reader, Responder responder) =>
+        await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader)), new MessagesFormat(context));
 
     private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models)
     {
-        AnswerRequest request;
-        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
-            request = MessageRequest.Read(new(document.RootElement), reader, isAnswered: false);
+        var request = await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader, isAnswered: false));
         using var model = await models.LeaseAsync(request.Settings.Model, new(ModelUse.Inspect, request.Settings.Ensemble?.Experts), context.RequestAborted);
         var chat = (AnswerInput.Chat)request.Input;
         var prompt = ChatPrompt.Encode(model.Tokenizer, chat.Turns, request.Settings.Form, chat.End);

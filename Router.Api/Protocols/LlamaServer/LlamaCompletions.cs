@@ -23,9 +23,7 @@ internal static class LlamaCompletions
 
     private static async Task AnswerAsync(HttpContext context, SettingsReader reader, Responder responder, TimeProvider time, bool isGap)
     {
-        AnswerRequest request;
-        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
-            request = Read(new(document.RootElement), reader, isGap);
+        var request = await RequestBody.ReadAsync(context, body => Read(body, reader, isGap));
         await responder.AnswerAsync(context, request, new LlamaFormat(request.Settings.Probabilities > 0, time));
     }
 

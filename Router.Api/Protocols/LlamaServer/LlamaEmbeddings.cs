@@ -1,6 +1,5 @@
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
-using Mesh.Serving.Requests;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
@@ -14,14 +13,11 @@ internal static class LlamaEmbeddings
 
     public static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
-        string name, field;
-        IReadOnlyList<RawText> inputs;
-        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
+        var (name, field, inputs) = await RequestBody.ReadAsync(context, body =>
         {
-            var body = new JsonFields(document.RootElement);
-            (name, field) = (reader.ReadModel(body), body.Has("input") ? "input" : "content");
-            inputs = TextInputs.Read(body, field, MaxInputs, mayBeEmpty: false);
-        }
+            var given = body.Has("input") ? "input" : "content";
+            return (reader.ReadModel(body), given, TextInputs.Read(body, given, MaxInputs, mayBeEmpty: false));
+        });
         using var model = await models.LeaseAsync(name, new(ModelUse.Embed), context.RequestAborted);
         int[][] texts = [.. inputs.Select(input => input.Encode(model.Tokenizer))];
         model.CheckInputs(texts, field);

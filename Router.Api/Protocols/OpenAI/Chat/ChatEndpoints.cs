@@ -19,13 +19,8 @@ internal static class ChatEndpoints
     public static void MapChat(this IEndpointRouteBuilder app) => app.MapPost("/v1/chat/completions", CompleteAsync)
         .Describe<ChatCompletionRequest, ChatCompletionResponse>("OpenAI", "Answers a conversation, whole or as server-sent events.");
 
-    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder)
-    {
-        AnswerRequest request;
-        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
-            request = Read(new(document.RootElement), reader);
-        await responder.AnswerAsync(context, request, new ChatFormat());
-    }
+    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder) =>
+        await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => Read(body, reader)), new ChatFormat());
 
     private static AnswerRequest Read(in JsonFields body, SettingsReader reader)
     {

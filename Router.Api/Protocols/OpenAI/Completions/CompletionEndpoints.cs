@@ -18,13 +18,8 @@ internal static class CompletionEndpoints
     public static void MapCompletions(this IEndpointRouteBuilder app) => app.MapPost("/v1/completions", CompleteAsync)
         .Describe<CompletionRequest, CompletionResponse>("OpenAI", "Continues a text, whole or as server-sent events.");
 
-    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder)
-    {
-        AnswerRequest request;
-        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
-            request = Read(new(document.RootElement), reader);
-        await responder.AnswerAsync(context, request, new TextFormat());
-    }
+    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder) =>
+        await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => Read(body, reader)), new TextFormat());
 
     private static AnswerRequest Read(in JsonFields body, SettingsReader reader)
     {

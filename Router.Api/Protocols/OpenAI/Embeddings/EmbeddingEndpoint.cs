@@ -4,7 +4,6 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
-using Mesh.Serving.Requests;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Sending;
@@ -23,18 +22,9 @@ internal static class EmbeddingEndpoint
 
     private static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
-        string name;
-        IReadOnlyList<RawText> inputs;
-        bool base64;
-        int? dimensions;
-        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
-        {
-            var body = new JsonFields(document.RootElement);
-            base64 = body.OneOf("encoding_format", ("float", false), ("base64", true)) ?? false;
-            dimensions = (int?)body.Integer("dimensions", 1, 1 << 16);
-            name = reader.ReadModel(body);
-            inputs = TextInputs.Read(body, "input", MaxInputs, mayBeEmpty: false);
-        }
+        var (base64, dimensions, name, inputs) = await RequestBody.ReadAsync(context, body => (
+            body.OneOf("encoding_format", ("float", false), ("base64", true)) ?? false, (int?)body.Integer("dimensions", 1, 1 << 16), reader.ReadModel(body),
+            TextInputs.Read(body, "input", MaxInputs, mayBeEmpty: false)));
         using var model = await models.LeaseAsync(name, new(ModelUse.Embed), context.RequestAborted);
         int[][] texts = [.. inputs.Select(input => input.Encode(model.Tokenizer))];
         model.CheckInputs(texts, "input");

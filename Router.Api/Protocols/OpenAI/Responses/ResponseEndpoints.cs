@@ -20,9 +20,7 @@ internal static class ResponseEndpoints
     private static async Task CreateAsync(
         HttpContext context, SettingsReader reader, Responder responder, ResponseHistory history, IResponseStore store, TimeProvider time, ILogger<ResponsesFormat> log)
     {
-        ResponseRequest request;
-        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
-            request = ResponseRequest.Read(new(document.RootElement), reader);
+        var request = await RequestBody.ReadAsync(context, body => ResponseRequest.Read(body, reader));
         var owner = Authentication.KeyName(context);
         var past = await history.LoadAsync(request.PreviousId, owner, context.RequestAborted);
         var input = await history.ResolveAsync(request.Input, owner, context.RequestAborted);
