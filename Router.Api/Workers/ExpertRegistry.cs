@@ -241,7 +241,8 @@ internal sealed partial class ExpertRegistry(
     }
 
     private ExpertSupervisor Supervise(ExpertSpec spec) =>
-        new(spec, ReplicaId.FirstOf(spec.Id), IsOwn(spec), actors, transport, RejectsAsync, _tokenizer.Of, options.Value, _pace, time, loggers.CreateLogger<ExpertSupervisor>(), Rebuild);
+        new(spec, ReplicaId.FirstOf(spec.Id), IsOwn(spec), actors, transport, RejectsAsync, _tokenizer.Of, options.Value, _pace, time,
+            loggers.CreateLogger<ExpertSupervisor>(), Rebuild);
 
     private bool IsOwn(ExpertSpec spec) =>
         MachineModel.MachineOf(spec.ModelPath) is null ? options.Value.OwnWorkers : _layers.Joined.Any(j => j.Spec.Id == spec.Id && j.IsOwn);

@@ -28,7 +28,8 @@ internal static class PoolServices
         services.AddSingleton<GateSource>();
         services.TryAddSingleton<TokenLoopFactory>(provider => (experts, settings) => new EnsembleTokenLoop(
             experts, settings.Options, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<EnsembleTokenLoop>>(),
-            provider.GetServices<IGatePrior>(), settings.GateModel, provider.GetRequiredService<SelectionPriorSource>()(settings.Options, provider.GetRequiredService<TimeProvider>())));
+            provider.GetServices<IGatePrior>(), settings.GateModel,
+            provider.GetRequiredService<SelectionPriorSource>()(settings.Options, provider.GetRequiredService<TimeProvider>())));
         services.AddSingleton(provider => new Shutdown(
             Limits(provider).ShutdownGrace, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
         services.AddSingleton(provider => new ModelDirectory(

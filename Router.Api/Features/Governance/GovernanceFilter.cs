@@ -40,7 +40,10 @@ internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts 
         }
         catch (ArtifactUnavailableException away)
         {
-            throw new ApiException(ErrorKind.Unavailable, $"The gate that was asked for is not here. {away.Message}", Parameter, "gate_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
+            throw new ApiException(ErrorKind.Unavailable, $"The gate that was asked for is not here. {away.Message}", Parameter, "gate_unavailable")
+            {
+                RetryAfter = TimeSpan.FromSeconds(5),
+            };
         }
         catch (InvalidDataException fault)
         {

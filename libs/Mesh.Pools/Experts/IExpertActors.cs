@@ -23,7 +23,8 @@ public interface IExpertActors
     Task<byte[]> EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="ExpertActorContract.Identify"/>
-    Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) => throw new ExpertUnreachableException(replica.Name, "It does not say what it computes with.");
+    Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        throw new ExpertUnreachableException(replica.Name, "It does not say what it computes with.");
 
     /// <inheritdoc cref="ExpertActorContract.Reject"/>
     Task RejectAsync(ReplicaId replica, string reason, CancellationToken cancellationToken) => RetireAsync(replica, cancellationToken);

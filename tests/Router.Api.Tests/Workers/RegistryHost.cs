@@ -95,7 +95,8 @@ internal sealed class MovingActors : IExpertActors
     /// <summary>What the worker loads for a specification.</summary>
     public Func<ExpertSpec, ExpertSpec> Loads { get; set; } = spec => spec;
 
-    public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) => Worker.ConfigureAsync(replica, Loads(spec), cancellationToken);
+    public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
+        Worker.ConfigureAsync(replica, Loads(spec), cancellationToken);
 
     public Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken)
     {

@@ -24,7 +24,8 @@ public sealed class SelectionPriorTests
     [Fact]
     public async Task They_reach_the_token_loop()
     {
-        await using var router = await RouterHost.StartAsync(new ScriptedLoop(), builder => builder.Services.RemoveAll<TokenLoopFactory>().AddPools(), "--Mesh:Ensemble:Fatigue=1", "--Mesh:Ensemble:Exploration=0.5");
+        await using var router = await RouterHost.StartAsync(
+            new ScriptedLoop(), builder => builder.Services.RemoveAll<TokenLoopFactory>().AddPools(), "--Mesh:Ensemble:Fatigue=1", "--Mesh:Ensemble:Exploration=0.5");
         var loop = Assert.IsType<EnsembleTokenLoop>(router.Pool.Loop);
         Assert.Collection(loop.SelectionPriors, prior => Assert.IsType<FatiguePrior>(prior), prior => Assert.IsType<ExplorationPrior>(prior));
     }

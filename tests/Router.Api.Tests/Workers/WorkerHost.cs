@@ -125,7 +125,8 @@ internal sealed class WorkerHost : IExpertActors, IAsyncDisposable
         }
     }
 
-    public Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) => _app.Services.GetRequiredService<ModelIdentities>().OfAsync(Experts.Find(replica.Name)!);
+    public Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        _app.Services.GetRequiredService<ModelIdentities>().OfAsync(Experts.Find(replica.Name)!);
 
     public Task RetireAsync(ReplicaId replica, CancellationToken cancellationToken)
     {

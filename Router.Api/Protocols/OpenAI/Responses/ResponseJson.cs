@@ -12,7 +12,8 @@ internal static class ResponseJson
 {
     /// <param name="isOver">False while it is being made: then it has neither output nor usage.</param>
     public static void Write(
-        Utf8JsonWriter json, Completion completion, AnswerFormat format, ResponseRequest request, ResponseOutput output, bool isOver, bool isStored, long? endedAt, ApiException? error)
+        Utf8JsonWriter json, Completion completion, AnswerFormat format, ResponseRequest request, ResponseOutput output,
+        bool isOver, bool isStored, long? endedAt, ApiException? error)
     {
         var isIncomplete = isOver && error is null && output.IsIncomplete;
         json.WriteStartObject();

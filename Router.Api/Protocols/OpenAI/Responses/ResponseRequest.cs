@@ -54,7 +54,8 @@ internal sealed record ResponseRequest
                 MaxTokens = reader.ReadMaxTokens(body, "max_output_tokens"),
                 LogProbabilities = IncludesLogProbabilities(body) || top > 0 ? top ?? 0 : null,
                 Form = new(
-                    text is { } asked ? ReadGrammar(asked) : null, ResponseTools.Read(body), body.Object("reasoning") is { } reasoning ? TemplateVariables.ReadEffort(reasoning) : null),
+                    text is { } asked ? ReadGrammar(asked) : null, ResponseTools.Read(body),
+                    body.Object("reasoning") is { } reasoning ? TemplateVariables.ReadEffort(reasoning) : null),
             },
             Input = ReadInput(body, mayBeMissing: previous is not null),
             Instructions = body.Text("instructions"),

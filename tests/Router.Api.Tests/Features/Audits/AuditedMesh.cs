@@ -133,9 +133,11 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
     }
 
     /// <summary>As Dapr would place them, if its hash fell so.</summary>
-    private WorkerHost WorkerOf(ReplicaId replica) => replica.Name.Value.StartsWith("audit.", StringComparison.Ordinal) && !replica.Name.Value.StartsWith("audit.1.", StringComparison.Ordinal) ? _other : _stranger;
+    private WorkerHost WorkerOf(ReplicaId replica) =>
+        replica.Name.Value.StartsWith("audit.", StringComparison.Ordinal) && !replica.Name.Value.StartsWith("audit.1.", StringComparison.Ordinal) ? _other : _stranger;
 
-    Task<ExpertStatus> IExpertActors.ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) => WorkerOf(replica).ConfigureAsync(replica, spec, cancellationToken);
+    Task<ExpertStatus> IExpertActors.ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
+        WorkerOf(replica).ConfigureAsync(replica, spec, cancellationToken);
 
     Task<ExpertStatus> IExpertActors.DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).DescribeAsync(replica, cancellationToken);
 
@@ -143,7 +145,8 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
 
     Task<byte[]> IExpertActors.StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken) => WorkerOf(replica).StepAsync(replica, batch, cancellationToken);
 
-    Task IExpertActors.ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) => WorkerOf(replica).ReleaseAsync(replica, sessions, cancellationToken);
+    Task IExpertActors.ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) =>
+        WorkerOf(replica).ReleaseAsync(replica, sessions, cancellationToken);
 
     Task<byte[]> IExpertActors.EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken) => WorkerOf(replica).EmbedAsync(replica, texts, cancellationToken);
 
