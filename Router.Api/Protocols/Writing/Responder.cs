@@ -20,7 +20,7 @@ internal sealed class Responder(ModelServer server, AnswerBuffers buffers, ILogg
 
     public async Task AnswerAsync(HttpContext context, AnswerRequest request, AnswerFormat format)
     {
-        if (context.Request.Headers[SessionHeader].ToString() is { Length: > 0 } session)
+        if (request.Settings.Kind != RequestKind.Preview && context.Request.Headers[SessionHeader].ToString() is { Length: > 0 } session)
             request = session.Length <= MaxSession ? request with { Session = session } : throw ApiErrors.Invalid(SessionHeader,
                 $"Invalid '{SessionHeader}': string too long. Expected at most {MaxSession} characters, but got {session.Length} instead.", "string_above_max_length");
         if (request.Settings.Kind == RequestKind.Background)
