@@ -43,7 +43,7 @@ public sealed class RoomTests
 
     [Fact]
     public void A_room_of_the_router_uses_only_the_rooms_that_the_table_allows() =>
-        Assert.Empty(RouterUses.Where(use => Top(use.To) != Top(use.From) && !RoomOf(use.From).Rooms.Contains(Top(use.To))));
+        Assert.DoesNotContain(RouterUses, use => Top(use.To) != Top(use.From) && !RoomOf(use.From).Rooms.Contains(Top(use.To)));
 
     [Fact]
     public void A_room_of_the_router_uses_only_the_libraries_that_the_table_allows()
@@ -60,9 +60,9 @@ public sealed class RoomTests
 
     /// <summary>What they share lies above them: the files of <c>Features</c>, and <c>Reading</c> and <c>Writing</c> of the protocols.</summary>
     [Theory, InlineData("Features"), InlineData("Protocols")]
-    public void No_feature_uses_another_and_no_protocol_does(string room) => Assert.Empty(RouterUses.Where(use =>
+    public void No_feature_uses_another_and_no_protocol_does(string room) => Assert.DoesNotContain(RouterUses, use =>
         use.From.Split('/') is [var top, var from, ..] && use.To.Split('/') is [var other, var to and not ("Reading" or "Writing"), ..]
-        && top == room && other == room && from != to));
+        && top == room && other == room && from != to);
 
     [Fact]
     public void Filters_and_workers_know_no_HTTP_request() => Assert.Empty(RouterFiles()
