@@ -61,6 +61,7 @@ internal sealed partial class ExpertRegistry(
         return pool.Peers == seen ? pool.Replaced.Task.WaitAsync(cancellationToken) : Task.CompletedTask;
     }
 
+    /// <summary>Completes when at least one expert is ready, hence the tokenizer known.</summary>
     public async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
     {
         await _tokenizer.Elected.WaitAsync(cancellationToken);

@@ -17,9 +17,6 @@ public interface IExpertFamily : IExpertPool
 
     /// <summary>Where the tokenizer most likely comes from, as soon as a worker reads the weights of that file; null where that is never told.</summary>
     Task<TokenizerFile?> ExpectedTokenizer => Task.FromResult<TokenizerFile?>(null);
-
-    /// <summary>Completes when at least one expert is ready, hence the tokenizer known.</summary>
-    Task WaitUntilReadyAsync(CancellationToken cancellationToken);
 }
 
 /// <param name="ChatTemplate">In place of the file's own.</param>

@@ -44,7 +44,8 @@ internal static class MeshRun
         await app.ResourceNotifications.WaitForResourceHealthyAsync("router").WaitAsync(Limit);
         using var router = app.CreateHttpClient("router");
         var people = await new People(router, data).ReadyAsync(Limit);
-        await Eventually.AnswersAsync(async () => (await router.ExpertsAsync()) is { Count: > 0 } experts && experts.All(e => e.State is not ("unknown" or "loading" or "unreachable")),
+        await Eventually.AnswersAsync(
+            async () => (await router.ExpertsAsync()) is { Count: > 0 } experts && experts.All(e => e.State is not ("unknown" or "loading" or "unreachable")),
             "every expert has come up", Limit);
         await run(router, people);
     });

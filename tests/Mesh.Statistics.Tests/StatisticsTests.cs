@@ -94,7 +94,8 @@ public sealed class StatisticsTests
             Assert.Equal(Pooled(now, quantile) - Pooled(with, quantile), Bootstrap.OfQuantile(now, with, quantile).Mean, 1e-12);
         Assert.Equal(1, Bootstrap.OfQuantile([], [], 0.99).Chance);
 
-        IReadOnlyList<IReadOnlyList<double>> Samples(double mean) => [.. Enumerable.Range(0, 14).Select(_ => (IReadOnlyList<double>)[.. Enumerable.Range(0, 23).Select(_ => mean + random.NextNormal())])];
+        IReadOnlyList<IReadOnlyList<double>> Samples(double mean) =>
+            [.. Enumerable.Range(0, 14).Select(_ => (IReadOnlyList<double>)[.. Enumerable.Range(0, 23).Select(_ => mean + random.NextNormal())])];
 
         static double Pooled(IReadOnlyList<IReadOnlyList<double>> samples, double quantile) => samples.SelectMany(s => s).Quantile(quantile);
     }

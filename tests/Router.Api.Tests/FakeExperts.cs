@@ -176,8 +176,6 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertFamily, IEmbedder
         return Task.CompletedTask;
     }
 
-    public Task WaitUntilReadyAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
     public Task WaitForChangeAsync(ImmutableArray<ExpertPeer> seen, CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
 
     /// <summary>Of its vectors.</summary>

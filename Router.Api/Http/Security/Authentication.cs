@@ -19,7 +19,9 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
     public Task InvokeAsync(HttpContext context)
     {
         if (_localNamesOnly && !ForeignPages.IsLocalName(context.Request.Host))
-            throw new HttpException(StatusCodes.Status403Forbidden, "Without API keys this router answers to localhost, 127.0.0.1 and [::1] alone. Set 'AllowedHosts' to allow other names.", code: ForeignHost);
+            throw new HttpException(
+                StatusCodes.Status403Forbidden,
+                "Without API keys this router answers to localhost, 127.0.0.1 and [::1] alone. Set 'AllowedHosts' to allow other names.", code: ForeignHost);
         // Without keys a browser would let any page it shows act here.
         if (!keys.Required)
             origins.Check(context.Request);
@@ -29,7 +31,8 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
                 : throw HttpErrors.Unauthorized("This is for the router's Dapr sidecar, which shows APP_API_TOKEN.", WrongKey);
         if (!keys.Required || IsOpen(context.Request))
             return next(context);
-        var key = KeyOf(context.Request.Headers) ?? throw HttpErrors.Unauthorized("You didn't provide an API key. Send it as 'Authorization: Bearer YOUR_KEY' or 'x-api-key: YOUR_KEY'.", null);
+        var key = KeyOf(context.Request.Headers)
+            ?? throw HttpErrors.Unauthorized("You didn't provide an API key. Send it as 'Authorization: Bearer YOUR_KEY' or 'x-api-key: YOUR_KEY'.", null);
         if (keys.Find(key) is not { } known)
         {
             // Keys are 256 random bits, which nobody guesses: the right one never waits for others who share its address.
@@ -52,7 +55,8 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
     {
         if (context.Items[typeof(Authentication)] is ApiKey { IsAdmin: false } known)
             throw new HttpException(
-                StatusCodes.Status403Forbidden, $"The API key '{known.Name}' may not do this: it needs the role admin. Whoever runs the router can give it: keys role {known.Name} admin", code: "admin_required");
+                StatusCodes.Status403Forbidden,
+                $"The API key '{known.Name}' may not do this: it needs the role admin. Whoever runs the router can give it: keys role {known.Name} admin", code: "admin_required");
     }
 
     /// <summary>Whose key it was; null where none is needed.</summary>

@@ -79,7 +79,8 @@ internal static class ClocksBench
         var more = Interval.OfMean([.. decoupled.Rates.Zip(waiting.Rates, (fast, slow) => fast / slow)]);
         Console.WriteLine($"| {Sessions} sessions, N = {experts.Length}, one decoder of {Decode.TotalMilliseconds} ms a token | lock-step | decoupled | |");
         Console.WriteLine("| --- | --- | --- | --- |");
-        Console.WriteLine($"| ms a token | {Interval.OfMean(waiting.Milliseconds).ToString("0")} | {Interval.OfMean(decoupled.Milliseconds).ToString("0")} | {less.ToString("0.0")} % less |");
+        Console.WriteLine($"| ms a token | {Interval.OfMean(waiting.Milliseconds).ToString("0")} | {Interval.OfMean(decoupled.Milliseconds).ToString("0")} "
+            + $"| {less.ToString("0.0")} % less |");
         Console.WriteLine($"| p99 | {waiting.P99:0} | {decoupled.P99:0} | |");
         Console.WriteLine($"| tokens/s | {Interval.OfMean(waiting.Rates).ToString("0.0")} | {Interval.OfMean(decoupled.Rates).ToString("0.0")} | {more.ToString("0.00")} times |");
         Console.WriteLine("| the paper: ms, tokens/s | 1450, 45.2 | 320, 185.6 | 77.9 % less, 4.11 times |");

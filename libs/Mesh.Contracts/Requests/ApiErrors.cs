@@ -46,10 +46,14 @@ public static class ApiErrors
         new(ErrorKind.Unavailable, "The router is shutting down. Please try again in a moment.", code: "shutting_down") { RetryAfter = TimeSpan.FromSeconds(5) };
 
     public static ApiException Halted() =>
-        new(ErrorKind.Unavailable, "The mesh is halted: people stopped it, or this router has lost its lease. Nothing is generated or changed until it goes on; GET /mesh/status says more.", code: MeshHalted);
+        new(ErrorKind.Unavailable, "The mesh is halted: people stopped it, or this router has lost its lease. "
+            + "Nothing is generated or changed until it goes on; GET /mesh/status says more.", code: MeshHalted);
 
     public static ApiException NoLease() =>
-        new(ErrorKind.Unavailable, "Nothing was changed. This router has no lease: it has not heard from a majority of the mesh lately.", code: "no_lease") { RetryAfter = TimeSpan.FromSeconds(5) };
+        new(ErrorKind.Unavailable, "Nothing was changed. This router has no lease: it has not heard from a majority of the mesh lately.", code: "no_lease")
+        {
+            RetryAfter = TimeSpan.FromSeconds(5),
+        };
 
     public static ApiException Busy(string message, TimeSpan retryAfter, bool isBackground = false) =>
         new(ErrorKind.Busy, message, code: "rate_limit_exceeded") { RetryAfter = retryAfter, IsBackground = isBackground };

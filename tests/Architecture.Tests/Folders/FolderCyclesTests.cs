@@ -64,7 +64,8 @@ public sealed class FolderCyclesTests
     [Fact]
     public void A_type_in_another_namespace_or_in_none_is_found() => Assert.Equal(
         ["A/Moved.cs must have the namespace Shop.A.", "Bare.cs must have the namespace Shop."],
-        Source(("A/Moved.cs", "namespace Shop.B; class Moved;"), ("A/One.cs", "namespace Shop.A; class One;"), ("Bare.cs", "class Bare;"), ("Program.cs", "return 0;")).WrongNamespaces);
+        Source(("A/Moved.cs", "namespace Shop.B; class Moved;"), ("A/One.cs", "namespace Shop.A; class One;"), ("Bare.cs", "class Bare;"), ("Program.cs", "return 0;"))
+            .WrongNamespaces);
 
     private static ProjectSource Source(params (string Path, string Text)[] files) => new("Shop", files);
 }

@@ -23,7 +23,8 @@ public sealed class FanOutTests
         await Eventually.HoldsAsync(() => Servers.IsOpenAsync(redis), "redis-server listens");
         Directory.CreateDirectory(folder["components"]);
         foreach (var file in new[] { "pubsub.yaml", "secrets.yaml" })
-            File.WriteAllText(Path.Combine(folder["components"], file), File.ReadAllText(Path.Combine(Hosting.Checkout.Root, "components", set, file)).Replace("127.0.0.1:6379", $"127.0.0.1:{redis}"));
+            File.WriteAllText(Path.Combine(folder["components"], file),
+                File.ReadAllText(Path.Combine(Hosting.Checkout.Root, "components", set, file)).Replace("127.0.0.1:6379", $"127.0.0.1:{redis}"));
 
         var ports = Ports.Free(2);
         await using var one = await ReplicaAsync(new("expert-worker", ports[0]), folder);

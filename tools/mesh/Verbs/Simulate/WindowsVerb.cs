@@ -49,7 +49,9 @@ internal static class WindowsVerb
         {
             terminal.Say($"{row}");
             var results = policies.Select(policy => Enumerable.Range(1, runs).AsParallel().WithCancellation(cancellationToken).Select(seed => WindowSimulation.Run(row, policy, seed, milliseconds)).ToArray()).ToArray();
-            table.AddRow(ProposalView.Cells([row.ToString(), .. results.Select(r => Interval.OfMean(r.Select(x => x.TokensPerSecond)).ToString("0")), results[Array.IndexOf(policies, WindowPolicy.Phases)].Average(r => r.Order).ToString("0.00", CultureInfo.InvariantCulture)]));
+            table.AddRow(ProposalView.Cells([
+                row.ToString(), .. results.Select(r => Interval.OfMean(r.Select(x => x.TokensPerSecond)).ToString("0")),
+                results[Array.IndexOf(policies, WindowPolicy.Phases)].Average(r => r.Order).ToString("0.00", CultureInfo.InvariantCulture)]));
         }
         terminal.Out.Write(table);
     }

@@ -202,5 +202,6 @@ public sealed class ResponseTests
         new { type = "function", name = "get_time" },
     ];
 
-    private static int[] Tokens(params (string Role, string Content)[] turns) => FakeExperts.Tokenizer.EncodeChat([.. turns.Select(t => new Mesh.Templates.ChatTurn(t.Role, t.Content))]);
+    private static int[] Tokens(params (string Role, string Content)[] turns) =>
+        FakeExperts.Tokenizer.EncodeChat([.. turns.Select(t => new Mesh.Templates.ChatTurn(t.Role, t.Content))]);
 }
