@@ -1,11 +1,11 @@
 using Mesh.Bench.Busy;
 using Mesh.Bench.Bytes;
-using Mesh.Bench.Chorus;
 using Mesh.Bench.Decoding;
 using Mesh.Bench.Durability;
 using Mesh.Bench.Failover;
 using Mesh.Bench.Governance;
 using Mesh.Bench.Inference;
+using Mesh.Bench.Labs;
 using Mesh.Bench.Latency;
 using Mesh.Bench.Peer;
 using Mesh.Bench.Running;
@@ -21,30 +21,34 @@ internal static class Program
 {
     private static readonly Verb[] Verbs =
     [
-        new("decode", "[rounds] [model...]", "one session and eight through router, stream and worker against a bare libllama loop", DecodeBench.Help, DecodeBench.RunAsync),
-        new("order", "[model...]", "bare libllama speed of models loaded into one process in the order given", OrderBench.Help, args => Task.FromResult(OrderBench.Run(args))),
-        new("bytes", "[texts]", "bytes per expert-token on the embedded and on a 128,256-token vocabulary, and what the floor costs", BytesBench.Help, BytesBench.RunAsync),
-        new("router", "[rounds]", "router's time per token with experts that answer at once, by transport", RouterBench.Help, RouterBench.RunAsync),
-        new("rows", "", "top-256 + log-sum-exp over a row of logits: microseconds and bytes allocated", RowBench.Help, _ => Task.FromResult(RowBench.Run())),
-        new("failover", "[meshes]", "kill -9 of a worker under a running stream: time to the next token", FailoverBench.Help, FailoverBench.RunAsync),
-        new("busy", "[router]", "greedy answers of a running mesh under load against those of the idle one", BusyBench.Help, BusyBench.RunAsync),
-        new("latency", "[tokens] [models]", "K = 4 of 8 behind 0, 20, 100 ms one way: plain, over-selected, speculative", LatencyBench.Help, LatencyBench.RunAsync),
-        new("sidecars", "[rounds] [part...]", "workflows, actor calls, invocation and publishing on daprd and on the embedded sidecar", SidecarHelp, SidecarBench.RunAsync),
-        new("durability", "[seeds] [first] [part...]", "kill -9 of apps and sidecars under workflows: stuck, woken, lost, run again", DurabilityBench.Help, DurabilityBench.RunAsync),
-        new("governance", "[percent] [part...]", "halts of 64 streams, appends, ledger sizes, decisions of the rules, open approvals", GovernanceBench.Help, GovernanceBench.RunAsync),
-        new("selfwork", "[rounds]", "users' time of a token alone and beside the mesh's own work", SelfWorkBench.Help, SelfWorkBench.RunAsync),
-        new("chorus", "[part...] [model]", "what phases, windows and priors cost and bring, part by part", ChorusBench.Help, ChorusBench.RunAsync),
-        new("peer", "[rounds] [model...] [--gpu]", "the mesh with one expert beside llama-server with the same model", PeerBench.Help, PeerBench.RunAsync),
-        new("speculation", "[rounds] [models...]", "the same answers with drafts and without", SpeculationBench.Help, SpeculationBench.RunAsync),
-        new("idle", "[experts...]", "processor time of a mesh that nobody asks", IdleBench.Help, IdleBench.RunAsync),
-        new("ensemble", "[rounds] [model]", "four experts that answer together against what the cores can decode", EnsembleBench.Help, EnsembleBench.RunAsync),
-        new("adapter", "[rounds]", "a model with a LoRA adapter against the model alone", AdapterBench.Help, AdapterBench.RunAsync),
-        new("batch", "[model]", "llama_decode itself by sessions in the batch and by the context's settings", BatchBench.Help, args => Task.FromResult(BatchBench.Run(args))),
+        new("peer", "[rounds] [model...] [--gpu]", "The mesh with one expert and llama-server with the same model, started in turns.", PeerBench.Help, PeerBench.RunAsync),
+        new("speculation", "[rounds] [models...]", "The same greedy answers with and without speculative decoding.", SpeculationBench.Help, SpeculationBench.RunAsync),
+        new("ensemble", "[rounds] [model]", "Four experts that answer together, against four bare libllama loops.", EnsembleBench.Help, EnsembleBench.RunAsync),
+        new("adapter", "[rounds]", "A model with a LoRA adapter, against the model alone.", AdapterBench.Help, AdapterBench.RunAsync),
+        new("idle", "[experts...]", "CPU time and memory of an idle mesh over one minute.", IdleBench.Help, IdleBench.RunAsync),
+        new("decode", "[rounds] [model...]", "One and eight sessions through router and worker, against a bare libllama loop.", DecodeBench.Help, DecodeBench.RunAsync),
+        new("order", "[model...]", "Bare libllama speed of models that one process loads in the given order.", OrderBench.Help, args => Task.FromResult(OrderBench.Run(args))),
+        new("batch", "[model]", "The time of llama_decode by batch size and context settings.", BatchBench.Help, args => Task.FromResult(BatchBench.Run(args))),
+        new("bytes", "[texts]", "Bytes that an expert sends per token, and the perplexity that truncating them costs.", BytesBench.Help, BytesBench.RunAsync),
+        new("router", "[rounds]", "The router's time per token by transport, with four experts that answer instantly.", RouterBench.Help, RouterBench.RunAsync),
+        new("rows", "", "The time and allocations of top-256 and log-sum-exp over a row of logits.", RowBench.Help, _ => Task.FromResult(RowBench.Run())),
+        new("latency", "[tokens] [models]", "Tokens per second with 4 of 8 experts behind a simulated network delay.", LatencyBench.Help, LatencyBench.RunAsync),
+        new("busy", "[router]", "Greedy answers of a running mesh under load, against its answers when idle.", BusyBench.Help, BusyBench.RunAsync),
+        new("selfwork", "[rounds]", "Users' time per token with and without background work.", SelfWorkBench.Help, SelfWorkBench.RunAsync),
+        new("failover", "[meshes]", "The pause in a streamed answer when a worker is killed with SIGKILL.", FailoverBench.Help, FailoverBench.RunAsync),
+        new("durability", "[seeds] [first] [part...]", "Workflows while their app or sidecar is killed with SIGKILL.", DurabilityBench.Help, DurabilityBench.RunAsync),
+        new("governance", "[percent] [part...]", "Halts of 64 streams, ledger appends and proofs, rules and approvals.", GovernanceBench.Help, GovernanceBench.RunAsync),
+        new("sidecars", "[rounds] [part...]", "Workflows, actor calls, invocation and publishing on daprd and the embedded sidecar.", SidecarHelp, SidecarBench.RunAsync),
+        new("windows", "[model]", "Tokens per second of batch window policies on real experts, in turns.", WindowsBench.Help, WindowsBench.RunAsync),
+        new("clocks", "", "The time per token with oscillators on their own thread, and in lock-step with the tokens.", ClocksBench.Help, _ => ClocksBench.RunAsync()),
+        new("positions", "", "The offset between two sessions, read from the rotation of the keys in the KV cache.", PositionsBench.Help, _ => PositionsBench.RunAsync()),
     ];
 
     private const string SidecarHelp = """
-        Both sidecars in one run and in turns: workflows/s, actor calls/s, invocation p50/p99, publish-to-handle p50/p99; medians.
-        rounds: 1 or more, 5 unless given. part: workflows, actors, invocation, publish; all four if none is named. daprd is left out where ~/.dapr/bin has none. Aim: the embedded one at least as fast on each.
+        Both sidecars run in turns, with state.sqlite and pubsub.in-memory. Figures are medians over the rounds. daprd is skipped unless it is in ~/.dapr/bin.
+        Only the embedded sidecar writes a message to disk before it acknowledges it.
+        rounds: 1 or more, default 5. part: workflows, actors, invocation or publish; default all.
+        Target: the embedded sidecar is at least as fast in each.
         """;
 
     public static async Task<int> Main(string[] args)
@@ -58,13 +62,14 @@ internal static class Program
         }
         if (Array.Find(Verbs, v => v.Name == args[0]) is not { } verb)
         {
-            Console.Error.WriteLine($"'{args[0]}' is no benchmark.");
+            Console.Error.WriteLine($"'{args[0]}' is not a benchmark.");
             Usage(Console.Error);
             return 2;
         }
         if (args[1..].Any(a => a is "--help" or "-h"))
         {
-            Console.WriteLine($"{verb.Name} {verb.Arguments}\n\n{verb.Help}");
+            // bench/run copies the second line into the data file.
+            Console.WriteLine($"{verb.Name} {verb.Arguments}\n{verb.Summary}\n\n{verb.Help}");
             return 0;
         }
         try
@@ -85,8 +90,9 @@ internal static class Program
 
     private static void Usage(TextWriter to)
     {
-        to.WriteLine("Usage: dotnet run -c Release --project bench/Mesh.Bench -- VERB [arguments] (VERB --help says more)");
+        to.WriteLine("Usage: dotnet run -c Release --project bench/Mesh.Bench -- BENCHMARK [arguments] [--help]");
         foreach (var verb in Verbs)
-            to.WriteLine($"  {verb.Name + " " + verb.Arguments,-28} {verb.Summary}");
+            to.WriteLine($"  {verb.Name + " " + verb.Arguments,-36} {verb.Summary}");
+        to.WriteLine($"{Models.Variable} names the GGUF file to measure; 'mesh models pull preset:smollm2' downloads one and prints its path.");
     }
 }

@@ -8,9 +8,9 @@ namespace Mesh.Bench.Busy;
 internal static class BusyBench
 {
     public const string Help = """
-        Asks a running mesh 200 sums and 200 texts at temperature 0: one after the other twice, with eight clients at a time, and with as many threads beside them that
-        compute nothing as the machine has cores, or twice that. Counts the answers that are not, token for token, those of the first run, and gives times as ratios to it.
-        router: http://127.0.0.1:8080 unless given. Aim: at most 2 of 400 differ (99.5 %).
+        Asks a running mesh for 200 sums and 200 texts at temperature 0: twice in sequence, then with eight clients, then beside hogs (threads that keep a core busy).
+        Counts the answers that differ from the first run in any token. Times are ratios to the first run.
+        router: default http://127.0.0.1:8080. Target: at most 2 of 400 answers differ.
         """;
 
     private const int OfEachKind = 200, Clients = 8;
@@ -19,7 +19,7 @@ internal static class BusyBench
     {
         var url = arguments is [var given, ..] ? given : "http://127.0.0.1:8080";
         if (!Uri.TryCreate(url, UriKind.Absolute, out var address))
-            throw new BenchException($"'{url}' is no address.");
+            throw new BenchException($"'{url}' is not a valid URL.");
         using var router = new HttpClient { BaseAddress = address, Timeout = TimeSpan.FromMinutes(10) };
         var questions = GreedyQuestions.Take(OfEachKind);
         await GreedyQuestions.AskAsync(router, [.. questions.Take(20)], 2);

@@ -5,15 +5,14 @@ using Mesh.Inference.Tokenizer;
 
 namespace Mesh.Bench.Bytes;
 
-/// <summary>(c): how much an expert says of a token, and what leaving the improbable to the tail costs in quality.</summary>
+/// <summary>How much an expert says of a token, and what leaving the improbable to the tail costs in quality.</summary>
 internal static class BytesBench
 {
     public const string Help = """
-        Bytes of an expert's answer to a plain step (frame, head, one score, one distribution) with the floor of 0.04 % under which tokens go to the tail, and without:
-        all six embedded experts on texts of the five domains of ../shared/eval, and 1,000 synthetic rows of 128,256 logits. A synthetic row is
-        p(rank) ~ (1 + rank)^-a with a drawn from 1 to 3 for each row, half a nat of normal noise on every logit, ranks given to ids at random.
-        Then perplexity of the uniform mix of the six on the same texts: of the exact distributions, and of the quantised ones with and without the floor.
-        texts: 1 to 80 of each domain, 6 unless given; the first 256 tokens of each. Aims: mean <= 300, max < 1,100.
+        The size of an expert's reply for one token, with and without the floor of 0.04 % under which tokens are left out. It uses the six bundled models on texts of
+        five domains, and 1,000 synthetic rows of 128,256 logits: p(rank) ~ (1 + rank)^-a, with a from 1 to 3 and half a nat of noise.
+        Then the perplexity of the uniform mix on the same texts: exact, and quantised with and without the floor.
+        texts: 1 to 80 of each domain, default 6; the first 256 tokens of each. Targets: at most 300 bytes on average, and always under 1,100.
         """;
 
     private const int MostTokens = 256, SyntheticRows = 1000, SyntheticVocabulary = 128_256;
@@ -26,21 +25,21 @@ internal static class BytesBench
         Console.WriteLine("| answers | floor | bytes, mean | p99 | max | entries, mean | tail mass, mean |");
         Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- |");
         if (Directory.Exists(folder))
-            Embedded(folder, texts);
+            Bundled(folder, texts);
         else
-            Console.Error.WriteLine($"No texts: {folder} is absent, so the embedded vocabulary is left out.");
+            Console.Error.WriteLine($"No texts: {folder} is absent, so the bundled vocabulary is left out.");
         Synthetic();
         if (_perplexities is { } table)
             Console.Write(table);
-        Aim.Print();
+        Target.Print();
         return Task.FromResult(0);
     }
 
     private static string? _perplexities;
 
-    private static void Embedded(string folder, int texts)
+    private static void Bundled(string folder, int texts)
     {
-        var files = Directory.GetFiles(Models.Embedded, "*.gguf").Order(StringComparer.Ordinal).ToArray();
+        var files = Directory.GetFiles(Models.Bundled, "*.gguf").Order(StringComparer.Ordinal).ToArray();
         using var tokenizer = ModelTokenizer.Load(files[0]);
         var experts = files.Select(f => new ExpertRows(f, MostTokens)).ToArray();
         var (with, without) = (new AnswerSize(TopTokens.Floor), new AnswerSize(0));
@@ -70,10 +69,10 @@ internal static class BytesBench
         }
         foreach (var expert in experts)
             expert.Dispose();
-        Console.WriteLine($"| embedded, 4,096 tokens, {experts.Length} experts | {TopTokens.Floor * 100:0.00} % | {with.Columns} |");
-        Console.WriteLine($"| embedded | none | {without.Columns} |");
-        Aim.AtMost("(c) embedded vocabulary, mean bytes", 300, with.Mean, "0");
-        Aim.AtMost("(c) embedded vocabulary, most bytes", 1099, with.Most, "0");
+        Console.WriteLine($"| bundled, 4,096 tokens, {experts.Length} experts | {TopTokens.Floor * 100:0.00} % | {with.Columns} |");
+        Console.WriteLine($"| bundled | none | {without.Columns} |");
+        Target.AtMost("bundled vocabulary, mean bytes", 300, with.Mean, "0");
+        Target.AtMost("bundled vocabulary, maximum bytes", 1099, with.Most, "0");
         _perplexities = quality.Table(Domains);
     }
 
@@ -97,7 +96,7 @@ internal static class BytesBench
         }
         Console.WriteLine($"| synthetic, 128,256 tokens | {TopTokens.Floor * 100:0.00} % | {with.Columns} |");
         Console.WriteLine($"| synthetic | none | {without.Columns} |");
-        Aim.AtMost("(c) 128,256 tokens, mean bytes", 300, with.Mean, "0");
-        Aim.AtMost("(c) 128,256 tokens, most bytes", 1099, with.Most, "0");
+        Target.AtMost("128,256 tokens, mean bytes", 300, with.Mean, "0");
+        Target.AtMost("128,256 tokens, maximum bytes", 1099, with.Most, "0");
     }
 }

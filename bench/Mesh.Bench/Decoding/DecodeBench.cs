@@ -5,16 +5,15 @@ using Mesh.Ensemble;
 
 namespace Mesh.Bench.Decoding;
 
-/// <summary>(a) and (b): what the mesh adds to libllama for one session, and what it makes of eight.</summary>
+/// <summary>What the mesh adds to libllama for one session, and what it makes of eight.</summary>
 internal static class DecodeBench
 {
     public const string Help = """
-        Greedy tokens per second on one model, K = 1, one token as prompt, by the router's token loop over a direct HTTP/2 stream to a worker host in the same
-        process, against a bare libllama loop with the same threads; the sides take turns in every round. Ratios are medians over the rounds of the ratio
-        within a round. "own threads": the worker chooses threads as it does when the expert has the machine to itself.
-        rounds: 1 to 100, 5 unless given. model: GGUF files; models/arithmetic.gguf, and ../shared/models/smollm2-135m-instruct.Q4_1.gguf where it is.
-        Of two models also: each loaded first and loaded second into a process with the other, and with the CPU kernels that are the other's.
-        Aims: one session >= 0.95 of the bare loop; eight sessions >= 3 times the tokens of one; loaded second >= 0.95 of loaded first.
+        Greedy tokens per second with K = 1, through the router's token loop and an HTTP/2 stream to a worker in the same process. The bare loop has the same threads.
+        The sides take turns; a ratio is the median of the rounds' ratios. "own threads": the worker chooses the number of threads.
+        With two models it also loads them in both orders, and each with the other's CPU kernels.
+        rounds: 1 to 100, default 5. model: GGUF files; default models/arithmetic.gguf and MESH_BENCH_MODEL.
+        Targets: one session >= 0.95 of the bare loop; eight sessions >= 3 times one; loaded second >= 0.95 of loaded first.
         """;
 
     private const int Eight = 8;
@@ -23,13 +22,13 @@ internal static class DecodeBench
     {
         var rounds = arguments.Number(0, "rounds", 1, 100, 5);
         var models = arguments.Length > 1 ? arguments[1..].Select(Arguments.File).ToArray() : Models.Both;
-        Console.WriteLine("| model | bare loop, t/s | router, 1 session | (a) ratio | own threads, 1 session | 8 sessions | (b) ratio | bytes allocated a token |");
+        Console.WriteLine("| model | bare loop, t/s | router, 1 session | router / bare loop | own threads, 1 session | 8 sessions | 8 sessions / 1 | bytes allocated a token |");
         Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- | --- |");
         foreach (var model in models)
             await MeasureAsync(model, rounds);
         if (models is [var one, var other])
             await OrderBench.CompareAsync(one, other, rounds);
-        Aim.Print();
+        Target.Print();
         return 0;
     }
 
@@ -64,7 +63,7 @@ internal static class DecodeBench
             $"| {Path.GetFileName(path)} | {results.Select(r => r.Bare).Median():0} | {results.Select(r => r.Pinned).Median():0} "
             + $"| {results.Select(r => r.Pinned / r.Bare).Median():0.00} | {results.Select(r => r.Free).Median():0} | {results.Select(r => r.Eight).Median():0} "
             + $"| {results.Select(r => r.Eight / r.Free).Median():0.00} | {allocated / (double)counted:0} |");
-        Aim.AtLeast($"(a) {Path.GetFileName(path)}, router against the bare loop", 0.95, results.Select(r => r.Pinned / r.Bare).Median());
-        Aim.AtLeast($"(b) {Path.GetFileName(path)}, eight sessions against one", 3, results.Select(r => r.Eight / r.Free).Median());
+        Target.AtLeast($"{Path.GetFileName(path)}, router against the bare loop", 0.95, results.Select(r => r.Pinned / r.Bare).Median());
+        Target.AtLeast($"{Path.GetFileName(path)}, eight sessions against one", 3, results.Select(r => r.Eight / r.Free).Median());
     }
 }

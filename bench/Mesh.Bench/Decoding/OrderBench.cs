@@ -9,8 +9,8 @@ namespace Mesh.Bench.Decoding;
 internal static class OrderBench
 {
     public const string Help = """
-        Greedy tokens per second of a bare libllama loop with one thread for each of the models, all loaded into this process in the order given. The last word
-        of a line is the CPU kernels in use. model: GGUF files; models/arithmetic.gguf, and ../shared/models/smollm2-135m-instruct.Q4_1.gguf where it is.
+        Greedy tokens per second of a bare libllama loop with one thread, a line for each model. The last word of a line names the CPU kernels.
+        model: GGUF files; default models/arithmetic.gguf and MESH_BENCH_MODEL.
         """;
 
     private sealed record Measured(double TokensPerSecond, string Kernels);
@@ -58,7 +58,7 @@ internal static class OrderBench
             Console.WriteLine(
                 $"| {Path.GetFileName(path)} | {first[i][0].Kernels} | {first[i].Select(m => m.TokensPerSecond).Median():0} | {second[i].Select(m => m.TokensPerSecond).Median():0} | {ratio:0.00} "
                 + (foreign[i].Count > 0 ? $"| {foreign[i].Select(m => m.TokensPerSecond).Median():0} ({foreign[i][0].Kernels}) | {foreignRatio:0.00} |" : "| - | - |"));
-            Aim.AtLeast($"{Path.GetFileName(path)}, loaded second against loaded first", 0.95, ratio);
+            Target.AtLeast($"{Path.GetFileName(path)}, loaded second against loaded first", 0.95, ratio);
         }
     }
 

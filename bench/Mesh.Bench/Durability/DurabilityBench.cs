@@ -13,9 +13,11 @@ internal static class DurabilityBench
     private static readonly string[] Sidecars = ["embedded", "daprd"], Targets = ["app", "sidecar", "both"];
 
     public const string Help = """
-        kill -9 at seeded moments, two to four times a seed, while 8 workflows of 9 steps (a child, a timer, three side by side, an event) run through libs/Mesh.Workflows.
-        seeds: 1 to 1000, 10 unless given. first: the first seed, 1. part: embedded, daprd; app, sidecar, both (one of the two or both, by the seed); everything if none is named.
-        A workflow that has not ended 90 s after it was scheduled counts as stuck. Aim for daprd, app: at most one stuck in 40 seeds; for embedded: none; nowhere a lost result or a step that runs again after its result was seen.
+        Runs 8 workflows of 9 steps through libs/Mesh.Workflows, and kills a process two to four times per seed. daprd is skipped unless it is in ~/.dapr/bin.
+        stuck: not ended 90 s after it was scheduled. woken: resumed by the watchdog. run again after seen: a step started after its workflow had seen its result.
+        finished twice: the app died between the end of a step and the storing of its result.
+        seeds: 1 to 1000, default 10. first: the first seed, default 1. part: embedded, daprd; app, sidecar, both (either or both, by the seed); default all.
+        Targets: no result is lost, no step runs again after seen, and no workflow is stuck (on daprd at most one in 40 seeds).
         """;
 
     public static async Task<int> RunAsync(string[] args)
@@ -30,7 +32,7 @@ internal static class DurabilityBench
         foreach (var sidecar in sidecars)
             foreach (var target in Pick(Targets, words))
                 await MeasureAsync(sidecar, target, first, seeds);
-        Aim.Print();
+        Target.Print();
         return 0;
     }
 
@@ -49,7 +51,7 @@ internal static class DurabilityBench
         }
         var (stuck, lost, again) = (results.Sum(r => r.Stuck), results.Sum(r => r.Lost), results.Sum(r => r.Again));
         Console.WriteLine($"| {kind} | {target} | {seeds} | {stuck} | {results.Sum(r => r.Woken)} | {lost} | {again} | {results.Sum(r => r.Twice)} | {clock.Elapsed.TotalSeconds / seeds:0.0} |");
-        Aim.AtMost($"{kind}, {target}: workflows stuck", kind == "daprd" ? Math.Ceiling(seeds / 40.0) : 0, stuck, "0");
-        Aim.AtMost($"{kind}, {target}: results lost and steps run again after their result was seen", 0, lost + again, "0");
+        Target.AtMost($"{kind}, {target}: workflows stuck", kind == "daprd" ? Math.Ceiling(seeds / 40.0) : 0, stuck, "0");
+        Target.AtMost($"{kind}, {target}: results lost and steps run again after their result was seen", 0, lost + again, "0");
     }
 }

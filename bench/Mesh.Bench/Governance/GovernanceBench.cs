@@ -9,21 +9,22 @@ using Mesh.Bench.Running;
 
 namespace Mesh.Bench.Governance;
 
-/// <summary>(h): people in charge, in the mesh as a developer starts it, and the parts of it alone.</summary>
+/// <summary>People in charge, in the mesh as a developer starts it, and the parts of it alone.</summary>
 internal static class GovernanceBench
 {
     /// <summary>Milliseconds until every one of 64 streams has ended, p99.</summary>
-    public const double HaltAim = 1000;
+    public const double HaltTarget = 1000;
 
     private const string Halt = "halt", Append = "append", Ledger = "ledger", Policy = "policy", Approvals = "approvals";
     private static readonly string[] Parts = [Halt, Append, Ledger, Policy, Approvals];
 
     public const string Help = """
-        halt: 64 endless streams of the running mesh, halted 20 times through the router and 10 times at the nodes themselves; until each client has read its last token and the event.
-        append: an act alone, and 16 and 64 at a time, until its entry is committed by the witnesses, on both sidecars, against plain writes of the same store.
-        ledger: proofs, appends, opening and verification at 10^3 to 10^6 entries. policy: a decision of the rules. approvals: 1,000 open at once, and a halt meanwhile.
-        percent: 1 to 100, 100 unless given: so much of those counts, for a try. part: everything if none is named. daprd is left out where ~/.dapr/bin has none.
-        Aims: a halt ends every stream within 1 s (p99); a decision of the rules takes less than 0.1 ms.
+        halt: halts 64 endless streams, 20 times through the router and 10 times directly at the nodes. Times count from before the request is sent.
+        append: the time until the witnesses have committed an entry, with 1, 16 and 64 at a time, against plain writes of 1 KiB to the same store.
+        ledger: proofs, appends, opening and verification in memory, at 10^3 to 10^6 entries.
+        policy: one decision of the rules. approvals: 1,000 open proposals, and a halt meanwhile.
+        percent: 1 to 100, default 100; scales those counts. part: default all. daprd is skipped unless it is in ~/.dapr/bin.
+        Targets: a halt ends every stream within 1 s (p99); a decision of the rules takes at most 0.1 ms.
         """;
 
     public static async Task<int> RunAsync(string[] arguments)
@@ -32,7 +33,7 @@ internal static class GovernanceBench
         var numbers = arguments.Except(named).ToArray();
         var percent = numbers.Number(0, "percent", 1, 100, 100);
         if (numbers.Length > 1)
-            throw new BenchException($"'{numbers[1]}' is no part; there are {string.Join(", ", Parts)}.");
+            throw new BenchException($"'{numbers[1]}' is not a valid part. Choose from {string.Join(", ", Parts)}.");
         var parts = named.Length > 0 ? named : Parts;
 
         if (parts.Contains(Policy))
@@ -44,7 +45,7 @@ internal static class GovernanceBench
         }
         if (parts.Intersect([Halt, Append, Approvals]).Any())
             await LiveAsync(parts, Of);
-        Aim.Print();
+        Target.Print();
         return 0;
 
         int Of(int count) => Math.Max(1, count * percent / 100);
@@ -97,7 +98,7 @@ internal static class GovernanceBench
         HaltBench.Header($"halt, {HaltBench.Streams} endless streams");
         through.Print("through the router");
         direct.Print("`--direct`");
-        Aim.AtMost($"(h) halt through the router, {HaltBench.Streams} streams, `mesh_halted` read, p99 ms", HaltAim, through.Ends.Quantile(0.99), "0");
-        Aim.AtMost($"(h) halt with `--direct`, {HaltBench.Streams} streams, `mesh_halted` read, p99 ms", HaltAim, direct.Ends.Quantile(0.99), "0");
+        Target.AtMost($"halt through the router, {HaltBench.Streams} streams, `mesh_halted` read, p99 ms", HaltTarget, through.Ends.Quantile(0.99), "0");
+        Target.AtMost($"halt with `--direct`, {HaltBench.Streams} streams, `mesh_halted` read, p99 ms", HaltTarget, direct.Ends.Quantile(0.99), "0");
     }
 }

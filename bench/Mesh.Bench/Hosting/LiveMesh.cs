@@ -46,7 +46,7 @@ internal sealed partial class LiveMesh : IAsyncDisposable
         using var limit = new CancellationTokenSource(Limit);
         var data = Directory.CreateTempSubdirectory("mesh-bench-").FullName;
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(
-            [$"--Mesh:Data={data}", $"--Mesh:Port={FreePort()}", $"--Mesh:Sidecar={sidecar}", $"--Mesh:Models={Models.Embedded}", .. settings], limit.Token);
+            [$"--Mesh:Data={data}", $"--Mesh:Port={FreePort()}", $"--Mesh:Sidecar={sidecar}", $"--Mesh:Models={Models.Bundled}", .. settings], limit.Token);
         foreach (var service in builder.Resources.OfType<ProjectResource>())
             builder.CreateResourceBuilder(service).WithEnvironment("OTEL_EXPORTER_OTLP_ENDPOINT", ""); // there is no dashboard to send to
         builder.Services.AddLogging(logging => logging.ClearProviders());

@@ -12,9 +12,9 @@ namespace Mesh.Bench.Inference;
 internal static class BatchBench
 {
     public const string Help = """
-        Microseconds of one llama_decode with 1, 2, 4 and 8 sessions of 96 tokens in the batch, with and without flash attention, K/V in half precision,
-        one cache for all or a stream for each session, one or two threads: the lowest tenth of the wall times.
-        model: a GGUF file, models/arithmetic.gguf unless given.
+        Microseconds of one llama_decode with 1, 2, 4 and 8 sessions of 96 tokens, as the 10th percentile. It varies flash attention, the KV cache (unified,
+        or a stream for each session) and the threads.
+        model: a GGUF file; default models/arithmetic.gguf.
         """;
 
     private const int Held = 96, Decodes = 80;

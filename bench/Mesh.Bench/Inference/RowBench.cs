@@ -9,8 +9,8 @@ namespace Mesh.Bench.Inference;
 internal static class RowBench
 {
     public const string Help = """
-        What a row of logits costs beyond the model: log-sum-exp and the cut to the tokens that matter, over 4,096, 49,152 and 128,256 random logits, normal with
-        a spread of 2.5 (like a model's), 8 (steep) and 0.05 (flat). Aim over 128,256: <= 120 us, 0 bytes.
+        Rows of 4,096, 49,152 and 128,256 random logits, normally distributed with a standard deviation of 2.5 (like a model's), 8 (steep) and 0.05 (flat).
+        Target: at most 120 us for 128,256 logits, without allocation.
         """;
 
     public static int Run()
@@ -20,7 +20,7 @@ internal static class RowBench
         foreach (var vocabulary in (int[])[4_096, 49_152, 128_256])
             foreach (var (name, temperature) in (ReadOnlySpan<(string, float)>)[("model-like", 2.5f), ("steep", 8f), ("flat", 0.05f)])
                 Measure(vocabulary, name, temperature);
-        Aim.Print();
+        Target.Print();
         return 0;
     }
 
@@ -45,7 +45,7 @@ internal static class RowBench
         var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
         Console.WriteLine($"| {vocabulary:n0} | {name} | {times.Median():0.0} | {times.Min():0.0} | {bytes / (double)times.Length:0.#} | {into.Count} |");
         if (vocabulary == 128_256)
-            Aim.AtMost($"(e) 128,256 logits, {name}, us", 120, times.Median(), "0");
+            Target.AtMost($"128,256 logits, {name}, us", 120, times.Median(), "0");
 
         void Once()
         {

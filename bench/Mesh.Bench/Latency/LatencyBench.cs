@@ -14,16 +14,16 @@ namespace Mesh.Bench.Latency;
 
 /// <summary>
 /// <c>latency [tokens] [models]</c>: tokens per second of K = 4 of 8 experts behind 0, 20 and 100 ms one way with Exp(50 ms) compute, plain, over-selected
-/// and speculative, side by side in one run, against the formula T = 2 d + 50 H_K + 10 ms. The experts are the embedded models, so drafts are accepted as
+/// and speculative, side by side in one run, against the formula T = 2 d + 50 H_K + 10 ms. The experts are the bundled models, so drafts are accepted as
 /// often as they are in earnest; the line and the slowness of the hosts are made up, in virtual time, so that the load of this machine does not matter.
 /// </summary>
 internal static class LatencyBench
 {
     public const string Help = """
-        Tokens per second of K = 4 of 8 experts behind 0, 20 and 100 ms one way with Exp(50 ms) compute, against the formula T = 2 x way + 50 H_K + 10 ms. The experts
-        are the embedded models, so drafts are accepted as often as in earnest; line and slowness are made up, in virtual time.
-        tokens: 8 to 400 of each of six prompts, 64 unless given. models: a folder of GGUF files, models/ unless given.
-        Aims at 100 ms: 3.9 plain, 12 speculative.
+        The experts are real models. The delay (0, 20 and 100 ms one way) and the time of a step (exponential, mean 50 ms) are simulated in virtual time.
+        The formula, T = 2 x delay + 50 H_K + 10 ms, is the best that waiting for exactly K experts can give. All columns but "plain" ask four more experts.
+        tokens: 8 to 400 for each of six prompts, default 64. models: a folder of GGUF files; default models/.
+        Targets at 100 ms: 3.9 tokens per second, and 12 with speculative decoding.
         """;
 
     private const int Experts = 8, K = 4;
@@ -49,7 +49,7 @@ internal static class LatencyBench
     public static async Task<int> RunAsync(string[] arguments)
     {
         var tokens = arguments.Number(0, "tokens", 8, 400, 64);
-        var files = Directory.GetFiles(arguments.Length > 1 ? arguments[1] : Models.Embedded, "*.gguf").Order(StringComparer.Ordinal).ToArray();
+        var files = Directory.GetFiles(arguments.Length > 1 ? arguments[1] : Models.Bundled, "*.gguf").Order(StringComparer.Ordinal).ToArray();
         using var tokenizer = ModelTokenizer.Load(files[0]);
         var experts = new List<LlamaExpert>();
         for (var i = 0; i < Experts; i++)
@@ -75,11 +75,11 @@ internal static class LatencyBench
                     time.Run(async () => rate = await MeasureAsync(experts, tokenizer, mode, TimeSpan.FromMilliseconds(delay), tokens, time), long.MaxValue);
                     Console.Write($" {rate:0.0} |");
                     if (delay == 100 && !mode.PerDecode)
-                        Aim.AtLeast($"(g) {mode.Name} at 100 ms, tokens/s", mode.Speculation > 0 ? 12 : 3.9, rate, "0.0");
+                        Target.AtLeast($"{mode.Name} at 100 ms, tokens/s", mode.Speculation > 0 ? 12 : 3.9, rate, "0.0");
                 }
                 Console.WriteLine();
             }
-            Aim.Print();
+            Target.Print();
             return 0;
         }
         finally

@@ -14,13 +14,16 @@ internal static class FullSize
         var model = Path.Combine(Folder, shape + ".gguf");
         if (File.Exists(model))
             return model;
+        var script = Path.Combine(Models.Shared, "families", "full-size");
+        if (!File.Exists(script))
+            throw new BenchException($"Making {shape} needs '{script}', which is not in the repository. Name a GGUF file instead.");
         Progress.Say($"making {shape}");
         Directory.CreateDirectory(Folder);
-        using var process = Server.Start([Arguments.File(Path.Combine(Models.Shared, "families", "full-size")), shape, model + ".new"], []);
+        using var process = Server.Start([script, shape, model + ".new"], []);
         var errors = await process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)
-            throw new BenchException($"full-size made no {shape}: {errors.Split('\n').LastOrDefault(line => line.Length > 0)}");
+            throw new BenchException($"Failed to make {shape}: {errors.Split('\n').LastOrDefault(line => line.Length > 0)}");
         File.Move(model + ".new", model);
         return model;
     }

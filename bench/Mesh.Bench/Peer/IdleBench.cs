@@ -7,8 +7,8 @@ namespace Mesh.Bench.Peer;
 internal static class IdleBench
 {
     public const string Help = """
-        Starts the mesh with so many experts on one tiny model, waits until all are ready and a minute more, and counts the processor time of all processes for a minute.
-        Linux only. experts: 1 to 1000 each; 1 and 280 unless given. Aim: 3 % of a core, and nearly the same for many experts.
+        Starts the mesh with this many experts on one bundled model, waits until a minute after all are ready, and adds up the CPU time of all processes. Linux only.
+        experts: 1 to 1000 each; default 1 and 280. Target: 3 % of a core, and nearly the same with many experts.
         """;
 
     /// <summary>The slowest periodic work, the export of metrics, comes once in this time.</summary>

@@ -9,13 +9,12 @@ internal static class PeerBench
     public const string Variable = "MESH_PEER";
 
     public const string Help = """
-        Starts the mesh and llama-server in turns, each with its defaults and alone on the machine. It measures what a user sees: the start, the first answer,
-        warm answers, a known system text, rewriting, eight at once, memory and idle load. It also starts the mesh by plain `dotnet run`, and llama-server
-        with its n-gram drafting. Each figure is the median of the rounds, with the lowest and the highest.
-        rounds: 1 to 50, 3 unless given.
-        model: GGUF files, or llama-1b, llama-8b, qwen-0.6b, qwen-4b for random weights of that size; SmolLM2-135M, llama-1b and llama-8b unless given.
-        --gpu: all layers on the GPU on both sides; build with -p:MeshGpu=cuda for it, and give a llama-server that finds the GPU too.
-        MESH_PEER is the command that starts llama-server, where it is not in the path. Aims: the column "must reach".
+        Each server runs alone with its defaults, except that llama-server's context window is limited to the mesh's 8,192 tokens. Tokens per second include the prompt.
+        It also starts the mesh with plain `dotnet run`, and llama-server with n-gram drafting. Figures are medians of the rounds, with the lowest and highest.
+        It needs llama-server on the PATH, or the command that starts it in MESH_PEER.
+        rounds: 1 to 50, default 3. model: GGUF files; default MESH_BENCH_MODEL.
+        llama-1b, llama-8b, qwen-0.6b and qwen-4b name random weights of that size. They need ../shared/families/full-size, which is not in the repository.
+        --gpu: all layers on the GPU on both sides. Build with -p:MeshGpu=cuda, and use a llama-server that is built for the GPU.
         """;
 
     private const string Mesh = "mesh", Peer = "llama-server", PlainRun = "plain `dotnet run`", Drafting = "llama-server drafts n-grams";
@@ -50,8 +49,9 @@ internal static class PeerBench
         arguments = [.. arguments.Where(a => a != "--gpu")];
         var rounds = arguments.Number(0, "rounds", 1, 50, 3);
         var models = new List<string>();
-        foreach (var name in arguments.Length > 1 ? arguments[1..] : [Models.Both[^1], .. Shapes[..2]])
+        foreach (var name in arguments.Length > 1 ? arguments[1..] : [Models.Larger])
             models.Add(Shapes.Contains(name) ? await FullSize.MakeAsync(name) : Arguments.File(name));
+        await PeerServer.CheckAsync(Command);
         if (gpu)
             await PeerGpu.CheckAsync(Command);
         await Server.BuildAsync("Release");
@@ -99,13 +99,13 @@ internal static class PeerBench
 
     private static void Print(string model, int rounds, ILookup<(string Side, string Figure), double> figures)
     {
-        Console.WriteLine($"| {Path.GetFileName(model)}, {rounds} round{(rounds > 1 ? "s" : "")} | mesh | llama-server | ratio | must reach |\n| --- | --- | --- | --- | --- |");
+        Console.WriteLine($"| {Path.GetFileName(model)}, {rounds} round{(rounds > 1 ? "s" : "")} | mesh | llama-server | ratio | target |\n| --- | --- | --- | --- | --- |");
         foreach (var row in Rows.Where(row => figures.Contains((row.Ours, row.Figure))))
         {
             var (ours, theirs) = (figures[(row.Ours, row.Figure)].ToArray(), figures[(row.Theirs, row.Figure)].ToArray());
             var name = string.Join("; ", new[] { row.Figure, row.Ours, row.Theirs }.Except([Mesh, Peer]));
             var ratio = row.Figure == UserRound.Idle ? "" : $"{ours.Median() / theirs.Median():0.00}";
-            var verdict = row.IsMet is null ? "" : $"{row.Bound}: {(row.IsMet(ours.Median(), theirs.Median()) ? "met" : "**missed**")}";
+            var verdict = row.IsMet is null ? "" : $"{row.Bound}: {(row.IsMet(ours.Median(), theirs.Median()) ? "met" : "missed")}";
             Console.WriteLine($"| {name} | {Spread(ours)} | {Spread(theirs)} | {ratio} | {verdict} |");
         }
         Console.WriteLine();

@@ -12,6 +12,10 @@ internal static class PeerServer
         // It takes a number of layers that is greater than the model's; older ones know no "all".
         [.. Words(command), "-m", model, "--host", "127.0.0.1", "--port", $"{port}", "-c", "8192", .. gpu ? ["-ngl", "9999"] : Array.Empty<string>()];
 
+    /// <summary>Finds a missing llama-server before the minutes that building and measuring the mesh take.</summary>
+    /// <exception cref="BenchException">It does not start.</exception>
+    public static Task CheckAsync(string command) => GpusAsync(command);
+
     /// <summary>The GPUs that it would use.</summary>
     /// <exception cref="BenchException">It does not start.</exception>
     public static async Task<string[]> GpusAsync(string command)

@@ -6,8 +6,8 @@ namespace Mesh.Bench.Peer;
 internal static class SpeculationBench
 {
     public const string Help = """
-        Starts the mesh and asks for the same greedy answers with speculation, as by default, and without. The prompts are cached, so only the writing is timed.
-        rounds: 1 to 100, 9 unless given. models: as for Mesh__Models; SmolLM2-135M and the embedded experts unless given. Aim: free writing loses at most 3 %.
+        Asks a mesh for each answer of 96 tokens with and without drafts, one right after the other. The prompts are cached, so only generation is timed.
+        rounds: 1 to 100, default 9. models: GGUF or catalogue files; default MESH_BENCH_MODEL and the bundled models. Target: free writing loses at most 3 %.
         """;
 
     private const int Tokens = 96;
@@ -18,7 +18,7 @@ internal static class SpeculationBench
     public static async Task<int> RunAsync(string[] arguments)
     {
         var rounds = arguments.Number(0, "rounds", 1, 100, 9);
-        string[] catalogues = arguments.Length > 1 ? [.. arguments[1..].Select(Arguments.File)] : [Models.Both[^1], Models.Embedded];
+        string[] catalogues = arguments.Length > 1 ? [.. arguments[1..].Select(Arguments.File)] : [Models.Larger, Models.Bundled];
         await Server.BuildAsync("Release");
         Console.WriteLine("| models | task | with, t/s | without, t/s | ratio (quartiles) |\n| --- | --- | --- | --- | --- |");
         foreach (var models in catalogues)

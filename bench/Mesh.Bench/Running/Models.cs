@@ -1,26 +1,38 @@
 namespace Mesh.Bench.Running;
 
-/// <summary>Where models and texts are: in the checkout this program was built from, and beside it.</summary>
+/// <summary>Where models and texts are.</summary>
 internal static class Models
 {
+    public const string Variable = "MESH_BENCH_MODEL";
+
     public static string Root { get; } = FindRoot();
 
-    /// <summary>The embedded experts' folder.</summary>
-    public static string Embedded => Path.Combine(Root, "models");
+    /// <summary>The folder of the bundled models.</summary>
+    public static string Bundled => Path.Combine(Root, "models");
 
-    public static string Arithmetic => Path.Combine(Embedded, "arithmetic.gguf");
+    public static string Arithmetic => Path.Combine(Bundled, "arithmetic.gguf");
 
+    /// <summary>Other people's files, which a plain clone does not have.</summary>
     public static string Shared => Path.GetFullPath(Path.Combine(Root, "..", "shared"));
 
-    /// <summary>A tiny model of 4.9 M parameters, and a real one of 135 M where it is.</summary>
-    public static string[] Both =>
-        Path.Combine(Shared, "models", "smollm2-135m-instruct.Q4_1.gguf") is var real && File.Exists(real) ? [Arithmetic, real] : [Arithmetic];
+    /// <summary>The model that the user named, else SmolLM2-135M beside the checkout.</summary>
+    /// <exception cref="BenchException">There is neither.</exception>
+    public static string Larger => FindLarger() ?? throw new BenchException(
+        $"This benchmark needs a model. Set {Variable} to a GGUF file; 'mesh models pull preset:smollm2' downloads one and prints its path.");
+
+    /// <summary>A bundled model, and <see cref="Larger"/> if there is one.</summary>
+    public static string[] Both => FindLarger() is { } larger ? [Arithmetic, larger] : [Arithmetic];
+
+    private static string? FindLarger() =>
+        Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } named ? Arguments.File(named)
+        : Path.Combine(Shared, "models", "smollm2-135m-instruct.Q4_1.gguf") is var beside && File.Exists(beside) ? beside
+        : null;
 
     private static string FindRoot()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
         while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Mesh.sln")))
             folder = folder.Parent;
-        return folder?.FullName ?? throw new BenchException("Mesh.sln is in no folder above the program.");
+        return folder?.FullName ?? throw new BenchException("Cannot find Mesh.sln in any folder above the program.");
     }
 }

@@ -1,8 +1,8 @@
 namespace Mesh.Bench.Running;
 
 /// <summary>One benchmark of the program table. The result goes to standard output as a Markdown table, progress to standard error.</summary>
-/// <param name="Summary">One line, for the list.</param>
-/// <param name="Help">What is measured, the arguments and their ranges, and the aim.</param>
+/// <param name="Summary">One sentence, for the list and for the head of its data file.</param>
+/// <param name="Help">What is measured, the arguments and their ranges, and the target.</param>
 internal sealed record Verb(string Name, string Arguments, string Summary, string Help, Func<string[], Task<int>> Run);
 
 /// <summary>An argument that makes no sense, or something that is missing here; the message is for people.</summary>

@@ -9,9 +9,9 @@ namespace Mesh.Bench.SelfWork;
 internal static class SelfWorkBench
 {
     public const string Help = """
-        Two users have answers of 300 tokens streamed to them by a whole mesh: alone, beside one endless stream of the mesh's own work ("background"), and beside one that is not marked so.
-        In turns, so that what else the machine does falls on all three alike. Times are from token to token as the users see them; figures are medians over the rounds.
-        rounds: 1 or more, 7 unless given. Aim: p99 beside background work at most 1.10 of that alone, and at most 10 % of the tokens are background's.
+        Two users stream answers of 300 tokens: alone, beside an endless background request, and beside a third user. The three take turns.
+        Times are between tokens as the users see them, as medians over the rounds.
+        rounds: 1 or more, default 7. Targets: background work makes p99 at most 1.1 times as long, and gets at most 10 % of the tokens.
         """;
 
     private const int Users = 2, Tokens = 300;
@@ -33,9 +33,9 @@ internal static class SelfWorkBench
         Console.WriteLine($"| {Users} users, {Tokens} tokens each | mean of a token | p99 of a token | mean, ratio | p99, ratio | share of the tokens beside |\n| --- | --- | --- | --- | --- | --- |");
         for (var arm = 0; arm < Arms.Length; arm++)
             Console.WriteLine($"| {Arms[arm].Name} | {seen[arm].Select(s => s.Mean).Median():0.0} ms | {seen[arm].Select(s => s.P99).Median():0.0} ms | {Ratio(arm, s => s.Mean):0.00} | {Ratio(arm, s => s.P99):0.00} | {seen[arm].Select(s => s.Share).Median():0.000} |");
-        Console.WriteLine();
-        Aim.AtMost("(i) p99 beside background work, against alone", 1.10, Ratio(1, s => s.P99));
-        Aim.AtMost("(i) background's share of the tokens", 0.10, seen[1].Select(s => s.Share).Median(), "0.000");
+        Target.AtMost("p99 beside background work, against alone", 1.10, Ratio(1, s => s.P99));
+        Target.AtMost("background's share of the tokens", 0.10, seen[1].Select(s => s.Share).Median(), "0.000");
+        Target.Print();
         return 0;
 
         // Of a round to the same round alone.

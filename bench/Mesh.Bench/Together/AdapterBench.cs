@@ -8,8 +8,8 @@ namespace Mesh.Bench.Together;
 internal static class AdapterBench
 {
     public const string Help = """
-        Starts AppHost with SmolLM2-135M from ../shared twice, once with the arithmetic adapter of preset:smollm2, and asks both in turns. rounds: 1 to 50, 9 unless given.
-        The adapter must reach 0.8 of its base's tokens a second; the aim is 0.9.
+        Starts AppHost with SmolLM2-135M alone and with the arithmetic adapter of preset:smollm2, and asks both in turns. MESH_BENCH_MODEL must be that preset's model.
+        rounds: 1 to 50, default 9. Target: the adapter keeps 0.8 of the model's tokens per second.
         """;
 
     private const int Tokens = 96;
@@ -17,8 +17,8 @@ internal static class AdapterBench
     public static async Task<int> RunAsync(string[] arguments)
     {
         var rounds = arguments.Number(0, "rounds", 1, 50, 9);
-        var path = Models.Both is [_, var real] ? real : throw new BenchException("It needs SmolLM2-135M in ../shared/models.");
-        var adapters = new[] { new { path = Path.Combine(Models.Embedded, "smollm2", "arithmetic.gguf") } };
+        var path = Models.Larger;
+        var adapters = new[] { new { path = Path.Combine(Models.Bundled, "smollm2", "arithmetic.gguf") } };
         var catalogue = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():N}.json");
         await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts = new object[] { new { name = "base", path }, new { name = "adapter", path, adapters } } }));
         try
@@ -34,8 +34,8 @@ internal static class AdapterBench
             var ratio = rates.Select(r => r.Adapter / r.Base).Median();
             Console.WriteLine("| model | base, t/s | with an adapter, t/s | ratio |\n| --- | --- | --- | --- |");
             Console.WriteLine($"| {Path.GetFileName(path)} | {rates.Select(r => r.Base).Median():0} | {rates.Select(r => r.Adapter).Median():0} | {ratio:0.00} |");
-            Aim.AtLeast("an adapter", 0.8, ratio);
-            Aim.Print();
+            Target.AtLeast("an adapter", 0.8, ratio);
+            Target.Print();
             return 0;
         }
         finally

@@ -9,8 +9,8 @@ namespace Mesh.Bench.Together;
 internal static class EnsembleBench
 {
     public const string Help = """
-        Starts AppHost with four experts on one file, K = 4, and asks it for one text at a time; in turns with it four bare libllama loops, a thread each, run at once. The ratio is the text's tokens a
-        second against a quarter of theirs. rounds: 1 to 50, 5 unless given. model: a GGUF file; SmolLM2-135M from ../shared unless given. It must reach 0.75; the aim is 0.9.
+        Starts AppHost with four experts on one file and K = 4, and asks for one text at a time. In turns with it, four bare loops run at once, with a thread each.
+        rounds: 1 to 50, default 5. model: a GGUF file; default MESH_BENCH_MODEL. Target: the text gets 0.75 of the tokens per second of one loop.
         """;
 
     private const int Experts = 4, Tokens = 192;
@@ -18,7 +18,7 @@ internal static class EnsembleBench
     public static async Task<int> RunAsync(string[] arguments)
     {
         var rounds = arguments.Number(0, "rounds", 1, 50, 5);
-        var model = Arguments.File(arguments.Length > 1 ? arguments[1] : Models.Both[^1]);
+        var model = Arguments.File(arguments.Length > 1 ? arguments[1] : Models.Larger);
         var catalogue = Path.GetTempFileName() + ".json";
         await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts = Enumerable.Range(1, Experts).Select(n => new { name = $"e{n}", path = model }) }));
         var loops = Enumerable.Range(0, Experts).Select(_ => new BareLoop(model, threads: 1)).ToArray();
@@ -40,8 +40,8 @@ internal static class EnsembleBench
             var ratio = together.Zip(bare, (t, b) => t / b).Median();
             Console.WriteLine($"| model | K = {Experts}, t/s | {Experts} bare loops at once, t/s of each | ratio |\n| --- | --- | --- | --- |");
             Console.WriteLine($"| {Path.GetFileName(model)} | {together.Median():0} | {bare.Median():0} | {ratio:0.00} |");
-            Aim.AtLeast($"{Path.GetFileName(model)}, K = {Experts}", 0.75, ratio);
-            Aim.Print();
+            Target.AtLeast($"{Path.GetFileName(model)}, K = {Experts}", 0.75, ratio);
+            Target.Print();
             return 0;
         }
         finally

@@ -10,14 +10,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Bench.Transports;
 
-/// <summary>(d): what a token costs when the experts cost nothing.</summary>
+/// <summary>What a token costs when the experts cost nothing.</summary>
 internal static class RouterBench
 {
     public const string Help = """
-        Wall time per token of the token loop with K = 4 of 4 experts that answer at once with distributions of 70 tokens, at temperature 0.8, by transport: in
-        process (the loop alone), direct HTTP/2 streams over loopback, actor calls through the embedded sidecar, and through daprd where ~/.dapr/bin has it. The
-        transports take turns; medians over the rounds, and bytes of managed memory that router and worker took together for a token.
-        rounds: 1 to 100, 9 unless given. Aims: <= 0.15 ms direct, <= 1.5 ms actor on the embedded sidecar.
+        The token loop with K = 4 at temperature 0.8; each expert answers with a distribution of 70 tokens. The transports take turns: in process, HTTP/2 streams
+        over loopback, and actor calls through the embedded sidecar and through daprd (skipped unless it is in ~/.dapr/bin). Allocations are those of router and worker.
+        rounds: 1 to 100, default 9. Targets: at most 0.15 ms direct, and 1.5 ms by actors on the embedded sidecar.
         """;
 
     private static readonly ExpertSpec[] Experts =
@@ -60,9 +59,9 @@ internal static class RouterBench
         Console.WriteLine("| --- | --- | --- | --- |");
         foreach (var side in sides)
             Console.WriteLine($"| {side.Name} | {side.Milliseconds.Median():0.000} | {side.Milliseconds.Min():0.000} | {side.Bytes.Median():0} |");
-        Aim.AtMost("(d) direct, ms a token", 0.15, sides[1].Milliseconds.Median(), "0.000");
-        Aim.AtMost("(d) actor on the embedded sidecar, ms a token", 1.5, sides[2].Milliseconds.Median(), "0.000");
-        Aim.Print();
+        Target.AtMost("direct, ms a token", 0.15, sides[1].Milliseconds.Median(), "0.000");
+        Target.AtMost("actor on the embedded sidecar, ms a token", 1.5, sides[2].Milliseconds.Median(), "0.000");
+        Target.Print();
         return 0;
     }
 

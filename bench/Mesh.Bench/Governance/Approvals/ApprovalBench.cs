@@ -71,8 +71,8 @@ internal sealed class ApprovalBench(LiveMesh mesh, People people)
         Console.WriteLine();
         HaltBench.Header($"halt with {open - among.Count:n0} approvals open");
         halt.Print("through the router");
-        Aim.AtMost($"(h) last vote to the workflow's end, {open:n0} open against 1, p50", 2, among.Median() / alone.Median());
-        Aim.AtMost($"(h) halt with {open - among.Count:n0} approvals open, `mesh_halted` read, p99 ms", GovernanceBench.HaltAim, halt.Ends.Quantile(0.99), "0");
+        Target.AtMost($"last vote to the workflow's end, {open:n0} open against 1, p50", 2, among.Median() / alone.Median());
+        Target.AtMost($"halt with {open - among.Count:n0} approvals open, `mesh_halted` read, p99 ms", GovernanceBench.HaltTarget, halt.Ends.Quantile(0.99), "0");
     }
 
     private static void Row(string who, ProcessUse before, ProcessUse during)

@@ -12,7 +12,7 @@ namespace Mesh.Bench.Governance.Decisions;
 internal static class DecisionBench
 {
     private const int Rounds = 31, Least = 50;
-    private const double AimMicroseconds = 100;
+    private const double TargetMicroseconds = 100;
 
     private static readonly Operation[] Operations =
     [
@@ -40,8 +40,8 @@ internal static class DecisionBench
         Row("an entry through all rules: vote", book => Reduce(book, Drafts.Vote(book.Vote())));
         Row("an entry through all rules: proposal", book => Reduce(book, Drafts.Proposal(book.Propose(Operations[0]))));
         Row("an entry through all rules: halt", book => Reduce(book, Drafts.Halt(book.Halt())));
-        Aim.AtMost("(h) tier of a proposal and whether it is allowed, us", AimMicroseconds, allowed, "0.00");
-        Aim.AtMost("(h) whether its votes allow it, 1,000 open, us", AimMicroseconds, tally, "0.00");
+        Target.AtMost("tier of a proposal and whether it is allowed, us", TargetMicroseconds, allowed, "0.00");
+        Target.AtMost("whether its votes allow it, 1,000 open, us", TargetMicroseconds, tally, "0.00");
 
         double Row(string name, Func<RuleBook, Func<int, object?>> act)
         {

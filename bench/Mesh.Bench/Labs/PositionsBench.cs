@@ -6,22 +6,22 @@ using Mesh.Experiments.Positions;
 using Mesh.Inference;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Mesh.Bench.Chorus;
+namespace Mesh.Bench.Labs;
 
-/// <summary>Two sessions of one model on a real K/V cache, one behind a prefix: whether the rotation of their keys tells how long it is, and what looking costs.</summary>
-internal static class RopeBench
+/// <summary>Two sessions of one model on a real KV cache, one behind a prefix: whether the rotation of their keys tells how long it is, and what looking costs.</summary>
+internal static class PositionsBench
 {
     public const string Help = """
-        Tokens of 64 common ones whose keys in two sessions' caches are apart by the prefix that one of them has, and milliseconds of a comparison (the median of 5),
-        on arithmetic.gguf and on SmolLM2 where it is. Aim: 64 of 64.
+        Two sessions hold the same 64 tokens, one of them after a prefix. Counts the tokens whose keys show the length of the prefix, and times a comparison
+        (median of 5). It uses models/arithmetic.gguf and MESH_BENCH_MODEL. Target: 64 of 64.
         """;
 
     private const int Common = 64, Looks = 5;
     private static readonly int[] Prefixes = [0, 1, 10, 100, 800];
 
-    public static async Task RunAsync()
+    public static async Task<int> RunAsync()
     {
-        Console.WriteLine("| model | prefix | offset found | tokens that tell it | ms a look |");
+        Console.WriteLine("| model | prefix | offset found | tokens that tell it | ms a comparison |");
         Console.WriteLine("| --- | --- | --- | --- | --- |");
         var (tell, all) = (0, 0);
         foreach (var model in Models.Both)
@@ -45,7 +45,9 @@ internal static class RopeBench
                 expert.Release(second);
             }
         }
-        Aim.AtLeast("tokens whose keys tell the offset", 1, (double)tell / all);
+        Target.AtLeast("tokens whose keys tell the offset", 1, (double)tell / all);
+        Target.Print();
+        return 0;
     }
 
     /// <summary>A session that holds the common tokens behind a prefix of others.</summary>

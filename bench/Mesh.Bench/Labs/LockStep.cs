@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Experiments.Phases;
 
-namespace Mesh.Bench.Chorus;
+namespace Mesh.Bench.Labs;
 
 /// <summary>
 /// Phases in lock-step: before each token one message to each of the N members and one back, over TCP on the loopback device, then a step by the sum over all pairs. It is the cheap form: every member

@@ -1,11 +1,11 @@
-namespace Mesh.Bench.Chorus;
+namespace Mesh.Bench.Labs;
 
 /// <summary>What was measured at one N; as text a row of the table.</summary>
 /// <param name="Step">Milliseconds of one step of the phases, on their own thread.</param>
 internal sealed record Clocks(int N, TokenSide Alone, TokenSide Decoupled, TokenSide LockStep, double Step)
 {
     public const string Header =
-        "| N | no phases, ms a token | decoupled | p99 | lock-step | p99 | tokens/s, decoupled | lock-step | ratio | phases add to a decoupled token, ms | a step of the phases on their thread, ms |\n"
+        "| N | no oscillators, ms a token | decoupled | p99 | lock-step | p99 | tokens/s, decoupled | lock-step | ratio | decoupled adds, ms | oscillator step, ms |\n"
         + "| --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |";
 
     public Interval Added => Interval.OfMean([.. Decoupled.Milliseconds.Zip(Alone.Milliseconds, (with, without) => with - without)]);

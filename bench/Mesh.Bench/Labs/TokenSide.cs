@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Mesh.Ensemble.TokenLoop;
 
-namespace Mesh.Bench.Chorus;
+namespace Mesh.Bench.Labs;
 
 /// <summary>One arm: the token loop with one way of having phases, and what its tokens took.</summary>
 /// <param name="pace">Null: without phases.</param>

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Mesh.Bench.Chorus;
+namespace Mesh.Bench.Labs;
 
 /// <summary>Milliseconds of a token over N, both in powers, as SVG.</summary>
 internal static class ClocksChart
@@ -25,7 +25,7 @@ internal static class ClocksChart
         svg.AppendLine($"<text x=\"{Left + Width / 2}\" y=\"{Top + Height + 38}\" text-anchor=\"middle\">experts</text>");
         svg.AppendLine($"<text x=\"16\" y=\"{Top + Height / 2}\" text-anchor=\"middle\" transform=\"rotate(-90 16 {Top + Height / 2})\">ms a token</text>");
         Line("lock-step", "#c0392b", 0, c => c.LockStep);
-        Line("no phases", "#888", 10, c => c.Alone);
+        Line("no oscillators", "#888", 10, c => c.Alone);
         Line("decoupled", "#2166ac", -6, c => c.Decoupled);
         File.WriteAllText(path, svg.AppendLine("</svg>").ToString());
 

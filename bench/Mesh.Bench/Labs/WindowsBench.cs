@@ -1,7 +1,7 @@
 using Mesh.Bench.Running;
 using Mesh.Inference.Windows;
 
-namespace Mesh.Bench.Chorus;
+namespace Mesh.Bench.Labs;
 
 /// <param name="K">Experts that a session asks for each token.</param>
 /// <param name="Way">One way between session and expert, ms.</param>
@@ -11,9 +11,9 @@ internal sealed record WindowsRow(int Sessions, int Experts, int K, int Way);
 internal static class WindowsBench
 {
     public const string Help = """
-        tokens a second of sessions that ask K experts for each token and again when the last has answered: beginning at once, waiting for all expected, and the trial of both. Each policy has experts and
-        sessions of its own, which take turns in slices of two seconds; ratios are to beginning at once in the same round, means with 95 % intervals. One thread an expert. The trial's clock runs
-        in its slices only, and it goes for 33 s before the first round: two groups of epochs of a second, or the first whole one of four seconds.
+        Sessions ask K experts for each token, and again when the last has answered. The policies AtOnce, AllExpected and Auto take turns in slices of two seconds,
+        each with its own experts of one thread. Auto first gets 33 s for its trials. Ratios are to AtOnce in the same round, as means with 95 % intervals.
+        "way" is the one-way delay between session and expert. model: a GGUF file; default MESH_BENCH_MODEL.
         """;
 
     private const int Rounds = 6;
@@ -21,17 +21,14 @@ internal static class WindowsBench
     private static readonly WindowsRow[] Rows = [new(8, 2, 1, 0), new(16, 4, 2, 5), new(64, 2, 1, 20)];
     private static readonly TimeSpan Lead = TimeSpan.FromSeconds(0.4), Counted = TimeSpan.FromSeconds(1.6), Learning = TimeSpan.FromSeconds(33);
 
-    public static async Task RunAsync(string? model)
+    public static async Task<int> RunAsync(string[] arguments)
     {
-        if ((model ?? Models.Both.ElementAtOrDefault(1)) is not { } path)
-        {
-            Console.WriteLine("windows skipped: ../shared/models/smollm2-135m-instruct.Q4_1.gguf is not there; name a model.");
-            return;
-        }
+        var path = arguments is [var named, ..] ? Arguments.File(named) : Models.Larger;
         Console.WriteLine($"| {Path.GetFileName(path)} | at once, tokens/s | all expected, ratio | auto, ratio | sessions a decode: at once, all, auto | cores: at once, all, auto | auto's gain, trials |");
         Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- |");
         foreach (var row in Rows)
             await MeasureAsync(path, row);
+        return 0;
     }
 
     private static async Task MeasureAsync(string model, WindowsRow row)

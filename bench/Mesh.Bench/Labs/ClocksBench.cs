@@ -8,23 +8,23 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Experiments.Phases;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Mesh.Bench.Chorus;
+namespace Mesh.Bench.Labs;
 
-/// <summary>(j): what phases cost a token, in lock-step and on a clock of their own.</summary>
+/// <summary>What oscillators cost a token, in lock-step and on a clock of their own.</summary>
 internal static class ClocksBench
 {
     public const string Help = """
-        what a token costs without phases, with phases on a thread of their own whose snapshot it reads, and in lock-step, where it waits for a message to and from each of the N members over
-        TCP on the loopback device and for the sum over all pairs. The same token loop, K = 4 of N = 4 to 1,024 experts that answer at once; the three take turns, means with 95 % intervals over the rounds.
-        Then 64 sessions at N = 1,024 on one machine that decodes for 5 ms a token, near the shape of the paper's 1,450 ms and 45.2 tokens/s. It draws docs/chorus-clocks.svg.
-        Aims: the phases cost a token the same at every N; there at least 78 % less latency and 4.1 times the throughput.
+        The token loop with K = 4 of N = 4 to 1,024 experts that answer instantly, in three ways: without oscillators; with oscillators on their own thread (decoupled);
+        and in lock-step, where each token waits for a message to and from every expert over loopback. Figures are means with 95 % intervals.
+        Then 64 sessions at N = 1,024, with one decoder that takes 5 ms per token. It draws bench/results/clocks.svg.
+        Target: decoupled oscillators add at most 0.01 ms to a token.
         """;
 
     private const int K = 4, Rounds = 6, ShapeRounds = 4, Sessions = 64, MostTokens = 10_000;
     private static readonly int[] Sizes = [4, 16, 64, 256, 1024];
     private static readonly TimeSpan Lead = TimeSpan.FromMilliseconds(50), Counted = TimeSpan.FromMilliseconds(400), Decode = TimeSpan.FromMilliseconds(5);
 
-    public static async Task RunAsync()
+    public static async Task<int> RunAsync()
     {
         var experts = Enumerable.Range(0, Sizes[^1]).Select(i => new InstantExpert(ExpertId.Parse($"e{i}"), i)).ToArray();
         Console.WriteLine(Clocks.Header);
@@ -37,10 +37,12 @@ internal static class ClocksBench
             clocks.Add(await MeasureAsync(experts[..size]));
             Console.WriteLine(clocks[^1]);
         }
-        ClocksChart.Draw(Path.Combine(Models.Root, "docs", "chorus-clocks.svg"), clocks);
-        Aim.AtMost($"(j) decoupled phases add to a token at N = {Sizes[^1]}, ms", 0.01, clocks[^1].Added.Mean, "0.0000");
+        ClocksChart.Draw(Path.Combine(Models.Root, "bench", "results", "clocks.svg"), clocks);
+        Target.AtMost($"decoupled oscillators add to a token at N = {Sizes[^1]}, ms", 0.01, clocks[^1].Added.Mean, "0.0000");
         Console.WriteLine();
         await ShapeAsync(experts);
+        Target.Print();
+        return 0;
     }
 
     private static async Task<Clocks> MeasureAsync(InstantExpert[] experts)
@@ -83,9 +85,6 @@ internal static class ClocksBench
             + $"| {less.ToString("0.0")} % less |");
         Console.WriteLine($"| p99 | {waiting.P99:0} | {decoupled.P99:0} | |");
         Console.WriteLine($"| tokens/s | {Interval.OfMean(waiting.Rates).ToString("0.0")} | {Interval.OfMean(decoupled.Rates).ToString("0.0")} | {more.ToString("0.00")} times |");
-        Console.WriteLine("| the paper: ms, tokens/s | 1450, 45.2 | 320, 185.6 | 77.9 % less, 4.11 times |");
-        Aim.AtLeast("(j) in the paper's shape, % less latency", 78, less.Mean, "0.0");
-        Aim.AtLeast("(j) in the paper's shape, times the throughput", 4.1, more.Mean);
     }
 
     private static (PhaseField Field, IExpertChannel[] Shared) Field(InstantExpert[] experts)

@@ -1,4 +1,4 @@
-namespace Mesh.Bench.Chorus;
+namespace Mesh.Bench.Labs;
 
 /// <summary>A wall clock that stands still between an arm's slices, so that a trial by the clock goes on in its next slice as if nothing had been between.</summary>
 internal sealed class SliceClock : TimeProvider

@@ -1,7 +1,7 @@
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Experiments.Phases;
 
-namespace Mesh.Bench.Chorus;
+namespace Mesh.Bench.Labs;
 
 /// <summary>The decoupled design as a token sees it: it reads the newest snapshot, tells from it the next boundary of K experts, and goes on.</summary>
 internal sealed class SnapshotPace(PhaseField field, string[] names) : IGenerationPace

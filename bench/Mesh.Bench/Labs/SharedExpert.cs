@@ -3,7 +3,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Experiments.Phases;
 
-namespace Mesh.Bench.Chorus;
+namespace Mesh.Bench.Labs;
 
 /// <summary>An expert that answers at once and counts the cycles it begins: for this bench's tokens, and every period for the rest of the mesh, so that its phase turns though nobody here asks it.</summary>
 internal sealed class SharedExpert(InstantExpert inner, TimeSpan period) : IExpertChannel, ICycleCounter

@@ -5,7 +5,7 @@ using Mesh.Inference;
 using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Mesh.Bench.Chorus;
+namespace Mesh.Bench.Labs;
 
 /// <summary>Tokens of an arm in one slice.</summary>
 /// <param name="Cores">How much processor time this process had, in cores.</param>
