@@ -8,6 +8,7 @@ namespace Mesh.Experiments.Priors;
 /// <summary>
 /// Whom this router has kept busy falls back, by at most a bound: the load is the steps under way at the expert, and <see cref="ExpertFatigue"/> says how it tires and recovers. It moves work,
 /// it says nothing of how good an answer is: for the choice of a round's experts, not for their weights.
+/// It follows the load with a delay of about a second, so sessions leave a tired expert together and meet again at the next one. That lengthens the longest waits.
 /// </summary>
 public sealed class FatiguePrior : IGatePrior
 {

@@ -14,7 +14,7 @@ namespace Mesh.Simulation.Runs;
 
 /// <summary>
 /// A log, nodes, users and the faults between them, all from one seed. Signatures are not computed, so that thousands of runs take seconds; that they are verified is the business
-/// of other tests.
+/// of other tests. Also left out: HTTP, real disks, nodes that join or leave, experts that lie plausibly, and the cost of computing.
 /// </summary>
 internal sealed class MeshSimulation
 {

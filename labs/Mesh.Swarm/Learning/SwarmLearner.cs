@@ -90,7 +90,10 @@ public sealed class SwarmLearner : ILearner
         await _calls.AllAsync(_ring.Owners(example.Id, _options.Copies), (shard, token) => _units.Shard(shard).KeepAsync(memory, token), cancellationToken);
     }
 
-    /// <summary>Removes the lessons from all shards and all agents, whatever their method. It throws unless all is removed: repeat it then.</summary>
+    /// <summary>
+    /// Removes the lessons from all shards and all agents, whatever their method. It throws unless all is removed: repeat it then.
+    /// Any descendant may hold a lesson, so this calls every agent. It does not undo births and deaths, nor a lesson's effect on the rewards of later ones.
+    /// </summary>
     public async ValueTask ForgetAsync(IReadOnlyList<Lesson> lessons, CancellationToken cancellationToken)
     {
         foreach (var ids in lessons.Select(Example.IdOf).Chunk(Example.MostForgotten))

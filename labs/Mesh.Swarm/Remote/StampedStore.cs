@@ -2,7 +2,10 @@ using Mesh.Swarm.Units;
 
 namespace Mesh.Swarm.Remote;
 
-/// <summary>Writes a new stamp with every save, so that a host can tell whether somebody else has saved since.</summary>
+/// <summary>
+/// Writes a new stamp with every save, so that a host can tell whether somebody else has saved since. Dapr's actor state has no conditional write, so a save that
+/// stalls in the store until another host has taken over and saved still overwrites that save.
+/// </summary>
 internal sealed class StampedStore(IUnitStore store, string stamp) : IUnitStore
 {
     private const string Key = "stamp";

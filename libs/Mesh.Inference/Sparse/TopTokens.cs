@@ -19,6 +19,7 @@ internal sealed class TopTokens(float floor = TopTokens.Floor)
 {
     public const float Range = 12f;
     public const float TailBound = 5e-4f;
+    // A floor of 0.07 % would save a quarter of the bytes, but cost 1 to 3 % in perplexity.
     public const float Floor = 4e-4f;
     public const int Least = 32;
 

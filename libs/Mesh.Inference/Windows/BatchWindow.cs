@@ -34,6 +34,7 @@ public sealed class BatchWindow
     /// <param name="gathering">
     /// Most that <see cref="WindowPolicy.AtOnce"/> waits for sessions that are due within an eighth of a decode; zero: not at all. Not where it is an arm of a trial: it would keep together those whom
     /// the other arm has brought into step, also where that costs more than it brings.
+    /// Without this wait, sessions that were just answered stay in separate batches for ever, which can halve the throughput of a busy machine.
     /// </param>
     /// <param name="phase">Whose boundary opens the windows of <see cref="WindowPolicy.Phases"/>.</param>
     /// <param name="trial">Of <see cref="WindowPolicy.Auto"/>; one of its own unless given.</param>

@@ -4,7 +4,7 @@ using Mesh.Testing;
 
 namespace Mesh.Learning.Tests.Regression;
 
-/// <summary>The regression on the recorded answers of real experts, with a tenth of the thumbs wrong. docs/learning-results.md has the figures for more seeds.</summary>
+/// <summary>The regression on the recorded answers of real experts, with a tenth of the thumbs wrong. bench/results/ratings.tsv has the figures for more seeds.</summary>
 [Trait("Tier", "Full")]
 public sealed class RealAnswersTests
 {
