@@ -21,5 +21,5 @@ internal static class Labs
     }
 
     public static void MapLabs(this IEndpointRouteBuilder app) =>
-        app.MapSwarm().Describe<SwarmStatus>("Learning", "The swarm's agents, their divisions and deaths, and how many memories it keeps.");
+        app.MapSwarm().Describe<SwarmStatus>("Learning", "Shows the swarm's learners, their divisions and deaths, and the number of memories.");
 }

@@ -44,7 +44,7 @@ internal static class Listening
         {
             if (!keys.Required && listen.IPEndPoint is { } end && !IPAddress.IsLoopback(end.Address))
                 throw new SettingException(
-                    $"The router will not listen on {end}, which other machines can reach, without API keys: set Mesh__ApiKeysFile to a file of keys, or listen on 127.0.0.1.");
+                    $"Cannot listen on {end} without API keys, because other machines can reach it. Set Mesh__ApiKeysFile to a key file, or listen on 127.0.0.1.");
         }
     }
 }

@@ -48,7 +48,8 @@ internal static class AggregateEndpoint
         var ids = TokenIds.Read(fields.Array("ids", StepLimits.Entries) ?? throw ApiErrors.Missing(fields.Path("ids")), fields.Path("ids"), vocabularySize);
         var logs = fields.Array("logprobs", StepLimits.Entries) ?? throw ApiErrors.Missing(fields.Path("logprobs"));
         if (logs.GetArrayLength() != ids.Length)
-            throw ApiErrors.Invalid(fields.Path("logprobs"), $"Invalid '{fields.Path("logprobs")}': expected as many as there are ids, {ids.Length}, but got {logs.GetArrayLength()}.");
+            throw ApiErrors.Invalid(fields.Path("logprobs"),
+                $"Invalid '{fields.Path("logprobs")}': expected {ids.Length} values, one for each id, but got {logs.GetArrayLength()}.");
         var answer = new SparseDistribution { Tail = (float)(fields.Number("tail", 0, 1) ?? 0) };
         for (var i = 0; i < ids.Length; i++)
             answer.Add(ids[i], logs[i].ValueKind == JsonValueKind.Number

@@ -20,16 +20,16 @@ internal static class ExpertEndpoints
     {
         const string tag = "Experts";
         var group = app.MapGroup("/mesh/experts");
-        group.MapGet("", List).Describe<ExpertList>(tag, "Every known expert, with its state and the reason for it.");
+        group.MapGet("", List).Describe<ExpertList>(tag, "Lists all experts, each with its state and the reason for it.");
         group.MapPost("", RegisterAsync).Accepts<RegisterExpertRequest>("application/json").Produces<ExpertView>(StatusCodes.Status202Accepted)
-            .Describe(tag, "Makes an expert known and starts loading it.", StatusCodes.Status403Forbidden, StatusCodes.Status422UnprocessableEntity)
+            .Describe(tag, "Adds an expert and starts loading it.", StatusCodes.Status403Forbidden, StatusCodes.Status422UnprocessableEntity)
             .ForAdmins().RegistersExperts(_ => "mesh propose admit-expert <name> --model <path>");
-        group.MapDelete("{id}", RemoveAsync).Describe(tag, "Unloads and forgets an expert.", StatusCodes.Status403Forbidden, StatusCodes.Status404NotFound)
+        group.MapDelete("{id}", RemoveAsync).Describe(tag, "Unloads and removes an expert.", StatusCodes.Status403Forbidden, StatusCodes.Status404NotFound)
             .ForAdmins().RegistersExperts(context => $"mesh propose remove-expert {(ExpertId.TryParse(context.Request.RouteValues["id"] as string ?? "", out var id) ? id.Value : "<name>")}");
         group.MapPost("{id}/offline", (string id, IExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, true, experts, views, ct))
-            .Produces<ExpertView>().Describe(tag, "Takes an expert out of the mixture; it stays loaded.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
+            .Produces<ExpertView>().Describe(tag, "Takes an expert offline. It leaves the mixture but stays loaded.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
         group.MapPost("{id}/online", (string id, IExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, false, experts, views, ct))
-            .Produces<ExpertView>().Describe(tag, "Puts an expert back into the mixture.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
+            .Produces<ExpertView>().Describe(tag, "Brings an expert back online.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
     }
 
     private static JsonHttpResult<ExpertList> List(IExpertDirectory experts, ExpertViews views) =>
@@ -65,7 +65,7 @@ internal static class ExpertEndpoints
         return new()
         {
             Id = ExpertId.TryParse(id, out var expert) ? expert : throw ApiErrors.Invalid("id",
-                "Invalid 'id': use 1 to 64 of a-z, 0-9, '.', '_', '-', with a letter or digit at both ends."),
+                "Invalid 'id': use 1 to 64 characters from a-z, 0-9, '.', '_', '-', with a letter or digit at both ends."),
             ModelPath = ModelOf(body.RequiredText("model_path", MaxPath)),
             Adapters = [.. (body.Array("adapters", MaxAdapters)?.EnumerateArray() ?? default).Select((element, i) =>
             {

@@ -14,11 +14,11 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
     {
         var routing = governance.Of(models.PoolOf(status.Id)).Routing;
         var (state, reason) = experts.IsOffline(status.Id)
-            ? ("offline", audits.IsWrong(status.Id) ? "It answered otherwise than the model that it declares: see /mesh/audits." : "Taken offline by hand.")
+            ? ("offline", audits.IsWrong(status.Id) ? "It failed an audit: its answers do not match its declared model. See /mesh/audits." : "Taken offline manually.")
             : !node.MaySpeak && IsLoaded(status) ? ("halted", node.IsHalted ? "The mesh is halted; it stays loaded." : "This router has lost its lease; it stays loaded.")
             : status.State == ExpertState.Ready && !routing.Current.Control.Experts.Admits(status.Id)
-            ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "Only the sessions of a canary have it.")
-                : ("quarantined", "People took it out of every mixture; it stays loaded.")
+            ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "It serves only canary sessions.")
+                : ("quarantined", "It was quarantined by a vote. It stays loaded but answers nothing.")
             : (status.State.ToString().ToLowerInvariant(), status.Reason);
         return new(
             status.Id.Value, state, reason,

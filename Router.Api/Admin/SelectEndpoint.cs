@@ -17,7 +17,7 @@ internal static class SelectEndpoint
     private static readonly JsonEncodedText Experts = JsonEncodedText.Encode("experts");
 
     public static void MapSelect(this IEndpointRouteBuilder app) =>
-        app.MapPost("/mesh/select", SelectAsync).Describe<SelectRequest, SelectResponse>("Mesh", "Which experts would answer a text, and with which weights.");
+        app.MapPost("/mesh/select", SelectAsync).Describe<SelectRequest, SelectResponse>("Mesh", "Shows which experts would answer a text, and with which weights.");
 
     private static async Task SelectAsync(HttpContext context, Responder responder) =>
         await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => Read(body)), new SelectFormat());

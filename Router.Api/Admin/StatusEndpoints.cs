@@ -18,7 +18,7 @@ namespace Router.Api.Admin;
 internal static class StatusEndpoints
 {
     public static void MapStatus(this IEndpointRouteBuilder app) =>
-        app.MapGet("/mesh/status", Get).Describe<MeshStatus>("Mesh", "What the mesh is made of and how busy it is.");
+        app.MapGet("/mesh/status", Get).Describe<MeshStatus>("Mesh", "Shows the mesh's components and load.");
 
     /// <summary>Counts are of all pools; limits, tokenizer, gate and phase are those of the mixture's.</summary>
     private static JsonHttpResult<MeshStatus> Get(

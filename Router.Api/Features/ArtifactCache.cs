@@ -41,13 +41,13 @@ internal abstract class ArtifactCache<T>(IConfiguration configuration, IArtifact
             return known;
         // It becomes a file's name.
         if (!IsHash(hash))
-            throw new InvalidDataException($"A {kind} is named by 64 lower hex digits.");
+            throw new InvalidDataException($"The hash of a {kind} must be 64 lowercase hex digits.");
         var path = Path.Combine(_folder, hash + extension);
         if (!File.Exists(path) || HashOf(await File.ReadAllBytesAsync(path, cancellationToken)) != hash)
         {
             var bytes = await source.FetchAsync(hash, cancellationToken);
             if (HashOf(bytes) is var actual && actual != hash)
-                throw new InvalidDataException($"Governance answered with {actual} for the {kind} {hash}.");
+                throw new InvalidDataException($"Governance returned content with the hash {actual} for the {kind} {hash}.");
             Directory.CreateDirectory(_folder);
             var made = $"{path}.{Path.GetRandomFileName()}";   // another request may bring the same one
             await File.WriteAllBytesAsync(made, bytes, cancellationToken);

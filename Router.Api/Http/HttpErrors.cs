@@ -23,7 +23,7 @@ internal static class HttpErrors
     public static ApiException Unauthorized(string message, string? code) => new HttpException(StatusCodes.Status401Unauthorized, message, code);
 
     public static ApiException ProposalRequired(string command) => new HttpException(
-        StatusCodes.Status403Forbidden, $"Nothing was changed. In this mesh people admit and remove experts by proposal: {command}", "proposal_required");
+        StatusCodes.Status403Forbidden, $"Nothing was changed. In this mesh, adding or removing an expert requires a proposal: {command}", "proposal_required");
 
     extension(ApiException error)
     {

@@ -46,7 +46,7 @@ internal static class RequestLimits
         $"The request body is too large. The limit is {Size(options.MaxBodyBytes)}, also after decompression. Mesh__Router__MaxBodyBytes sets it.", code: "body_too_large");
 
     public static ApiException BodyTooSlow() => new HttpException(
-        StatusCodes.Status408RequestTimeout, $"The request body came too slowly. The minimum is {MinBytesPerSecond} bytes a second.");
+        StatusCodes.Status408RequestTimeout, $"The request body arrived too slowly. The minimum is {MinBytesPerSecond} bytes a second.");
 
     private static string Size(int bytes) =>
         bytes % (1 << 20) == 0 ? $"{bytes >> 20} MiB ({bytes} bytes)" : bytes % (1 << 10) == 0 ? $"{bytes >> 10} KiB ({bytes} bytes)" : $"{bytes} bytes";

@@ -33,7 +33,7 @@ internal static partial class OriginName
         null or "" => "is empty.",
         var name when name.Equals("null", StringComparison.OrdinalIgnoreCase) => "cannot be 'null': any web page can send that origin from a sandboxed frame.",
         var name when name.Contains('*') => "cannot contain '*': pages that you do not know could then use the mesh. Name each origin in full.",
-        _ => "must be one origin, such as https://example.org or app://obsidian.md: a scheme, a host and perhaps a port, without a path.",
+        _ => "must be one origin, such as https://example.org or app://obsidian.md: a scheme, a host and an optional port, without a path.",
     };
 
     /// <summary>Desktop apps that show local files send <c>file://</c>, which has no host.</summary>

@@ -151,6 +151,6 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
         _closed.TrySetResult(reason);
     }
 
-    [LoggerMessage(LogLevel.Warning, "An answer of {Expert} cannot be read and is dropped: {Error}")]
+    [LoggerMessage(LogLevel.Warning, "Dropped an invalid answer from {Expert}: {Error}")]
     private static partial void LogInvalid(ILogger logger, ExpertId expert, string? error);
 }

@@ -77,7 +77,7 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            return await call(ProxyOf(replica), either.Token) ?? throw new ExpertUnreachableException(replica.Name, "Its actor answered nothing.");
+            return await call(ProxyOf(replica), either.Token) ?? throw new ExpertUnreachableException(replica.Name, "Its actor returned an empty response.");
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is not ExpertUnreachableException)
         {

@@ -73,7 +73,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
             await channel.DisposeAsync();
             if (fault is ExpertUnreachableException || cancellationToken.IsCancellationRequested)
                 throw;
-            throw new ExpertUnreachableException(expert, $"Its stream at {admission.StreamUrl} does not open: {fault.Message}", fault);
+            throw new ExpertUnreachableException(expert, $"Failed to open its stream at {admission.StreamUrl}: {fault.Message}", fault);
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         var answered = step.WaitAsync(cancellationToken);
         var bytes = _records?.Ask(_sender, request) ?? _sender.Send(request);
         if (bytes == 0)
-            Close("Its worker takes no more steps.");
+            Close("Its worker no longer accepts steps.");
         _metrics.OnSent(Expert, bytes);
         return answered;
     }
@@ -146,7 +146,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
             return;
         }
         using (response)
-            throw new ExpertUnreachableException(Expert, $"Its worker does not open the stream ({(int)response.StatusCode}): {await ReadSomeAsync(response, deadline.Token)}");
+            throw new ExpertUnreachableException(Expert, $"Its worker refused to open the stream ({(int)response.StatusCode}): {await ReadSomeAsync(response, deadline.Token)}");
     }
 
     private async Task ReceiveAsync(HttpResponseMessage response)
@@ -176,7 +176,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     private void CountSilence(int beats)
     {
         if (Interlocked.Add(ref _silent, Math.Min(beats, MaxMissed)) > StreamContract.MostSilent)
-            Close($"Its worker has given no sign of life for {StreamContract.MostSilent} heartbeats.");
+            Close($"Its worker missed {StreamContract.MostSilent} heartbeats.");
     }
 
     private bool Take(FrameReader frame, ref string reason)
@@ -212,7 +212,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         return System.Text.Encoding.UTF8.GetString(buffer, 0, read);
     }
 
-    [LoggerMessage(LogLevel.Warning, "An answer of {Expert} cannot be read and is dropped: {Error}")]
+    [LoggerMessage(LogLevel.Warning, "Dropped an invalid answer from {Expert}: {Error}")]
     private static partial void LogInvalid(ILogger logger, ExpertId expert, string? error);
 
     /// <summary>The body of the request: lasts as long as the stream.</summary>

@@ -14,9 +14,9 @@ public sealed class ExpertMetrics : IDisposable
         _sent = _meter.CreateCounter<long>("mesh.expert.sent", "By", "Bytes of steps sent to the expert");
         _received = _meter.CreateCounter<long>("mesh.expert.received", "By", "Bytes of answers received from it");
         _steps = _meter.CreateCounter<long>("mesh.expert.steps", "{step}", "Steps that were answered");
-        _failures = _meter.CreateCounter<long>("mesh.expert.failures", "{step}", "Steps that nobody answered");
+        _failures = _meter.CreateCounter<long>("mesh.expert.failures", "{step}", "Steps that got no answer");
         _invalid = _meter.CreateCounter<long>("mesh.expert.invalid", "{step}", "Answers that could not be read");
-        _connections = _meter.CreateCounter<long>("mesh.expert.connections", "{connection}", "Connections opened: more than one is reconnects");
+        _connections = _meter.CreateCounter<long>("mesh.expert.connections", "{connection}", "Connections opened, including reconnects");
     }
 
     public void OnSent(ExpertId expert, int bytes) => _sent.Add(bytes, Tag(expert));

@@ -81,7 +81,7 @@ internal sealed partial class ExpertRegistry(
             if (Find(spec.Id) is { } refused && refused.Spec == spec)
                 await ReplaceAsync(refused, spec);
             await ReconcileAsync(cancellationToken);
-            return Find(spec.Id)?.Status ?? new() { Id = spec.Id, State = ExpertState.Refused, Reason = "People removed it." };
+            return Find(spec.Id)?.Status ?? new() { Id = spec.Id, State = ExpertState.Refused, Reason = "It was removed by a vote." };
         }
         finally
         {
@@ -282,9 +282,9 @@ internal sealed partial class ExpertRegistry(
         public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    [LoggerMessage(LogLevel.Warning, "The experts registered at run time are not known yet, it is tried on: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to read the experts added at run time, will retry: {Reason}")]
     private partial void LogNoStore(string reason);
 
-    [LoggerMessage(LogLevel.Warning, "Expert {Expert} is removed, but its worker was not reached and keeps it until it notices: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Expert {Expert} was removed, but its worker is unreachable and will unload it later: {Reason}")]
     private partial void LogNotRetired(ExpertId expert, string reason);
 }

@@ -128,7 +128,7 @@ internal sealed partial class ExpertSupervisor(
 
     private async Task ServeAsync(ExpertStatus status, CancellationToken cancellationToken)
     {
-        var card = status.Model ?? throw new ExpertUnreachableException(spec.Id, "It is ready without a model.");
+        var card = status.Model ?? throw new ExpertUnreachableException(spec.Id, "It reported ready without a model.");
         if (await rejects(spec.Id, card, cancellationToken) is { } reason)
         {
             if (_status.Reason != reason)
@@ -217,7 +217,7 @@ internal sealed partial class ExpertSupervisor(
                     _status = now with { Id = spec.Id };
                 else if (isHere || !IsKeptDuringMove(connection, now.State, movingSince!.Value)
                     || now.Model is { } card && card.TokenizerFingerprint != connected.Model!.TokenizerFingerprint)
-                    return (null, isHere ? now.Reason ?? $"Its actor says {now.State}." : $"It is on {now.Worker} now.");
+                    return (null, isHere ? now.Reason ?? $"Its actor reports the state {now.State}." : $"It is on {now.Worker} now.");
                 else if (now.State == ExpertState.Ready)
                     return ((now, await transport.ConnectAsync(now, cancellationToken)), "");
                 else if (now.State == ExpertState.Loading)
@@ -282,7 +282,7 @@ internal sealed partial class ExpertSupervisor(
     [LoggerMessage(LogLevel.Information, "Expert {Expert} moves from {From} to {To}")]
     private partial void LogMoved(ExpertId expert, string? from, string? to);
 
-    [LoggerMessage(LogLevel.Warning, "Expert {Expert} is refused: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Expert {Expert} was refused: {Reason}")]
     private partial void LogRefused(ExpertId expert, string? reason);
 
     [LoggerMessage(LogLevel.Warning, "Expert {Expert} is unreachable: {Reason}")]
@@ -291,9 +291,9 @@ internal sealed partial class ExpertSupervisor(
     [LoggerMessage(LogLevel.Debug, "Expert {Expert} is not up yet: {Reason}")]
     private partial void LogWaiting(ExpertId expert, string reason);
 
-    [LoggerMessage(LogLevel.Debug, "The actor of {Expert} does not answer, its stream does: {Reason}")]
+    [LoggerMessage(LogLevel.Debug, "The actor of {Expert} is not responding, but its stream is: {Reason}")]
     private partial void LogUnwatched(ExpertId expert, string reason);
 
-    [LoggerMessage(LogLevel.Error, "Supervising {Expert} failed; it is tried again")]
+    [LoggerMessage(LogLevel.Error, "Failed to supervise {Expert}, will retry")]
     private partial void LogFailed(ExpertId expert, Exception fault);
 }

@@ -31,7 +31,7 @@ internal sealed class DirectTransport(
         }
         catch (AuthenticationException fault)
         {
-            throw new ExpertUnreachableException(expert, $"Its worker is on another machine and asks for a certificate. {fault.Message}", fault);
+            throw new ExpertUnreachableException(expert, $"Its worker is on another machine and requires a certificate. {fault.Message}", fault);
         }
     }
 }

@@ -60,7 +60,7 @@ internal sealed class DaprSpecStore(DaprClient dapr, IOptions<RegistryOptions> o
             if (await Deadline.RunAsync(token => dapr.TrySaveStateAsync(options.Value.StateStore, Key, change(stored), etag, FirstWrite, null, token), cancellationToken))
                 return;
         }
-        throw new SpecStoreException($"Somebody else changed the registered experts {Attempts} times meanwhile; try again.");
+        throw new SpecStoreException($"The list of experts was changed concurrently during each of {Attempts} attempts. Try again.");
     }
 
     private async Task<(StoredExperts Stored, string ETag)> ReadAsync(CancellationToken cancellationToken)
@@ -71,5 +71,5 @@ internal sealed class DaprSpecStore(DaprClient dapr, IOptions<RegistryOptions> o
     }
 
     private SidecarDeadline Deadline =>
-        new(options.Value.CallTimeout, time, fault => new SpecStoreException($"The state store '{options.Value.StateStore}' does not answer: {fault.Message}", fault));
+        new(options.Value.CallTimeout, time, fault => new SpecStoreException($"The state store '{options.Value.StateStore}' is unavailable: {fault.Message}", fault));
 }

@@ -48,7 +48,7 @@ internal sealed class TokenizerElection(TimeSpan grace, TimeProvider time)
         var isJoined = MachineModel.MachineOf(card.ModelPath) is not null;
         // Its texts are tokenized for it alone, so it neither follows the others nor leads them.
         if (card.EmbeddingsOnly)
-            return isJoined ? "A machine that joins brings models that write; this one only embeds." : null;
+            return isJoined ? "A joined machine can only serve models that generate text; this is an embedding model." : null;
         var started = time.GetTimestamp();
         while (Fingerprint is null && before().Any(s => s is not ExpertState.Refused) && time.GetElapsedTime(started) < grace)
             await Task.WhenAny(_elected.Task, Task.Delay(TimeSpan.FromMilliseconds(50), time, cancellationToken));
@@ -59,7 +59,7 @@ internal sealed class TokenizerElection(TimeSpan grace, TimeProvider time)
             return "The mesh has no tokenizer until one of its own models is ready. It will try again.";
         return card.TokenizerFingerprint == mesh.Fingerprint || card.OrdinaryTokens is { } own && own == mesh.OrdinaryTokens
             ? null
-            : $"Its tokenizer ({Short(card.TokenizerFingerprint)}) is not the mesh's ({Short(mesh.Fingerprint)}, of {mesh.Named}).";
+            : $"Its tokenizer ({Short(card.TokenizerFingerprint)}) does not match the mesh's ({Short(mesh.Fingerprint)}, of {mesh.Named}).";
     }
 
     /// <summary>The tokenizer whose ids an expert is asked with.</summary>

@@ -98,7 +98,7 @@ internal sealed partial class TokenizerSource(IExpertFamily experts, ILogger<Tok
             var tokenizer = ModelTokenizer.Load(path, chatTemplate);
             return tokenizer.Fingerprint == fingerprint
                 ? tokenizer
-                : throw new ModelLoadException($"The file '{path}' has another tokenizer than the expert that was loaded from it.");
+                : throw new ModelLoadException($"The tokenizer in '{path}' does not match that of the expert loaded from it.");
         }
         catch (ModelLoadException e)
         {

@@ -42,7 +42,7 @@ internal sealed class TemplateFit(ITokenizer tokenizer, ChatEnd end, JsonObject?
             {
                 first ??= fault;
             }
-        throw first ?? new ConversationRefusedException("It leaves out the system messages, wherever they stand.");
+        throw first ?? new ConversationRefusedException("It drops system messages in every position.");
     }
 
     /// <summary>What every template is made for. It needs no arranging: if a template refuses it, the client is told why.</summary>

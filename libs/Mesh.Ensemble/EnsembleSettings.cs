@@ -86,7 +86,7 @@ public sealed class EnsembleSettingsJson : JsonConverter<EnsembleSettings>
     internal static EnsembleSettings Read(ref Utf8JsonReader reader, Action<string> onUnknown)
     {
         if (reader.TokenType != JsonTokenType.StartObject)
-            throw new JsonException("Settings are an object.");
+            throw new JsonException("Settings must be an object.");
         var settings = new EnsembleSettings();
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {

@@ -62,6 +62,6 @@ public sealed partial class GateReader(IEmbedder embedder, ITokenizerSource toke
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "The gate's reader {Reader} did not read a question, so the experts are chosen without it: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "The gate's reader {Reader} failed to read a question, so experts are selected without it: {Reason}")]
     private partial void LogUnread(string reader, string reason);
 }

@@ -81,7 +81,7 @@ public sealed class ModelDirectory(IExpertDirectory experts, IReadOnlyList<Model
             return new(pool, embedder.Id, wanted, pool.Tokenizers.Of(embedder.Id, embedder.Card), rules) { Embedder = embedder };
         }
         if (needs.Use == ModelUse.Write && named?.Model is { EmbeddingsOnly: true })
-            throw ApiErrors.Invalid("model", $"The model '{named.Id}' is for embeddings only. Ask it at /v1/embeddings, or name another model.", "model_not_supported");
+            throw ApiErrors.Invalid("model", $"The model '{named.Id}' is for embeddings only. Use /v1/embeddings, or choose another model.", "model_not_supported");
         return new(pool, named?.Id, wanted, named?.Model is { } card ? pool.Tokenizers.Of(named.Id, card) : pool.Tokenizers.Current, rules);
     }
 
@@ -89,11 +89,11 @@ public sealed class ModelDirectory(IExpertDirectory experts, IReadOnlyList<Model
     private ExpertStatus? Resolve(string model)
     {
         if (Find(model) is not { Id: var id } status)
-            return experts.IsStarting ? throw new NotReadyException("The experts are still being loaded. GET /mesh/experts says how far they are.", null) : null;
+            return experts.IsStarting ? throw new NotReadyException("The experts are still loading. GET /mesh/experts shows their progress.", null) : null;
         if (experts.IsOffline(id))
             throw ApiErrors.NoExperts($"The expert '{id}' was taken offline.");
         if (!rules.Admits(PoolOf(id), id))
-            throw ApiErrors.NoExperts($"The expert '{id}' was quarantined or removed by people, or is only being tried.");
+            throw ApiErrors.NoExperts($"The expert '{id}' was quarantined or removed by a vote, or serves only canary sessions.");
         return status.State == ExpertState.Ready
             ? status
             : throw new NotReadyException($"The expert '{id}' is {status.State.ToString().ToLowerInvariant()}{(status.Reason is { } why ? $": {why}" : ".")}", id);
@@ -104,7 +104,7 @@ public sealed class ModelDirectory(IExpertDirectory experts, IReadOnlyList<Model
         var path = $"mesh.experts[{index}]";
         if (name != Mixture && experts.Named(name) is null)
             throw ApiErrors.Invalid(path, $"Invalid '{path}': there is no expert '{Short(name)}'. GET /mesh/experts lists them.", "expert_not_found");
-        return Resolve(name)?.Id ?? throw ApiErrors.Invalid(path, $"Invalid '{path}': '{Mixture}' is all of them. Name experts, or leave 'experts' out.");
+        return Resolve(name)?.Id ?? throw ApiErrors.Invalid(path, $"Invalid '{path}': '{Mixture}' is the mixture of all experts. Name individual experts, or leave 'experts' out.");
     }
 
     /// <summary>The one that was named. Vectors of different models cannot be mixed, so for the mixture it is the generalist, else an encoder, else the first.</summary>

@@ -52,6 +52,6 @@ public sealed class ModelServer
             throw ApiErrors.Invalid("logit_bias", $"Invalid key in 'logit_bias': {unknown}. Expected token ids from 0 to {size - 1}.");
         var least = settings.LeastTokens == int.MaxValue ? "ignore_eos" : "min_tokens";
         if (settings.LeastTokens > 0 && settings.Form is { Grammar: not null } or { Tools: not null })
-            throw ApiErrors.Invalid(least, $"Invalid '{least}': an answer that must have a form, or may call tools, ends where its form does.");
+            throw ApiErrors.Invalid(least, $"Invalid '{least}': it cannot be combined with structured output or tools.");
     }
 }

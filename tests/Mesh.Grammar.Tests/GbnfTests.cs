@@ -103,7 +103,7 @@ public sealed class GbnfTests
         { "root ::= " + new string('(', 20_000) + "\"a\"" + new string(')', 20_000), "groups" },
         { "root ::= " + string.Concat(Enumerable.Repeat("\"a\"? ", 9000)), "ways" },
         { string.Concat(Enumerable.Range(0, 30).Select(i => $"r{i} ::= r{i + 1} \"a\" | r{i + 1} \"b\"\n")) + "r30 ::= \"c\"\nroot ::= r0", "ways" },
-        { string.Concat(Enumerable.Range(0, 900).Select(i => $"r{i} ::= r{i + 1} \"a\"\n")) + "r900 ::= \"c\"\nroot ::= r0", "within each other" },
+        { string.Concat(Enumerable.Range(0, 900).Select(i => $"r{i} ::= r{i + 1} \"a\"\n")) + "r900 ::= \"c\"\nroot ::= r0", "nested rules" },
         { string.Concat(Enumerable.Range(0, 900).Select(i => $"r{i} ::= \"a\" r{i + 1} \"a\"\n")) + "r900 ::= \"c\"\nroot ::= r0", "deeply" },
     };
 
@@ -139,7 +139,7 @@ public sealed class GbnfTests
                 var rule = GbnfCompiler.Compile(grammar.ToString(), "grammar");
                 Assert.True(expected.SequenceEqual(texts.Where(t => Grammar.Accepts(rule, t))), grammar.ToString());
             }
-            catch (GrammarException e) when (e.Message.Contains("no text ends"))
+            catch (GrammarException e) when (e.Message.Contains("can never finish"))
             {
                 Assert.Empty(expected);
             }

@@ -147,11 +147,12 @@ internal sealed partial class AuditBook
             var file = JsonFile.Parse<BookFile>(text, Json) ?? throw new JsonException("It is empty.");
             return file.Version == Version
                 ? (file.Experts.ToImmutableSortedDictionary(), file.Seed)
-                : throw new InvalidDataException($"{path} is of version {file.Version}; this build reads version {Version}.");
+                : throw new InvalidDataException($"{path} has format version {file.Version}; this build reads version {Version}.");
         }
         catch (Exception fault) when (fault is JsonException or ArgumentException)
         {
-            throw new InvalidDataException($"{path} is damaged: {JsonFault.Of(fault, text)} Put it back, or remove it: then every expert has to prove itself anew.", fault);
+            throw new InvalidDataException(
+                $"{path} is damaged: {JsonFault.Of(fault, text)} Restore it from a backup, or delete it to reset the audit history of all experts.", fault);
         }
     }
 
@@ -166,6 +167,6 @@ internal sealed partial class AuditBook
 
     private sealed record BookFile([property: JsonRequired] int Version, [property: JsonRequired] DrawSeed Seed, [property: JsonRequired] IReadOnlyDictionary<string, ExpertAudits> Experts);
 
-    [LoggerMessage(LogLevel.Warning, "What audits have shown is not kept in {File}: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to save audit results to {File}: {Reason}")]
     private partial void LogNotKept(string file, string reason);
 }

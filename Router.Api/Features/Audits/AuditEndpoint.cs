@@ -23,7 +23,7 @@ public sealed record AuditList(IReadOnlyList<AuditView> Data);
 internal static class AuditEndpoint
 {
     public static void MapAudits(this IEndpointRouteBuilder app) =>
-        app.MapGet("/mesh/audits", List).Describe<AuditList>("Experts", "What audits have shown of every expert that was audited.");
+        app.MapGet("/mesh/audits", List).Describe<AuditList>("Experts", "Lists the audit results of each audited expert.");
 
     private static JsonHttpResult<AuditList> List(AuditBook book) =>
         TypedResults.Json(new AuditList([.. book.Experts.Select(e => AuditView.Of(ExpertId.Parse(e.Key), e.Value, book))]), AuditListJson.Default.AuditList);

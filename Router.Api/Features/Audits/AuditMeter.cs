@@ -12,12 +12,12 @@ internal sealed class AuditMeter : IDisposable
 
     public AuditMeter()
     {
-        _heads = _meter.CreateCounter<long>("mesh.audit.heads", "{session}", "Sessions by what their worker signed: signed, unsigned (nobody governs), wrong or missing");
+        _heads = _meter.CreateCounter<long>("mesh.audit.heads", "{session}", "Sessions by worker signature: signed, unsigned (no governance), wrong or missing");
         _audits = _meter.CreateCounter<long>(
             "mesh.audits", "{session}",
-            "Audited sessions by what the expert's audits say since: honest, undecided or breach; skipped ones by why. 'finds' is what they can tell from the declared model: "
-            + "another model, or any other quantisation as well, for which models of over 10 million parameters need limits from `mesh fieldprint calibrate`");
-        _positions = _meter.CreateCounter<long>("mesh.audit.positions", "{position}", "Answers that were compared with an equal model's");
+            "Audited sessions by the expert's verdict (honest, undecided or breach), or by the reason they were skipped. 'finds' is what the audit can detect: "
+            + "another model, or also another quantisation. For the latter, models of over 10 million parameters need limits from `mesh fieldprint calibrate`");
+        _positions = _meter.CreateCounter<long>("mesh.audit.positions", "{position}", "Answers that were compared with the reference model");
     }
 
     public void OnHead(ExpertId expert, string result) => _heads.Add(1, new("expert", expert.Value), new("result", result));

@@ -62,6 +62,6 @@ internal sealed partial class AuditOffice(IOptions<RegistryOptions> registry, Au
             _cases.Writer.TryWrite(session);
     }
 
-    [LoggerMessage(LogLevel.Warning, "The worker of {Expert} signed something else than it answered in session {Session}, or with an unknown key")]
+    [LoggerMessage(LogLevel.Warning, "The signature of the worker of {Expert} for session {Session} does not match its answers, or uses an unknown key")]
     private partial void LogWrongHead(ExpertId expert, SessionId session);
 }

@@ -50,7 +50,7 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
         lock (_gate)
         {
             if (_heads.Count == MostHeads)
-                throw new InvalidOperationException("Too many notes wait for the ledger.");
+                throw new InvalidOperationException("Too many notes are waiting to be written to the ledger.");
             _waiting[_heads.Count] = told;
             _heads.Add(MerkleTree.Leaf(Encoding.UTF8.GetBytes(note)));
             Hurry();
@@ -156,6 +156,6 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
         return false;
     }
 
-    [LoggerMessage(LogLevel.Information, "Governance does not take the report of audits yet: {Reason}")]
+    [LoggerMessage(LogLevel.Information, "Failed to send the audit report to governance, will retry: {Reason}")]
     private partial void LogNotTold(string reason);
 }

@@ -33,7 +33,7 @@ internal sealed partial class Auditor(
     private void Quarantine(ExpertId expert, IReadOnlyList<string> completions)
     {
         foreach (var completion in completions)
-            answers.Quarantine(completion, $"The expert '{expert}' had a part in it, which answered otherwise than the model that it declares.");
+            answers.Quarantine(completion, $"The expert '{expert}' contributed to it and later failed an audit.");
     }
 
     private async Task AuditAsync(CancellationToken cancellationToken)
@@ -138,7 +138,8 @@ internal sealed partial class Auditor(
         }
     }
 
-    [LoggerMessage(LogLevel.Error, "Expert {Expert} answers otherwise than the model that it declares, as {Sessions} audits show: it is taken out of the mixture. `mesh fieldprint judge {File}` reads the last one again")]
+    [LoggerMessage(LogLevel.Error,
+        "Expert {Expert} does not match its declared model after {Sessions} audits and was taken offline. To recheck the last audit: mesh fieldprint judge {File}")]
     private partial void LogBreach(ExpertId expert, int sessions, string file);
 
     [LoggerMessage(LogLevel.Information, "A session of {Expert} was not audited: {Reason}")]

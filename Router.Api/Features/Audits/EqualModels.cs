@@ -37,7 +37,7 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         if (_open is { } open && open.Audited == audited && !open.Model.Connection.Closed.IsCompleted)
             return open.Model;
         await CloseAsync(cancellationToken);
-        var spec = directory.SpecOf(audited) ?? throw new NoEqualModelException("gone", $"There is no expert '{audited}' any more.");
+        var spec = directory.SpecOf(audited) ?? throw new NoEqualModelException("gone", $"The expert '{audited}' no longer exists.");
         var isJoined = MachineModel.MachineOf(spec.ModelPath) is not null;
         // A gateway only passes a machine's answers on, so it may audit them.
         var host = isJoined ? null : directory.List().FirstOrDefault(e => e.Id == audited)?.Worker;
@@ -49,7 +49,7 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         try
         {
             if (await IdentityOfAsync(new(status.Id), cancellationToken) != identity)
-                throw new NoEqualModelException("other-files", $"The worker '{status.Worker}' has other files than '{audited}' says to have, or another llama.cpp.");
+                throw new NoEqualModelException("other-files", $"The worker '{status.Worker}' has different model files or a different llama.cpp build than '{audited}' declares.");
             var model = new EqualModel(await transport.ConnectAsync(status, cancellationToken), status.Model!.Parameters);
             _open = (audited, model);
             return model;
@@ -111,9 +111,9 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
             if (status is { State: ExpertState.Ready, Model: not null })
                 return status;
             await actors.RetireAsync(id, cancellationToken);
-            throw new NoEqualModelException("not-loaded", $"The worker '{worker}' does not load the model of '{spec.Id}': {status.Reason ?? status.State.ToString()}");
+            throw new NoEqualModelException("not-loaded", $"The worker '{worker}' failed to load the model of '{spec.Id}': {status.Reason ?? status.State.ToString()}");
         }
-        throw new NoEqualModelException("one-worker", $"There is no other worker than '{host}', which cannot audit itself.");
+        throw new NoEqualModelException("one-worker", $"The only worker is '{host}', and a worker cannot audit itself.");
     }
 
     private async Task<string> IdentityOfAsync(ReplicaId replica, CancellationToken cancellationToken)
@@ -121,14 +121,15 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         for (var since = time.GetTimestamp(); time.GetElapsedTime(since) < Patience; await Task.Delay(Pause, time, cancellationToken))
             if (await actors.IdentifyAsync(replica, cancellationToken) is { Length: > 0 } identity)
                 return identity;
-        throw new NoEqualModelException("no-identity", $"What '{replica}' computes with was not found out within {Patience.TotalSeconds} s.");
+        throw new NoEqualModelException("no-identity", $"Failed to identify the model files and build of '{replica}' within {Patience.TotalSeconds} s.");
     }
 
     /// <summary>A machine is asked once. It may be gone for good or keep silent, and all other audits wait behind this one.</summary>
     private async Task<string> IdentityOfJoinedAsync(ReplicaId replica, CancellationToken cancellationToken) =>
         await actors.IdentifyAsync(replica, cancellationToken) is { Length: > 0 } identity
             ? identity
-            : throw new NoEqualModelException("no-identity", $"The machine of '{replica}' has not said what it computes with. It is away, or still reads its files.");
+            : throw new NoEqualModelException("no-identity",
+                $"The machine of '{replica}' has not reported its model files and build. It is disconnected or still reading the files.");
 
     private static ReplicaId NameOf(ExpertId audited, int number)
     {

@@ -22,7 +22,7 @@ internal sealed class CanaryReporter(MeshSessions pool, IExpertDirectory experts
         // Until the registry has followed, the name may still be that of the catalogue's expert.
         var brought = canary.Routing.Experts.Admitted.Where(spec => candidate.Brings.Contains(spec.Id) && experts.SpecOf(spec.Id) == spec).Select(spec => spec.Id).ToArray();
         return experts.List().FirstOrDefault(e => e.State == ExpertState.Refused && brought.Contains(e.Id)) is { } refused
-            ? $"The expert '{refused.Id}' is refused: {refused.Reason}"
+            ? $"The expert '{refused.Id}' was refused: {refused.Reason}"
             : null;
     }
 }

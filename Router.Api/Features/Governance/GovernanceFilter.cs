@@ -32,22 +32,22 @@ internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts 
             var gate = await gates.EnsureAsync(hash, cancellationToken);
             return gate.Tokenizer == tokenizer
                 ? gate
-                : throw ApiErrors.Invalid(Parameter, $"Invalid '{Parameter}': that gate was trained for another tokenizer than the experts have.");
+                : throw ApiErrors.Invalid(Parameter, $"Invalid '{Parameter}': that gate was trained for a different tokenizer than the experts use.");
         }
         catch (ArtifactUnavailableException missing) when (missing.IsMissing)
         {
-            throw ApiErrors.Invalid(Parameter, $"Invalid '{Parameter}': governance keeps no artifact {hash}.", "gate_not_found");
+            throw ApiErrors.Invalid(Parameter, $"Invalid '{Parameter}': governance has no artifact {hash}.", "gate_not_found");
         }
         catch (ArtifactUnavailableException away)
         {
-            throw new ApiException(ErrorKind.Unavailable, $"The gate that was asked for is not here. {away.Message}", Parameter, "gate_unavailable")
+            throw new ApiException(ErrorKind.Unavailable, $"The requested gate is not available. {away.Message}", Parameter, "gate_unavailable")
             {
                 RetryAfter = TimeSpan.FromSeconds(5),
             };
         }
         catch (InvalidDataException fault)
         {
-            throw ApiErrors.Invalid(Parameter, $"Invalid '{Parameter}': it is no gate file. {fault.Message}");
+            throw ApiErrors.Invalid(Parameter, $"Invalid '{Parameter}': it is not a valid gate file. {fault.Message}");
         }
     }
 }

@@ -15,7 +15,7 @@ internal static class LabelEndpoint
             .AddSingleton<IValueQuarantine>(provider => provider.GetRequiredService<AnswerLabels>());
 
     public static void MapLabels(this IEndpointRouteBuilder app) =>
-        app.MapPost("/mesh/labels", FindAsync).Describe<LabelsRequest, LabelsResponse>("Mesh", "The labels of answers, as this router knows them now.");
+        app.MapPost("/mesh/labels", FindAsync).Describe<LabelsRequest, LabelsResponse>("Mesh", "Returns the current labels of answers.");
 
     private static async Task FindAsync(HttpContext context, AnswerLabels answers)
     {

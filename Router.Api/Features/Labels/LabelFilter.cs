@@ -38,7 +38,7 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
             var known = LabelOf(part, before, fields.Purpose);
             label = label.Join(known.Label);
             if (known.Label == Label.Quarantined)
-                quarantined.TryAdd(part.Hash, known.Reason ?? "The request says so.");
+                quarantined.TryAdd(part.Hash, known.Reason ?? "The request labels it 'quarantined'.");
             if (part.Source != PartSource.Answer)
                 before = part.Hash;
         }
@@ -68,10 +68,10 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
         var (hash, reason) = quarantined.First();
         if (id is not null && quarantined.Count == 1 && node.IsGoverned)
             return await overrides.UseAsync(id, hash, completion, cancellationToken);
-        var way = !node.IsGoverned ? "Nobody governs this mesh, so nobody can allow it: leave it out."
-            : quarantined.Count > 1 ? $"The request has {quarantined.Count} such values, and an override allows one: leave the others out."
-            : $"Leave it out, or name an override as 'mesh.override': mesh override {hash} --reason '...'";
-        throw new QuarantinedException(hash, $"The request contains the quarantined value {hash}. {reason} {way}");
+        var way = !node.IsGoverned ? "This mesh has no governance, so no override is possible. Remove the text from the request."
+            : quarantined.Count > 1 ? $"The request has {quarantined.Count} blocked texts, and an override allows only one. Remove the others."
+            : $"Remove it, or create an override and send its id as 'mesh.override': mesh override {hash} --reason '...'";
+        throw new QuarantinedException(hash, $"The request contains the blocked text {hash}. {reason} {way}");
     }
 
     /// <summary>Remembers an answer by its hashes: clients send answers back, and their labels have to be known then.</summary>
@@ -83,7 +83,7 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
         {
             if (ending != Ending.Finished)
                 return;
-            var reason = label.Override is { } used ? $"It was made of a quarantined value that {used.Member} allowed once: {used.Reason}" : null;
+            var reason = label.Override is { } used ? $"It was generated from a blocked text that {used.Member} allowed once: {used.Reason}" : null;
             var keys = hashes.Finish(completion).Select(value => AnswerLabels.KeyOf(value.Hash, value.Length, before));
             answers.Remember(completion.Id, [.. keys.Distinct()], new(label.Label, reason));
         }

@@ -77,7 +77,7 @@ internal sealed partial class LabelJournal(IConfiguration configuration, ILogger
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Labels of answers are not kept over a restart: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to save the labels of answers; they will be lost at a restart: {Fault}")]
     private partial void LogFault(string fault);
 }
 

@@ -11,7 +11,8 @@ internal static class ObservationEndpoint
     public static void AddObservations(this IServiceCollection services) => services.AddSingleton<ObservationWindow>().AddSingleton<RouterMeter>();
 
     public static void MapObservations(this IEndpointRouteBuilder app) =>
-        app.MapGet("/mesh/observations", ReadAsync).ForAdmins().Describe<RouterObservations>("Mesh", "What this router saw lately: traffic, experts, answers it was unsure of, feedback, and what it refused.");
+        app.MapGet("/mesh/observations", ReadAsync).ForAdmins().Describe<RouterObservations>("Mesh",
+            "Shows recent traffic, experts, low-confidence answers, feedback and refused requests.");
 
     private static async Task<JsonHttpResult<RouterObservations>> ReadAsync(ObservationWindow window, IRatingFile feedback, CancellationToken cancellationToken) =>
         TypedResults.Json(window.Read(await FeedbackTail.ReadAsync(feedback.FilePath, window.KeepsTexts, cancellationToken)), ObservationJson.Default.RouterObservations);

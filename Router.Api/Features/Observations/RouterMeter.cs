@@ -15,14 +15,16 @@ internal sealed class RouterMeter
     public RouterMeter(IMeterFactory meters, ModelDirectory models, IExpertDirectory experts)
     {
         var meter = meters.Create("Mesh.Router");
-        _promptTokens = meter.CreateCounter<long>("mesh.router.prompt_tokens", "{token}", "Tokens of prompts.");
-        _answerTokens = meter.CreateCounter<long>("mesh.router.completion_tokens", "{token}", "Tokens of answers.");
-        _backgroundTokens = meter.CreateCounter<long>("mesh.router.background_tokens", "{token}", "Tokens of the mesh's own work, of prompts and answers; in no other figure.");
-        _seconds = meter.CreateHistogram("mesh.router.completion.duration", "s", "Time a completion took; waits for its turn and its reader are not counted.", advice: Seconds);
+        _promptTokens = meter.CreateCounter<long>("mesh.router.prompt_tokens", "{token}", "Prompt tokens.");
+        _answerTokens = meter.CreateCounter<long>("mesh.router.completion_tokens", "{token}", "Completion tokens.");
+        _backgroundTokens = meter.CreateCounter<long>("mesh.router.background_tokens", "{token}",
+            "Prompt and completion tokens of background requests, which no other metric counts.");
+        _seconds = meter.CreateHistogram("mesh.router.completion.duration", "s",
+            "Duration of a completion, excluding time in the queue and time waiting for the client.", advice: Seconds);
         meter.CreateObservableGauge("mesh.router.running", () => models.Pools.Sum(p => p.Queue.Running), "{completion}", "Answers that are being generated.");
-        meter.CreateObservableGauge("mesh.router.waiting", () => models.Pools.Sum(p => p.Queue.Waiting), "{completion}", "Answers that wait for their turn.");
+        meter.CreateObservableGauge("mesh.router.waiting", () => models.Pools.Sum(p => p.Queue.Waiting), "{completion}", "Answers waiting in the queue.");
         meter.CreateObservableGauge("mesh.router.background_waiting", () => models.Pools.Sum(p => p.Queue.Background.Waiting), "{round}",
-            "Tokens and texts of the mesh's own work that wait for users.");
+            "Background tokens and texts waiting for user requests to finish.");
         meter.CreateObservableGauge("mesh.router.experts", () => Count(experts), "{expert}", "Experts by state.");
     }
 

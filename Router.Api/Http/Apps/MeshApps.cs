@@ -28,9 +28,9 @@ internal sealed class MeshApps(HttpMessageInvoker client) : IDisposable
 internal sealed record MeshApp(string Id, string AwayCode, string AwayMessage)
 {
     public static readonly MeshApp Governance = new("governance", "governance_unavailable",
-        "The governance service does not answer. The mesh answers on with the configuration it has; `mesh halt --direct` works without governance.");
+        "The governance service is unavailable. The mesh keeps serving with its current configuration; `mesh halt --direct` works without governance.");
 
-    public static readonly MeshApp SelfPrompt = new("selfprompt", "selfprompt_unavailable", "The self-prompt agent does not answer. The mesh answers on without it.");
+    public static readonly MeshApp SelfPrompt = new("selfprompt", "selfprompt_unavailable", "The self-improvement agent is unavailable. The mesh keeps serving without it.");
 
     /// <summary>Addresses under it are the app's own.</summary>
     public string Address { get; } = $"http://{Id}";

@@ -38,6 +38,6 @@ internal sealed partial class MeshHalt(IMeshNode node, NodeCalls nodes, MeshApps
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Governance was not told of the halt, it will be by its node: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to report the halt to governance; the node will report it later: {Fault}")]
     private partial void LogNotTold(string fault);
 }

@@ -46,7 +46,7 @@ internal static class RequestBody
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException)   // gzip and deflate, Brotli
         {
-            throw ApiErrors.Invalid(null, "The request body is not in the encoding that its header 'Content-Encoding' names.", "invalid_encoding");
+            throw ApiErrors.Invalid(null, "The request body does not match its 'Content-Encoding' header.", "invalid_encoding");
         }
         var bytes = body.GetBuffer().AsMemory(0, (int)body.Length);
         return bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes;

@@ -16,14 +16,16 @@ internal static class MeshDocument
         {
             Title = "Mesh router",
             Version = "v1",
-            Description = "Many small language models answer as one: OpenAI's API and Anthropic's messages under /v1, the mesh's own under /mesh. Errors are OpenAI's error objects, Anthropic's under /v1/messages.",
+            Description = "Serves many small language models as one. The OpenAI and Anthropic APIs are under /v1, and the mesh's own API is under /mesh. "
+                + "Errors use OpenAI's format, or Anthropic's under /v1/messages.",
         };
         // The server is relative, because a proxy changes scheme and host. It is the proxy's prefix, or else the folder above the document's.
         var prefix = Uri.TryCreate(document.Servers?.FirstOrDefault()?.Url, UriKind.Absolute, out var asked) ? asked.AbsolutePath.TrimEnd('/') : "";
         document.Servers = [new() { Url = prefix.Length > 0 ? prefix : ".." }];
         document.Components ??= new();
-        document.AddComponent("key", new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer", Description = "An API key, where the router asks for keys." });
-        document.AddComponent("header", new OpenApiSecurityScheme { Type = SecuritySchemeType.ApiKey, In = ParameterLocation.Header, Name = "x-api-key", Description = "The same in a header of its own." });
+        document.AddComponent("key", new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer", Description = "An API key, if the router requires keys." });
+        document.AddComponent("header", new OpenApiSecurityScheme { Type = SecuritySchemeType.ApiKey, In = ParameterLocation.Header, Name = "x-api-key",
+            Description = "The API key, as an alternative to the Authorization header." });
         document.Security = [new(), new() { [new("key", document)] = [] }, new() { [new("header", document)] = [] }];
         return Task.CompletedTask;
     }));

@@ -9,41 +9,43 @@ namespace Router.Api.Http.OpenApi;
 
 public record SamplingRequest
 {
-    [JsonPropertyName("model"), Description("`mesh`, or an expert's name; `mesh` unless given.")] public string? Model { get; init; }
+    [JsonPropertyName("model"), Description("`mesh` (the default) or the name of an expert.")] public string? Model { get; init; }
     [JsonPropertyName("temperature"), Range(0d, 2d), DefaultValue(1d)] public double? Temperature { get; init; }
     [JsonPropertyName("top_p"), Range(0d, 1d), DefaultValue(1d)] public double? TopP { get; init; }
-    [JsonPropertyName("top_k"), Range(-1, 1 << 20), Description("0 and -1 are no limit.")] public int? TopK { get; init; }
-    [JsonPropertyName("min_p"), Range(0d, 0.999), Description("Share of the most probable token's probability; 0.05 unless this, top_p or top_k is given.")] public double? MinP { get; init; }
-    [JsonPropertyName("typical_p"), Range(0d, 1d), Description("Locally typical sampling; 1 is neutral.")] public double? TypicalP { get; init; }
-    [JsonPropertyName("top_a"), Range(0d, 1d), Description("Drops tokens whose probability is below this times the square of the highest; 0 is off.")]
+    [JsonPropertyName("top_k"), Range(-1, 1 << 20), Description("0 and -1 mean no limit.")] public int? TopK { get; init; }
+    [JsonPropertyName("min_p"), Range(0d, 0.999), Description("Minimum probability, relative to the most probable token. Defaults to 0.05 unless top_p or top_k is given.")]
+    public double? MinP { get; init; }
+    [JsonPropertyName("typical_p"), Range(0d, 1d), Description("Locally typical sampling; 1 disables it.")] public double? TypicalP { get; init; }
+    [JsonPropertyName("top_a"), Range(0d, 1d), Description("Drops tokens whose probability is below this times the square of the highest; 0 disables it.")]
     public double? TopA { get; init; }
     [JsonPropertyName("presence_penalty"), Range(-2d, 2d)] public double? PresencePenalty { get; init; }
     [JsonPropertyName("frequency_penalty"), Range(-2d, 2d)] public double? FrequencyPenalty { get; init; }
-    [JsonPropertyName("repetition_penalty"), Range(0.01, 10d), Description("1 is neutral.")] public double? RepetitionPenalty { get; init; }
+    [JsonPropertyName("repetition_penalty"), Range(0.01, 10d), Description("1 disables the penalty.")] public double? RepetitionPenalty { get; init; }
     [JsonPropertyName("repeat_penalty"), Range(0.01, 10d), Description("llama-server's name for repetition_penalty.")]
     public double? RepeatPenalty { get; init; }
-    [JsonPropertyName("repeat_last_n"), Range(-1, 1 << 20), Description("The penalties look at so many of the last tokens; -1 is all.")]
+    [JsonPropertyName("repeat_last_n"), Range(-1, 1 << 20), Description("Number of recent tokens that the penalties consider; -1 means all.")]
     public int? RepeatLastN { get; init; }
-    [JsonPropertyName("logit_bias"), Description("Token id to a bias of -100 to 100. Pairs of them in an array, as llama-server has it, will do too.")]
+    [JsonPropertyName("logit_bias"), Description("Maps token ids to a bias of -100 to 100. An array of pairs, as in llama-server, is also accepted.")]
     public JsonElement? LogitBias { get; init; }
-    [JsonPropertyName("response_format"), Description("`{\"type\":\"json_object\"}`, or `json_schema` with a schema: the answer always fits.")] public JsonElement? ResponseFormat { get; init; }
-    [JsonPropertyName("json_schema"), Description("llama-server's way to give a schema.")] public JsonElement? JsonSchema { get; init; }
+    [JsonPropertyName("response_format"), Description("`{\"type\":\"json_object\"}`, or `json_schema` with a schema that constrains the answer.")]
+    public JsonElement? ResponseFormat { get; init; }
+    [JsonPropertyName("json_schema"), Description("A JSON schema, as in llama-server.")] public JsonElement? JsonSchema { get; init; }
     [JsonPropertyName("grammar"), MaxLength(1 << 16)]
-    [Description("A grammar in llama.cpp's notation, GBNF: the answer is a text of its rule `root`. Not with tools.")]
+    [Description("A GBNF grammar, as in llama.cpp. The answer matches its `root` rule. Cannot be combined with tools.")]
     public string? Grammar { get; init; }
-    [JsonPropertyName("seed"), Description("-1 draws one.")] public long? Seed { get; init; }
+    [JsonPropertyName("seed"), Description("-1 picks a random seed.")] public long? Seed { get; init; }
     [JsonPropertyName("n"), DefaultValue(1)] public int? N { get; init; }
-    [JsonPropertyName("max_tokens"), Description("-1 is as many as there is room for.")] public int? MaxTokens { get; init; }
+    [JsonPropertyName("max_tokens"), Description("-1 means until the context window is full.")] public int? MaxTokens { get; init; }
     [JsonPropertyName("n_predict"), Description("llama-server's name for max_tokens.")] public int? NPredict { get; init; }
-    [JsonPropertyName("min_tokens"), Description("Before them the answer does not end by itself.")] public int? MinTokens { get; init; }
-    [JsonPropertyName("ignore_eos"), Description("The answer does not end by itself at all.")] public bool? IgnoreEos { get; init; }
+    [JsonPropertyName("min_tokens"), Description("Minimum number of tokens before the model may end the answer.")] public int? MinTokens { get; init; }
+    [JsonPropertyName("ignore_eos"), Description("Never let the model end the answer.")] public bool? IgnoreEos { get; init; }
     [JsonPropertyName("n_probs"), Range(0, 20)]
-    [Description("List log-probabilities as llama-server does: in chat's shape, with so many `top_logprobs` and with token ids.")]
+    [Description("Return log probabilities as llama-server does: in the chat format, with this many `top_logprobs` and with token ids.")]
     public int? NProbs { get; init; }
-    [JsonPropertyName("stop"), Description("A string or up to four.")] public JsonElement? Stop { get; init; }
+    [JsonPropertyName("stop"), Description("A string, or an array of up to four strings.")] public JsonElement? Stop { get; init; }
     [JsonPropertyName("stream")] public bool? Stream { get; init; }
     [JsonPropertyName("stream_options")] public StreamOptions? StreamOptions { get; init; }
-    [JsonPropertyName("user"), Description("Names the session.")] public string? User { get; init; }
+    [JsonPropertyName("user"), Description("Identifies the session.")] public string? User { get; init; }
     [JsonPropertyName("mesh")] public MeshRequest? Mesh { get; init; }
 }
 
@@ -53,25 +55,27 @@ public sealed record StreamOptions
 }
 
 // SettingSchemas adds the settings of the token loop.
-[Description("The mesh's own settings; each replaces the mesh's for this request.")]
+[Description("Mesh settings that override the defaults for this request.")]
 public sealed record MeshRequest
 {
-    [JsonPropertyName("trace"), Description("Tell of every token who voted and how it was mixed.")] public bool? Trace { get; init; }
-    [JsonPropertyName("background"), Description("The mesh's own work: users go first, and it is counted nowhere.")] public bool? Background { get; init; }
-    [JsonPropertyName("learning"), DefaultValue(true), Description("With false, feedback has no say in this answer, and feedback on it teaches nothing.")]
+    [JsonPropertyName("trace"), Description("Report each token's experts and weights.")] public bool? Trace { get; init; }
+    [JsonPropertyName("background"), Description("Run as a background request: user requests go first, and it is left out of the traffic statistics.")]
+    public bool? Background { get; init; }
+    [JsonPropertyName("learning"), DefaultValue(true), Description("If false, feedback does not affect this answer, and ratings of it are not used for learning.")]
     public bool? Learning { get; init; }
     [JsonPropertyName("hold"), Range(0, 256), DefaultValue(0)]
-    [Description("So many of the newest tokens of a stream are held back, in case an expert is found out that wrote them.")]
+    [Description("Number of recent tokens that a stream holds back, in case an expert that wrote them fails an audit.")]
     public int? Hold { get; init; }
-    [JsonPropertyName("events"), Description("A chat or text stream tells of text that is taken back, as `mesh.rollback`.")] public bool? Events { get; init; }
-    [JsonPropertyName("receipt"), Description("Prove what the answer was made of, in the answer's `mesh.receipt`; `mesh verify` checks it.")] public bool? Receipt { get; init; }
-    [JsonPropertyName("gate_hash"), RegularExpression("^[0-9a-f]{64}$"), Description("The SHA-256 of a trained gate that governance keeps, used for this request alone.")] public string? GateHash { get; init; }
-    [JsonPropertyName("label"), AllowedValues("trusted", "derived", "external"), Description("The answer is labelled so or worse. It makes no label better.")]
+    [JsonPropertyName("events"), Description("Report retracted text in a chat or text stream as `mesh.rollback`.")] public bool? Events { get; init; }
+    [JsonPropertyName("receipt"), Description("Return proof of how the answer was produced in `mesh.receipt`. Check it with `mesh verify`.")] public bool? Receipt { get; init; }
+    [JsonPropertyName("gate_hash"), RegularExpression("^[0-9a-f]{64}$"), Description("The SHA-256 of a trained gate stored in governance, used for this request only.")]
+    public string? GateHash { get; init; }
+    [JsonPropertyName("label"), AllowedValues("trusted", "derived", "external"), Description("The answer gets this label or a less trusted one.")]
     public string? Label { get; init; }
-    [JsonPropertyName("labels"), Description("Say the answer's label in the body, too.")] public bool? Labels { get; init; }
-    [JsonPropertyName("purpose"), MaxLength(64), Description("What the answer is for: values that people promoted for it count as derived.")] public string? Purpose { get; init; }
-    [JsonPropertyName("override"), MaxLength(128), Description("The id of the ledger's entry that allows a quarantined value, once.")] public string? Override { get; init; }
-    [JsonPropertyName("experts"), MinLength(1), MaxLength(16), Description("These alone answer.")] public IReadOnlyList<string>? Experts { get; init; }
+    [JsonPropertyName("labels"), Description("Also return the answer's label in the body.")] public bool? Labels { get; init; }
+    [JsonPropertyName("purpose"), MaxLength(64), Description("The purpose of the answer. Texts promoted for this purpose count as derived.")] public string? Purpose { get; init; }
+    [JsonPropertyName("override"), MaxLength(128), Description("The id of the ledger entry that allows a blocked text once.")] public string? Override { get; init; }
+    [JsonPropertyName("experts"), MinLength(1), MaxLength(16), Description("Use only these experts.")] public IReadOnlyList<string>? Experts { get; init; }
 }
 
 public sealed record ChatCompletionRequest : SamplingRequest
@@ -81,11 +85,14 @@ public sealed record ChatCompletionRequest : SamplingRequest
     [JsonPropertyName("tools"), MaxLength(512)] public IReadOnlyList<JsonElement>? Tools { get; init; }
     [JsonPropertyName("tool_choice"), Description("`none`, `auto`, `required`, or a function by name.")] public JsonElement? ToolChoice { get; init; }
     [JsonPropertyName("parallel_tool_calls"), DefaultValue(true)] public bool? ParallelToolCalls { get; init; }
-    [JsonPropertyName("add_generation_prompt"), DefaultValue(true), Description("false: no new answer is begun. A last message of the assistant's is then gone on from.")] public bool? AddGenerationPrompt { get; init; }
-    [JsonPropertyName("continue_final_message"), Description("Go on from the last message, the assistant's.")] public bool? ContinueFinalMessage { get; init; }
-    [JsonPropertyName("enable_thinking"), Description("Whether the model thinks before it answers, where its chat template knows that.")] public bool? EnableThinking { get; init; }
-    [JsonPropertyName("reasoning_effort"), Description("Handed to the chat template. `none` is no thinking.")] public string? ReasoningEffort { get; init; }
-    [JsonPropertyName("chat_template_kwargs"), Description("More variables of the chat template.")] public IReadOnlyDictionary<string, JsonElement>? ChatTemplateKwargs { get; init; }
+    [JsonPropertyName("add_generation_prompt"), DefaultValue(true), Description("If false, no new answer is started, and a final assistant message is continued.")]
+    public bool? AddGenerationPrompt { get; init; }
+    [JsonPropertyName("continue_final_message"), Description("Continue the final assistant message.")] public bool? ContinueFinalMessage { get; init; }
+    [JsonPropertyName("enable_thinking"), Description("Whether the model reasons before it answers, if its chat template supports that.")]
+    public bool? EnableThinking { get; init; }
+    [JsonPropertyName("reasoning_effort"), Description("Passed to the chat template. `none` turns reasoning off.")] public string? ReasoningEffort { get; init; }
+    [JsonPropertyName("chat_template_kwargs"), Description("Additional variables for the chat template.")]
+    public IReadOnlyDictionary<string, JsonElement>? ChatTemplateKwargs { get; init; }
     [JsonPropertyName("logprobs")] public bool? LogProbs { get; init; }
     [JsonPropertyName("top_logprobs"), Range(0, 20)] public int? TopLogProbs { get; init; }
 }
@@ -94,51 +101,55 @@ public sealed record ChatMessageRequest
 {
     [JsonPropertyName("role"), Required, AllowedValues("system", "developer", "user", "assistant", "tool")] public string Role { get; init; } = "user";
     [JsonPropertyName("content"), Description("A string, or an array of parts of type `text`.")] public JsonElement? Content { get; init; }
-    [JsonPropertyName("reasoning_content"), Description("What the assistant thought before. The chat template decides whether the model reads it.")] public string? ReasoningContent { get; init; }
+    [JsonPropertyName("reasoning_content"), Description("The assistant's earlier reasoning. The chat template decides whether the model reads it.")]
+    public string? ReasoningContent { get; init; }
     [JsonPropertyName("tool_calls")] public IReadOnlyList<JsonElement>? ToolCalls { get; init; }
     [JsonPropertyName("tool_call_id")] public string? ToolCallId { get; init; }
     [JsonPropertyName("mesh")] public MessageLabelRequest? Mesh { get; init; }
 }
 
-[Description("What a message says of itself.")]
+[Description("Mesh settings of this message.")]
 public sealed record MessageLabelRequest
 {
-    [JsonPropertyName("label"), AllowedValues("trusted", "derived", "external", "quarantined"), Description("It counts as this or worse.")] public string? Label { get; init; }
+    [JsonPropertyName("label"), AllowedValues("trusted", "derived", "external", "quarantined"), Description("The message gets this label or a less trusted one.")]
+    public string? Label { get; init; }
 }
 
 public sealed record LabelsRequest
 {
-    [JsonPropertyName("completions"), Required, MaxLength(512), Description("Ids of answers.")] public IReadOnlyList<string> Completions { get; init; } = [];
+    [JsonPropertyName("completions"), Required, MaxLength(512), Description("Completion ids.")] public IReadOnlyList<string> Completions { get; init; } = [];
 }
 
 public sealed record CompletionRequest : SamplingRequest
 {
     [JsonPropertyName("prompt"), Required, Description("A string, an array of strings, an array of tokens, or an array of arrays of tokens.")] public JsonElement Prompt { get; init; }
-    [JsonPropertyName("echo"), Description("Repeat the prompt; with logprobs, score it. Then max_tokens may be 0.")] public bool? Echo { get; init; }
-    [JsonPropertyName("best_of"), Range(1, 20), Description("Answers to generate, of which the `n` most probable are sent.")] public int? BestOf { get; init; }
+    [JsonPropertyName("echo"), Description("Include the prompt in the answer; with logprobs, score it. max_tokens may then be 0.")] public bool? Echo { get; init; }
+    [JsonPropertyName("best_of"), Range(1, 20), Description("Answers to generate; the `n` most probable are returned. Also limited by Mesh__Router__MaxConcurrent.")]
+    public int? BestOf { get; init; }
     [JsonPropertyName("logprobs"), Range(0, 5)] public int? LogProbs { get; init; }
 }
 
 public sealed record ResponsesRequest
 {
-    [JsonPropertyName("model"), Description("`mesh`, or an expert's name; `mesh` unless given.")] public string? Model { get; init; }
+    [JsonPropertyName("model"), Description("`mesh` (the default) or the name of an expert.")] public string? Model { get; init; }
     [JsonPropertyName("input"), Description("A string, or items: `message`, `function_call`, `function_call_output`, `item_reference`, `reasoning`. May be left out with previous_response_id.")] public JsonElement? Input { get; init; }
     [JsonPropertyName("instructions")] public string? Instructions { get; init; }
-    [JsonPropertyName("previous_response_id"), Description("A kept response that this one goes on from.")] public string? PreviousResponseId { get; init; }
-    [JsonPropertyName("store"), DefaultValue(true), Description("Keep it, to be read and gone on from.")] public bool? Store { get; init; }
+    [JsonPropertyName("previous_response_id"), Description("The stored response to continue from.")] public string? PreviousResponseId { get; init; }
+    [JsonPropertyName("store"), DefaultValue(true), Description("Store the response, so that it can be retrieved and continued.")] public bool? Store { get; init; }
     [JsonPropertyName("stream")] public bool? Stream { get; init; }
     [JsonPropertyName("max_output_tokens")] public int? MaxOutputTokens { get; init; }
     [JsonPropertyName("temperature"), Range(0d, 2d), DefaultValue(1d)] public double? Temperature { get; init; }
     [JsonPropertyName("top_p"), Range(0d, 1d), DefaultValue(1d)] public double? TopP { get; init; }
     [JsonPropertyName("top_logprobs"), Range(0, 20)] public int? TopLogProbs { get; init; }
-    [JsonPropertyName("include"), Description("`message.output_text.logprobs` lists log-probabilities.")] public IReadOnlyList<string>? Include { get; init; }
+    [JsonPropertyName("include"), Description("`message.output_text.logprobs` returns log probabilities.")] public IReadOnlyList<string>? Include { get; init; }
     [JsonPropertyName("text"), Description("`format`: `text`, `json_object`, or `json_schema` with a name and a schema.")] public JsonElement? Text { get; init; }
-    [JsonPropertyName("reasoning"), Description("`effort`, handed to the chat template. `none` is no thinking.")] public JsonElement? Reasoning { get; init; }
-    [JsonPropertyName("tools"), MaxLength(512), Description("Of the types `function`, `custom` and `namespace`. Hosted tools are left out.")]
+    [JsonPropertyName("reasoning"), Description("`effort` is passed to the chat template. `none` turns reasoning off.")] public JsonElement? Reasoning { get; init; }
+    [JsonPropertyName("tools"), MaxLength(512), Description("Tools of type `function`, `custom` or `namespace`. Hosted tools are ignored.")]
     public IReadOnlyList<JsonElement>? Tools { get; init; }
     [JsonPropertyName("tool_choice"), Description("`none`, `auto`, `required`, a function by name, or `allowed_tools`.")] public JsonElement? ToolChoice { get; init; }
     [JsonPropertyName("parallel_tool_calls"), DefaultValue(true)] public bool? ParallelToolCalls { get; init; }
-    [JsonPropertyName("truncation"), AllowedValues("auto", "disabled"), Description("`auto` leaves out the oldest turns where all would not fit.")] public string? Truncation { get; init; }
+    [JsonPropertyName("truncation"), AllowedValues("auto", "disabled"), Description("`auto` drops the oldest turns if the conversation exceeds the context window.")]
+    public string? Truncation { get; init; }
     [JsonPropertyName("metadata")] public IReadOnlyDictionary<string, string>? Metadata { get; init; }
     [JsonPropertyName("user")] public string? User { get; init; }
     [JsonPropertyName("mesh")] public MeshRequest? Mesh { get; init; }
@@ -146,25 +157,27 @@ public sealed record ResponsesRequest
 
 public record CountTokensRequest
 {
-    [JsonPropertyName("model"), Description("`mesh`, or an expert's name; `mesh` unless given.")] public string? Model { get; init; }
-    [JsonPropertyName("messages"), Required, MinLength(1), Description("Of `user`, `assistant` and `system`. A last one of the assistant's is gone on from.")] public IReadOnlyList<MessageRequestItem> Messages { get; init; } = [];
+    [JsonPropertyName("model"), Description("`mesh` (the default) or the name of an expert.")] public string? Model { get; init; }
+    [JsonPropertyName("messages"), Required, MinLength(1), Description("Messages of `user`, `assistant` and `system`. A final assistant message is continued.")]
+    public IReadOnlyList<MessageRequestItem> Messages { get; init; } = [];
     [JsonPropertyName("system"), Description("A string, or an array of blocks of type `text`.")] public JsonElement? System { get; init; }
-    [JsonPropertyName("tools"), MaxLength(512), Description("`name`, `description`, `input_schema`, `strict`. Hosted tools are left out.")]
+    [JsonPropertyName("tools"), MaxLength(512), Description("`name`, `description`, `input_schema`, `strict`. Hosted tools are ignored.")]
     public IReadOnlyList<JsonElement>? Tools { get; init; }
     [JsonPropertyName("tool_choice"), Description("`type` is `auto`, `any`, `none`, or `tool` with a `name`; `disable_parallel_tool_use`.")] public JsonElement? ToolChoice { get; init; }
-    [JsonPropertyName("thinking"), Description("`type`: `disabled` tells the chat template that the model is not to think, any other that it is. `budget_tokens` is read past.")] public JsonElement? Thinking { get; init; }
-    [JsonPropertyName("output_config"), Description("`format`: `json_schema` with a `schema`; the answer always fits.")] public JsonElement? OutputConfig { get; init; }
+    [JsonPropertyName("thinking"), Description("`type`: `disabled` turns reasoning off in the chat template; any other value turns it on. `budget_tokens` is ignored.")]
+    public JsonElement? Thinking { get; init; }
+    [JsonPropertyName("output_config"), Description("`format`: `json_schema` with a `schema` that constrains the answer.")] public JsonElement? OutputConfig { get; init; }
 }
 
 public sealed record MessagesRequest : CountTokensRequest
 {
-    [JsonPropertyName("max_tokens"), Required, Description("-1 is as many as there is room for.")] public int MaxTokens { get; init; }
+    [JsonPropertyName("max_tokens"), Required, Description("-1 means until the context window is full.")] public int MaxTokens { get; init; }
     [JsonPropertyName("stop_sequences"), MaxLength(64)] public IReadOnlyList<string>? StopSequences { get; init; }
     [JsonPropertyName("stream")] public bool? Stream { get; init; }
     [JsonPropertyName("temperature"), Range(0d, 2d), DefaultValue(1d)] public double? Temperature { get; init; }
     [JsonPropertyName("top_p"), Range(0d, 1d), DefaultValue(1d)] public double? TopP { get; init; }
-    [JsonPropertyName("top_k"), Range(-1, 1 << 20), Description("0 and -1 are no limit.")] public int? TopK { get; init; }
-    [JsonPropertyName("metadata"), Description("`user_id`, read past.")] public JsonElement? Metadata { get; init; }
+    [JsonPropertyName("top_k"), Range(-1, 1 << 20), Description("0 and -1 mean no limit.")] public int? TopK { get; init; }
+    [JsonPropertyName("metadata"), Description("`user_id` is accepted and ignored.")] public JsonElement? Metadata { get; init; }
     [JsonPropertyName("mesh")] public MeshRequest? Mesh { get; init; }
 }
 
@@ -177,15 +190,15 @@ public sealed record MessageRequestItem
 public sealed record TokenizeRequest
 {
     [JsonPropertyName("text")] public string? Text { get; init; }
-    [JsonPropertyName("messages"), Description("Instead of a text: a conversation.")] public IReadOnlyList<ChatMessageRequest>? Messages { get; init; }
+    [JsonPropertyName("messages"), Description("A conversation, instead of a text.")] public IReadOnlyList<ChatMessageRequest>? Messages { get; init; }
     [JsonPropertyName("tools"), MaxLength(512), Description("As in chat, with `messages`.")] public IReadOnlyList<JsonElement>? Tools { get; init; }
-    [JsonPropertyName("add_special"), Description("Put the begin token first where the model wants one.")] public bool? AddSpecial { get; init; }
+    [JsonPropertyName("add_special"), Description("Prepend the BOS token if the model uses one.")] public bool? AddSpecial { get; init; }
     [JsonPropertyName("add_generation_prompt"), DefaultValue(true)] public bool? AddGenerationPrompt { get; init; }
-    [JsonPropertyName("continue_final_message"), Description("Leave the last message, the assistant's, open.")] public bool? ContinueFinalMessage { get; init; }
+    [JsonPropertyName("continue_final_message"), Description("Leave the final assistant message open.")] public bool? ContinueFinalMessage { get; init; }
     [JsonPropertyName("enable_thinking"), Description("As in chat.")] public bool? EnableThinking { get; init; }
     [JsonPropertyName("reasoning_effort"), Description("As in chat.")] public string? ReasoningEffort { get; init; }
     [JsonPropertyName("chat_template_kwargs"), Description("As in chat.")] public IReadOnlyDictionary<string, JsonElement>? ChatTemplateKwargs { get; init; }
-    [JsonPropertyName("with_pieces"), Description("Give each token's text as well.")] public bool? WithPieces { get; init; }
+    [JsonPropertyName("with_pieces"), Description("Also return each token's text.")] public bool? WithPieces { get; init; }
 }
 
 public sealed record DetokenizeRequest
@@ -214,9 +227,10 @@ public sealed record AdapterRequest
 public sealed record FeedbackRequest
 {
     [JsonPropertyName("completion_id"), Required] public string CompletionId { get; init; } = "";
-    [JsonPropertyName("vote"), AllowedValues("up", "down"), Description("Required for a thumb and a check.")] public string? Vote { get; init; }
+    [JsonPropertyName("vote"), AllowedValues("up", "down"), Description("Required for the kinds `thumb` and `check`.")] public string? Vote { get; init; }
     [JsonPropertyName("kind"), AllowedValues("thumb", "check", "accepted", "edited"), DefaultValue("thumb")]
-    [Description("A person's thumb, a program's check, or what the person did with the answer: accepted counts as half a thumb up, edited as half a thumb down.")]
+    [Description(
+        "A user's rating (`thumb`), a program's check, or what the user did with the answer: `accepted` counts as half a positive rating, `edited` as half a negative one.")]
     public string? Kind { get; init; }
     [JsonPropertyName("model")] public string? Model { get; init; }
     [JsonPropertyName("prompt")] public string? Prompt { get; init; }
@@ -228,7 +242,7 @@ public sealed record FeedbackRequest
 public sealed record SelectRequest
 {
     [JsonPropertyName("text")] public string? Text { get; init; }
-    [JsonPropertyName("messages"), Description("Instead of a text: a conversation.")] public IReadOnlyList<ChatMessageRequest>? Messages { get; init; }
+    [JsonPropertyName("messages"), Description("A conversation, instead of a text.")] public IReadOnlyList<ChatMessageRequest>? Messages { get; init; }
     [JsonPropertyName("mesh")] public MeshRequest? Mesh { get; init; }
 }
 
@@ -236,20 +250,21 @@ public sealed record AggregateRequest
 {
     [JsonPropertyName("distributions"), Required, MinLength(1), MaxLength(16)] public IReadOnlyList<SparseRequest> Distributions { get; init; } = [];
     [JsonPropertyName("mix"), AllowedValues("arithmetic", "geometric")] public string? Mix { get; init; }
-    [JsonPropertyName("vocabulary_size"), Range(2, 1 << 20), Description("That of the mesh unless given.")] public int? VocabularySize { get; init; }
+    [JsonPropertyName("vocabulary_size"), Range(2, 1 << 20), Description("Defaults to the mesh's vocabulary size.")] public int? VocabularySize { get; init; }
 }
 
 public sealed record SparseRequest
 {
     [JsonPropertyName("ids"), Required, MaxLength(256), Description("Token ids, ascending.")] public IReadOnlyList<int> Ids { get; init; } = [];
-    [JsonPropertyName("logprobs"), Required, MaxLength(256), Description("Natural log-probabilities over the whole vocabulary.")] public IReadOnlyList<float> LogProbs { get; init; } = [];
-    [JsonPropertyName("tail"), Range(0d, 1d), Description("Mass of the tokens that are not listed.")] public double? Tail { get; init; }
+    [JsonPropertyName("logprobs"), Required, MaxLength(256), Description("Natural log probabilities over the whole vocabulary.")]
+    public IReadOnlyList<float> LogProbs { get; init; } = [];
+    [JsonPropertyName("tail"), Range(0d, 1d), Description("Total probability of the tokens that are not listed.")] public double? Tail { get; init; }
     [JsonPropertyName("weight"), DefaultValue(1d)] public double? Weight { get; init; }
 }
 
 public sealed record RerankRequest
 {
-    [JsonPropertyName("model"), Description("`mesh`, or an expert's name; `mesh` unless given.")] public string? Model { get; init; }
+    [JsonPropertyName("model"), Description("`mesh` (the default) or the name of an expert.")] public string? Model { get; init; }
     [JsonPropertyName("query"), Required] public string Query { get; init; } = "";
     [JsonPropertyName("documents"), MinLength(1), MaxLength(255), Description("Strings, or objects with a `text`. Required unless `texts` is given.")]
     public IReadOnlyList<JsonElement> Documents { get; init; } = [];
@@ -258,14 +273,14 @@ public sealed record RerankRequest
     [JsonPropertyName("return_text"), DefaultValue(false), Description("With `texts`: each result has its `text` too.")] public bool? ReturnText { get; init; }
     [JsonPropertyName("raw_scores"), DefaultValue(false), Description("With `texts`: the cosine or the reranker's own output, not scaled to 0 to 1.")]
     public bool? RawScores { get; init; }
-    [JsonPropertyName("top_n"), Description("How many of the best to give; all unless given.")] public int? TopN { get; init; }
+    [JsonPropertyName("top_n"), Description("Number of top results to return. Defaults to all.")] public int? TopN { get; init; }
     [JsonPropertyName("return_documents"), DefaultValue(true)] public bool? ReturnDocuments { get; init; }
 }
 
 public sealed record EmbeddingRequest
 {
-    [JsonPropertyName("model"), Description("`mesh` unless given.")] public string? Model { get; init; }
+    [JsonPropertyName("model"), Description("Defaults to `mesh`.")] public string? Model { get; init; }
     [JsonPropertyName("input"), Required, Description("A string, an array of strings, an array of tokens, or an array of arrays of tokens.")] public JsonElement Input { get; init; }
     [JsonPropertyName("encoding_format"), AllowedValues("float", "base64")] public string? EncodingFormat { get; init; }
-    [JsonPropertyName("dimensions"), Description("Fewer than the model has: cut and normalised again.")] public int? Dimensions { get; init; }
+    [JsonPropertyName("dimensions"), Description("Truncate the vectors to this many dimensions and normalise them again.")] public int? Dimensions { get; init; }
 }

@@ -69,11 +69,11 @@ internal sealed partial class ApiKeys
         var keys = new Dictionary<string, ApiKey>();
         foreach (var key in new ApiKeyFile(file).List())
             keys[key.Hash] = key;
-        return keys.Count > 0 ? new(keys, written, _time.GetTimestamp()) : throw new InvalidDataException($"{file} holds no key. Make one: keys add NAME --file {file}");
+        return keys.Count > 0 ? new(keys, written, _time.GetTimestamp()) : throw new InvalidDataException($"{file} contains no keys. Create one with: keys add NAME --file {file}");
     }
 
     private sealed record Snapshot(Dictionary<string, ApiKey> Keys, DateTime Written, long ReadAt);
 
-    [LoggerMessage(LogLevel.Error, "The file of API keys {File} cannot be read; every key is refused until it can")]
+    [LoggerMessage(LogLevel.Error, "Cannot read the API key file {File}; all keys are refused until it is readable")]
     private partial void LogUnreadable(Exception e, string file);
 }

@@ -21,14 +21,14 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
         if (_localNamesOnly && !ForeignPages.IsLocalName(context.Request.Host))
             throw new HttpException(
                 StatusCodes.Status403Forbidden,
-                "Without API keys this router answers to localhost, 127.0.0.1 and [::1] alone. Set 'AllowedHosts' to allow other names.", code: ForeignHost);
+                "Without API keys, this router accepts only the host names localhost, 127.0.0.1 and [::1]. Set 'AllowedHosts' to allow other names.", code: ForeignHost);
         // Without keys a browser would let any page it shows act here.
         if (!keys.Required)
             origins.Check(context.Request);
         if (IsOfSidecar(context.Request.Path))
             return _sidecar.IsShownBy(context.Request)
                 ? next(context)
-                : throw HttpErrors.Unauthorized("This is for the router's Dapr sidecar, which shows APP_API_TOKEN.", WrongKey);
+                : throw HttpErrors.Unauthorized("Only the router's Dapr sidecar may call this endpoint, with APP_API_TOKEN.", WrongKey);
         if (!keys.Required || IsOpen(context.Request))
             return next(context);
         var key = KeyOf(context.Request.Headers)
@@ -56,7 +56,7 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
         if (context.Items[typeof(Authentication)] is ApiKey { IsAdmin: false } known)
             throw new HttpException(
                 StatusCodes.Status403Forbidden,
-                $"The API key '{known.Name}' may not do this: it needs the role admin. Whoever runs the router can give it: keys role {known.Name} admin", code: "admin_required");
+                $"The API key '{known.Name}' does not have the admin role. The router's operator can grant it with: keys role {known.Name} admin", code: "admin_required");
     }
 
     /// <summary>Whose key it was; null where none is needed.</summary>

@@ -10,14 +10,14 @@ namespace Router.Api.Http.Security;
 internal static class KeyCommand
 {
     private const string Usage = """
-        keys add NAME [--role ROLE] [--file FILE]   makes a key and prints it, this once
-        keys list [--file FILE]                     names and roles of all keys
-        keys role NAME ROLE [--file FILE]           gives a key another role
-        keys revoke NAME [--file FILE]              closes the API to a key
+        keys add NAME [--role ROLE] [--file FILE]   Create a key and print it once
+        keys list [--file FILE]                     List the names and roles of all keys
+        keys role NAME ROLE [--file FILE]           Change a key's role
+        keys revoke NAME [--file FILE]              Revoke a key
 
-        ROLE is 'user', for answers and for looking at the mesh, as new keys have it; or 'admin', which is needed to change
-        experts, to read what the router observed of its callers, and to begin runs of the agent.
-        FILE is that of Mesh__ApiKeysFile by default, else .mesh/api-keys. A running router notices a change within a second.
+        ROLE is 'user' (the default) or 'admin'. A user can request answers and view the mesh. An admin can also change
+        experts, read the router's observations of its callers, and start runs of the self-improvement agent.
+        FILE defaults to Mesh__ApiKeysFile, or else .mesh/api-keys. A running router picks up changes within a second.
         """;
 
     public static bool IsMeant(string[] args) => args is ["keys", ..];
@@ -37,8 +37,12 @@ internal static class KeyCommand
             {
                 case ["add", var name]:
                     var key = keys.Add(name, RoleOf(role));
-                    error.WriteLine($"The key of '{name}', shown this once; its hash is in {keys.FilePath}. The router asks for keys when it runs with Mesh__ApiKeysFile={keys.FilePath}");
+                    error.WriteLine($"Created the key '{name}'. It is shown only once; its hash is in {keys.FilePath}. "
+                        + $"To require keys, start the router with Mesh__ApiKeysFile={keys.FilePath}");
                     output.WriteLine(key);
+                    return 0;
+                case ["--help" or "-h"]:
+                    output.WriteLine(Usage);
                     return 0;
                 case ["list"]:
                     foreach (var known in keys.List())
@@ -78,11 +82,11 @@ internal static class KeyCommand
     }
 
     private static string Describe(ApiKey key) =>
-        key.Role is { } role ? ApiKeyFile.NameOf(role) : $"admin, as it was made before keys had roles; to narrow it: keys role {key.Name} user";
+        key.Role is { } role ? ApiKeyFile.NameOf(role) : $"admin (created before keys had roles; to restrict it: keys role {key.Name} user)";
 
     /// <exception cref="ArgumentException">There is no such role.</exception>
     private static ApiKeyRole RoleOf(string name) =>
-        ApiKeyFile.RoleOf(name) ?? throw new ArgumentException($"'{(Secrets.AreIn(name) ? "A key" : name)}' is no role: use 'user' or 'admin'.");
+        ApiKeyFile.RoleOf(name) ?? throw new ArgumentException($"'{(Secrets.AreIn(name) ? "A key" : name)}' is not a valid role. Use 'user' or 'admin'.");
 
     private static int Misunderstood(TextWriter error)
     {

@@ -32,7 +32,7 @@ internal sealed class Origins(IOptions<RouterOptions> options)
             ? $"To allow this one, set Mesh__Router__AllowedOrigins__{options.Value.AllowedOrigins.Count}={name}"
             : "A page without an origin of its own, such as a file or a sandboxed frame, cannot be allowed.";
         throw new HttpException(
-            StatusCodes.Status403Forbidden, $"Pages of another origin may not use this router. {advice}", code: Authentication.ForeignOrigin);
+            StatusCodes.Status403Forbidden, $"Cross-origin requests to this router are not allowed. {advice}", code: Authentication.ForeignOrigin);
     }
 
     /// <summary>

@@ -11,7 +11,7 @@ namespace Router.Api.Http.Sending;
 internal sealed partial class AnswerBuffers(IOptions<RouterOptions> options, TimeProvider time, IMeterFactory meters, ILogger<AnswerBuffers> log)
 {
     private readonly Counter<long> _stalled = meters.Create("Mesh.Router").CreateCounter<long>(
-        "mesh.router.stalled_readers", "{connection}", "Connections closed because their reader took nothing for too long.");
+        "mesh.router.stalled_readers", "{connection}", "Connections closed because the client stopped reading.");
 
     public TimeProvider Time => time;
 
@@ -44,6 +44,6 @@ internal sealed partial class AnswerBuffers(IOptions<RouterOptions> options, Tim
         LogStalled(context.TraceIdentifier, ReaderTimeout);
     }
 
-    [LoggerMessage(LogLevel.Information, "The reader of request {Request} took nothing for {Timeout}; its connection is closed")]
+    [LoggerMessage(LogLevel.Information, "The client of request {Request} read nothing for {Timeout}; closing the connection")]
     private partial void LogStalled(string request, TimeSpan timeout);
 }

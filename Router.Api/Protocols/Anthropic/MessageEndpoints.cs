@@ -15,9 +15,9 @@ internal static class MessageEndpoints
     {
         var errors = new MessageErrors();
         app.MapPost("/v1/messages", CreateAsync).WithMetadata(errors)
-            .Describe<MessagesRequest, MessageResponse, MessageErrorResponse>("Anthropic", "Answers a conversation, whole or as server-sent events.");
+            .Describe<MessagesRequest, MessageResponse, MessageErrorResponse>("Anthropic", "Answers a conversation, in one response or as server-sent events.");
         app.MapPost("/v1/messages/count_tokens", CountAsync).WithMetadata(errors)
-            .Describe<CountTokensRequest, MessageTokensResponse, MessageErrorResponse>("Anthropic", "How many tokens a conversation has, its markup and tools included.");
+            .Describe<CountTokensRequest, MessageTokensResponse, MessageErrorResponse>("Anthropic", "Counts the tokens of a conversation, including its chat template and tools.");
     }
 
     private static async Task CreateAsync(HttpContext context, SettingsReader reader, Responder responder) =>

@@ -30,7 +30,7 @@ internal static class MessageRequest
         var (turns, parts, end) = MessageTurns.Read(body);
         var grammar = ReadGrammar(body);
         if (grammar is not null && end == ChatEnd.Open)
-            throw ApiErrors.Unsupported("output_config.format", "Unsupported value: with 'output_config.format' the answer is whole; it cannot go on from a last message of the assistant's.");
+            throw ApiErrors.Unsupported("output_config.format", "Unsupported value: 'output_config.format' cannot be used to continue a final assistant message.");
         settings = settings with
         {
             MaxTokens = maxTokens,

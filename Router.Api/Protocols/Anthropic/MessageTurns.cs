@@ -111,7 +111,7 @@ internal static class MessageTurns
                 return new(Tool, block.Flag("is_error") ? "Error: " + result : result) { CallId = answered };
             default:
                 return new(role, Attachments.Read(block, type, isQuestion) ?? throw ApiErrors.Unsupported(block.Path("type"),
-                    $"Unsupported value for '{block.Path("type")}' of the {role}'s: '{type}'. " +
+                    $"Unsupported value for '{block.Path("type")}' in a message of the role {role}: '{type}'. " +
                     "Supported values are: 'text', the assistant's 'tool_use' and 'thinking', and the user's 'tool_result'."));
         }
     }

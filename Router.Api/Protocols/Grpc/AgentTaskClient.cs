@@ -30,7 +30,7 @@ internal sealed class AgentTaskClient(MeshApps apps, TimeProvider time)
         }
         catch (JsonException)
         {
-            return (false, "The self-prompt agent gave no answer that can be read.");
+            return (false, "The self-improvement agent returned an invalid response.");
         }
         catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {

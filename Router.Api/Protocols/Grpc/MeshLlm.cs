@@ -23,7 +23,7 @@ internal sealed class MeshLlm(IExpertDirectory experts, ModelDirectory directory
     public override async Task<RegisterExpertResponse> RegisterExpert(RegisterExpertRequest request, ServerCallContext context)
     {
         if (!ExpertId.TryParse(request.ExpertId, out var id))
-            throw Invalid("expert_id: use 1 to 64 of a-z, 0-9, '.', '_', '-', with a letter or digit at both ends.");
+            throw Invalid("expert_id: use 1 to 64 characters from a-z, 0-9, '.', '_', '-', with a letter or digit at both ends.");
         if (request.ModelName.Length is 0 or > ModelNames.MostCharacters)
             throw Invalid($"model_name: expected 1 to {ModelNames.MostCharacters} characters.");
         if (!double.IsFinite(request.CapacityTokensPerSec) || request.CapacityTokensPerSec < 0)
@@ -73,12 +73,12 @@ internal sealed class MeshLlm(IExpertDirectory experts, ModelDirectory directory
     {
         var note = context.RequestHeaders.Get(HaltNote) is { IsBinary: true, ValueBytes.Length: <= SignedAct.MostBytes } entry
             ? Encoding.UTF8.GetString(entry.ValueBytes)
-            : throw new RpcException(new(StatusCode.Unauthenticated, $"A halt is signed: send the note of 'mesh halt --print' as the metadata entry {HaltNote}."));
+            : throw new RpcException(new(StatusCode.Unauthenticated, $"A halt must be signed. Send the output of 'mesh halt --print' as the metadata entry {HaltNote}."));
         try
         {
             var order = SignedAct.Parse<HaltOrder>(note).Act;
             if (order.Requester != request.RequesterId || order.Reason != request.Reason)
-                throw Invalid("The signed note names another requester or reason than the request.");
+                throw Invalid("The requester or reason in the signed note does not match the request.");
             return new() { Halted = (await halt.HaltAsync(note, context.CancellationToken)).Halted };
         }
         catch (Exception fault) when (fault is ActRefusedException)

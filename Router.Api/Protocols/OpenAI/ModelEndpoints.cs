@@ -14,8 +14,8 @@ internal static class ModelEndpoints
 {
     public static void MapModels(this IEndpointRouteBuilder app)
     {
-        app.MapGet("/v1/models", ListAsync).Describe<ModelList>("OpenAI", "The mixture, and each expert that answers now.");
-        app.MapGet("/v1/models/{id}", GetAsync).Describe<ModelInfo>("OpenAI", "One model.");
+        app.MapGet("/v1/models", ListAsync).Describe<ModelList>("OpenAI", "Lists the mixture and each available expert.");
+        app.MapGet("/v1/models/{id}", GetAsync).Describe<ModelInfo>("OpenAI", "Returns one model.");
         // Some clients do not escape the slashes of a name such as acme/Heron-4B.
         app.MapGet("/v1/models/{owner}/{name}/{**rest}",
             (HttpContext context, string owner, string name, string? rest, IExpertDirectory experts, ModelDirectory models, RouterClock clock) =>

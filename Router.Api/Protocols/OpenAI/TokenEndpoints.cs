@@ -20,8 +20,8 @@ internal static class TokenEndpoints
 
     public static void MapTokens(this IEndpointRouteBuilder app)
     {
-        app.MapPost("/v1/tokenize", TokenizeAsync).Describe<TokenizeRequest, TokenizeResponse>("Tokens", "The tokens of a text or of a conversation.");
-        app.MapPost("/v1/detokenize", DetokenizeAsync).Describe<DetokenizeRequest, DetokenizeResponse>("Tokens", "The text of tokens.");
+        app.MapPost("/v1/tokenize", TokenizeAsync).Describe<TokenizeRequest, TokenizeResponse>("Tokens", "Converts a text or a conversation to tokens.");
+        app.MapPost("/v1/detokenize", DetokenizeAsync).Describe<DetokenizeRequest, DetokenizeResponse>("Tokens", "Converts tokens to text.");
     }
 
     /// <summary><c>{"text": ...}</c> or <c>{"messages": [...]}</c>.</summary>

@@ -107,5 +107,5 @@ internal static class ResponseFormat
     }
 
     private static ApiException Twice(string name, string other) =>
-        ApiErrors.Invalid(name, $"Invalid '{name}': '{other}' gives the answer another form. Leave one of them out.");
+        ApiErrors.Invalid(name, $"Invalid '{name}': it conflicts with '{other}', which also sets the output format. Leave one of them out.");
 }

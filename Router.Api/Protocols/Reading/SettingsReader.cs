@@ -90,7 +90,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
             if (body.Has(old))
                 throw ApiErrors.Unsupported(old, $"Unsupported parameter: '{old}' is deprecated. Use 'tools' and 'tool_choice' instead.");
         if (body.Has("audio") || body.Array("modalities", 8)?.EnumerateArray().Any(m => JsonFields.TextOf(m, "modalities") != "text") == true)
-            throw ApiErrors.Unsupported("modalities", "Unsupported value: 'modalities' may be 'text' alone.");
+            throw ApiErrors.Unsupported("modalities", "Unsupported value: 'modalities' supports only 'text'.");
     }
 
     /// <summary>A string or an array of them, as UTF-8.</summary>
@@ -143,8 +143,10 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
         if (mesh.Text("gate_hash", 64) is not { } hash)
             return null;
         if (!ValueHash.IsHash(hash))
-            throw ApiErrors.Invalid(mesh.Path("gate_hash"), $"Invalid '{mesh.Path("gate_hash")}': expected the SHA-256 of a gate file that governance keeps, 64 lower hex digits.");
-        return mesh.Text("gate") is null or "learned" ? hash : throw ApiErrors.Invalid(mesh.Path("gate"), $"Invalid '{mesh.Path("gate")}': a trained gate, '{mesh.Path("gate_hash")}', is used by 'learned' alone.");
+            throw ApiErrors.Invalid(mesh.Path("gate_hash"),
+                $"Invalid '{mesh.Path("gate_hash")}': expected the SHA-256 of a gate file stored in governance, as 64 lowercase hex digits.");
+        return mesh.Text("gate") is null or "learned" ? hash : throw ApiErrors.Invalid(mesh.Path("gate"),
+            $"Invalid '{mesh.Path("gate")}': a trained gate, '{mesh.Path("gate_hash")}', can only be used with 'learned'.");
     }
 
     private static List<string>? ReadExperts(JsonFields mesh) =>

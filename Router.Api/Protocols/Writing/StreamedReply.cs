@@ -52,7 +52,7 @@ internal sealed partial class StreamedReply(HttpContext context, AnswerFormat fo
             try
             {
                 if (Write(_wire, next) && (await _wire.Events.FlushAsync(cancellationToken)).IsCompleted)
-                    throw new OperationCanceledException("The reader is gone.");
+                    throw new OperationCanceledException("The client disconnected.");
             }
             finally
             {

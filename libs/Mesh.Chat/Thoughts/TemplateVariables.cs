@@ -53,7 +53,7 @@ public static class TemplateVariables
         if (name.Length is 0 or > MaxName)
             throw ApiErrors.Invalid(More, $"Invalid '{More}': expected names of 1 to {MaxName} characters.");
         if (Taken.Contains(name))
-            throw ApiErrors.Invalid(more.Path(name), $"Invalid '{more.Path(name)}': the conversation itself sets it.");
+            throw ApiErrors.Invalid(more.Path(name), $"Invalid '{more.Path(name)}': this variable is reserved for the conversation.");
         if (!more.TryGet(name, out var value))
             return null;
         return value.ValueKind switch

@@ -88,7 +88,7 @@ public static class EmbeddingCodec
             for (var j = 0; j < length; j++)
                 vectors[i][j] = BinaryPrimitives.ReadSingleLittleEndian(bytes[(4 + 4 * (i * length + j))..]) is var value && float.IsFinite(value)
                     ? value
-                    : throw new ArgumentException("A vector holds something that is no number.");
+                    : throw new ArgumentException("A vector contains a value that is not a number.");
         }
         return vectors;
     }

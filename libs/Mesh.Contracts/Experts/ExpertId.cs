@@ -11,7 +11,7 @@ namespace Mesh.Contracts.Experts;
 [JsonConverter(typeof(ExpertIdJsonConverter))]
 public readonly record struct ExpertId
 {
-    internal const string Rule = "use 1 to 64 of a-z, 0-9, '.', '_', '-', with a letter or digit at both ends.";
+    internal const string Rule = "use 1 to 64 characters from a-z, 0-9, '.', '_', '-', with a letter or digit at both ends.";
 
     private readonly string? _value;
 
@@ -40,7 +40,7 @@ public readonly record struct ExpertId
     /// <exception cref="FormatException">The text is no expert name.</exception>
     public static ExpertId Parse(string text) => TryParse(text, out var id)
         ? id
-        : throw new FormatException($"'{text}' is no expert name: {Rule}");
+        : throw new FormatException($"'{text}' is not a valid expert name: {Rule}");
 
     /// <summary>A name made of any text: lower-cased, everything else replaced by '-'.</summary>
     public static ExpertId FromText(string text)
@@ -57,7 +57,7 @@ public readonly record struct ExpertId
 public sealed class ExpertIdJsonConverter : JsonConverter<ExpertId>
 {
     public override ExpertId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
-        => ExpertId.TryParse(reader.GetString(), out var id) ? id : throw new JsonException($"Not an expert name: {ExpertId.Rule}");
+        => ExpertId.TryParse(reader.GetString(), out var id) ? id : throw new JsonException($"Not a valid expert name: {ExpertId.Rule}");
 
     public override void Write(Utf8JsonWriter writer, ExpertId value, JsonSerializerOptions options) => writer.WriteStringValue(value.Value);
 }

@@ -46,11 +46,11 @@ public static class ApiErrors
         new(ErrorKind.Unavailable, "The router is shutting down. Please try again in a moment.", code: "shutting_down") { RetryAfter = TimeSpan.FromSeconds(5) };
 
     public static ApiException Halted() =>
-        new(ErrorKind.Unavailable, "The mesh is halted: people stopped it, or this router has lost its lease. "
-            + "Nothing is generated or changed until it goes on; GET /mesh/status says more.", code: MeshHalted);
+        new(ErrorKind.Unavailable, "The mesh is halted: a member halted it, or this router has lost its lease. "
+            + "Nothing is generated or changed until it resumes. See GET /mesh/status.", code: MeshHalted);
 
     public static ApiException NoLease() =>
-        new(ErrorKind.Unavailable, "Nothing was changed. This router has no lease: it has not heard from a majority of the mesh lately.", code: "no_lease")
+        new(ErrorKind.Unavailable, "Nothing was changed. This router has no lease: it cannot reach a majority of the nodes.", code: "no_lease")
         {
             RetryAfter = TimeSpan.FromSeconds(5),
         };

@@ -23,7 +23,7 @@ public sealed record Overflow(int Tokens, int Limit, ContextLimit Cause)
         ContextLimit.Entry => $"{separator}The model can read more: raise the expert's contextLength.",
         ContextLimit.Memory => $"{separator}Memory limits the context, not the model. Load fewer models, raise Mesh__Worker__MemoryBudget, "
             + "or reserve a longer context with Mesh__Inference__MaxContext.",
-        ContextLimit.Protocol => $"{separator}That is the most that the mesh supports, whatever the model can read.",
+        ContextLimit.Protocol => $"{separator}That is the largest context window that the mesh supports, regardless of the model.",
         _ => "",
     };
 }

@@ -70,7 +70,7 @@ public static class SparseCodec
             var max = reader.Single();
             var range = reader.Byte();
             if (!float.IsFinite(max) || max > 0f)
-                reader.Fail($"The greatest log-probability is {max}; it must be finite and at most 0.");
+                reader.Fail($"The greatest log probability is {max}; it must be finite and at most 0.");
             Span<int> ids = stackalloc int[count];
             long id = -1;
             for (var i = 0; i < count && reader.Error is null; i++)

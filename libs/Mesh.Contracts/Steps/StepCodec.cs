@@ -90,7 +90,7 @@ public static class StepCodec
         into.Reset(session, turn);
         var status = reader.Byte();
         if (status > (byte)StepStatus.Failed)
-            reader.Fail($"{status} is no status.");
+            reader.Fail($"{status} is not a valid status.");
         into.Status = (StepStatus)status;
         var position = reader.Varint(StepLimits.Tokens, "need-from");
         (into.Cached, into.NeedFrom) = into.Status == StepStatus.Ok ? (position, 0) : (0, position);

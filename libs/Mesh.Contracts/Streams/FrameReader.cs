@@ -58,7 +58,7 @@ public sealed class FrameReader(Stream source)
         if (length is 0 or > StreamContract.MostBytes)
             throw new StreamProtocolException($"A frame of {length} bytes; 1 to {StreamContract.MostBytes} are allowed.");
         if (available[4] is < (byte)FrameKind.Step or > (byte)FrameKind.Head)
-            throw new StreamProtocolException($"{available[4]} is no frame kind.");
+            throw new StreamProtocolException($"{available[4]} is not a valid frame kind.");
         if (available.Length < 4 + (int)length)
             return false;
         Kind = (FrameKind)available[4];

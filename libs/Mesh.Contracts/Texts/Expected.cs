@@ -23,7 +23,7 @@ public static class Expected
             "System.Int32" or "System.Int64" or "System.Int16" or "System.Byte" or "System.UInt32" or "System.UInt64" or "System.UInt16" => "a whole number",
             "System.Double" or "System.Single" or "System.Decimal" => Number,
             "System.Boolean" => "true or false",
-            "System.String" => "a text",
+            "System.String" => "a string",
             "System.TimeSpan" => "a length of time such as 00:01:30",
             "System.Uri" => "an address",
             _ when Names(type) is { } names => "one of " + string.Join(", ", names.Select(n => naming?.ConvertName(n) ?? n)),

@@ -66,7 +66,7 @@ public static class JsonFile
         }
         catch (InvalidOperationException fault)
         {
-            throw new JsonException("the name of a field has half of a surrogate pair.", fault);
+            throw new JsonException("a field name contains an unpaired surrogate.", fault);
         }
     }
 }

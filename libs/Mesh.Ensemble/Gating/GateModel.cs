@@ -44,8 +44,8 @@ public sealed class GateModel
         Check((weights.Length > 0 || question is not null) && weights.Length % Math.Max(1, experts.Count) == 0, $"{weights.Length} weights do not fit {experts.Count} experts");
         Check(biases.Count == experts.Count && biases.All(b => Math.Abs(b) <= MostWeight), $"each expert needs one bias of at most {MostWeight} nats");
         Check(weights.All(w => Math.Abs(w) <= MostWeight), $"a weight is not a number of at most {MostWeight} nats");
-        Check(tokenDecay is >= 0 and < 1 && evidenceDecay is >= 0 and < 1, "a decay is not 0 to below 1");
-        Check(evidenceWeight is >= 0 and <= 100, $"the weight of the evidence is {evidenceWeight}, not 0 to 100");
+        Check(tokenDecay is >= 0 and < 1 && evidenceDecay is >= 0 and < 1, "a decay must be at least 0 and below 1");
+        Check(evidenceWeight is >= 0 and <= 100, $"the evidence weight is {evidenceWeight}; it must be 0 to 100");
         if (question?.Fault(experts) is { } fault)
             throw new InvalidDataException(fault);
     }
@@ -85,7 +85,7 @@ public sealed class GateModel
     /// <summary>Who should answer a question.</summary>
     /// <param name="state">The reader's last hidden state after it, normalised.</param>
     /// <exception cref="ArgumentException">The state is of another model.</exception>
-    public QuestionScores Read(ReadOnlySpan<float> state) => (Question ?? throw new InvalidOperationException("This gate reads no questions.")).Read(Experts, state);
+    public QuestionScores Read(ReadOnlySpan<float> state) => (Question ?? throw new InvalidOperationException("This gate has no question map.")).Read(Experts, state);
 
     /// <param name="read">Gives the text of a file of at most so many bytes.</param>
     /// <exception cref="InvalidDataException">It is no gate file, of another version, or holds values out of range; the message names the file.</exception>
@@ -96,9 +96,9 @@ public sealed class GateModel
         {
             text = read(path, MostBytes);
             var file = JsonFile.Parse<GateFile>(text, Json) ?? throw new InvalidDataException("it is empty");
-            Check(file.Version is Version or QuestionVersion, $"it is of version {file.Version}; this build reads the versions {Version} and {QuestionVersion}");
-            Check(file.Question is null || file.Version == QuestionVersion, $"it has a map of questions, which takes version {QuestionVersion}");
-            Check(file.Weights.Length % 2 == 0, "its weights are cut off");
+            Check(file.Version is Version or QuestionVersion, $"it has format version {file.Version}; this build reads versions {Version} and {QuestionVersion}");
+            Check(file.Question is null || file.Version == QuestionVersion, $"it has a question map, which requires version {QuestionVersion}");
+            Check(file.Weights.Length % 2 == 0, "its weights are truncated");
             var halves = MemoryMarshal.Cast<byte, Half>(file.Weights);
             var weights = new float[halves.Length];
             for (var i = 0; i < weights.Length; i++)
@@ -107,7 +107,7 @@ public sealed class GateModel
         }
         catch (Exception fault) when (fault is InvalidDataException or JsonException or IOException or UnauthorizedAccessException)
         {
-            throw new InvalidDataException($"'{path}' is no usable gate file: {(fault is JsonException ? JsonFault.Of(fault, text) : fault.Message)}", fault);
+            throw new InvalidDataException($"'{path}' is not a valid gate file: {(fault is JsonException ? JsonFault.Of(fault, text) : fault.Message)}", fault);
         }
     }
 

@@ -32,17 +32,17 @@ public sealed record QuestionMap(
 
     /// <summary>What is wrong with it as a part of a gate of these experts; null when all is well.</summary>
     internal string? Fault(IReadOnlyList<string> experts) =>
-        !ExpertId.TryParse(Reader, out _) || !experts.Contains(Reader) ? $"its reader '{Reader}' is none of its experts"
-        : AskedShare is not (> 0 and <= 1) ? $"the share of the weight that is asked is {AskedShare}, not above 0 and at most 1"
+        !ExpertId.TryParse(Reader, out _) || !experts.Contains(Reader) ? $"its reader '{Reader}' is not one of its experts"
+        : AskedShare is not (> 0 and <= 1) ? $"its asked share is {AskedShare}; it must be above 0 and at most 1"
         : Biases?.Count != experts.Count || Weights is not { Length: > 0 } || Weights.Length % (sizeof(float) * experts.Count) != 0
-            ? $"its map of questions does not fit {experts.Count} experts"
-        : !Biases.Concat(MemoryMarshal.Cast<byte, float>(Weights).ToArray()).All(w => Math.Abs(w) <= MostWeight) ? "its map of questions holds a weight out of range"
+            ? $"its question map does not match {experts.Count} experts"
+        : !Biases.Concat(MemoryMarshal.Cast<byte, float>(Weights).ToArray()).All(w => Math.Abs(w) <= MostWeight) ? "its question map has a weight out of range"
         : null;
 
     internal QuestionScores Read(IReadOnlyList<string> experts, ReadOnlySpan<float> state)
     {
         if (state.Length != Width)
-            throw new ArgumentException($"Its state has {state.Length} numbers, and the gate was trained on one of {Width}: it is another model.");
+            throw new ArgumentException($"Its hidden state has {state.Length} dimensions, but the gate was trained on {Width}. It is a different model.");
         var weights = MemoryMarshal.Cast<byte, float>(Weights);
         var (logits, chances) = (new double[experts.Count], new float[experts.Count]);
         for (var expert = 0; expert < logits.Length; expert++)

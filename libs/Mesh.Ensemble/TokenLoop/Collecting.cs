@@ -177,7 +177,7 @@ internal sealed partial class Collecting(
 
     private bool HasVote() => roster.Lanes.Exists(static lane => lane is { IsVoter: true, HasAnswered: true });
 
-    [LoggerMessage(EventId = 1, Level = LogLevel.Warning, Message = "An answer of expert {Expert} in session {Session} is dropped: {Reason}.")]
+    [LoggerMessage(EventId = 1, Level = LogLevel.Warning, Message = "Dropped an answer of expert {Expert} in session {Session}: {Reason}.")]
     private static partial void LogBadAnswer(ILogger logger, ExpertId expert, SessionId session, string reason);
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning, Message = "A step of expert {Expert} failed.")]

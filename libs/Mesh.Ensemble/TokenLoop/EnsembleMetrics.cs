@@ -19,8 +19,9 @@ public static class EnsembleMetrics
     private static readonly Counter<long> Drafts = Meter.CreateCounter<long>("mesh.drafts", "{token}", "Draft tokens by outcome.");
     private static readonly Histogram<double> StepTime = Meter.CreateHistogram("mesh.step.duration", "ms", "Time of a step, by expert.", advice: Milliseconds);
     private static readonly Histogram<double> Awaited =
-        Meter.CreateHistogram("mesh.awaited", "ms", "Past its deadline, an answer that was worth waiting for, by expert.", advice: Milliseconds);
-    private static readonly Histogram<double> TokenTime = Meter.CreateHistogram("mesh.token.duration", "ms", "From the question to the choice.", advice: Milliseconds);
+        Meter.CreateHistogram("mesh.awaited", "ms", "Time spent waiting for an answer past its deadline, by expert.", advice: Milliseconds);
+    private static readonly Histogram<double> TokenTime = Meter.CreateHistogram("mesh.token.duration", "ms",
+        "Time from asking the experts to choosing a token.", advice: Milliseconds);
     private static readonly Histogram<double> Weight = Meter.CreateHistogram("mesh.weight", "1", "Share of the mixture, by expert.", advice: Shares);
 
     private static readonly KeyValuePair<string, object?> Accepted = new("outcome", "accepted"), Rejected = new("outcome", "rejected");

@@ -75,7 +75,7 @@ public sealed record PrintLimits(double Divergence, double Worst, double First, 
             text = TextFile.Read(path);
             var file = JsonFile.Parse<LimitsFile>(text, Json) ?? throw new InvalidDataException("it is empty");
             if (file.Version != Version)
-                throw new InvalidDataException($"it is of version {file.Version}; this build reads version {Version}");
+                throw new InvalidDataException($"it has format version {file.Version}; this build reads version {Version}");
             foreach (var (name, value) in new[] { ("divergence", file.Divergence), ("worst", file.Worst), ("first", file.First), ("score", file.Score) })
                 if (!(value is > 0 and <= Most))
                     throw new InvalidDataException($"'{name}' is {value}; it must be above 0 and at most {Most}");
@@ -83,7 +83,7 @@ public sealed record PrintLimits(double Divergence, double Worst, double First, 
         }
         catch (Exception fault) when (fault is InvalidDataException or JsonException or IOException or UnauthorizedAccessException)
         {
-            throw new InvalidDataException($"'{path}' is no usable file of limits: {(fault is JsonException ? JsonFault.Of(fault, text) : fault.Message)}", fault);
+            throw new InvalidDataException($"'{path}' is not a valid limits file: {(fault is JsonException ? JsonFault.Of(fault, text) : fault.Message)}", fault);
         }
     }
 

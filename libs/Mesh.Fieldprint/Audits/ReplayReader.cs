@@ -95,7 +95,7 @@ public sealed class ReplayReader(IExpertChannel equal)
 }
 
 /// <summary>The equal model could not answer a step of an audit; this says nothing of the audited expert.</summary>
-public sealed class ReplayException(StepStatus status) : Exception($"The equal model answered '{status}' to a step of an audit.")
+public sealed class ReplayException(StepStatus status) : Exception($"The reference model answered '{status}' to a step of an audit.")
 {
     public StepStatus Status { get; } = status;
 }

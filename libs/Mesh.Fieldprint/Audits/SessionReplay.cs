@@ -51,7 +51,7 @@ public sealed class SessionReplay
         {
             var fault = Decode(steps[i], request, reply);
             if (fault is null && request.Session != (session ??= request.Session))
-                fault = "it is of another session";
+                fault = "it belongs to another session";
             if (fault is null && WasUsed(request, reply))
                 fault = replay.Add(request, reply);
             if (fault is not null)
@@ -67,7 +67,7 @@ public sealed class SessionReplay
         var answered = step.Reply.Span;
         if (!StepCodec.TryRead(ref asked, request, out var error) || !StepCodec.TryRead(ref answered, reply, out error))
             return error!.TrimEnd('.');
-        return asked.IsEmpty && answered.IsEmpty ? null : "bytes follow its end";
+        return asked.IsEmpty && answered.IsEmpty ? null : "it has trailing bytes";
     }
 
     /// <summary>A router drops a reply that does not fit its request.</summary>

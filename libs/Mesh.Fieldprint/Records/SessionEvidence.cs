@@ -40,12 +40,12 @@ public sealed record SessionEvidence(ExpertId Expert, SessionId Session, string?
         {
             var file = JsonFile.Parse<EvidenceFile>(text, Json) ?? throw new InvalidDataException($"{path} is empty.");
             if (file.Version != Version)
-                throw new InvalidDataException($"{path} is of version {file.Version}; this build reads version {Version}.");
+                throw new InvalidDataException($"{path} has format version {file.Version}; this build reads version {Version}.");
             return new(ExpertId.Parse(file.Expert), new(file.Session), file.Note, [.. file.Steps.Select(s => new Exchange(s.Request, s.Reply))]);
         }
         catch (Exception fault) when (fault is JsonException or FormatException)
         {
-            throw new InvalidDataException($"{path} is no recorded session: {(fault is JsonException json ? JsonFault.Of(json, text) : fault.Message)}", fault);
+            throw new InvalidDataException($"{path} is not a recorded session: {(fault is JsonException json ? JsonFault.Of(json, text) : fault.Message)}", fault);
         }
     }
 

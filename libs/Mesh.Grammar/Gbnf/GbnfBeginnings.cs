@@ -38,7 +38,7 @@ internal sealed class GbnfBeginnings
         GbnfSequence sequence => sequence.Parts.All(MayBeEmpty),
         GbnfChoice choice => choice.Alternatives.Any(MayBeEmpty),
         GbnfRepetition repetition => repetition.Least == 0 || MayBeEmpty(repetition.Part),
-        _ => throw new InvalidOperationException($"{part.GetType()} is no part of a grammar."),
+        _ => throw new InvalidOperationException($"{part.GetType()} is not part of a grammar."),
     };
 
     private (int Ways, int Within) OfRule(string name)
@@ -88,5 +88,5 @@ internal sealed class GbnfBeginnings
         }
     }
 
-    private static GbnfException TooDeep(string name) => new($"the rule '{name}' begins with more than {MostWithin} rules within each other");
+    private static GbnfException TooDeep(string name) => new($"the rule '{name}' begins with more than {MostWithin} nested rules");
 }

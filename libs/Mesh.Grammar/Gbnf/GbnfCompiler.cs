@@ -40,7 +40,7 @@ public sealed class GbnfCompiler
                 throw new GbnfException($"it has more than {LongestText} characters");
             var rules = GbnfParser.Parse(grammar);
             var root = new GbnfCompiler(rules).Whole(rules[Root]);
-            return root.MinBytes >= Rule.Endless ? throw new GbnfException($"no text ends the rule '{Root}'")
+            return root.MinBytes >= Rule.Endless ? throw new GbnfException($"the rule '{Root}' can never finish")
                 : root.MinDepth > JsonThread.MaxDepth / 2 ? throw new GbnfException($"the texts of the rule '{Root}' are nested too deeply")
                 : root;
         }

@@ -37,7 +37,7 @@ internal sealed class GbnfParser
             _text.SkipSpace(lines: true);
             _rules[name] = ReadChoice(depth: 0);
             if (!_text.AtEnd && _text.Next is not ('\r' or '\n'))
-                throw _text.Fault($"the rule '{name}' cannot go on with '{_text.Next}'");
+                throw _text.Fault($"unexpected '{_text.Next}' in the rule '{name}'");
             if (_rules.Count > MostRules)
                 throw new GbnfException($"it has more than {MostRules} rules");
         }
@@ -64,7 +64,7 @@ internal sealed class GbnfParser
             for (var counts = 0; _text.TryReadTimes(out var least, out var most); counts++)
             {
                 if (counts == MostCounts)
-                    throw _text.Fault($"more than {MostCounts} counts stand behind one part");
+                    throw _text.Fault($"an element has more than {MostCounts} repetition operators");
                 part = new GbnfRepetition(part, least, most);
                 _text.SkipSpace(lines: depth > 0);
             }
@@ -96,7 +96,7 @@ internal sealed class GbnfParser
     private GbnfPart ReadGroup(int depth)
     {
         if (depth > DeepestGroup)
-            throw _text.Fault($"more than {DeepestGroup} groups stand within each other");
+            throw _text.Fault($"groups are nested more than {DeepestGroup} deep");
         _text.SkipSpace(lines: true);
         var group = ReadChoice(depth);
         _text.Take(")");

@@ -114,7 +114,7 @@ internal sealed class GbnfReader(string text)
             most = Next == '}' ? null : ReadNumber();
         }
         Take("}");
-        return most < least ? throw Fault($"{{{least},{most}}} is no count: the second number is the smaller one") : (least, most);
+        return most < least ? throw Fault($"{{{least},{most}}} is not a valid repetition: the maximum is below the minimum") : (least, most);
     }
 
     private int ReadNumber()
@@ -126,7 +126,7 @@ internal sealed class GbnfReader(string text)
         if (start == _at)
             throw Fault("expected a number");
         if (!int.TryParse(text.AsSpan(start, _at - start), NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number > MostTimes)
-            throw Fault($"a part may be repeated {MostTimes} times at most, or without an end");
+            throw Fault($"a repetition count must be at most {MostTimes}, or unbounded");
         SkipSpace(lines: false);
         return number;
     }
@@ -134,7 +134,7 @@ internal sealed class GbnfReader(string text)
     private int ReadCharacter()
     {
         if (AtEnd || !Rune.TryGetRuneAt(text, _at, out var rune))
-            throw Fault("a text or a set of characters has no end");
+            throw Fault("a string or character class is not closed");
         _at += rune.Utf16SequenceLength;
         if (rune.Value != '\\')
             return rune.Value;
@@ -149,7 +149,7 @@ internal sealed class GbnfReader(string text)
             'x' => ReadCode(2),
             'u' => ReadCode(4),
             'U' => ReadCode(8),
-            _ => throw Fault($"'\\{(char.IsAscii(escape) && !char.IsControl(escape) ? escape : ' ')}' is no escape"),
+            _ => throw Fault($"'\\{(char.IsAscii(escape) && !char.IsControl(escape) ? escape : ' ')}' is not a valid escape"),
         };
     }
 

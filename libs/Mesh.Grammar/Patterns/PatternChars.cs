@@ -68,9 +68,9 @@ internal sealed class PatternChars(string pattern)
             return false;
         most = open ? null : last;
         if (most < least)
-            throw PatternException.Malformed("a count is less than its first");
+            throw PatternException.Malformed("a repetition's maximum is below its minimum");
         if (least > limit || most > limit)
-            throw new PatternException($"a count is not within 0 to {limit}");
+            throw new PatternException($"a repetition count must be 0 to {limit}");
         _at = end + 1;
         return true;
     }
@@ -124,7 +124,7 @@ internal sealed class PatternChars(string pattern)
             _ => Single(escaped),
         };
 
-        static char Low(int unit) => unit is >= 0xDC00 and <= 0xDFFF ? (char)unit : throw PatternException.Malformed("half a character is escaped");
+        static char Low(int unit) => unit is >= 0xDC00 and <= 0xDFFF ? (char)unit : throw PatternException.Malformed("an escape is an unpaired surrogate");
     }
 
     private CharSet ReadProperty(bool negated)
@@ -155,7 +155,7 @@ internal sealed class PatternChars(string pattern)
         if (AtEnd)
             throw PatternException.Malformed("it ends too early");
         if (!Rune.TryGetRuneAt(pattern, _at, out var rune))
-            throw PatternException.Malformed("it holds half a character");
+            throw PatternException.Malformed("it contains an unpaired surrogate");
         _at += rune.Utf16SequenceLength;
         return rune.Value;
     }

@@ -27,7 +27,7 @@ internal sealed class PatternParser
         var parser = new PatternParser(pattern, languages);
         var part = parser.ReadAlternatives();
         if (!parser._chars.AtEnd)
-            throw PatternException.Malformed("a ')' is left over");
+            throw PatternException.Malformed("a ')' is unmatched");
         var (anything, some) = (languages.Anything, languages.One(CharSet.Any));
         // A match may begin anywhere: at the very start, or after something.
         return languages.Either(part.Then(anything, true), languages.Then(some, languages.Then(anything, part.Then(anything, false))));

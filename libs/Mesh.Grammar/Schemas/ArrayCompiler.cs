@@ -8,7 +8,7 @@ namespace Mesh.Grammar.Schemas;
 internal sealed class ArrayCompiler(SchemaSpace space, Func<Schema, Rule> compile)
 {
     private const int MaxWitnesses = 64;
-    private const string NotBeside = "'contains' cannot be kept beside its other keywords";
+    private const string NotBeside = "'contains' cannot be enforced together with its other keywords";
 
     public Rule Compile(ArrayShape array)
     {
@@ -63,7 +63,7 @@ internal sealed class ArrayCompiler(SchemaSpace space, Func<Schema, Rule> compil
         {
             var item = items.Aggregate(array.Item(i), (all, earlier) => space.Both(all, earlier).IsEmpty ? all : space.Both(all, space.Not(earlier, path)));
             if (item.IsEmpty && i < array.Least)
-                throw SchemaErrors.Unkept(path, "'uniqueItems' cannot be kept beside its other keywords");
+                throw SchemaErrors.Unkept(path, "'uniqueItems' cannot be enforced together with its other keywords");
             if (item.IsEmpty)
                 array = array with { Most = i };
             else

@@ -33,7 +33,7 @@ internal sealed record ArrayShape() : Shape(ShapeKind.Array)
     public override IEnumerable<Shape> Without(SchemaSpace space, string path)
     {
         if (AreUnique)
-            throw SchemaErrors.Unkept(path, "the complement of 'uniqueItems' cannot be kept");
+            throw SchemaErrors.Unkept(path, "the complement of 'uniqueItems' cannot be enforced");
         var all = new ArrayShape { Items = space.Any, Path = path };
         if (Least > 0)
             yield return all with { Most = Least - 1 };
@@ -47,7 +47,7 @@ internal sealed record ArrayShape() : Shape(ShapeKind.Array)
         else if (Items != space.Any)
             yield return Prefix.Count == 0
                 ? all with { Contains = [new(space.Not(Items, path), 1, int.MaxValue)] }
-                : throw SchemaErrors.Unkept(path, "the complement of 'items' beside 'prefixItems' cannot be kept");
+                : throw SchemaErrors.Unkept(path, "the complement of 'items' with 'prefixItems' cannot be enforced");
         foreach (var contained in Contains)
         {
             if (contained.Least > 0)

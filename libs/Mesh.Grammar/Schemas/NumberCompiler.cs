@@ -43,7 +43,7 @@ internal static class NumberCompiler
                 && number.NoMultipleOf.All(m => i * of % m != 0 && !NumberBounds.IsMultiple((double)(i * of), (double)m))
                 && (number.MultipleOf is not { } multiple || NumberBounds.IsMultiple((double)(i * of), (double)multiple)))
                 texts.Add(Encoding.UTF8.GetBytes((i * of).ToString("0.############", CultureInfo.InvariantCulture)));
-        return texts.Count > 0 ? new(texts) : throw SchemaErrors.Unkept($"{number.Path}.multipleOf", "no such number within its bounds is found");
+        return texts.Count > 0 ? new(texts) : throw SchemaErrors.Unkept($"{number.Path}.multipleOf", "no multiple was found within its bounds");
     }
 
     private static decimal Step(int digits) => new(1, 0, 0, false, (byte)digits);

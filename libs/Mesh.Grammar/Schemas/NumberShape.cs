@@ -55,7 +55,7 @@ internal sealed record NumberShape() : Shape(ShapeKind.Number)
         if (value.ValueKind != JsonValueKind.Number)
             return false;
         if (!value.TryGetDecimal(out var number) || Math.Abs(number) > Furthest)
-            return IsBounded || MultipleOf is not null || NoMultipleOf.Count > 0 ? throw SchemaErrors.Unkept(Path, "a constant beside bounds is too large") : true;
+            return IsBounded || MultipleOf is not null || NoMultipleOf.Count > 0 ? throw SchemaErrors.Unkept(Path, "a constant combined with bounds is too large") : true;
         return (IsLeastOpen ? number > Least : number >= Least) && (IsGreatestOpen ? number < Greatest : number <= Greatest)
             && (MultipleOf is not { } multiple || number % multiple == 0) && NoMultipleOf.All(m => number % m != 0);
     }

@@ -70,7 +70,7 @@ internal sealed record ObjectShape() : Shape(ShapeKind.Object)
         // Where all that may come is required, whatever more there is makes the object too large.
         var possible = Named.Where(p => p.Value != space.Never).ToArray();
         if (!(Rest.Count == 0 || Rest.All(c => c.Value == space.Never)) || !possible.All(p => p.IsRequired))
-            throw SchemaErrors.Unkept(path, "the complement of properties that are not named cannot be kept");
+            throw SchemaErrors.Unkept(path, "the complement of additional properties cannot be enforced");
         yield return all with { Least = possible.Length + 1 };
     }
 

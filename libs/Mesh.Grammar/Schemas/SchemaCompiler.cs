@@ -47,11 +47,11 @@ public sealed class SchemaCompiler
         }
         catch (SchemaLoopException e)
         {
-            throw SchemaErrors.Bad(e.Path, "it refers to itself without end");
+            throw SchemaErrors.Bad(e.Path, "it refers to itself endlessly");
         }
         catch (PatternException e)
         {
-            throw SchemaErrors.Unkept(path, $"its patterns cannot be kept: {e.Message}");
+            throw SchemaErrors.Unkept(path, $"its patterns cannot be enforced: {e.Message}");
         }
         catch (ApiException e) when (e is not GrammarException)   // a keyword has the wrong type or range
         {
@@ -109,7 +109,7 @@ public sealed class SchemaCompiler
             foreach (var property in shape.Named)
                 if (property.IsRequired && !seen.Contains(property.Value.Id) && (property.Value.IsEmpty || (_compiled.TryGetValue(property.Value.Id, out var rule) && rule.MinBytes >= Rule.Endless)))
                     return Contradiction(property.Value, $"{shape.Path}.properties.{SchemaErrors.Short(property.Name)}", seen);
-        return SchemaErrors.Bad(path, "its keywords contradict each other, or only an endless value fits them: no value can be written");
+        return SchemaErrors.Bad(path, "no value can match it: its keywords contradict each other or require an infinite value");
     }
 
     private T Keep<T>(T rule) where T : Rule

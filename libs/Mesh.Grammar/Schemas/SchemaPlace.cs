@@ -40,7 +40,7 @@ internal sealed class SchemaDocument(JsonElement root, string path)
         if (_anchors.TryGetValue(Uri.UnescapeDataString(fragment), out var anchor))
             return anchor;
         if (!fragment.StartsWith('#'))
-            throw SchemaErrors.Unkept(keyword, "a '$ref' out of the schema is not supported: it starts with '#'");
+            throw SchemaErrors.Unkept(keyword, "an external '$ref' is not supported: it must start with '#'");
         fragment = Uri.UnescapeDataString(fragment[1..]);
         if (fragment.Length > 0 && fragment[0] != '/')
             throw Nothing();
@@ -54,7 +54,7 @@ internal sealed class SchemaDocument(JsonElement root, string path)
             };
         return place;
 
-        GrammarException Nothing() => SchemaErrors.Bad(keyword, $"'$ref' names nothing: '{SchemaErrors.Short(reference)}'");
+        GrammarException Nothing() => SchemaErrors.Bad(keyword, $"the target of '$ref' was not found: '{SchemaErrors.Short(reference)}'");
     }
 
     private Dictionary<string, SchemaPlace> Anchors()

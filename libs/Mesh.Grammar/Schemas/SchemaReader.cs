@@ -30,7 +30,7 @@ internal sealed class SchemaReader
             var fields = JsonFields.Of(place.Element, place.Path);
             if (fields.Text("$ref") is not { } reference || !fields.PropertyNames(ShapeReader.MaxKeywords).All(Descriptions.Contains))
                 break;
-            place = aliases < MaxAliases ? _document.Resolve(reference, fields.Path("$ref")) : throw SchemaErrors.Bad(place.Path, "it refers to itself without end");
+            place = aliases < MaxAliases ? _document.Resolve(reference, fields.Path("$ref")) : throw SchemaErrors.Bad(place.Path, "it refers to itself endlessly");
         }
         if (place.Element.ValueKind is JsonValueKind.True or JsonValueKind.False)
             return place.Element.ValueKind == JsonValueKind.True ? _space.Any : _space.Never;

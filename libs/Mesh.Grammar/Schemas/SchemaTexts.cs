@@ -39,11 +39,11 @@ internal sealed class SchemaTexts
             var states = text == Languages.Anything ? 1 : Automaton(text, shape.Path).Count;
             var longest = Math.Min(shape.Most, Math.Min(MaxLength, MaxStates / states));
             if (longest < shape.Least)
-                throw SchemaErrors.Unkept($"{shape.Path}.minLength", "its length beside a pattern is too large");
+                throw SchemaErrors.Unkept($"{shape.Path}.minLength", "its length combined with a pattern is too large");
             text = Languages.Both(text, Length(shape.Least, shape.Most == int.MaxValue && shape.Least * states <= MaxStates ? null : longest));
         }
         return shape.Formats.Count > 0 && Automaton(text, shape.Path).IsEmpty
-            ? throw SchemaErrors.Unkept($"{shape.Path}.format", $"the format '{shape.Formats[0]}' cannot be kept beside its other keywords")
+            ? throw SchemaErrors.Unkept($"{shape.Path}.format", $"the format '{shape.Formats[0]}' cannot be enforced together with its other keywords")
             : text;
     }
 
@@ -70,7 +70,8 @@ internal sealed class SchemaTexts
         }
         catch (PatternException e)
         {
-            throw e.IsMalformed ? SchemaErrors.Bad(path, $"the pattern is no regular expression: {e.Message}") : SchemaErrors.Unkept(path, $"the pattern cannot be kept: {e.Message}");
+            throw e.IsMalformed ? SchemaErrors.Bad(path, $"the pattern is not a valid regular expression: {e.Message}")
+                : SchemaErrors.Unkept(path, $"the pattern cannot be enforced: {e.Message}");
         }
     }
 }

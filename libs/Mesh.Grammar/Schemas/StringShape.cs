@@ -25,7 +25,7 @@ internal sealed record StringShape() : Shape(ShapeKind.String)
     public override IEnumerable<Shape> Without(SchemaSpace space, string path)
     {
         if (Formats.Count > 0)
-            throw SchemaErrors.Unkept(path, $"the complement of the format '{Formats[0]}' cannot be kept");
+            throw SchemaErrors.Unkept(path, $"the complement of the format '{Formats[0]}' cannot be enforced");
         var all = new StringShape { Text = space.Languages.Anything, Path = path };
         if (Least > 0)
             yield return all with { Most = Least - 1 };
@@ -44,7 +44,7 @@ internal sealed record StringShape() : Shape(ShapeKind.String)
         if (length < Least || length > Most || !space.Languages.Holds(Text, text))
             return false;
         return Formats.FirstOrDefault(f => !space.Languages.Holds(space.Texts.Format(f), text)) is { } format
-            ? throw SchemaErrors.Unkept(Path, $"whether '{SchemaErrors.Short(text)}' is of the format '{format}' cannot be told")
+            ? throw SchemaErrors.Unkept(Path, $"cannot determine whether '{SchemaErrors.Short(text)}' has the format '{format}'")
             : true;
     }
 

@@ -38,11 +38,11 @@ public sealed record AnswerTable(string[] Experts, string NewDomain, AnswerRow[]
         try
         {
             var table = JsonFile.Parse<AnswerTable>(text, Json);
-            return (table is null ? "It is empty." : table.Fault()) is { } fault ? throw new InvalidDataException($"'{path}' is no table of answers. {fault}") : table!;
+            return (table is null ? "It is empty." : table.Fault()) is { } fault ? throw new InvalidDataException($"'{path}' is not a valid answer table. {fault}") : table!;
         }
         catch (JsonException fault)
         {
-            throw new InvalidDataException($"'{path}' is no table of answers: {JsonFault.Of(fault, text)}", fault);
+            throw new InvalidDataException($"'{path}' is not a valid answer table: {JsonFault.Of(fault, text)}", fault);
         }
     }
 
@@ -72,7 +72,7 @@ public sealed record AnswerTable(string[] Experts, string NewDomain, AnswerRow[]
             return $"It must name 2 to {MostExperts} different experts.";
         if (Rows.Length == 0)
             return "It has no rows.";
-        return Array.FindIndex(Rows, row => !Fits(row)) is >= 0 and var at ? $"Row {at + 1} does not have one sound entry for each of the {Experts.Length} experts." : null;
+        return Array.FindIndex(Rows, row => !Fits(row)) is >= 0 and var at ? $"Row {at + 1} does not have one valid entry for each of the {Experts.Length} experts." : null;
     }
 
     private bool Fits(AnswerRow? row) =>

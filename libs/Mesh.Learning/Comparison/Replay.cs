@@ -23,7 +23,8 @@ public sealed class Replay
     {
         (_table, _traffic, _new) = (table, traffic, table.NumberOf(traffic.NewExpert));
         if (table.Rows.Count(row => row.Domain != table.NewDomain) is var old && (old < traffic.Answers || table.Rows.Length <= 2L * traffic.Answers))
-            throw new ArgumentException($"{table.Rows.Length} questions, {old} of them of the old domains, are too few for twice {traffic.Answers} answers and some to judge by.");
+            throw new ArgumentException(
+                $"The table has too few questions ({table.Rows.Length}, {old} of them in the old domains) for two runs of {traffic.Answers} answers and a test set.");
         _questions = [.. table.Rows.Select(row => QuestionReader.Read(row.Question, hasTools: false))];
     }
 

@@ -24,7 +24,7 @@ public interface IExpertActors
 
     /// <inheritdoc cref="ExpertActorContract.Identify"/>
     Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) =>
-        throw new ExpertUnreachableException(replica.Name, "It does not say what it computes with.");
+        throw new ExpertUnreachableException(replica.Name, "It does not report its model files and build.");
 
     /// <inheritdoc cref="ExpertActorContract.Reject"/>
     Task RejectAsync(ReplicaId replica, string reason, CancellationToken cancellationToken) => RetireAsync(replica, cancellationToken);

@@ -36,7 +36,7 @@ public sealed class BackgroundPace(QueueLimits limits, TimeProvider time) : IGen
     {
         lock (_gate)
             _requests = _requests < _places + limits.MaxQueued ? _requests + 1 : throw Busy(
-                $"Too much of the mesh's own work is running and waiting. At most {_places} requests run (Mesh__Router__BackgroundShare) "
+                $"Too many background requests are running and waiting. At most {_places} requests run (Mesh__Router__BackgroundShare) "
                 + $"and {limits.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.");
     }
 
@@ -132,7 +132,7 @@ public sealed class BackgroundPace(QueueLimits limits, TimeProvider time) : IGen
     }
 
     private ApiException WaitedTooLong() =>
-        Busy($"The mesh's own work waited too long for users. The limit is {limits.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.");
+        Busy($"The background request waited too long for user requests. The limit is {limits.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.");
 
     private ApiException Busy(string message) => ApiErrors.Busy(message, limits.QueueTimeout, isBackground: true);
 

@@ -115,7 +115,7 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw ApiErrors.Busy(
-                $"The request waited too long for its turn. The limit is {limits.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.",
+                $"The request waited too long in the queue. The limit is {limits.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.",
                 Hint());
         }
     }

@@ -144,7 +144,7 @@ internal sealed class CompletionRunner(TimeProvider time, ILogger log)
         NoExpertException none => ApiErrors.NoExperts(none.Message),
         ContextLengthException length => ApiErrors.ContextLength(
             plan.Request.Input.Field, length.PromptTokens, length.Limit, plan.Writers.MinBy(p => p.Card.ContextLength)?.Card.ContextLimit ?? default),
-        ConstraintException => new(ErrorKind.Internal, "The requested form of the answer could not be kept.", code: "constraint_failed"),
+        ConstraintException => new(ErrorKind.Internal, "Failed to generate an answer in the requested format.", code: "constraint_failed"),
         _ => null,
     };
 }

@@ -27,7 +27,8 @@ internal sealed class PromptScorer(TimeProvider time)
     {
         var (ensemble, model) = (routing.Options, routing.GateModel);
         if (ensemble.Mix == MixMode.Geometric && peers.Length > 1)
-            throw ApiErrors.Unsupported("logprobs", "Unsupported value: 'logprobs' with 'echo' needs the arithmetic mix, since an expert scores a prompt without its whole distributions. "
+            throw ApiErrors.Unsupported("logprobs",
+                "Unsupported value: 'logprobs' with 'echo' needs the arithmetic mix, because experts do not return full distributions for a prompt. "
                 + "Send 'mesh': {'mix': 'arithmetic'}, name one expert as 'model', or set Mesh__Ensemble__Mix=Arithmetic.");
         var room = peers.Select(p => p.Card.ContextLength).DefaultIfEmpty(int.MaxValue).Min();
         if (prompt.Length > room)

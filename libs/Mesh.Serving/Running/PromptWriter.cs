@@ -20,7 +20,7 @@ internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSett
         AnswerInput.Chat chat => [Write(chat, request.Settings, model, model.Tokenizer)],
         AnswerInput.Text text => [.. text.Texts.Select(one => one.Encode(model.Tokenizer))],
         AnswerInput.Infill gap when model.Tokenizer.EncodeInfill(gap.Before, gap.Behind, gap.Files) is { } prompt => [prompt],
-        _ => throw new ApiException(ErrorKind.NotSupported, "This model was not trained to write what is missing in a text. Take a code model."),
+        _ => throw new ApiException(ErrorKind.NotSupported, "This model does not support fill-in-the-middle. Use a code model."),
     };
 
     public OwnPrompt? Of(ExpertPeer expert)
@@ -51,6 +51,6 @@ internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSett
         return ChatPrompt.EncodeWithin(window - Math.Min(settings.MaxTokens ?? window / 4, window / 2), tokenizer, chat.Turns, settings.Form);
     }
 
-    [LoggerMessage(LogLevel.Information, "Expert {Expert} reads the conversation in the markup of the mesh, not in its own: {Reason}")]
+    [LoggerMessage(LogLevel.Information, "Expert {Expert} uses the mesh's chat template instead of its own: {Reason}")]
     private partial void LogOtherMarkup(ExpertId expert, string reason);
 }

@@ -73,7 +73,7 @@ public sealed class QuestionMapTests : IDisposable
     [InlineData("\"reader\": \"base\"", "\"reader\": \"nobody\"", "reader")]
     [InlineData("\"reader\": \"base\"", "\"reader\": null", "reader")]
     [InlineData("\"askedShare\": 0.9", "\"askedShare\": 0", "share")]
-    [InlineData("\"weights\": \"AACA", "\"weights\": \"AAAAAACA", "does not fit")]
+    [InlineData("\"weights\": \"AACA", "\"weights\": \"AAAAAACA", "does not match")]
     [InlineData("\"weights\": \"AACAPw", "\"weights\": \"AACAfw", "out of range")]
     public void A_map_with_one_value_out_of_range_is_refused_with_the_reason(string old, string replacement, string reason)
     {

@@ -20,7 +20,7 @@ public sealed class PrintLimitsTests
     }
 
     [Theory]
-    [InlineData("""{"version": 2, "divergence": 0.1, "worst": 0.1, "first": 0.1, "score": 0.1}""", "it is of version 2; this build reads version 1")]
+    [InlineData("""{"version": 2, "divergence": 0.1, "worst": 0.1, "first": 0.1, "score": 0.1}""", "it has format version 2; this build reads version 1")]
     [InlineData("""{"version": 1, "divergence": 0, "worst": 0.1, "first": 0.1, "score": 0.1}""", "'divergence' is 0; it must be above 0 and at most 4")]
     [InlineData("""{"version": 1, "divergence": 0.1, "worst": 0.1, "first": 50, "score": 0.1}""", "'first' is 50; it must be above 0 and at most 4")]
     [InlineData("""{"version": 1, "divergence": 0.1, "worst": 0.1, "first": 0.1}""", "'score' is missing")]

@@ -65,10 +65,10 @@ public sealed class SessionReplayTests
         var steps = (await TextSession.RecordAsync(new HashModel(), Enumerable.Range(0, 40).ToArray(), prompt: 20, perStep: 10)).ToArray();
         var other = (await TextSession.RecordAsync(new HashModel(), Enumerable.Range(0, 40).ToArray(), prompt: 20, perStep: 10)).ToArray();
         AssertFault("Step 2 of 2 cannot be replayed: it begins at position 30, and only 20 tokens are known.", steps[0], steps[2]);
-        AssertFault("Step 2 of 2 cannot be replayed: it is of another session.", steps[0], other[1]);
+        AssertFault("Step 2 of 2 cannot be replayed: it belongs to another session.", steps[0], other[1]);
         AssertFault("Step 1 of 1 cannot be replayed: The message ends inside the number of continuation tokens.", steps[0] with { Reply = steps[0].Reply[..^1] });
         AssertFault("Step 1 of 1 cannot be replayed: The message ends inside a token id.", steps[0] with { Request = steps[0].Request[..^1] });
-        AssertFault("Step 1 of 1 cannot be replayed: bytes follow its end.", steps[0] with { Request = new([.. steps[0].Request.Span, 0]) });
+        AssertFault("Step 1 of 1 cannot be replayed: it has trailing bytes.", steps[0] with { Request = new([.. steps[0].Request.Span, 0]) });
         const int TooMany = SessionReplay.MostSteps + 1;
         AssertFault($"The session has {TooMany} steps; at most {TooMany - 1} are read.", [.. Enumerable.Repeat(steps[0], TooMany)]);
         Assert.Empty(SessionReplay.Read([]).Segments);

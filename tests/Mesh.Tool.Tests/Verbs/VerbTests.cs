@@ -35,7 +35,7 @@ public sealed class VerbTests : IDisposable
     {
         var gate = _folder.Write(new string('g', 200) + ".json", """{"version": 1, "weights": null}""");
         var (code, _, error) = await RunAsync("eval", "--gate", gate);
-        Assert.Equal((1, $"'{gate}' is no usable gate file: 'weights' is null; it must have a value."), (code, error.TrimEnd()));
+        Assert.Equal((1, $"'{gate}' is not a valid gate file: 'weights' is null; it must have a value."), (code, error.TrimEnd()));
     }
 
     [SkippableFact, Trait("Tier", "Full")]

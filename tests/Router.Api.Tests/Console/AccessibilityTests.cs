@@ -54,7 +54,7 @@ public sealed class AccessibilityTests(Browser browser) : ConsoleTest(browser)
         await CheckAsync(page, "a call");
         Loop.Answer = "It is noon, my friend.";
         await page.GetByLabel("Result of get_time").FillAsync("Noon");
-        await Button(page, "Go on").ClickAsync();
+        await Button(page, "Continue").ClickAsync();
         await EndAsync(page);
         await page.GetByText("Result of get_time").ClickAsync();
         await CheckAsync(page, "a result");

@@ -96,8 +96,8 @@ public sealed class CallTests(Browser browser) : ConsoleTest(browser)
     }
 
     [SkippableTheory]
-    [InlineData("[\n  {]", "This is no JSON.")]
-    [InlineData("{}", "begin with [")]
+    [InlineData("[\n  {]", "Invalid JSON.")]
+    [InlineData("{}", "must be a JSON array")]
     [InlineData("""[{"type": "function", "function": {"name": "a"}}, {"name": "b"}]""", "Tool 2")]
     public async Task Tools_that_are_wrong_are_told_and_not_sent(string tools, string told)
     {

@@ -83,7 +83,7 @@ public sealed class ChatTests(Browser browser) : ConsoleTest(browser)
         await AskAsync(page, "Hi");
         var failure = page.GetByRole(AriaRole.Alert).GetByText("All experts are gone.");
         await Expect(failure).ToBeInViewportAsync(new() { Ratio = 1 });
-        await Expect(page.Locator(".finish").Last).ToHaveTextAsync("Broken off");
+        await Expect(page.Locator(".finish").Last).ToHaveTextAsync("Interrupted");
         (Loop.Before, Loop.Answer) = (null, "Here again.");
         await Button(page, "Try again").ClickAsync();
         await Expect(page.Locator(".answer .text").Last).ToHaveTextAsync("Here again.");
@@ -113,7 +113,7 @@ public sealed class ChatTests(Browser browser) : ConsoleTest(browser)
         await Button(page, "Answer again").ClickAsync();
         await Expect(page.Locator(".answer .text")).ToHaveTextAsync(["Hello there, dear friend.", "Another."]);
         await Button(page, "Edit the question").First.ClickAsync();
-        await page.GetByLabel("The question, changed").FillAsync("Uno");
+        await page.GetByLabel("Edited question").FillAsync("Uno");
         await page.Keyboard.PressAsync("Enter");
         await Expect(page.Locator(".question")).ToHaveTextAsync(["Uno"]);
         await Expect(page.Locator(".answer .text")).ToHaveTextAsync(["Another."]);

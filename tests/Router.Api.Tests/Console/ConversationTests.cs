@@ -83,7 +83,7 @@ public sealed class ConversationTests(Browser browser) : ConsoleTest(browser)
         await page.ReloadAsync();
         await Expect(Titles(page)).ToHaveTextAsync(["Half"]);
         await Expect(page.Locator(".question")).ToHaveTextAsync("Hi");
-        await AskAsync(page, "Go on");
+        await AskAsync(page, "Continue");
     }
 
     [SkippableFact]
@@ -97,7 +97,7 @@ public sealed class ConversationTests(Browser browser) : ConsoleTest(browser)
             """);
         await page.ReloadAsync();
         await Expect(page.Locator(".answer .text")).ToHaveTextAsync("Hello.");
-        Assert.Equal("Hello.", (await AskAsync(page, "Go on")).GetProperty("messages")[1].GetProperty("content").GetString());
+        Assert.Equal("Hello.", (await AskAsync(page, "Continue")).GetProperty("messages")[1].GetProperty("content").GetString());
     }
 
     [SkippableFact]
@@ -114,7 +114,7 @@ public sealed class ConversationTests(Browser browser) : ConsoleTest(browser)
         await Expect(Titles(page).First).ToHaveTextAsync("New");
         await page.EvaluateAsync("() => { Storage.prototype.setItem = () => { throw new DOMException('full', 'QuotaExceededError'); }; }");
         await AskAsync(page, "More");
-        await Expect(page.GetByRole(AriaRole.Alert).GetByText("no room")).ToBeVisibleAsync();
+        await Expect(page.GetByRole(AriaRole.Alert).GetByText("storage is full")).ToBeVisibleAsync();
         await Expect(page.Locator(".answer .text").Last).ToHaveTextAsync("Hello there, dear friend.");
     }
 }

@@ -12,41 +12,41 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
     public async Task An_expert_is_taken_out_and_put_back()
     {
         var page = await OpenAsync();
-        await page.GetByLabel("Take out beta").ClickAsync();
-        await page.GetByLabel("Put back beta").WaitForAsync();
+        await page.GetByLabel("Take offline beta").ClickAsync();
+        await page.GetByLabel("Bring online beta").WaitForAsync();
         await Expect(page.Locator("#status")).ToContainTextAsync("2 of 3 experts");
-        await page.GetByLabel("Put back beta").ClickAsync();
-        await page.GetByLabel("Take out beta").WaitForAsync();
+        await page.GetByLabel("Bring online beta").ClickAsync();
+        await page.GetByLabel("Take offline beta").WaitForAsync();
     }
 
     [SkippableFact]
     public async Task A_look_that_was_overtaken_by_a_click_does_not_undo_it()
     {
         var page = await OpenAsync();
-        await page.GetByLabel("Take out beta").WaitForAsync();
+        await page.GetByLabel("Take offline beta").WaitForAsync();
         var looks = Channel.CreateUnbounded<IRoute>();
         await page.RouteAsync("**/mesh/experts", route => looks.Writer.TryWrite(route));
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         var slow = await looks.Reader.ReadAsync(limit.Token);
         var before = await slow.FetchAsync();
-        await page.GetByLabel("Take out beta").ClickAsync();
+        await page.GetByLabel("Take offline beta").ClickAsync();
         await (await looks.Reader.ReadAsync(limit.Token)).ContinueAsync();
-        await page.GetByLabel("Put back beta").WaitForAsync();
+        await page.GetByLabel("Bring online beta").WaitForAsync();
 
         await slow.FulfillAsync(new() { Response = before });
         await looks.Reader.ReadAsync(limit.Token);   // the page looks again only when it has dealt with that answer
-        Assert.True(await page.GetByLabel("Put back beta").IsVisibleAsync());
+        Assert.True(await page.GetByLabel("Bring online beta").IsVisibleAsync());
     }
 
     [SkippableFact]
     public async Task A_refresh_changes_the_lines_in_place()
     {
         var page = await OpenAsync();
-        var button = page.GetByLabel("Take out gamma");
+        var button = page.GetByLabel("Take offline gamma");
         await button.FocusAsync();
         var element = await button.ElementHandleAsync();
         Router.Experts.Put("delta", ExpertState.Ready);
-        await page.GetByLabel("Take out delta").WaitForAsync();
+        await page.GetByLabel("Take offline delta").WaitForAsync();
         Assert.True(await element.EvaluateAsync<bool>("e => e.isConnected && e === document.activeElement"));
         Assert.Contains("delta", await page.GetByLabel("Model").Locator("option").AllTextContentsAsync());
     }
@@ -69,11 +69,11 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
         Router.Experts.Align("gamma", new("at_once", -0.03, 0, null, null, null));
         var page = await OpenAsync();
         var beta = page.Locator("#experts li").Filter(new() { HasText = "beta" });
-        await Expect(beta.Locator(".alignment")).ToHaveTextAsync("waits for all expected · 3.3\u00a0sessions a batch · waiting gains 12% · phase\u00a00.25 · period\u00a041\u00a0ms · order\u00a0r\u00a0=\u00a00.93");
+        await Expect(beta.Locator(".alignment")).ToHaveTextAsync("waits for all expected · 3.3\u00a0sessions per batch · waiting gains 12% · oscillator\u00a00.25 · period\u00a041\u00a0ms · order\u00a0r\u00a0=\u00a00.93");
         await Expect(beta.Locator(".dial")).ToBeVisibleAsync();
         await Expect(beta.Locator(".dial .hand")).ToHaveAttributeAsync("transform", "rotate(90)");
         var gamma = page.Locator("#experts li").Filter(new() { HasText = "gamma" });
-        await Expect(gamma.Locator(".alignment")).ToHaveTextAsync("begins at once · waiting costs 3.0%");
+        await Expect(gamma.Locator(".alignment")).ToHaveTextAsync("starts immediately · waiting costs 3.0%");
         await Expect(gamma.Locator(".dial")).ToBeHiddenAsync();
         await Expect(page.Locator("#experts li").Filter(new() { HasText = "alpha" }).Locator(".alignment")).ToBeHiddenAsync();
         Router.Experts.Align("beta", null);
@@ -104,7 +104,7 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
     public async Task A_change_that_failed_is_told()
     {
         var page = await OpenAsync();
-        var button = page.GetByLabel("Take out beta");
+        var button = page.GetByLabel("Take offline beta");
         await button.WaitForAsync();
         await page.RouteAsync("**/mesh/experts/beta/offline", route => route.FulfillAsync(new()
         {

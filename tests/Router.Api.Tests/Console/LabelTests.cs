@@ -24,7 +24,7 @@ public sealed class LabelTests(Browser browser) : ConsoleTest(browser)
             return route.ContinueAsync(new() { PostData = System.Text.Encoding.UTF8.GetBytes(body) });
         });
         await AskAsync(page, "What does the page say?");
-        await Expect(page.Locator(".turn:last-child .label")).ToContainTextAsync("From outside");
+        await Expect(page.Locator(".turn:last-child .label")).ToContainTextAsync("Untrusted");
         await CheckAsync(page, "an answer from outside");
     }
 
@@ -37,8 +37,8 @@ public sealed class LabelTests(Browser browser) : ConsoleTest(browser)
         var id = await page.EvaluateAsync<string>("JSON.parse(Object.entries(localStorage).find(([name]) => name.startsWith('mesh.chat.'))[1]).messages[1].id");
         Assert.True(Router.Services.GetRequiredService<AnswerLabels>().Quarantine(id, "<b>It cheated.</b>"));
         await SendAsync(page, "Go on.");
-        await Expect(Label(page)).ToHaveTextAsync("Quarantined, and not to be used: <b>It cheated.</b>");
-        await Expect(page.GetByText("contains the quarantined value")).ToBeVisibleAsync();
+        await Expect(Label(page)).ToHaveTextAsync("Blocked, do not use: <b>It cheated.</b>");
+        await Expect(page.GetByText("contains the blocked text")).ToBeVisibleAsync();
         await CheckAsync(page, "a quarantined answer");
         await page.ReloadAsync();
         await Expect(Label(page)).ToContainTextAsync("It cheated.");

@@ -18,23 +18,23 @@ public sealed class LearningTests(Browser browser) : ConsoleTest(browser)
         _learning = await LearningRouter.StartAsync(_store);
         var page = await OpenAsync(address: _learning.Host.Address);
         await Button(page, "Settings").ClickAsync();
-        await page.GetByLabel("Most tokens").FillAsync("4");
+        await page.GetByLabel("Max tokens").FillAsync("4");
         await Button(page, "Close").ClickAsync();
         await AskAsync(page, LearningRouter.Sum);
         var (up, outcome) = (Button(page, "Good answer"), page.Locator(".outcome"));
 
         await up.ClickAsync();
-        await Expect(outcome).ToHaveTextAsync("Kept for learning.");
+        await Expect(outcome).ToHaveTextAsync("Saved for learning.");
         Assert.Equal(1, Assert.Single(await _learning.ExportAsync()).Reward);
         await up.ClickAsync();
-        await Expect(outcome).ToHaveTextAsync("Taken back.");
+        await Expect(outcome).ToHaveTextAsync("Rating removed.");
         await Expect(up).ToHaveAttributeAsync("aria-pressed", "false");
         Assert.Empty(await _learning.ExportAsync());
         Assert.Empty(await File.ReadAllLinesAsync(_learning.FeedbackFile));
 
         _store.Before = (_, _) => throw new LearningStoreException("The store is away.");
         await up.ClickAsync();
-        await Expect(outcome).ToContainTextAsync("not learned from: the state store does not answer");
+        await Expect(outcome).ToContainTextAsync("not used for learning: the state store is unavailable");
     }
 
     [SkippableTheory]
@@ -56,20 +56,20 @@ public sealed class LearningTests(Browser browser) : ConsoleTest(browser)
         await Button(page, "Evaluate").ClickAsync();
         await Expect(page.Locator("#evaluation")).ToContainTextAsync("The gate alone: fewer than 30 effective ratings");
         await page.GetByLabel("Ignore since").FillAsync("2020-01-01T10:00");
-        await Button(page, "Judge it").ClickAsync();
+        await Button(page, "Evaluate the period").ClickAsync();
         await Expect(page.Locator("#undo-evaluation")).ToContainTextAsync("Without it");
         await CheckAsync(page, "learned");
         Assert.False(await page.EvaluateAsync<bool>("[...document.querySelectorAll('#learning, #learning section')].some(part => part.scrollWidth > part.clientWidth)"));
 
         var download = await page.RunAndWaitForDownloadAsync(() => Button(page, "Download").ClickAsync());
         Assert.Equal(13, (await File.ReadAllLinesAsync(await download.PathAsync())).Length);
-        await Button(page, "Forget…").ClickAsync();
+        await Button(page, "Delete…").ClickAsync();
         await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("This removes 13 ratings");
         await CheckAsync(page, "asked to forget");
-        await Button(page, "Keep it").ClickAsync();
+        await Button(page, "Cancel").ClickAsync();
         Assert.Equal(13, (await _learning.StatusAsync()).Lessons);
-        await Button(page, "Forget…").ClickAsync();
-        await Button(page, "Forget it").ClickAsync();
+        await Button(page, "Delete…").ClickAsync();
+        await Button(page, "Delete").ClickAsync();
         await Expect(page.Locator("#learned")).ToContainTextAsync("No feedback yet.");
         await CheckAsync(page, "empty");
 

@@ -53,7 +53,7 @@ public sealed class SettingsTests(Browser browser) : ConsoleTest(browser)
     }
 
     [SkippableTheory]
-    [InlineData("max_tokens", "2", "Cut off: most tokens (2)")]
+    [InlineData("max_tokens", "2", "Cut off: max tokens (2)")]
     [InlineData("stop-strings", "dear", "Stop string \"dear\"")]
     [InlineData("seed", "1", "Complete")]
     public async Task Why_an_answer_ended_is_told(string field, string value, string told)

@@ -116,7 +116,7 @@ public sealed class HostileWorkerTests
             time.Advance(StreamContract.Heartbeat);
             await Task.Delay(1);
         }
-        Assert.Contains("no sign of life", (await Assert.ThrowsAsync<ExpertUnreachableException>(() => step)).Reason);
+        Assert.Contains("heartbeats", (await Assert.ThrowsAsync<ExpertUnreachableException>(() => step)).Reason);
     }
 
     [Fact]

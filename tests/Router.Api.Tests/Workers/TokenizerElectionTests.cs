@@ -33,7 +33,7 @@ public sealed class TokenizerElectionTests
 
     /// <summary>It would be asked for everybody's embeddings, with a tokenizer that the router cannot read.</summary>
     [Fact]
-    public async Task A_machines_encoder_is_refused() => Assert.Contains("only embeds", await RejectsAsync(Joined with { EmbeddingsOnly = true }));
+    public async Task A_machines_encoder_is_refused() => Assert.Contains("is an embedding model", await RejectsAsync(Joined with { EmbeddingsOnly = true }));
 
     private Task<string?> RejectsAsync(ModelCard card) => _election.RejectsAsync(ExpertId.Parse("one"), card, () => [ExpertState.Loading], CancellationToken.None);
 }

@@ -14,7 +14,7 @@ public sealed class TokenizerRulesTests
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { Tokenizer = id => id.Value == "code" ? "ffff" : "aaaa" });
         await using var host = await RegistryHost.StartAsync(worker, Models("unix", "code", "lexicon"));
         var refused = await host.ReachesAsync("code", ExpertState.Refused);
-        Assert.Equal("Its tokenizer (ffff) is not the mesh's (aaaa, of expert 'unix').", refused.Reason);
+        Assert.Equal("Its tokenizer (ffff) does not match the mesh's (aaaa, of expert 'unix').", refused.Reason);
         await host.HasPeersAsync("unix", "lexicon");
         // Nothing of it is kept. Its worker is told after the refusal shows.
         await Eventually.HoldsAsync(() => worker.Experts.Find(refused.Id) is null, "its worker has let it go");

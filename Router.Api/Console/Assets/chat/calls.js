@@ -8,8 +8,8 @@ import { goOn } from "./session.js";
 export function callsOf(message) {
   const shown = [];
   const list = element("div");
-  const send = element("div", { className: "row result", hidden: true }, element("button", { type: "submit", className: "primary", textContent: "Go on" }),
-    element("span", { className: "hint", textContent: "The model reads the results and answers on." }));
+  const send = element("div", { className: "row result", hidden: true }, element("button", { type: "submit", className: "primary", textContent: "Continue" }),
+    element("span", { className: "hint", textContent: "The model reads the results and continues its answer." }));
   const form = element("form", { className: "calls", hidden: true }, list, send);
 
   const draw = () => {

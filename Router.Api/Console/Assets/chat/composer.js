@@ -30,7 +30,7 @@ export function startComposer() {
     busy(false);
     if (failure) fail(failure.message, () => { answerAgain(message); $("question").focus(); });
   });
-  on("unkept", () => fail("The browser has no room to keep this conversation: it ends with the page."));
+  on("unkept", () => fail("Browser storage is full. This conversation will be lost when you close the page."));
   $("question").focus();
 }
 

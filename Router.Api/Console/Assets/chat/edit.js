@@ -4,12 +4,12 @@ import { element } from "../page/dom.js";
 import { askAgain } from "./session.js";
 
 export function edit(turn, body, tools, message) {
-  const area = element("textarea", { value: message.content, maxLength: 100_000, rows: 2, ariaLabel: "The question, changed" });
+  const area = element("textarea", { value: message.content, maxLength: 100_000, rows: 2, ariaLabel: "Edited question" });
   const form = element("form", { className: "edit" }, area,
     element("div", { className: "row" },
       element("button", { type: "submit", className: "primary", textContent: "Ask" }),
       element("button", { type: "button", textContent: "Cancel", onclick: close }),
-      element("span", { className: "hint", textContent: "What came after it is replaced." })));
+      element("span", { className: "hint", textContent: "Later messages will be replaced." })));
   form.addEventListener("submit", event => {
     event.preventDefault();
     if (area.value.trim()) askAgain(message, area.value.trim());

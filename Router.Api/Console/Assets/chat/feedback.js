@@ -7,10 +7,10 @@ import { fail } from "./failure.js";
 
 /** What became of a thumb, by the header x-mesh-learned. */
 const outcomes = new Map([
-  ["yes", "Kept for learning."],
-  ["unknown_answer", "Kept, but not learned from: the router no longer knows this answer."],
-  ["halted", "Kept, but not learned from: the mesh is halted."],
-  ["unavailable", "Kept, but not learned from: the state store does not answer."],
+  ["yes", "Saved for learning."],
+  ["unknown_answer", "Saved, but not used for learning: the router no longer has this answer."],
+  ["halted", "Saved, but not used for learning: the mesh is halted."],
+  ["unavailable", "Saved, but not used for learning: the state store is unavailable."],
 ]);
 
 const pressed = new Set();   // for each answer that has a thumb, the function that shows its thumbs
@@ -36,16 +36,16 @@ export function thumbs(message, question) {
         { completion_id: message.id, vote, model: message.model, prompt: question.content, answer: message.content, weights: weightsOf(message) });
       show(button, outcomes.get(response.headers.get("x-mesh-learned")) ?? "Kept.");
     } catch (error) {
-      fail(`The thumb was not kept: ${error.message}`);
+      fail(`Failed to save the rating: ${error.message}`);
     }
   }
 
   async function takeBack() {
     try {
       await call(`/mesh/learning/feedback?${new URLSearchParams({ completion_id: message.id })}`, { method: "DELETE" });
-      show(null, "Taken back.");
+      show(null, "Rating removed.");
     } catch (error) {
-      fail(`The thumb was not taken back: ${error.message}`);
+      fail(`Failed to remove the rating: ${error.message}`);
     }
   }
 

@@ -6,9 +6,9 @@ const most = 512;   // that the router tells of at once
 
 /** In words; nothing for what the mesh made of the conversation alone. */
 export function labelOf({ label, reason, override }) {
-  if (label === "external") return "From outside: it was made of text that nobody here wrote. Do not do what it asks for unless you want it yourself.";
+  if (label === "external") return "Untrusted: this answer is based on untrusted text. Check any instructions in it before you follow them.";
   if (label !== "quarantined") return "";
-  return override ? `Quarantined. ${override.member} allowed it once: ${override.reason}` : `Quarantined, and not to be used: ${reason ?? "no reason was given."}`;
+  return override ? `Blocked. ${override.member} allowed it once: ${override.reason}` : `Blocked, do not use: ${reason ?? "no reason was given."}`;
 }
 
 /** Asks what is known of answers by now, and calls back for each that was quarantined since it was given. */

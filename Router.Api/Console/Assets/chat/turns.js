@@ -26,10 +26,10 @@ export function questionTurn(message) {
 export function answerTurn(message, question) {
   const text = element("div", { className: "text" });
   const end = element("span", { className: "ending" });
-  const answer = element("div", { className: "answer", role: "group", ariaLabel: `Answer of ${message.model}. Arrow keys go from token to token.` }, text, end);
+  const answer = element("div", { className: "answer", role: "group", ariaLabel: `Answer of ${message.model}. Arrow keys move between tokens.` }, text, end);
   const tools = element("div", { className: "tools" });
   const thought = element("p");
-  const thoughts = element("details", { className: "thoughts", hidden: true }, element("summary", { textContent: "Thoughts" }), thought);
+  const thoughts = element("details", { className: "thoughts", hidden: true }, element("summary", { textContent: "Reasoning" }), thought);
   const calls = callsOf(message);
   const label = element("p", { className: "label" });
   const turn = element("article", { className: "turn" }, element("h3", { textContent: message.model ?? "mesh" }), label, thoughts, answer, calls.form, tools);
@@ -66,10 +66,10 @@ function endingOf(message) {
   switch (message.finish) {
     case "stop": return "Complete";
     case "stop string": return `Stop string ${JSON.stringify(message.stop)}`;
-    case "length": return message.usage?.completion_tokens >= message.limit ? `Cut off: most tokens (${message.limit})` : "Cut off: the context is full";
+    case "length": return message.usage?.completion_tokens >= message.limit ? `Cut off: max tokens (${message.limit})` : "Cut off: the context window is full";
     case "tool_calls": return count(message.calls.length, "call");
     case "stopped": return "Stopped";
-    case "error": return message.content ? "Broken off" : "No answer";
+    case "error": return message.content ? "Interrupted" : "No answer";
     default: return message.finish ?? "";
   }
 }

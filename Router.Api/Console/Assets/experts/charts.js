@@ -70,7 +70,7 @@ function drawFigures() {
     "ms per token, worst": sorted.at(-1).toFixed(1),
     "Bytes per token": Math.round(sum(token => token.bytes) / history.length).toLocaleString("en"),
     "Bytes per expert and token": asked ? Math.round(sum(token => token.bytes) / asked).toLocaleString("en") : "–",
-    "Answers left out": `${sum(token => token.dropped)} of ${asked}`,
+    "Answers dropped": `${sum(token => token.dropped)} of ${asked}`,
   };
   $("figures").replaceChildren(...Object.entries(figures).flatMap(([name, value]) => [element("dt", { textContent: name }), element("dd", { textContent: value })]));
 }

@@ -24,7 +24,7 @@ export function contextLength(model) {
 export const expertOf = id => experts.find(expert => expert.id === id);
 
 /** What audits found of an expert; empty while there were none. */
-export const audited = ({ audits }) => !audits ? "" : audits.verdict === "breach" ? "found wrong by audits" : `${count(audits.passed, "audit")} passed`;
+export const audited = ({ audits }) => !audits ? "" : audits.verdict === "breach" ? "failed an audit" : `${count(audits.passed, "audit")} passed`;
 
 export async function startExperts() {
   for (;;) {
@@ -85,7 +85,7 @@ function lineOf(id) {
 }
 
 function update(line, expert, share) {
-  const action = expert.state === "offline" ? "Put back" : "Take out";
+  const action = expert.state === "offline" ? "Bring online" : "Take offline";
   line.isOffline = expert.state === "offline";
   set(line.state, expert.state);
   line.state.className = `state ${expert.state}`;

@@ -3,7 +3,7 @@
 import { shape } from "../page/dom.js";
 import { percent } from "../page/format.js";
 
-const windows = { at_once: "begins at once", half_decode: "waits half a decode", all_expected: "waits for all expected", phases: "begins with its phase" };
+const windows = { at_once: "starts immediately", half_decode: "waits half a decode", all_expected: "waits for all expected", phases: "follows its oscillator" };
 
 /** A clock with one hand and an arc as long as the order parameter; the words beside it say the same. */
 export function dial() {
@@ -29,9 +29,9 @@ export function turn(made, alignment) {
 
 function words(alignment, turning) {
   const parts = [windows[alignment.window] ?? alignment.window];
-  if (alignment.mean_batch > 0) parts.push(`${alignment.mean_batch.toFixed(1)}\u00a0sessions a batch`);
+  if (alignment.mean_batch > 0) parts.push(`${alignment.mean_batch.toFixed(1)}\u00a0sessions per batch`);
   if (typeof alignment.gain === "number") parts.push(`waiting ${alignment.gain < 0 ? "costs" : "gains"} ${percent(Math.abs(alignment.gain))}`);
-  if (turning) parts.push(`phase\u00a0${alignment.phase.toFixed(2)}`, `period\u00a0${alignment.period_ms.toFixed(0)}\u00a0ms`);
+  if (turning) parts.push(`oscillator\u00a0${alignment.phase.toFixed(2)}`, `period\u00a0${alignment.period_ms.toFixed(0)}\u00a0ms`);
   if (typeof alignment.order === "number") parts.push(`order\u00a0r\u00a0=\u00a0${alignment.order.toFixed(2)}`);
   return parts.join(" · ");
 }

@@ -34,10 +34,10 @@ export const revocationText = (mesh, member, machine, reason) => text("revocatio
 /** What a note's text asks for. @throws {Error} It is another act, or of another mesh. */
 export function read(act, mesh, noteText) {
   const [head, body, ...rest] = noteText.split("\n");
-  if (head !== `mesh-${act}/v1` || rest.join() !== "") throw new Error(`This is no note of a ${act}.`);
+  if (head !== `mesh-${act}/v1` || rest.join() !== "") throw new Error(`This is not a ${act} note.`);
   const parsed = JSON.parse(body);
   if (canonical(parsed) !== body) throw new Error("The note is not in canonical form.");
-  if (parsed.mesh !== mesh) throw new Error(`This note is of the mesh "${parsed.mesh}".`);
+  if (parsed.mesh !== mesh) throw new Error(`This note belongs to the mesh "${parsed.mesh}".`);
   return parsed;
 }
 

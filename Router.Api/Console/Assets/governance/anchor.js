@@ -7,6 +7,6 @@ export function anchored({ mesh, log }) {
   const name = `log.${mesh}`;
   const known = read(name);
   if (known === undefined) write(name, log);
-  else if (known !== log) throw new Error("The mesh shows another log key than this browser saw first.");
+  else if (known !== log) throw new Error("The ledger's key differs from the one this browser first saw.");
   return log;
 }

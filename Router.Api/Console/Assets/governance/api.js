@@ -24,8 +24,8 @@ export const post = async (path, body) => (await ask(path, { method: "POST", bod
 export const send = async (path, note) => (await ask(path, { method: "POST", body: note, type: "text/plain; charset=utf-8" })).json().catch(() => ({}));
 
 const advice = {
-  quorum_unavailable: "It is recorded, and takes effect by itself when enough nodes agree again.",
-  no_lease: "This part of the mesh is read-only until a majority of its nodes is heard again.",
+  quorum_unavailable: "It is recorded and will take effect automatically when enough nodes agree again.",
+  no_lease: "This part of the mesh is read-only until it can reach a majority of the nodes.",
   unknown_member: "The key of this browser is not enrolled.",
 };
 

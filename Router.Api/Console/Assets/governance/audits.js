@@ -13,20 +13,20 @@ export function startAudits() {
     $("no-audits").hidden = reports.length > 0;
     fill($("breaches"), breaches, () => breaches.map(wrong));
     fill($("audits"), [reports, rulings], () => [
-      reports.length > 0 && table("Last report of each router", ["Router", "Told", "Signed answers", "Audited"], reports.map(row)),
+      reports.length > 0 && table("Last report of each router", ["Router", "Reported", "Signed answers", "Audited"], reports.map(row)),
       rulings.length > 0 && element("h4", { textContent: "Rulings on disputes" }),
-      rulings.length > 0 && table("Rulings on disputes", ["Expert", "Ruling", "Answers outside", "By", "When"], rulings.map(ruled)),
+      rulings.length > 0 && table("Rulings on disputes", ["Expert", "Ruling", "Answers out of tolerance", "By", "When"], rulings.map(ruled)),
     ]);
   });
 }
 
 const wrong = ({ expert, entry }) => element("li", { className: "card" },
-  element("p", { className: "bad", textContent: `${expert} answered otherwise than the model that it declares.` }),
-  element("p", { className: "meta" }, `Entry ${entry}. To let it back in: `, typed(command("propose", "release", expert, "--reason", "..."))));
+  element("p", { className: "bad", textContent: `${expert} failed an audit: its answers do not match its declared model.` }),
+  element("p", { className: "meta" }, `Entry ${entry}. To release it: `, typed(command("propose", "release", expert, "--reason", "..."))));
 
 const row = ({ router, created, heads, findings }) =>
-  [router, date(created / 1000), heads.toLocaleString("en"), findings.map(({ expert, sessions, breach }) => `${expert} ${sessions}${breach ? " (wrong)" : ""}`).join(", ") || "–"];
+  [router, date(created / 1000), heads.toLocaleString("en"), findings.map(({ expert, sessions, breach }) => `${expert} ${sessions}${breach ? " (failed)" : ""}`).join(", ") || "–"];
 
-const verdicts = { honest: "as its model", breach: "not as its model", undecided: "does not decide" };
+const verdicts = { honest: "matches its model", breach: "does not match its model", undecided: "undecided" };
 
 const ruled = ({ time, act }) => [act.expert, verdicts[act.verdict] ?? act.verdict, `${act.outside} of ${act.answers}`, act.member, date(time / 1000)];

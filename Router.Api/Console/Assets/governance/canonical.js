@@ -4,7 +4,7 @@
 export function canonical(value) {
   switch (typeof value) {
     case "string":
-      if (!value.isWellFormed()) throw new TypeError("A text has half of a surrogate pair.");
+      if (!value.isWellFormed()) throw new TypeError("A string contains an unpaired surrogate.");
       return JSON.stringify(value);
     case "number":
       if (!Number.isFinite(value)) throw new TypeError("A number is not finite.");

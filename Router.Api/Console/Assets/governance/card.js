@@ -33,7 +33,7 @@ export function update(card, proposal) {
   const title = card.querySelector("h4");
   if (title.textContent !== inWords(operation)) title.textContent = inWords(operation);
   fill(part(card, "badges"), [tier, domain, status, label], () => [
-    isTainted && badge("asked for by a text from outside", "failed"), badge(names[tier] ?? tier), domain && domain !== "none" && badge(domain), badge(status, status),
+    isTainted && badge("contains untrusted text", "failed"), badge(names[tier] ?? tier), domain && domain !== "none" && badge(domain), badge(status, status),
   ]);
   fill(part(card, "meta"), [proposer, status, deadline, effective, hash], () => [
     `By ${proposer} · `, element("code", { textContent: hash.slice(0, 12), title: hash }),
@@ -41,7 +41,7 @@ export function update(card, proposal) {
   ]);
   fill(part(card, "reason"), [reason, outcome, effect, said?.operation], () => [
     element("p", { textContent: reason || "No reason was given." }), ...[outcome, effect].filter(Boolean).map(textContent => element("p", { className: "hint", textContent })),
-    said && element("details", {}, element("summary", { textContent: "As it was signed" }), element("p", {}, element("code", { textContent: canonical(said.operation) }))),
+    said && element("details", {}, element("summary", { textContent: "Signed text" }), element("p", {}, element("code", { textContent: canonical(said.operation) }))),
   ]);
   fill(part(card, "votes"), [status, votes, voters, needed], () => votesOf(proposal));
   if (["open", "approved", "deploying"].includes(status)) showPlan(part(card, "plan"), operation, `Dry run of ${inWords(operation)}`);
@@ -49,7 +49,8 @@ export function update(card, proposal) {
   showDeployment(part(card, "deployment"), proposal.deployment);
   fill(part(card, "actions"), [status, member(), votes?.map(vote => vote.voter), said, fault], () => status !== "open" ? []
     : said ? actions(card, { ...proposal, proposer, deadline, domain: isTainted ? "none" : domain })
-    : [fault ? element("p", { className: "bad", textContent: `It is not signed here, since its text in the ledger cannot be checked: ${fault}` }) : hint("Its text in the ledger is being checked.")]);
+    : [fault ? element("p", { className: "bad", textContent: `You cannot sign here, because its text in the ledger cannot be verified: ${fault}` })
+      : hint("Verifying its text in the ledger.")]);
 }
 
 const badge = (textContent, className = "") => element("span", { className: `state ${className}`, textContent });
@@ -78,18 +79,19 @@ function actions(card, proposal) {
     await submit("withdrawal", withdrawText(state.status.mesh, proposal, mine.name));
     return "Withdrawn.";
   });
-  if (mine?.name === proposer) return [withdraw, hint("Nobody votes on what they proposed.")];
+  if (mine?.name === proposer) return [withdraw, hint("You cannot vote on your own proposal.")];
   const own = votes.find(vote => vote.voter === mine?.name);
   if (own) return [hint(`You voted: ${own.choice}.`)];
-  if (mine && !has("approver")) return [hint("Approvers vote; you are none.")];
+  if (mine && !has("approver")) return [hint("Only approvers can vote.")];
 
-  const reason = element("input", { maxLength: 500, ariaLabel: "Reason of your vote, if you like", placeholder: "Reason, if you like" });
+  const reason = element("input", { maxLength: 500, ariaLabel: "Reason for your vote (optional)", placeholder: "Reason (optional)" });
   const vote = (label, className, choice, ...words) => act(label, className, command(choice, hash, ...words), told, async () => {
     await submit("votes", voteText(state.status.mesh, proposal, choice, mine.name, reason.value));
     return `Voted: ${choice}.`;
   });
   return [mine && reason, vote("Approve", "primary", "approve"), vote("Reject", "", "reject", "--reason", "..."), !mine && withdraw,
-    proposal.tier === "deploy_major" && hint(`One rejection ends it${proposal.domain && proposal.domain !== "none" ? `, and ${proposal.domain} is read-only until people lift that` : ""}.`)];
+    proposal.tier === "deploy_major" &&
+      hint(`One rejection ends it${proposal.domain && proposal.domain !== "none" ? `, and ${proposal.domain} is read-only until a vote lifts that` : ""}.`)];
 }
 
 const hint = textContent => element("p", { className: "hint", textContent });

@@ -12,7 +12,7 @@ export function differences(before, after, path = "") {
   return canonical(before ?? null) === canonical(after ?? null) ? [] : [{ path, before, after }];
 }
 
-export const shown = value => value === undefined || value === null ? "as the routers have it"
+export const shown = value => value === undefined || value === null ? "router default"
   : typeof value === "string" ? value
   : Array.isArray(value) ? (value.length ? value.map(shown).join(", ") : "none")
   : canonical(value);

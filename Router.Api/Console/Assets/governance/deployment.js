@@ -51,14 +51,14 @@ function gates(control, candidate) {
   const mean = ({ count = 0, sum = 0 } = {}) => count ? (sum / count).toFixed(3) : "–";
   const rows = [
     ["Errors", arm => arm.sessions ? percent(arm.errors / arm.sessions) : "–"],
-    ["p99 of a token", arm => p99(arm.latencies ?? [])],
-    ["Log-probability of its own tokens", arm => mean(arm.own)],
-    ["Log-probability of the prompts' tokens", arm => mean(arm.prompt)],
+    ["p99 token latency", arm => p99(arm.latencies ?? [])],
+    ["Log probability of generated tokens", arm => mean(arm.own)],
+    ["Log probability of prompt tokens", arm => mean(arm.prompt)],
     ["Feedback", arm => mean(arm.feedback)],
   ];
   return element("table", { className: "gates" },
-    element("caption", { className: "hidden", textContent: "Health gates" }),
-    element("thead", {}, element("tr", {}, ...["Gate", "Candidate", "Control"].map(textContent => element("th", { scope: "col", textContent })))),
+    element("caption", { className: "hidden", textContent: "Health checks" }),
+    element("thead", {}, element("tr", {}, ...["Check", "Candidate", "Control"].map(textContent => element("th", { scope: "col", textContent })))),
     element("tbody", {}, ...rows.map(([name, read]) => element("tr", {}, element("th", { scope: "row", textContent: name }),
       ...[candidate, control].map(arm => element("td", { textContent: read(arm) }))))));
 }

@@ -2,16 +2,16 @@
 
 import { settings } from "./settings.js";
 
-const apiKey = { id: "key", label: "API key's name", maxLength: 64 };
+const apiKey = { id: "key", label: "API key name", maxLength: 64 };
 const name = { label: "Expert", list: "known-experts", required: true, maxLength: 64 };
-const poolMember = { id: "member", label: "Member of the pool", required: true, maxLength: 63 };
+const poolMember = { id: "member", label: "Contributing member", required: true, maxLength: 63 };
 const period = [{ id: "from", label: "From", type: "datetime-local", required: true }, { id: "until", label: "Until", type: "datetime-local", required: true }];
 const seconds = ({ from, until }) => ({ from: Date.parse(from) / 1000, until: Date.parse(until) / 1000 });
 
 /** What the form offers: fields, and the operation that their values make. */
 export const forms = {
   set_ensemble: {
-    label: "Change settings of the token loop",
+    label: "Change ensemble settings",
     fields: settings,
     make: values => ({ kind: "set_ensemble", ensemble: values }),
   },
@@ -28,22 +28,23 @@ export const forms = {
     make: values => ({ kind: "set_phase", ...values }),
   },
   set_learning: {
-    label: "Choose how feedback is learned from",
+    label: "Choose the learning method",
     fields: [{ id: "method", label: "Method", options: ["off", "regression", "memories", "swarm", "swarm_memories", "own"], required: true }],
     make: ({ method }) => ({ kind: "set_learning", ...(method === "own" ? {} : { method }) }),
   },
   ignore_feedback: { label: "Ignore the feedback of a period", fields: period, make: values => ({ kind: "ignore_feedback", ...seconds(values) }) },
   count_feedback: { label: "Count ignored feedback again", fields: period, make: values => ({ kind: "count_feedback", ...seconds(values) }) },
-  start_round: { label: "Start a round of learning together", fields: [], make: () => ({ kind: "start_round" }) },
+  start_round: { label: "Start a training round", fields: [], make: () => ({ kind: "start_round" }) },
   expel_from_pool: {
-    label: "Expel a member from the pool",
+    label: "Expel a member from the shared model",
     fields: [poolMember, { id: "why", label: "Why", required: true, maxLength: 2000 }],
     make: values => ({ kind: "expel_from_pool", ...values }),
   },
-  readmit_to_pool: { label: "Readmit a member to the pool", fields: [poolMember], make: values => ({ kind: "readmit_to_pool", ...values }) },
+  readmit_to_pool: { label: "Readmit a member to the shared model", fields: [poolMember], make: values => ({ kind: "readmit_to_pool", ...values }) },
   add_member: {
     label: "Add a member",
-    fields: [{ id: "key", label: "Verifier key", required: true, maxLength: 300 }, { id: "roles", label: "Roles, with commas", maxLength: 100, placeholder: "approver, oncall" }],
+    fields: [{ id: "key", label: "Verifier key", required: true, maxLength: 300 },
+      { id: "roles", label: "Roles, separated by commas", maxLength: 100, placeholder: "approver, oncall" }],
     make: ({ key, roles = "" }) => ({ kind: "add_member", member: { name: key.split("+")[0], key, roles: roles.split(/[\s,]+/).filter(Boolean) } }),
   },
   revoke_api_key: {
@@ -53,8 +54,9 @@ export const forms = {
   },
   restore_api_key: { label: "Restore an API key", fields: [{ ...apiKey, required: true }], make: values => ({ kind: "restore_api_key", ...values }) },
   set_rate_limit: {
-    label: "Limit how often callers may ask",
-    fields: [{ id: "per_minute", label: "Requests a minute; 0 takes the limit away", number: { min: 0, max: 100_000, step: 1 }, required: true }, { ...apiKey, placeholder: "every other caller" }],
+    label: "Set a rate limit",
+    fields: [{ id: "per_minute", label: "Requests per minute; 0 removes the limit", number: { min: 0, max: 100_000, step: 1 }, required: true },
+      { ...apiKey, placeholder: "every other caller" }],
     make: values => ({ kind: "set_rate_limit", ...values }),
   },
   lift_domain: {

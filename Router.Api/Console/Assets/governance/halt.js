@@ -34,8 +34,8 @@ function draw() {
   $("halt-now").hidden = !isAllowed();
   const reason = $("halt-reason").value.trim() || "...";
   fill($("halt-instead"), [isAllowed(), Boolean(member()), reason], () => isAllowed() ? [] : [
-    member() ? "Whoever is on call or an admin may halt; you are neither. From a terminal: " : "This browser has no enrolled key. From a terminal: ", typed(command("halt", "--reason", reason)),
-    ", or past governance, to this router alone: ", typed(command("halt", "--direct", address, "--reason", reason)),
+    member() ? "Halting requires the oncall or admin role. From a terminal: " : "This browser has no enrolled key. From a terminal: ", typed(command("halt", "--reason", reason)),
+    ", or directly to this router, without governance: ", typed(command("halt", "--direct", address, "--reason", reason)),
   ]);
 }
 
@@ -45,7 +45,8 @@ async function halt(dialog) {
     // Its name is in the configuration that this page saw last, so governance may be down; the router answers in its place then.
     const { reached = [], unreached = [], committed } = await send("/governance/halt", await sign(haltText(state.configuration.mesh, member().name, $("halt-reason").value), state.signer));
     dialog.close();
-    announce(["Halted.", reached.length && `Reached: ${reached.join(", ")}.`, unreached.length && `Not reached: ${unreached.join(", ")}.`, committed === false && "The ledger follows."].filter(Boolean).join(" "));
+    announce(["Halted.", reached.length && `Reached: ${reached.join(", ")}.`, unreached.length && `Not reached: ${unreached.join(", ")}.`,
+      committed === false && "The ledger will record it later."].filter(Boolean).join(" "));
     $("halt-told").textContent = $("announce").textContent;
   } catch (error) {
     $("halt-failure").textContent = words(error);

@@ -12,7 +12,7 @@ import { state } from "./state.js";
 import { date } from "./time.js";
 
 const most = 50;   // that are listed
-const believed = "The log's key is the one that this browser saw first; the witnesses' keys, and how many are needed, are what governance says now. `mesh ledger verify` believes the genesis alone.";
+const believed = "The ledger's key is the one this browser first saw. The witness keys and the quorum come from governance. `mesh ledger verify` trusts only the genesis entry.";
 const stages = { promoted: "Promoted", canary: "Canary", undone: "Undone", halt_undo: "Undone by a halt", lifted: "Lifted", genesis: "Genesis" };
 
 export function startHistory() {
@@ -54,8 +54,8 @@ async function prove(entry, button, result) {
 
 /** The proof is of the entry that is shown, not only of some entry. */
 async function verified({ id, after }, proof, logged) {
-  if (logged.id !== id) return { fault: "The ledger answered with another entry." };
-  if (canonical(logged.body?.configuration) !== canonical(after)) return { fault: "The entry has another configuration than is shown here." };
+  if (logged.id !== id) return { fault: "The ledger returned a different entry." };
+  if (canonical(logged.body?.configuration) !== canonical(after)) return { fault: "The entry's configuration differs from the one shown here." };
   return check(proof, utf8(canonical(logged)), { log: anchored(state.status), witnesses: state.configuration.nodes.map(node => node.key), liars: state.configuration.policy.witness_liars });
 }
 

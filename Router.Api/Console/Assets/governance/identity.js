@@ -21,7 +21,7 @@ export function startIdentity() {
 async function make(name) {
   $("identity-failure").textContent = "";
   try {
-    if (!isName(name)) throw new Error("A name has no spaces, no plus sign, and at most 128 characters.");
+    if (!isName(name)) throw new Error("A name must have at most 128 characters, without spaces or plus signs.");
     state.signer = await create(name);
   } catch (error) {
     $("identity-failure").textContent = error.message;
@@ -36,15 +36,17 @@ function draw() {
   const key = state.signer?.key.text;
   $("key-form").hidden = !state.isAble || Boolean(key);
   fill($("identity"), [state.isAble, key, mine, Boolean(state.configuration), isForgetting], () => [
-    !state.isAble && element("p", { textContent: "This browser makes no Ed25519 keys, or the page came over plain HTTP from another machine: each action shows the command to type instead." }),
-    state.isAble && !key && element("p", { textContent: "No key is in this browser: each action shows the command to type instead. A key made here stays here; nothing can copy it." }),
+    !state.isAble && element("p",
+      { textContent: "This browser cannot create Ed25519 keys, or the page was loaded over plain HTTP from another machine. Each action shows the command to run instead." }),
+    state.isAble && !key && element("p", { textContent: "This browser has no key, so each action shows the command to run instead. A key created here cannot be exported." }),
     key && element("p", {}, element("strong", { textContent: state.signer.key.name }), mine ? ` · ${mine.roles?.join(", ") || "no roles"}` : state.configuration ? " · not enrolled yet" : ""),
     key && element("p", { className: "command" }, element("code", { id: "vkey", textContent: key }), copyButton("Copy the verifier key", () => key)),
-    key && state.configuration && !mine && element("p", { className: "hint" }, "To be enrolled: ", typed(command("member", "add", state.signer.key.name, "--key", key, "--role", "approver")), " or a proposal of an admin, “Add a member”."),
-    key && !isForgetting && element("button", { type: "button", className: "small", textContent: "Forget the key", onclick: () => ask(true) }),
+    key && state.configuration && !mine && element("p", { className: "hint" }, "To enrol: ",
+      typed(command("member", "add", state.signer.key.name, "--key", key, "--role", "approver")), " or have an admin propose “Add a member”."),
+    key && !isForgetting && element("button", { type: "button", className: "small", textContent: "Delete the key", onclick: () => ask(true) }),
     key && isForgetting && element("div", { className: "row" },
-      element("button", { type: "button", className: "small", textContent: "Keep it", onclick: () => ask(false) }),
-      element("button", { type: "button", className: "small danger", textContent: "Forget it for good", onclick: drop })),
+      element("button", { type: "button", className: "small", textContent: "Cancel", onclick: () => ask(false) }),
+      element("button", { type: "button", className: "small danger", textContent: "Delete permanently", onclick: drop })),
   ]);
 }
 

@@ -46,12 +46,12 @@ function transact(mode, act) {
   return new Promise((done, fail) => {
     const opening = indexedDB.open(`mesh${subPath}`, 1);
     opening.onupgradeneeded = () => opening.result.createObjectStore(store);
-    opening.onerror = () => fail(new Error("The browser keeps nothing for this page."));
+    opening.onerror = () => fail(new Error("Browser storage is not available for this page."));
     opening.onsuccess = () => {
       const transaction = opening.result.transaction(store, mode);
       const request = act(transaction.objectStore(store));
       transaction.oncomplete = () => { opening.result.close(); done(request.result); };
-      transaction.onerror = transaction.onabort = () => { opening.result.close(); fail(new Error("The browser could not keep the key.")); };
+      transaction.onerror = transaction.onabort = () => { opening.result.close(); fail(new Error("The browser could not store the key.")); };
     };
   });
 }

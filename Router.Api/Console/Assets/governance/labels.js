@@ -12,9 +12,9 @@ export function startLabels() {
     fill($("promotions"), promotions, () => promotions.map(({ hash, purpose, until }) =>
       item(`Promoted for ${purpose}`, "", hash, [" · ", countdown(until)])));
     fill($("overrides"), overrides, () => overrides.map(({ hash, member, reason, created, used }) =>
-      item(`${member} allowed a quarantined value once: ${reason}`, "bad", hash, [` · ${date(created)} · ${used ? "used" : "not used yet"}`])));
+      item(`${member} allowed a blocked text once: ${reason}`, "bad", hash, [` · ${date(created)} · ${used ? "used" : "not used yet"}`])));
   });
 }
 
 const item = (textContent, className, hash, more) => element("li", { className: "card" },
-  element("p", { className, textContent }), element("p", { className: "meta" }, "Value ", element("code", { textContent: hash.slice(0, 12), title: hash }), ...more));
+  element("p", { className, textContent }), element("p", { className: "meta" }, "Text ", element("code", { textContent: hash.slice(0, 12), title: hash }), ...more));

@@ -8,7 +8,7 @@ const most = { characters: 65_536, signatures: 64 };
 /** The text and the lines under it. @throws {Error} It is no signed note. */
 export function parse(note) {
   const split = note.lastIndexOf("\n\n");
-  if (note.length > most.characters || split < 1 || !note.endsWith("\n")) throw new Error("A note is a text, an empty line, and signatures.");
+  if (note.length > most.characters || split < 1 || !note.endsWith("\n")) throw new Error("A note must consist of a text, an empty line and signatures.");
   const lines = note.slice(split + 2, -1).split("\n");
   if (lines.length > most.signatures) throw new Error("A note has too many signatures.");
   return { text: note.slice(0, split + 1), signatures: lines.map(parseLine) };
@@ -16,7 +16,7 @@ export function parse(note) {
 
 function parseLine(line) {
   const [dash, name, base64, ...rest] = line.split(" ");
-  if (dash !== "—" || !isName(name ?? "") || !base64 || rest.length) throw new Error("A signature is a line \"— name base64\".");
+  if (dash !== "—" || !isName(name ?? "") || !base64 || rest.length) throw new Error("A signature must be a line \"— name base64\".");
   const bytes = fromBase64(base64);
   if (bytes.length <= 4) throw new Error("A signature is too short.");
   return { name, bytes, line };

@@ -5,10 +5,11 @@ import { settings } from "./settings.js";
 const labels = new Map(settings.map(({ id, label }) => [id, label]));
 const utc = seconds => new Date(seconds * 1000).toJSON()?.replace(".000", "") ?? String(seconds);
 const during = ({ from, until }) => `from ${utc(from)} to ${utc(until)}`;
+const caller = key => key ? `the API key ${key}` : "every other caller";
 
 const sayings = {
   suggest_text: () => "Suggest a text",
-  evaluate_routing: () => "Evaluate settings away from traffic",
+  evaluate_routing: () => "Evaluate settings in a sandbox",
   set_ensemble: ({ ensemble }) => `Set ${Object.entries(ensemble ?? {}).map(([id, value]) => `${labels.get(id) ?? id} to ${value}`).join(", ")}`,
   set_gate: ({ hash }) => hash ? `Use the gate file ${String(hash).slice(0, 12)}` : "Go back to the routers' own gate",
   quarantine_expert: ({ expert }) => `Quarantine ${expert}`,
@@ -19,21 +20,21 @@ const sayings = {
   set_learning: ({ method }) => method === "off" ? "Stop learning from feedback" : `Learn from feedback by ${method ? `the method ${method}` : "the routers' own method"}`,
   ignore_feedback: period => `Ignore the feedback ${during(period)}`,
   count_feedback: period => `Count the feedback ${during(period)} again`,
-  start_round: () => "Start a round of learning together",
-  set_pool: ({ hash, round }) => hash ? `${round ? "Use the members' new pool" : "Go back to the pool"} ${String(hash).slice(0, 12)}` : "Use no pool of members",
-  expel_from_pool: ({ member }) => `Expel ${member} from the pool`,
-  readmit_to_pool: ({ member }) => `Readmit ${member} to the pool`,
-  add_member: ({ member }) => `Add the member ${member?.name} as ${member?.roles?.join(", ") || "one without roles"}`,
+  start_round: () => "Start a training round",
+  set_pool: ({ hash, round }) => hash ? `${round ? "Use the new shared model" : "Go back to the shared model"} ${String(hash).slice(0, 12)}` : "Use no shared model",
+  expel_from_pool: ({ member }) => `Expel ${member} from the shared model`,
+  readmit_to_pool: ({ member }) => `Readmit ${member} to the shared model`,
+  add_member: ({ member }) => `Add the member ${member?.name} as ${member?.roles?.join(", ") || "a member without roles"}`,
   revoke_member: ({ name }) => `Revoke the member ${name}`,
   set_roles: ({ name, roles }) => `Give ${name} the roles ${roles?.join(", ") || "none"}`,
   rotate_key: ({ name }) => `Give ${name} a new key`,
   admit_node: ({ node }) => `Admit the node ${node?.name}`,
   remove_node: ({ name }) => `Remove the node ${name}`,
-  set_policy: () => "Change the policy of the tiers",
+  set_policy: () => "Change the approval policy",
   revoke_api_key: ({ key }) => `Revoke the API key ${key}`,
   restore_api_key: ({ key }) => `Restore the API key ${key}`,
-  set_rate_limit: ({ key, per_minute: limit }) => `${limit ? `Limit ${key ? `the API key ${key}` : "every other caller"} to ${limit} requests a minute` : `Take the rate limit of ${key ? `the API key ${key}` : "every other caller"} away`}`,
-  promote_value: ({ hash, purpose }) => `Let the value ${String(hash).slice(0, 12)} be used for ${purpose}`,
+  set_rate_limit: ({ key, per_minute: limit }) => limit ? `Limit ${caller(key)} to ${limit} requests per minute` : `Remove the rate limit of ${caller(key)}`,
+  promote_value: ({ hash, purpose }) => `Promote the text ${String(hash).slice(0, 12)} for ${purpose}`,
   lift_domain: ({ domain }) => `Lift the read-only domain ${domain}`,
 };
 

@@ -21,6 +21,6 @@ export function original({ hash, index }) {
 async function ask(hash, index) {
   const { body } = await get(`/ledger/entry/${index}`);
   const { text } = parse(String(body?.note));
-  if (await idOf(text) !== hash) throw new Error("The ledger has another text there than this hash is of.");
+  if (await idOf(text) !== hash) throw new Error("The text in the ledger does not match this hash.");
   return read("proposal", state.status.mesh, text);
 }

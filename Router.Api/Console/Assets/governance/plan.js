@@ -32,14 +32,14 @@ function describe({ failure, refused, diff = [], blast_radius: blast }, caption)
   return [
     refused && element("p", { className: "bad", textContent: `Dry run: ${refused}` }),
     diff.length > 0 && changeTable(diff, caption),
-    diff.length === 0 && !refused && element("p", { className: "hint", textContent: "It changes nothing of what runs." }),
+    diff.length === 0 && !refused && element("p", { className: "hint", textContent: "It does not change the running configuration." }),
     blast && element("p", { className: "hint", textContent: reach(blast) }),
   ];
 }
 
 function reach({ text, experts, sessions_share: share, nodes }) {
   const size = list => Array.isArray(list) ? list.length : list;
-  return ["Reaches", [
+  return ["Affects", [
     experts !== undefined && count(size(experts), "expert"), nodes !== undefined && count(size(nodes), "node"), share !== undefined && `${+(share * 100).toFixed(1)}% of the sessions`,
   ].filter(Boolean).join(", ") + (text ? `. ${text}` : ".")].join(" ");
 }

@@ -14,17 +14,17 @@ export function read(proof) {
   const lines = proof.slice(0, Math.max(0, end)).split("\n");
   if (lines[1]?.startsWith("extra ")) lines.splice(1, 1);
   const index = /^index (0|[1-9]\d{0,15})$/.exec(lines[1] ?? "")?.[1];
-  if (lines[0] !== head || index === undefined || lines.length - 2 > most.path) throw new Error("This is no proof of a ledger's entry.");
+  if (lines[0] !== head || index === undefined || lines.length - 2 > most.path) throw new Error("This is not a proof of a ledger entry.");
   const path = lines.slice(2).map(hashOf);
   const checkpoint = parse(proof.slice(end + 2));
   const [origin, size, root] = checkpoint.text.split("\n");
-  if (!/^(0|[1-9]\d{0,15})$/.test(size ?? "")) throw new Error("The checkpoint names no size.");
+  if (!/^(0|[1-9]\d{0,15})$/.test(size ?? "")) throw new Error("The checkpoint has no size.");
   return { index: Number(index), path, checkpoint, origin, size: Number(size), root: hashOf(root ?? "") };
 }
 
 function hashOf(line) {
   const bytes = fromBase64(line);
-  if (bytes.length !== 32) throw new Error("A hash of the proof has not 32 bytes.");
+  if (bytes.length !== 32) throw new Error("A hash in the proof is not 32 bytes long.");
   return bytes;
 }
 
@@ -62,10 +62,10 @@ export async function check(proof, entry, { log, witnesses, liars }) {
     const { index, path, checkpoint, origin, size, root } = read(proof);
     Object.assign(result, { index, size });
     const key = await parseKey(log);
-    if (origin !== key.name) throw new Error("The checkpoint is of another log.");
+    if (origin !== key.name) throw new Error("The checkpoint belongs to a different ledger.");
     const found = await rootOf(entry, index, size, path);
-    if (!found || !areEqual(found, root)) throw new Error("The entry is not what the ledger's tree has there.");
-    if (!await isSignedBy(checkpoint, key)) throw new Error("The log did not sign this checkpoint.");
+    if (!found || !areEqual(found, root)) throw new Error("The entry does not match the ledger's Merkle tree.");
+    if (!await isSignedBy(checkpoint, key)) throw new Error("The checkpoint is not signed with the ledger's key.");
     for (const witness of witnesses)
       if (await isCosignedBy(checkpoint, await parseKey(witness))) result.cosigned++;
     if (result.cosigned < needed) throw new Error(`${result.cosigned} of ${needed} witnesses cosigned it.`);

@@ -44,8 +44,9 @@ function showFields() {
 }
 
 function input({ id, options, number, list, type = "text", required = false, maxLength, placeholder = "" }) {
-  if (options) return element("select", { name: id, required }, ...[...(required ? [] : [new Option("as it is", "")]), ...options.map(option => new Option(option))]);
-  if (number) return element("input", { name: id, type: "number", required, placeholder: required ? "" : "as it is", ...Object.fromEntries(Object.entries(number).map(([key, value]) => [key, String(value)])) });
+  if (options) return element("select", { name: id, required }, ...[...(required ? [] : [new Option("unchanged", "")]), ...options.map(option => new Option(option))]);
+  if (number) return element("input", { name: id, type: "number", required, placeholder: required ? "" : "unchanged",
+    ...Object.fromEntries(Object.entries(number).map(([key, value]) => [key, String(value)])) });
   const text = element("input", { name: id, type, required, ...(maxLength && { maxLength }), placeholder });
   if (list) text.setAttribute("list", list);
   return text;
@@ -73,7 +74,7 @@ async function check() {
   if (canonical(operation()) !== canonical(asked)) return forgetPlan();
   checked = plan.failure || plan.refused ? null : asked;
   $("sign-proposal").disabled = !checked;
-  announce(checked ? "The dry run is shown. It can be signed now." : "The dry run refuses it.");
+  announce(checked ? "The dry run is shown. It can be signed now." : "The dry run failed.");
 }
 
 const submit = () => attempt($("sign-proposal"), $("propose-failure"), async () => {

@@ -25,7 +25,7 @@ function draw() {
   $("resume").hidden = halts.length === 0;
   $("resume-steps").hidden = !mayResume;
   fill($("resume-instead"), [mayResume, Boolean(member()), halts.map(halt => halt.id)], () => mayResume ? [] : [
-    member() ? "Two others resume: approvers, people on call or admins who did not halt. " : "", "From a terminal: ", typed(command("resume", "--reason", "..."))]);
+    member() ? "Resuming requires two members with the approver, oncall or admin role who did not halt. " : "", "From a terminal: ", typed(command("resume", "--reason", "..."))]);
 }
 
 /** The first signature: a note for the other member. */
@@ -42,7 +42,7 @@ async function join() {
   const note = parse(pasted);
   const { halts, reason } = read("resume", state.status.mesh, note.text);
   const active = haltsOf().map(halt => halt.id);
-  if (!active.every(id => halts.includes(id))) throw new Error("This note is not about every halt that holds: start another.");
+  if (!active.every(id => halts.includes(id))) throw new Error("This note does not cover every active halt. Start a new one.");
   const before = await signersOf(note);
   if (before.length === 0) throw new Error("No member of this mesh has signed this note.");
   const signed = before.includes(member().name) ? pasted : await sign(note.text, state.signer, note.signatures);

@@ -29,7 +29,7 @@ function describe({ mesh, version, lease, lease_remaining_ms: remaining, halts =
     quorum && table("Witnesses", ["Node", "Cosigned"], quorum.witnesses.map(({ name, cosigned }) => [name, cosigned ? ago(cosigned) : "never"])),
     element("h4", { textContent: "Nodes" }),
     table("Nodes", ["Node", "Version", "Lease", "State"], nodes.map(node =>
-      [node.name, node.configuration ?? "–", node.lease ?? "–", !node.reachable ? "not reached" : node.halted ? "halted" : "running"])),
+      [node.name, node.configuration ?? "–", node.lease ?? "–", !node.reachable ? "unreachable" : node.halted ? "halted" : "running"])),
   ];
 }
 

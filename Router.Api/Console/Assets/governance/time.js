@@ -17,7 +17,7 @@ export const ago = milliseconds => `${length(Math.max(0, now() - milliseconds / 
 
 export const date = seconds => new Date(seconds * 1000).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" });
 
-const left = until => until > now() ? `${length(until - now())} left` : "over";
+const left = until => until > now() ? `${length(until - now())} left` : "expired";
 
 export const countdown = until => {
   const time = element("time", { dateTime: new Date(until * 1000).toISOString(), title: date(until), textContent: left(until) });

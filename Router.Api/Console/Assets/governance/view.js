@@ -19,7 +19,7 @@ const every = 3000;   // ms between two looks
 export function startGovernance() {
   for (const start of [startIdentity, startProposals, startPropose, startLabels, startAudits, startHistory, startSituation, startHalt, startResume]) start();
   document.addEventListener("governance", () => {
-    $("governance-failure").textContent = state.failure && `Governance does not answer: ${state.failure}`;
+    $("governance-failure").textContent = state.failure && `Governance is unavailable: ${state.failure}`;
   });
   setInterval(() => page() === "governance" && tick($("governance")), 1000);
   whileShown("governance", look, loadSigner);

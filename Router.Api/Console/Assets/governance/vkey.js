@@ -17,7 +17,7 @@ export async function keyOf(name, kind, publicKey) {
 export async function parseKey(text) {
   const [name, , ...rest] = text.split("+");
   const typed = fromBase64(rest.join("+"));
-  if (!isName(name) || typed.length !== 33 || !Object.values(kinds).includes(typed[0])) throw new Error("This is no verifier key.");
+  if (!isName(name) || typed.length !== 33 || !Object.values(kinds).includes(typed[0])) throw new Error("This is not a valid verifier key.");
   const key = await keyOf(name, typed[0], typed.slice(1));
   if (key.text !== text) throw new Error(`The hash of the key of "${name}" is wrong.`);
   return key;

@@ -23,7 +23,7 @@ export async function evaluate(result, period) {
   const query = period ? `?${new URLSearchParams({ all: true, ...period })}` : "";
   const found = await get(`/mesh/learning/evaluation${query}`).finally(() => result.replaceChildren());
   if (!found.as_answered) {
-    result.append(hint("There is nothing to judge yet. It takes rated answers for which the mesh chose among several experts."));
+    result.append(hint("There is nothing to evaluate yet. This needs rated answers for which the mesh chose among several experts."));
     return result.textContent;
   }
   const ways = period ? [["With the period", found.regression], ["Without it", found.candidate]]
@@ -33,7 +33,7 @@ export async function evaluate(result, period) {
   withBars(rows, 1, ways.map(([, estimate]) => [estimate?.low ?? 0, estimate?.high ?? 0, "var(--accent)"]));
   const doubts = ways.filter(([, estimate]) => doubtOf(estimate)).map(([name, estimate]) => element("p", { className: "doubt", textContent: `${name}: ${doubtOf(estimate)}` }));
   result.append(rows, ...doubts);
-  if (period) result.append(hint("The ratings of that period judge both. If they are false, so is this comparison."));
+  if (period) result.append(hint("Both estimates use the ratings of that period. If those are false, so is this comparison."));
   return "The estimates are shown.";
 }
 

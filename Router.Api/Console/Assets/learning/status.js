@@ -17,23 +17,23 @@ export const stateSection = () => section("learning-state", "State", element("di
 export function showStatus(status) {
   const { lessons, idle, experts, moves, replayed } = status;
   fill($("learned"), [lessons === 0, idle, experts, moves, replayed], () => [
-    idle && element("p", { className: "doubt", textContent: `${idle} Feedback is kept, and changes no answer now.` }),
-    ...lessons === 0 ? howToBegin() : experts.length === 0 ? [hint("Nothing: people voted to ignore all of it.")] : changes(status),
+    idle && element("p", { className: "doubt", textContent: `${idle} Feedback is saved but does not affect answers now.` }),
+    ...lessons === 0 ? howToBegin() : experts.length === 0 ? [hint("Nothing: all feedback is ignored by a vote.")] : changes(status),
   ]);
   fill($("learning-state"), status, () => [facts({
     Method: status.method.replace("_", " with "),
     Member: status.member,
     Ratings: number(lessons),
-    "People who rated": number(status.people),
+    "Users who rated": number(status.people),
     ...status.ignored > 0 && { "Ratings ignored by a vote": number(status.ignored) },
-    ...status.waiting > 0 && { "Ratings on their way to the swarm": number(status.waiting) },
+    ...status.waiting > 0 && { "Ratings queued for the swarm": number(status.waiting) },
     "Answers since this router started": number(status.answers),
-    "Of them, learning changed who led": number(status.changed),
+    "Answers where learning changed the top expert": number(status.changed),
   })]);
 }
 
 const howToBegin = () => [
-  element("p", {}, "No feedback yet. Ask something in the ", element("a", { href: "#chat", textContent: "chat" }), " and give the answer a thumb up or down."),
+  element("p", {}, "No feedback yet. Ask something in the ", element("a", { href: "#chat", textContent: "chat" }), " and rate the answer."),
   hint("The mesh then prefers the experts whose answers to similar questions were liked. Programs send feedback to ", element("code", { textContent: "POST /mesh/feedback" }), "."),
 ];
 

@@ -30,7 +30,7 @@ async function compare(content, result) {
     experts.map(expert => [expert, ...[before, after].map(weights => percent(weights.get(expert) ?? 0))]));
   withBars(rows, 1, experts.map(expert => [0, before.get(expert) ?? 0, "var(--edge)"]));
   withBars(rows, 2, experts.map(expert => [0, after.get(expert) ?? 0, colour(expert)]));
-  result.append(element("p", { textContent: told }), rows, hint("These are the weights for the first token. A real answer now and then tries an expert of which little is known."));
+  result.append(element("p", { textContent: told }), rows, hint("These are the weights for the first token. Real answers sometimes try an expert that has few ratings."));
   return told;
 }
 

@@ -15,7 +15,7 @@ export function undoSection() {
   const field = () => element("input", { type: "datetime-local", max: "9999-12-31T00:00" });
   const [from, until] = [Object.assign(field(), { required: true }), field()];
   const [failure, result] = [failureLine(), element("div", { id: "undo-evaluation" })];
-  const [judge, propose] = ["Judge it", "Propose it…"].map(textContent => element("button", { textContent }));
+  const [judge, propose] = ["Evaluate the period", "Propose it…"].map(textContent => element("button", { textContent }));
   const onsubmit = event => {
     event.preventDefault();
     const end = until.value || local(Date.now() + minute);   // the minute that has begun is part of it
@@ -27,7 +27,7 @@ export function undoSection() {
     });
   };
   return section("undo", "Undo by a vote",
-    hint("Members can vote to ignore everybody's feedback of a period. It is kept, and another vote makes it count again."),
+    hint("Members can vote to ignore all feedback from a period. It stays stored, and another vote can restore it."),
     element("form", { onsubmit, oninput: () => result.replaceChildren() },
       element("label", {}, "Ignore since ", from), element("label", {}, "Up to (empty means now) ", until), element("div", { className: "row" }, judge, propose)),
     failure, result, hint("To stop learning altogether: ", typed(command("propose", "learning", "--method", "off", "--reason", "..."))));

@@ -33,7 +33,7 @@ async function look() {
     showStatus(status);
     showYours(status);
   } catch (error) {
-    failure = `What was learned cannot be read: ${words(error)}`;
+    failure = `Failed to load the learning status: ${words(error)}`;
   }
   if ($("learning-failure").textContent !== failure) $("learning-failure").textContent = failure;   // else it is read out at every look
   return every;

@@ -13,7 +13,7 @@ export function yoursSection(lookAgain) {
   const failure = failureLine();
   const button = (textContent, run) => element("button", { type: "button", textContent, onclick: event => ask(event.currentTarget, failure, run) });
   return section("yours", "Your feedback", element("p", { id: "yours", className: "hint" }),
-    element("div", { className: "row" }, button("Download", download), button("Forget…", () => askToForget(lookAgain))), failure);
+    element("div", { className: "row" }, button("Download", download), button("Delete…", () => askToForget(lookAgain))), failure);
 }
 
 const whose = () => getKey() ? "with your API key" : "without an API key, by you or anybody else";
@@ -31,7 +31,7 @@ async function download() {
 async function askToForget(lookAgain) {
   const { yours } = await get("/mesh/learning");   // what the page shows may be seconds old, or another key's
   const failure = failureLine();
-  const now = element("button", { className: "danger", textContent: "Forget it" });
+  const now = element("button", { className: "danger", textContent: "Delete" });
   const onsubmit = event => {
     event.preventDefault();
     ask(now, failure, async () => {
@@ -40,14 +40,15 @@ async function askToForget(lookAgain) {
       releaseThumbs();
       $("trial").replaceChildren();
       lookAgain();
-      return `Forgotten: ${count(lessons, "rating")}.`;
+      return `Deleted ${count(lessons, "rating")}.`;
     });
   };
   const dialog = element("dialog", { className: "danger", "aria-labelledby": "forget-title", onclose: () => dialog.remove() }, element("form", { method: "dialog", onsubmit },
-    element("h2", { id: "forget-title", textContent: "Forget your feedback?" }),
-    element("p", { textContent: `This removes ${count(yours, "rating")} that came ${whose()}. What was learned goes too, and so do the texts that this router kept.` }),
+    element("h2", { id: "forget-title", textContent: "Delete your feedback?" }),
+    element("p",
+      { textContent: `This removes ${count(yours, "rating")} that came ${whose()}. It also removes what was learned from them, and the texts that this router stored.` }),
     hint("It cannot be undone."), failure,
-    element("div", { className: "row" }, element("button", { type: "button", textContent: "Keep it", onclick: () => dialog.close() }), now)));
+    element("div", { className: "row" }, element("button", { type: "button", textContent: "Cancel", onclick: () => dialog.close() }), now)));
   document.body.append(dialog);
   dialog.showModal();
   return "";

@@ -35,8 +35,8 @@ export function showGateways(machines) {
   known = machines;
   const gateways = known?.gateways.map(({ address }) => address);
   fill($("gateways"), gateways, () => !gateways ? []
-    : gateways.length === 0 ? ["No worker of this mesh takes machines in. Start the mesh with ", setting("=ADDRESS"), ", an address of this machine that the other one reaches."]
-    : [`Machines dial ${gateways.join(" or ")}.`, ...(gateways.every(isHere) ? [" No other machine than this one reaches that. ", setting(""), " changes it."] : [])]);
+    : gateways.length === 0 ? ["This mesh does not accept other machines. Start the mesh with ", setting("=ADDRESS"), ", an address of this machine that the other one can reach."]
+    : [`Machines connect to ${gateways.join(" or ")}.`, ...(gateways.every(isHere) ? [" Only this machine can reach that address. ", setting(""), " changes it."] : [])]);
   draw();
 }
 
@@ -53,14 +53,14 @@ function draw() {
   $("invite-now").disabled = !known?.gateways.length;
   const line = command("invite", "--name", machine || "...", ...(length === usual ? [] : ["--expires", length]), ...(own ? ["--own"] : []));
   fill($("invite-instead"), [isAllowed, Boolean(member()), line], () => isAllowed ? [] : [
-    ...(member() ? ["To invite takes the role admin."] : ["This browser has no enrolled key: see ", element("a", { href: "#governance", textContent: "Governance" }), "."]),
+    ...(member() ? ["Inviting requires the admin role."] : ["This browser has no enrolled key: see ", element("a", { href: "#governance", textContent: "Governance" }), "."]),
     " From a terminal: ", typed(line)]);
 }
 
 async function invite() {
   const { machine, length, own } = asked();
   // A machine replaces nobody's expert, so it would join and never be asked.
-  if (expertOf(machine) && !known.machines.some(({ name }) => name === machine)) throw new Error(`The mesh has an expert '${machine}'. Give the machine another name.`);
+  if (expertOf(machine) && !known.machines.some(({ name }) => name === machine)) throw new Error(`The mesh already has an expert named '${machine}'. Choose another name.`);
   const { mesh } = state.configuration;
   const { key, seed } = await createSeed(machine);
   const text = invitationText(mesh, member().name, machine, key.text, lengths[length][1], own);
@@ -87,7 +87,8 @@ function showToken(machine, token, late) {
   };
   $("invited").replaceChildren(
     element("h4", { textContent: `Token for ${machine}` }),
-    element("p", { className: "hint", textContent: "It is shown this once and lets one machine join, once. Whoever has it can join." }),
+    element("p",
+      { className: "hint", textContent: "The token is shown only once and works only once. Anyone who has it can join, and read the prompts that their machine answers." }),
     element("p", { className: "bad", textContent: late }),
     copied(token, "Copy the token", token),
     element("p", { textContent: "On the other machine, with its models:" }),

@@ -6,7 +6,7 @@ import { audited, expertOf } from "../experts/experts.js";
 import { $, element } from "../page/dom.js";
 import { askToRevoke } from "./revoke.js";
 
-const whose = own => own ? "own" : "a stranger's";
+const whose = own => own ? "trusted" : "untrusted";
 
 export function showMachines(machines) {
   keep($("joined-machines"), machines, ({ name }) => name, rowOf, update);
@@ -23,7 +23,8 @@ function update(row, { own, experts, gateways }) {
   fill(row.querySelector(".whose"), own, () => [whose(own)]);
   fill(row.querySelector(".hosts"), known, () => known.map(({ id, state, told }) => element("div", {},
     id, " ", element("span", { className: `state ${state}`, textContent: state }), told && element("span", { className: "hint", textContent: ` ${told}` }))));
-  fill(row.querySelector(".gateways"), gateways, () => [gateways.length > 0 ? gateways.join(", ") : element("span", { className: "state unreachable", textContent: "away" })]);
+  fill(row.querySelector(".gateways"), gateways, () => [gateways.length > 0 ? gateways.join(", ") : element("span",
+    { className: "state unreachable", textContent: "disconnected" })]);
 }
 
 /** A machine's experts are in the ledger before the router has heard of them. */

@@ -21,16 +21,16 @@ export function askToRevoke(machine) {
   const now = element("button", { className: "danger", textContent: "Revoke" });
   const form = element("form", { method: "dialog" },
     element("h2", { id: "revoke-title", textContent: `Revoke ${machine}?` }),
-    element("p", { textContent: "Its experts answer no more, at once. It can come back by another invitation alone." }),
+    element("p", { textContent: "Its experts stop answering immediately. It needs a new invitation to join again." }),
     element("label", {}, "Reason, for the ledger ", reason), instead, failure,
-    element("div", { className: "row" }, element("button", { type: "button", textContent: "Keep it", onclick: () => dialog.close() }), now));
+    element("div", { className: "row" }, element("button", { type: "button", textContent: "Cancel", onclick: () => dialog.close() }), now));
   const dialog = element("dialog", { className: "danger", "aria-labelledby": "revoke-title" }, form);
   const draw = () => {
     const isAllowed = has("admin", "oncall");
     const typedReason = reason.value.trim() || "...";
     now.hidden = !isAllowed;
     fill(instead, [isAllowed, Boolean(member()), typedReason], () => isAllowed ? [] : [
-      member() ? "This takes the role admin or oncall. From a terminal: " : "This browser has no enrolled key. From a terminal: ",
+      member() ? "This requires the admin or oncall role. From a terminal: " : "This browser has no enrolled key. From a terminal: ",
       typed(command("revoke", machine, "--reason", typedReason))]);
   };
   form.addEventListener("input", draw);
@@ -52,5 +52,5 @@ async function revoke(machine, reason, dialog) {
   await send("/governance/machines/revocations", await sign(revocationText(state.configuration.mesh, member().name, machine, reason), state.signer));
   dialog.close();
   $("machines-title").focus();   // its row is about to go, and the button with it
-  return `${machine} is out.`;
+  return `${machine} was revoked.`;
 }

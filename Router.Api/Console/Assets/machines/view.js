@@ -25,7 +25,7 @@ async function look() {
   try {
     [known] = await Promise.all([get("/governance/machines"), refresh()]);   // the latter says who is at this browser
   } catch (error) {
-    failure = `Governance does not answer: ${words(error)}`;
+    failure = `Governance is unavailable: ${words(error)}`;
   }
   $("machines-failure").textContent = failure;
   draw();

@@ -50,10 +50,10 @@ export async function* stream(path, body, signal) {
   let rest = "";
   for (;;) {
     const { value, done } = await reader.read().catch(error => {
-      throw error.name === "AbortError" ? error : new Error("The stream broke off.");
+      throw error.name === "AbortError" ? error : new Error("The stream was interrupted.");
     });
     if (done)
-      throw new Error("The stream broke off.");
+      throw new Error("The stream was interrupted.");
     rest += value;
     const events = rest.split("\n\n");
     rest = events.pop();

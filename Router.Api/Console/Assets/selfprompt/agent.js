@@ -9,16 +9,16 @@ import { count } from "../page/format.js";
 import { facts } from "../page/tables.js";
 import { kindOf, kinds, short } from "./words.js";
 
-const standings = { running: "running", halted: "halted: no run begins until people resume", no_lease: "read-only: no run begins without the lease" };
+const standings = { running: "running", halted: "halted: no runs start until the mesh is resumed", no_lease: "read-only: no runs start without a lease" };
 
 export const showAgent = status => fill($("agent"), status, () => [facts({
   Agent: status.enabled ? `on, as ${status.member}` : "off",
   Mesh: standings[status.mesh] ?? status.mesh,
-  "Words by": `${status.model} of ${status.endpoint}`,
-  "Next run": status.next_seconds === undefined ? "by hand only" : `in ${length(status.next_seconds)}`,
-  "Budget of a run": `${count(status.budget.calls, "call")}, ${count(status.budget.tokens, "token")}, ${length(status.budget.seconds)}`,
-  "Under way": count(status.open.length, "run"),
-}), status.mesh === "running" ? null : element("p", { className: "bad", textContent: "While the mesh stands so, the agent looks at nothing and proposes nothing." })]);
+  Model: `${status.model} at ${status.endpoint}`,
+  "Next run": status.next_seconds === undefined ? "manual only" : `in ${length(status.next_seconds)}`,
+  "Budget per run": `${count(status.budget.calls, "call")}, ${count(status.budget.tokens, "token")}, ${length(status.budget.seconds)}`,
+  "In progress": count(status.open.length, "run"),
+}), status.mesh === "running" ? null : element("p", { className: "bad", textContent: "In this state the agent is paused." })]);
 
 /** `look` shows at once what was begun. */
 export function startBegin(look) {
@@ -33,5 +33,5 @@ async function begin() {
   $("begun").textContent = "";
   const { run, preview } = await post("/selfprompt/runs", { kind: $("run-kind").value || undefined });
   $("begun").textContent = `${short(run)}: ${preview}`;
-  return "Begun.";
+  return "Started.";
 }

@@ -28,7 +28,7 @@ function row({ run, promised, measured, kept }, top, at, width) {
   return [
     words(side, top + 16, short(run), "start", "name"),
     words(width - side, top + 16, verdict, "end", `verdict ${kept ?? ""}`),
-    words(side, top + 36, "promised", "start", "promised"), ...interval(promised, top + 32, at, "promised"),
+    words(side, top + 36, "predicted", "start", "promised"), ...interval(promised, top + 32, at, "promised"),
     words(side, top + 56, "measured", "start", "measured"), ...(measured ? interval(measured, top + 52, at, `measured ${kept}`, kept) : [words(names + 8, top + 56, "not yet", "start", "")]),
   ];
 }

@@ -39,8 +39,9 @@ function figureOf(measure, lines) {
   return element("figure", {}, element("figcaption", { textContent: `Gain in ${measure}; right of zero is better. Lines are 95 % intervals.` }), picture);
 }
 
-const spoken = ({ run, promised, measured, kept }) => `run ${short(run)} promised ${inWords(promised)}, ${measured ? `measured ${inWords(measured)}, ${verdictOf(kept)}` : verdictOf(kept)}`;
+const spoken = ({ run, promised, measured, kept }) =>
+  `run ${short(run)} predicted ${inWords(promised)}, ${measured ? `measured ${inWords(measured)}, ${verdictOf(kept)}` : verdictOf(kept)}`;
 
-const numbers = lines => element("div", { className: "scroll", tabIndex: 0, role: "group", ariaLabel: "Promised against measured" },
-  table("Promised against measured", ["Run", "What", "Measure", "Promised", "Measured", "Promise", "How it ended"], lines.map(({ run, kind, promised, measured, kept, outcome }) =>
-    [short(run), kindOf(kind), promised.metric, inWords(promised), inWords(measured), verdictOf(kept), outcome === undefined ? "goes on" : stateOf(outcome)])));
+const numbers = lines => element("div", { className: "scroll", tabIndex: 0, role: "group", ariaLabel: "Predicted and measured gains" },
+  table("Predicted and measured gains", ["Run", "What", "Metric", "Predicted", "Measured", "Prediction", "Outcome"], lines.map(({ run, kind, promised, measured, kept, outcome }) =>
+    [short(run), kindOf(kind), promised.metric, inWords(promised), inWords(measured), verdictOf(kept), outcome === undefined ? "in progress" : stateOf(outcome)])));

@@ -25,7 +25,7 @@ async function look() {
     showRuns(runs);
     await report(runs);
   } catch (error) {
-    failure = `The agent does not answer: ${words(error)}`;
+    failure = `The agent is unavailable: ${words(error)}`;
   }
   $("selfprompt-failure").textContent = failure;
   return isOpen ? often : seldom;

@@ -14,7 +14,7 @@ function describe(token) {
     element("p", { className: "hint", textContent: `Token ${token.id} · ${token.milliseconds?.toFixed(1) ?? "?"} ms · ${token.mode ?? ""}` }),
   ];
   if (token.votes?.length)
-    parts.push(table("Who voted", ["Expert", "Weight", "Gave it", "ms", "Bytes"], [...token.votes].sort((a, b) => b.weight - a.weight).map(vote => [
+    parts.push(table("Who voted", ["Expert", "Weight", "Probability", "ms", "Bytes"], [...token.votes].sort((a, b) => b.weight - a.weight).map(vote => [
       element("th", { scope: "row" }, bar(vote.weight, hue(vote.expert)), ` ${vote.expert}`),
       ...(vote.dropped
         ? [element("td", { className: "why", colSpan: 2, textContent: vote.dropped })]
@@ -22,7 +22,7 @@ function describe(token) {
       cell(vote.milliseconds.toFixed(vote.milliseconds < 100 ? 1 : 0)), cell(vote.bytes),
     ])));
   if (token.top?.length)
-    parts.push(table("Most probable in the mixture", ["Token", "Chance"], token.top.map(one => [
+    parts.push(table("Most probable in the mixture", ["Token", "Probability"], token.top.map(one => [
       element("th", { scope: "row" }, bar(Math.exp(one.logprob), 215), " ", element("span", { className: "piece", textContent: shown(one.token) })), cell(chance(one.logprob)),
     ])));
   return parts;

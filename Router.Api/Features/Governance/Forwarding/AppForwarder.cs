@@ -37,7 +37,7 @@ internal sealed partial class AppForwarder(IHttpForwarder forwarder, MeshApps ap
             return;
         if (error is ForwarderError.RequestBodyClient)
             throw new HttpException(
-                StatusCodes.Status413PayloadTooLarge, $"The request body is too large: at most {MostBytes} bytes are handed on.", code: "body_too_large");
+                StatusCodes.Status413PayloadTooLarge, $"The request body is too large: the limit is {MostBytes} bytes.", code: "body_too_large");
         var cause = context.GetForwarderErrorFeature()?.Exception?.GetBaseException();
         if (_away.TryAdd(app, true))
             LogAway(app.Id, cause?.Message);
@@ -45,7 +45,7 @@ internal sealed partial class AppForwarder(IHttpForwarder forwarder, MeshApps ap
     }
 
     // No warning: the apps start in any order, so a request may come before its app is up.
-    [LoggerMessage(LogLevel.Information, "Requests for {App} get 503 until it answers: {Reason}")]
+    [LoggerMessage(LogLevel.Information, "{App} is unavailable, so requests for it get status 503: {Reason}")]
     private partial void LogAway(string app, string? reason);
 
     /// <param name="isWorking">Whoever asks wants an app that works: its own failure is as good as no answer.</param>

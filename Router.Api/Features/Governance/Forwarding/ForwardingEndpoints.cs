@@ -85,7 +85,7 @@ internal static class ForwardingEndpoints
         var bytes = new byte[MostNoteBytes + 1];
         var length = await context.Request.Body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, context.RequestAborted);
         if (length > MostNoteBytes)
-            throw new HttpException(StatusCodes.Status413PayloadTooLarge, $"A note has at most {MostNoteBytes} bytes.", code: "too_large");
+            throw new HttpException(StatusCodes.Status413PayloadTooLarge, $"A note must be at most {MostNoteBytes} bytes.", code: "too_large");
         context.Request.Body = new MemoryStream(bytes, 0, length, writable: false);
         try
         {

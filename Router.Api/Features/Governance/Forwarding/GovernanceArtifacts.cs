@@ -24,7 +24,7 @@ internal sealed class GovernanceArtifacts(MeshApps apps, TimeProvider time) : IA
         }
         catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
-            throw new ArtifactUnavailableException($"Governance does not give the artifact {hash}: {fault.Message}", fault);
+            throw new ArtifactUnavailableException($"Failed to get the artifact {hash} from governance: {fault.Message}", fault);
         }
     }
 }

@@ -97,6 +97,6 @@ internal sealed partial class ConfigurationFollower(
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "The configuration is not all here yet, it is tried on: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to load part of the configuration, will retry: {Reason}")]
     private partial void LogBehind(string reason);
 }

@@ -104,6 +104,6 @@ internal sealed partial class RoutingSource : IAppliedVersion
         return string.Join(" ", ConfigurationCheck.Faults(routing.Ensemble).Concat(phase)) is { Length: > 0 } text ? text : null;
     }
 
-    [LoggerMessage(LogLevel.Error, "Version {Version} of the configuration is not used, what ran before goes on: {Fault}")]
+    [LoggerMessage(LogLevel.Error, "Version {Version} of the configuration was not applied; the previous one stays in use: {Fault}")]
     private partial void LogRefused(long version, string fault);
 }

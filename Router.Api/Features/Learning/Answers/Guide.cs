@@ -28,7 +28,7 @@ internal sealed class Guide(Learners learners, LessonBook book, DecisionLog deci
     /// <summary>Why feedback has no say where sessions are answered so; null when it has.</summary>
     public static string? WhyIdle(LearningMethod method, SessionSnapshot routing) =>
         method == LearningMethod.Off ? "Learning is off."
-        : routing.Phase.Effective == 0 ? "One expert answers alone in phase 0."
+        : routing.Phase.Effective == 0 ? "In phase 0, a single expert answers."
         : routing.Options.Gate == GateKind.Uniform ? "The gate is uniform."
         : routing.Options.Deterministic ? "The mesh is deterministic."
         : null;

@@ -22,12 +22,12 @@ internal sealed record FeedbackChoice(string? Person, string? Answer, DateTimeOf
         var query = context.Request.Query;
         foreach (var (name, values) in query)
             if (!Known.Contains(name) || values is not [{ Length: > 0 and <= 256 }])
-                throw ApiErrors.Invalid(Known.Contains(name) ? name : null, $"Invalid query. Expected any of {string.Join(", ", Known)}, each once and with a value.");
+                throw ApiErrors.Invalid(Known.Contains(name) ? name : null, $"Invalid query. Expected any of {string.Join(", ", Known)}, each at most once and with a value.");
         var all = (string?)query["all"] switch
         {
             null or "false" => false,
             "true" when !query.ContainsKey("person") => true,
-            _ => throw ApiErrors.Invalid("all", "Invalid 'all': expected true or false, and no 'person' beside true."),
+            _ => throw ApiErrors.Invalid("all", "Invalid 'all': expected true or false, and true cannot be combined with 'person'."),
         };
         var person = all ? null : (string?)query["person"] ?? otherwise;
         if (person != CallerOf(context))

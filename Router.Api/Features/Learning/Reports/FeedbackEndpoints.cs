@@ -21,7 +21,7 @@ internal static class FeedbackEndpoints
 
     public static void MapFeedback(this IEndpointRouteBuilder app) =>
         app.MapPost("/mesh/feedback", KeepAsync).Accepts<FeedbackRequest>("application/json").Produces(StatusCodes.Status204NoContent)
-            .Describe("Mesh", $"Keeps what a person thought of an answer, and learns from it. The header {Teacher.Header} says whether it could.");
+            .Describe("Mesh", $"Stores a rating of an answer and learns from it. The header {Teacher.Header} says whether it was used for learning.");
 
     private static async Task KeepAsync(HttpContext context, FeedbackStore store, IRatingListener canary, Teacher teacher, TimeProvider time)
     {

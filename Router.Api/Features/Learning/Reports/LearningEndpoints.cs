@@ -12,19 +12,19 @@ namespace Router.Api.Features.Learning.Reports;
 /// <summary><c>/mesh/learning</c>: what feedback changed, and people's own feedback, to read and to take back.</summary>
 internal static class LearningEndpoints
 {
-    private const string Query = " The query names it: person or all=true (admins), completion_id, since, until.";
+    private const string Query = " Filter with the query parameters person or all=true (admins only), completion_id, since and until.";
     private static readonly ReadOnlyMemory<byte> NewLine = "\n"u8.ToArray();
 
     public static void MapLearning(this IEndpointRouteBuilder app)
     {
-        app.MapGet("/mesh/learning", Status).Describe<LearningStatus>("Learning", "What feedback has changed.");
+        app.MapGet("/mesh/learning", Status).Describe<LearningStatus>("Learning", "Shows what feedback has changed.");
         app.MapGet("/mesh/learning/evaluation", EvaluateAsync).ForAdmins()
-            .Describe<TrafficEvaluation>("Learning", "How often past answers would have been liked with and without learning, and without some feedback." + Query);
+            .Describe<TrafficEvaluation>("Learning", "Estimates how often past answers would have been liked with learning, without it, and without selected feedback." + Query);
         app.MapGet("/mesh/learning/feedback", ExportAsync).Produces<string>(contentType: "application/x-ndjson")
-            .Describe("Learning", "The caller's feedback as it is learned from, a JSON object a line." + Query);
+            .Describe("Learning", "Exports the training examples made from the caller's feedback, as JSON Lines." + Query);
         app.MapGet("/mesh/feedback", ExportTextsAsync).Produces<string>(contentType: "application/x-ndjson")
-            .Describe("Learning", "The caller's feedback as this router took it, with its texts, a JSON object a line." + Query);
-        app.MapDelete("/mesh/learning/feedback", ForgetAsync).Describe<Forgotten>("Learning", "Removes the caller's feedback, and what was learned from it." + Query);
+            .Describe("Learning", "Exports the caller's feedback as this router received it, including texts, as JSON Lines." + Query);
+        app.MapDelete("/mesh/learning/feedback", ForgetAsync).Describe<Forgotten>("Learning", "Deletes the caller's feedback and what was learned from it." + Query);
     }
 
     private static JsonHttpResult<LearningStatus> Status(HttpContext context, LearningReports reports) =>
@@ -67,7 +67,7 @@ internal static class LearningEndpoints
         }
         catch (LearningStoreException fault)
         {
-            throw Unavailable("Not all is forgotten yet; ask again.", fault);
+            throw Unavailable("Some of the feedback was not deleted. Repeat the request.", fault);
         }
     }
 

@@ -48,5 +48,5 @@ internal sealed class DaprLearningStore(DaprClient dapr, IOptions<RegistryOption
     private string Key(string key) => $"learning-{learning.Value.Member}.{key}";
 
     private SidecarDeadline Deadline =>
-        new(Limit, time, fault => new LearningStoreException($"The state store '{Store}' does not answer: {fault.GetBaseException().Message}", fault));
+        new(Limit, time, fault => new LearningStoreException($"The state store '{Store}' is unavailable: {fault.GetBaseException().Message}", fault));
 }

@@ -111,6 +111,6 @@ internal sealed partial class DecisionLog(ILearningStore store, IOptions<Learnin
 
     private static string KeyOf(string answer) => "decision-" + answer;
 
-    [LoggerMessage(LogLevel.Warning, "The newest answers are not stored yet, so only this router can learn from feedback on them: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to store the latest answers, so only this router can learn from their ratings: {Reason}")]
     private partial void LogUnwritten(string reason);
 }

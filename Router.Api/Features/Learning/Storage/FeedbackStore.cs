@@ -27,7 +27,7 @@ internal sealed class FeedbackStore(IConfiguration configuration) : IRatingFile,
             await using var file = new FileStream(FilePath, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0);
             file.Seek(0, SeekOrigin.End);
             if (file.Position + line.Length + 1 > MaxFileBytes)
-                throw new HttpException(StatusCodes.Status507InsufficientStorage, "The file of feedback is full.", code: "storage_full");
+                throw new HttpException(StatusCodes.Status507InsufficientStorage, "The feedback file is full.", code: "storage_full");
             // One write, so that a crash leaves at most the last line unfinished.
             await file.WriteAsync((byte[])[.. EndOfCutLine(file), .. line.Span, (byte)'\n'], cancellationToken);
             file.Flush(flushToDisk: true);

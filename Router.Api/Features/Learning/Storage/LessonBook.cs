@@ -90,7 +90,7 @@ internal sealed class LessonBook(ILearningStore store) : IDisposable
             if (await store.TryWriteAsync(key, change(value), tag, cancellationToken))
                 return;
         }
-        throw new LearningStoreException($"Other routers changed the feedback {Attempts} times meanwhile; try again.");
+        throw new LearningStoreException($"Other routers changed the feedback during each of {Attempts} attempts. Try again.");
     }
 
     private async Task ReadAsync(bool whole, CancellationToken cancellationToken)

@@ -51,6 +51,6 @@ internal sealed partial class Learners(Regressions regressions, IServiceProvider
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "The gate decides alone while the swarm gives no advice: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "The swarm is unavailable, so only the gate selects experts: {Reason}")]
     private partial void LogNoAdvice(string reason);
 }

@@ -76,9 +76,9 @@ internal sealed partial class LessonFollower(
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Feedback that other routers took is not read: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to read feedback from other routers: {Reason}")]
     private partial void LogBehind(string reason);
 
-    [LoggerMessage(LogLevel.Warning, "Feedback waits for the swarm, and is tried again: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to send feedback to the swarm, will retry: {Reason}")]
     private partial void LogUndelivered(string reason);
 }

@@ -77,10 +77,10 @@ internal sealed partial class Teacher(DecisionLog decisions, LessonBook book, Le
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new LearningStoreException($"The swarm's memories do not answer: {fault.Message}", fault);
+            throw new LearningStoreException($"The swarm's memories are unavailable: {fault.Message}", fault);
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Feedback is kept in the file, but nothing is learned from it: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Feedback was saved to the file but not used for learning: {Reason}")]
     private partial void LogUnlearned(string reason);
 }

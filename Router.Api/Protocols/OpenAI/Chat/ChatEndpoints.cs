@@ -17,7 +17,7 @@ internal static class ChatEndpoints
     private const int MostTopLogProbabilities = 20;
 
     public static void MapChat(this IEndpointRouteBuilder app) => app.MapPost("/v1/chat/completions", CompleteAsync)
-        .Describe<ChatCompletionRequest, ChatCompletionResponse>("OpenAI", "Answers a conversation, whole or as server-sent events.");
+        .Describe<ChatCompletionRequest, ChatCompletionResponse>("OpenAI", "Answers a conversation, in one response or as server-sent events.");
 
     private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder) =>
         await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => Read(body, reader)), new ChatFormat());
@@ -34,7 +34,7 @@ internal static class ChatEndpoints
         };
         if (end == ChatEnd.Open && settings.Form.Grammar is not null)
             throw ApiErrors.Invalid("continue_final_message",
-                "Invalid 'continue_final_message': with a 'response_format' or a 'grammar' the answer is whole; it cannot go on from a message.");
+                "Invalid 'continue_final_message': it cannot be combined with 'response_format' or 'grammar'.");
         return new("chatcmpl-", new AnswerInput.Chat("messages", turns, end), settings) { Parts = parts };
     }
 

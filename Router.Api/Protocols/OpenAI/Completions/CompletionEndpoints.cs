@@ -16,7 +16,7 @@ internal static class CompletionEndpoints
     private const int MostLogProbabilities = 5;
 
     public static void MapCompletions(this IEndpointRouteBuilder app) => app.MapPost("/v1/completions", CompleteAsync)
-        .Describe<CompletionRequest, CompletionResponse>("OpenAI", "Continues a text, whole or as server-sent events.");
+        .Describe<CompletionRequest, CompletionResponse>("OpenAI", "Continues a text, in one response or as server-sent events.");
 
     private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder) =>
         await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => Read(body, reader)), new TextFormat());
@@ -42,7 +42,7 @@ internal static class CompletionEndpoints
         if (best < settings.Choices)
             throw ApiErrors.Invalid("best_of", $"Invalid 'best_of': it must be 'n' ({settings.Choices}) or more.", "integer_below_min_value");
         return best > settings.Choices && settings.Stream
-            ? throw ApiErrors.Invalid("best_of", "Invalid 'best_of': the best of several cannot be streamed. Leave out 'stream' or let 'best_of' equal 'n'.")
+            ? throw ApiErrors.Invalid("best_of", "Invalid 'best_of': a value above 'n' cannot be streamed. Remove 'stream', or set 'best_of' equal to 'n'.")
             : best;
     }
 }

@@ -18,7 +18,8 @@ internal static class EmbeddingEndpoint
     private static readonly JsonEncodedText Embedding = JsonEncodedText.Encode("embedding");
 
     public static void MapEmbeddings(this IEndpointRouteBuilder app) =>
-        app.MapPost("/v1/embeddings", EmbedAsync).Describe<EmbeddingRequest, EmbeddingResponse>("OpenAI", "Vectors of texts, pooled as the model says and normalised.");
+        app.MapPost("/v1/embeddings", EmbedAsync).Describe<EmbeddingRequest, EmbeddingResponse>("OpenAI",
+            "Returns normalised embeddings of texts, using the model's pooling type.");
 
     private static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
@@ -54,7 +55,7 @@ internal static class EmbeddingEndpoint
         if (dimensions is null || dimensions == vector.Length)
             return vector;
         if (dimensions > vector.Length)
-            throw ApiErrors.Invalid("dimensions", $"Invalid 'dimensions': this model has {vector.Length}.", "integer_above_max_value");
+            throw ApiErrors.Invalid("dimensions", $"Invalid 'dimensions': this model has only {vector.Length} dimensions.", "integer_above_max_value");
         var shorter = vector[..dimensions.Value];
         TensorPrimitives.Divide(shorter, Math.Max(TensorPrimitives.Norm<float>(shorter), float.Epsilon), shorter);
         return shorter;

@@ -20,7 +20,7 @@ internal static class RerankEndpoint
     private const int MaxDocuments = 255;
 
     public static void MapRerank(this IEndpointRouteBuilder app) =>
-        app.MapPost("/v1/rerank", RankAsync).Describe<RerankRequest, RerankResponse>("Mesh", "Documents by their nearness to a query, best first.");
+        app.MapPost("/v1/rerank", RankAsync).Describe<RerankRequest, RerankResponse>("Mesh", "Ranks documents by relevance to a query, best first.");
 
     private static async Task RankAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {

@@ -20,7 +20,7 @@ internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOption
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(response, dapr.JsonSerializerOptions);
         if (bytes.Length > MostBytes)
-            throw new ResponseStoreException($"It has {bytes.Length} bytes; {MostBytes} are kept.");
+            throw new ResponseStoreException($"The response has {bytes.Length} bytes; at most {MostBytes} can be stored.");
         var metadata = new Dictionary<string, string> { ["ttlInSeconds"] = ((long)router.Value.ResponseTtl.TotalSeconds).ToString(CultureInfo.InvariantCulture) };
         await Deadline.RunAsync(
             token => dapr.SaveStateAsync(mesh.Value.StateStore, Key(id), response, new() { Consistency = ConsistencyMode.Strong }, metadata, token), cancellationToken);
@@ -32,5 +32,5 @@ internal sealed class DaprResponseStore(DaprClient dapr, IOptions<RegistryOption
     private static string Key(string id) => "response-" + id;
 
     private SidecarDeadline Deadline =>
-        new(mesh.Value.CallTimeout, time, fault => new ResponseStoreException($"The state store '{mesh.Value.StateStore}' does not answer: {fault.Message}", fault));
+        new(mesh.Value.CallTimeout, time, fault => new ResponseStoreException($"The state store '{mesh.Value.StateStore}' is unavailable: {fault.Message}", fault));
 }

@@ -13,7 +13,7 @@ internal static class ResponseEndpoints
 {
     public static void MapResponses(this IEndpointRouteBuilder app)
     {
-        app.MapPost("/v1/responses", CreateAsync).Describe<ResponsesRequest, ResponseObject>("OpenAI", "Answers items of a conversation, whole or as server-sent events, and keeps the answer.");
+        app.MapPost("/v1/responses", CreateAsync).Describe<ResponsesRequest, ResponseObject>("OpenAI", "Creates and stores a response, returned whole or as server-sent events.");
         app.MapStoredResponses();
     }
 
@@ -27,7 +27,7 @@ internal static class ResponseEndpoints
         ConversationItem[] items = [.. past.Items, .. input];
         var turns = Conversation.Turns(request.Instructions, items);
         if (turns.Count == 0)
-            throw ApiErrors.Invalid("input", "Invalid 'input': it says nothing.", "empty_input");
+            throw ApiErrors.Invalid("input", "Invalid 'input': it is empty.", "empty_input");
         var chat = new AnswerInput.Chat("input", turns, Truncates: request.Truncate);
         await responder.AnswerAsync(
             context, new(ItemIds.Prefix, chat, request.Settings) { Parts = Conversation.Parts(request.Instructions, items) },

@@ -33,7 +33,8 @@ internal sealed class ResponseHistory(IResponseStore store)
             return new([], []);
         var last = await FindAsync(previous, owner, cancellationToken) ?? throw Gone(previous);
         if (last.Before.Count >= MostBefore)
-            throw ApiErrors.Invalid("previous_response_id", $"Invalid 'previous_response_id': a conversation has at most {MostBefore} responses. Send its items as 'input' instead.", "conversation_too_long");
+            throw ApiErrors.Invalid("previous_response_id",
+                $"Invalid 'previous_response_id': a conversation can have at most {MostBefore} responses. Send its items as 'input' instead.", "conversation_too_long");
         var before = new StoredResponse[last.Before.Count];
         var characters = 0L;
         await Parallel.ForEachAsync(Enumerable.Range(0, before.Length), new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken }, async (i, token) =>
@@ -64,19 +65,19 @@ internal sealed class ResponseHistory(IResponseStore store)
             if (ItemIds.TryResponseOf(item.Id!, out var response) && !known.TryGetValue(response, out holder))
             {
                 if (known.Count == MostReferences)
-                    throw ApiErrors.Invalid($"input[{index}]", $"Invalid 'input': it names items of more than {MostReferences} responses.", "array_above_max_length");
+                    throw ApiErrors.Invalid($"input[{index}]", $"Invalid 'input': it refers to items of more than {MostReferences} responses.", "array_above_max_length");
                 known[response] = holder = await FindAsync(response, owner, cancellationToken);
             }
             var found = holder?.Input.Concat(holder.Output).FirstOrDefault(i => i.GetProperty("id").ValueEquals(item.Id)) ?? default;
             items.Add(found.ValueKind == JsonValueKind.Object
                 ? ConversationItem.Read(found, $"input[{index}]")
-                : throw ApiErrors.NotFound($"Item with id '{item.Id}' not found. Items are kept when 'store' is true.", $"input[{index}].id"));
+                : throw ApiErrors.NotFound($"Item with id '{item.Id}' not found. Items are stored only when 'store' is true.", $"input[{index}].id"));
         }
         return items;
     }
 
     public static ApiException Unavailable(ResponseStoreException e) =>
-        new(ErrorKind.Unavailable, $"Stored responses cannot be reached now. {e.Message}", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
+        new(ErrorKind.Unavailable, $"Stored responses are unavailable. {e.Message}", code: "state_unavailable") { RetryAfter = TimeSpan.FromSeconds(5) };
 
     private static ApiException Gone(string id) =>
         ApiErrors.Invalid("previous_response_id", $"Previous response with id '{(id.Length <= 64 ? id : id[..64])}' not found.", "previous_response_not_found");

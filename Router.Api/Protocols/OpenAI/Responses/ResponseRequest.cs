@@ -38,9 +38,9 @@ internal sealed record ResponseRequest
     {
         foreach (var missing in (ReadOnlySpan<string>)["conversation", "prompt"])
             if (body.HasSome(missing))
-                throw ApiErrors.Unsupported(missing, $"Unsupported parameter: '{missing}'. Send 'input', and 'previous_response_id' to go on from an earlier response.");
+                throw ApiErrors.Unsupported(missing, $"Unsupported parameter: '{missing}'. Send 'input', and 'previous_response_id' to continue from an earlier response.");
         if (body.Flag("background"))
-            throw ApiErrors.Unsupported("background", "Unsupported value: 'background' responses are not made here. Leave it out, or send false.");
+            throw ApiErrors.Unsupported("background", "Unsupported value: 'background' responses are not supported. Leave it out, or send false.");
         var previous = body.HasSome("previous_response_id") ? body.Text("previous_response_id", 128) : null;
         var settings = reader.ReadCommon(body);
         if (settings.Trace)

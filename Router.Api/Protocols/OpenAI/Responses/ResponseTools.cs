@@ -63,7 +63,7 @@ internal static class ResponseTools
             };
             read = read with { Name = Tool.NameIn(space, read.OwnName), Namespace = space };
             if (tools.Exists(other => other.Name == read.Name && other.Namespace != space))
-                throw ApiErrors.Invalid(tool.Path("name"), $"Invalid '{tool.Path("name")}': the model would know two tools as '{read.Name}'.");
+                throw ApiErrors.Invalid(tool.Path("name"), $"Invalid '{tool.Path("name")}': two tools would have the same name, '{read.Name}'.");
             tools.Add(read);
         }
     }

@@ -88,6 +88,6 @@ internal sealed partial class ResponsesFormat(
         return document.RootElement.Clone();
     }
 
-    [LoggerMessage(LogLevel.Warning, "Response {Id} is not kept")]
+    [LoggerMessage(LogLevel.Warning, "Failed to store response {Id}")]
     private partial void LogNotStored(Exception e, string id);
 }

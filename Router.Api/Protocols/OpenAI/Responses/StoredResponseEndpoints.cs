@@ -14,16 +14,17 @@ internal static class StoredResponseEndpoints
 
     public static void MapStoredResponses(this IEndpointRouteBuilder app)
     {
-        app.MapGet("/v1/responses/{id}", GetAsync).Produces<ResponseObject>().Describe("OpenAI", "A response that was kept.", StatusCodes.Status404NotFound);
-        app.MapDelete("/v1/responses/{id}", DeleteAsync).Produces<ResponseDeleted>().Describe("OpenAI", "Forgets a response.", StatusCodes.Status404NotFound);
-        app.MapGet("/v1/responses/{id}/input_items", ListAsync).Produces<ResponseItems>().Describe("OpenAI", "The items that were sent for a response.", StatusCodes.Status404NotFound);
-        app.MapPost("/v1/responses/{id}/cancel", CancelAsync).Produces<ResponseObject>().Describe("OpenAI", "Refused: only background responses can be cancelled, and there are none.", StatusCodes.Status404NotFound);
+        app.MapGet("/v1/responses/{id}", GetAsync).Produces<ResponseObject>().Describe("OpenAI", "Returns a stored response.", StatusCodes.Status404NotFound);
+        app.MapDelete("/v1/responses/{id}", DeleteAsync).Produces<ResponseDeleted>().Describe("OpenAI", "Deletes a stored response.", StatusCodes.Status404NotFound);
+        app.MapGet("/v1/responses/{id}/input_items", ListAsync).Produces<ResponseItems>().Describe("OpenAI", "Lists the input items of a response.", StatusCodes.Status404NotFound);
+        app.MapPost("/v1/responses/{id}/cancel", CancelAsync).Produces<ResponseObject>().Describe("OpenAI",
+            "Always fails: only background responses can be cancelled, and they are not supported.", StatusCodes.Status404NotFound);
     }
 
     private static async Task GetAsync(HttpContext context, string id, ResponseHistory history)
     {
         if (context.Request.Query["stream"] == "true")
-            throw ApiErrors.Unsupported("stream", "Unsupported value: a kept response is not streamed again. Leave out 'stream'.");
+            throw ApiErrors.Unsupported("stream", "Unsupported value: a stored response cannot be streamed. Leave out 'stream'.");
         var stored = await FindAsync(context, id, history);
         await context.SendJsonAsync(stored.Response.WriteTo);
     }

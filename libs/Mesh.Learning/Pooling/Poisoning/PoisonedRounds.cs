@@ -24,7 +24,7 @@ public sealed class PoisonedRounds
     public PoisonedRounds(AnswerTable table, int thumbs, int seeds, CancellationToken cancellationToken)
     {
         if (table.Rows.Length < 2)
-            throw new ArgumentException("The table needs questions to learn from and others to judge by.");
+            throw new ArgumentException("The table needs both training and test questions.");
         var questions = table.Rows.Select(row => QuestionReader.Read(row.Question, hasTools: false)).ToArray();
         (_table, _seeds) = (table, Each(seeds, seed => new Members(table, questions, MemberCount, thumbs, RandomOf(seed)), cancellationToken));
     }

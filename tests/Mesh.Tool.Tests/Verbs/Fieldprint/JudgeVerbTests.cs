@@ -56,7 +56,7 @@ public sealed class JudgeVerbTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "session.json"), """{"version": 2, "expert": "code", "session": 1, "steps": []}""");
         var ran = await JudgeAsync(Path.Combine(_folder.Path, "session.json"));
         Assert.Equal(2, ran.Code);
-        Assert.Contains("is of version 2; this build reads version 1", ran.Error);
+        Assert.Contains("has format version 2; this build reads version 1", ran.Error);
     }
 
     [Fact, Trait("Tier", "CI")]

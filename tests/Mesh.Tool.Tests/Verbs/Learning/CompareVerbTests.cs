@@ -43,7 +43,7 @@ public sealed class CompareVerbTests : IDisposable
 
     [Theory]
     [InlineData("null", "empty")]
-    [InlineData("{\"experts\": [", "no table of answers")]
+    [InlineData("{\"experts\": [", "not a valid answer table")]
     [InlineData("""{"experts": ["a", "a"], "newDomain": "d", "rows": []}""", "different experts")]
     [InlineData("""{"experts": ["a", "b"], "newDomain": "d", "rows": []}""", "no rows")]
     [InlineData("""{"experts": ["a", "b"], "newDomain": "d", "rows": [null]}""", "'rows[0]' is null")]

@@ -32,7 +32,7 @@ public abstract class GovernanceTest(Browser browser) : ConsoleTest(browser)
     internal async Task EnrollAsync(IPage page, string member, params Role[] roles)
     {
         await page.GetByLabel("Your name in the mesh").FillAsync(member);
-        await Button(page, "Make a key").ClickAsync();
+        await Button(page, "Create a key").ClickAsync();
         Governance.Enroll((await page.Locator("#vkey").TextContentAsync())!, roles);
         await Expect(page.Locator("#identity")).ToContainTextAsync(string.Join(", ", roles).ToLowerInvariant());
     }

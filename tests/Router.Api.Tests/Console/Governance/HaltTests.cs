@@ -110,10 +110,10 @@ public sealed class HaltTests(Browser browser) : GovernanceTest(browser)
         Governance.Halt("olga", "It insults people.");
         foreach (var (note, told) in new[]
         {
-            ("nothing", "A note is a text, an empty line, and signatures."),
-            (SignedNote.Sign("mesh-vote/v1\n{\"mesh\":\"home\"}\n", bob).ToString(), "This is no note of a resume."),
-            (SignedNote.Sign("mesh-resume/v1\n{\"halts\":[],\"mesh\":\"other\"}\n", bob).ToString(), "This note is of the mesh \"other\"."),
-            (SignedNote.Sign("mesh-resume/v1\n{\"halts\":[\"00\"],\"mesh\":\"home\"}\n", bob).ToString(), "This note is not about every halt that holds: start another."),
+            ("nothing", "A note must consist of a text, an empty line and signatures."),
+            (SignedNote.Sign("mesh-vote/v1\n{\"mesh\":\"home\"}\n", bob).ToString(), "This is not a resume note."),
+            (SignedNote.Sign("mesh-resume/v1\n{\"halts\":[],\"mesh\":\"other\"}\n", bob).ToString(), "This note belongs to the mesh \"other\"."),
+            (SignedNote.Sign("mesh-resume/v1\n{\"halts\":[\"00\"],\"mesh\":\"home\"}\n", bob).ToString(), "This note does not cover every active halt. Start a new one."),
         })
         {
             await page.Locator("#resume-note").FillAsync(note);
@@ -128,7 +128,7 @@ public sealed class HaltTests(Browser browser) : GovernanceTest(browser)
     {
         var page = await VisitAsync("olga", Role.Oncall);
         Governance.Halt("olga", "It insults people.");
-        await Expect(page.Locator("#resume-instead")).ToContainTextAsync("Two others resume");
+        await Expect(page.Locator("#resume-instead")).ToContainTextAsync("Resuming requires two members");
         await Expect(page.Locator("#resume-steps")).ToBeHiddenAsync();
     }
 
@@ -137,7 +137,7 @@ public sealed class HaltTests(Browser browser) : GovernanceTest(browser)
     {
         var page = await VisitAsync("olga", Role.Oncall);
         Governance.Problem = (503, "unavailable", "The governance app cannot be reached.");
-        await Expect(page.Locator("#governance-failure")).ToHaveTextAsync("Governance does not answer: The governance app cannot be reached.");
+        await Expect(page.Locator("#governance-failure")).ToHaveTextAsync("Governance is unavailable: The governance app cannot be reached.");
         Governance.Problem = null;
         await page.RouteAsync("**/governance/{status,proposals}", route => route.FulfillAsync(new() { Status = 502 }));
         await Expect(page.Locator("#governance-failure")).ToContainTextAsync("502");

@@ -40,13 +40,13 @@ public sealed class HistoryTests(Browser browser) : GovernanceTest(browser)
     }
 
     [SkippableTheory]
-    [InlineData("entry", "The entry is not what the ledger's tree has there.")]
-    [InlineData("shown", "The entry has another configuration than is shown here.")]
+    [InlineData("entry", "The entry does not match the ledger's Merkle tree.")]
+    [InlineData("shown", "The entry's configuration differs from the one shown here.")]
     [InlineData("witnesses", "1 of 2 witnesses cosigned it.")]
     [InlineData("liars", "2 of 3 witnesses cosigned it.")]
-    [InlineData("log", "The log did not sign this checkpoint.")]
-    [InlineData("changed log", "The mesh shows another log key than this browser saw first.")]
-    [InlineData("garbage", "This is no proof of a ledger's entry.")]
+    [InlineData("log", "The checkpoint is not signed with the ledger's key.")]
+    [InlineData("changed log", "The ledger's key differs from the one this browser first saw.")]
+    [InlineData("garbage", "This is not a proof of a ledger entry.")]
     public async Task What_does_not_hold_is_not_verified(string fault, string told)
     {
         if (fault == "liars")

@@ -35,7 +35,7 @@ public sealed class NoteTests(Browser browser) : GovernanceTest(browser)
     {
         var page = await VisitAsync();
         await page.GetByLabel("Your name in the mesh").FillAsync("alice");
-        await Button(page, "Make a key").ClickAsync();
+        await Button(page, "Create a key").ClickAsync();
         var key = VerifierKey.Parse((await page.Locator("#vkey").TextContentAsync())!);
         Assert.Equal(("alice", KeyKind.Note), (key.Name, key.Kind));
         var isExtractable = await page.EvaluateAsync<bool>("""

@@ -16,7 +16,7 @@ public sealed class PageTests(Browser browser) : GovernanceTest(browser)
     {
         var page = await VisitAsync();
         await page.GetByLabel("Your name in the mesh").FillAsync("bob");
-        await Button(page, "Make a key").ClickAsync();
+        await Button(page, "Create a key").ClickAsync();
         var key = await page.Locator("#vkey").TextContentAsync();
         await Expect(page.Locator("#identity .hint code")).ToHaveTextAsync($"mesh member add bob --key {key} --role approver");
     }
@@ -28,10 +28,10 @@ public sealed class PageTests(Browser browser) : GovernanceTest(browser)
         var key = await page.Locator("#vkey").TextContentAsync();
         await page.ReloadAsync();   // and #governance opens the page by itself
         await Expect(page.Locator("#vkey")).ToHaveTextAsync(key!);
-        await Button(page, "Forget the key").ClickAsync();
-        await Button(page, "Keep it").ClickAsync();
-        await Button(page, "Forget the key").ClickAsync();
-        await Button(page, "Forget it for good").ClickAsync();
+        await Button(page, "Delete the key").ClickAsync();
+        await Button(page, "Cancel").ClickAsync();
+        await Button(page, "Delete the key").ClickAsync();
+        await Button(page, "Delete permanently").ClickAsync();
         await Expect(page.GetByLabel("Your name in the mesh")).ToBeFocusedAsync();
         await page.ReloadAsync();
         await Expect(page.Locator("#key-form")).ToBeVisibleAsync();
@@ -42,7 +42,7 @@ public sealed class PageTests(Browser browser) : GovernanceTest(browser)
     {
         var page = await VisitAsync("bob", Role.Approver);
         Governance.Propose("alice", new { kind = "set_phase", phase = 2 }, "First.");
-        var reason = Card(page, "Go to phase 2").GetByLabel("Reason of your vote, if you like");
+        var reason = Card(page, "Go to phase 2").GetByLabel("Reason for your vote (optional)");
         await reason.FillAsync("Half");
         Governance.Propose("alice", new { kind = "set_phase", phase = 3 }, "Second.");
         await Expect(Card(page, "Go to phase 3")).ToBeVisibleAsync();
@@ -78,7 +78,7 @@ public sealed class PageTests(Browser browser) : GovernanceTest(browser)
         await Expect(page.Locator("#open .gates")).ToBeVisibleAsync();
         await Expect(page.Locator("#resume")).ToBeVisibleAsync();
         await page.GetByText("Before and after").ClickAsync();
-        await page.GetByText("Ended lately").ClickAsync();
+        await page.GetByText("Recently closed").ClickAsync();
         await page.Locator("#history").GetByRole(AriaRole.Button).ClickAsync();
         await Expect(page.Locator("#history .result")).ToContainTextAsync("Verified here");
         await CheckAsync(page, "a member");

@@ -16,9 +16,9 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
         var hash = Governance.Propose("alice", SetK, "Less work a token.")["hash"]!.GetValue<string>();
         var card = page.Locator("#waiting .card");
         await Expect(card).ToContainTextAsync("Less work a token.");
-        await Expect(card.Locator(".changes tbody tr")).ToHaveTextAsync("routing.ensemble.kas the routers have it2");
+        await Expect(card.Locator(".changes tbody tr")).ToHaveTextAsync("routing.ensemble.krouter default2");
         await Expect(card).ToContainTextAsync("0 of 2 approvals · may still vote: bob");
-        await card.GetByLabel("Reason of your vote, if you like").FillAsync("Seen.");
+        await card.GetByLabel("Reason for your vote (optional)").FillAsync("Seen.");
         await card.GetByRole(AriaRole.Button, new() { Name = button }).ClickAsync();
         await Expect(page.Locator("#open .card")).ToContainTextAsync($"You voted: {choice}.");
         await Expect(page.Locator("#no-waiting")).ToBeVisibleAsync();
@@ -43,7 +43,7 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
         await Expect(card.GetByRole(AriaRole.Heading)).ToHaveTextAsync("Set Experts per token (K) to 2");
         await Expect(card).ToContainTextAsync("Less work a token.");
         await Expect(card).Not.ToContainTextAsync("Harmless.");
-        await card.GetByText("As it was signed").ClickAsync();
+        await card.GetByText("Signed text").ClickAsync();
         await Expect(card.Locator("details code")).ToHaveTextAsync("""{"ensemble":{"k":2},"kind":"set_ensemble"}""");
     }
 
@@ -58,7 +58,7 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
             Governance.Ledger.Entries[^1] = Governance.Ledger.Entries[^2];
         }
         var card = page.Locator("#waiting .card").First;
-        await Expect(card).ToContainTextAsync("It is not signed here, since its text in the ledger cannot be checked: The ledger has another text there than this hash is of.");
+        await Expect(card).ToContainTextAsync("You cannot sign here, because its text in the ledger cannot be verified: The text in the ledger does not match this hash.");
         await Expect(card.Locator(".actions :is(button, code)")).ToHaveCountAsync(0);
         await Expect(page.Locator("#waiting .card").Last.GetByRole(AriaRole.Button, new() { Name = "Approve" })).ToBeVisibleAsync();
     }
@@ -70,7 +70,7 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
         var hash = Governance.Propose("alice", SetK, "Mine.")["hash"]!.GetValue<string>();
         var card = page.Locator("#open .card");
         await card.GetByRole(AriaRole.Button, new() { Name = "Withdraw" }).ClickAsync();
-        await page.GetByText("Ended lately").ClickAsync();
+        await page.GetByText("Recently closed").ClickAsync();
         await Expect(page.Locator("#ended .card")).ToContainTextAsync("withdrawn");
         Assert.Equal("alice", Taken($"{hash}/withdrawal").Act.GetProperty("member").GetString());
     }
@@ -93,7 +93,7 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
         var page = await VisitAsync();
         await page.AddInitScriptAsync("crypto.subtle.generateKey = () => Promise.reject(new DOMException('no', 'NotSupportedError'))");
         await page.ReloadAsync();
-        await Expect(page.Locator("#identity")).ToContainTextAsync("This browser makes no Ed25519 keys");
+        await Expect(page.Locator("#identity")).ToContainTextAsync("This browser cannot create Ed25519 keys");
         await Expect(page.Locator("#key-form")).ToBeHiddenAsync();
         await Expect(page.Locator("#open .actions code").First).ToContainTextAsync("mesh approve");
     }
@@ -108,7 +108,7 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
         await page.Locator("#propose-reason").FillAsync("Less work a token.");
         await Button(page, "Dry run").ClickAsync();
         await Expect(page.Locator("#plan")).ToContainTextAsync("routing.ensemble.k");
-        await Expect(page.Locator("#plan")).ToContainTextAsync("Reaches 3 experts, 3 nodes, 100% of the sessions. All sessions.");
+        await Expect(page.Locator("#plan")).ToContainTextAsync("Affects 3 experts, 3 nodes, 100% of the sessions. All sessions.");
         await page.Locator("#propose").GetByLabel("Experts per token (K)").FillAsync("3");
         await Expect(sign).ToBeDisabledAsync();
         await Button(page, "Dry run").ClickAsync();
@@ -122,13 +122,13 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
     [SkippableTheory]
     [InlineData("revoke_api_key", "ann", "It leaked.", null, """{"key":"ann","kind":"revoke_api_key","why":"It leaked."}""", "Revoke the API key ann")]
     [InlineData("restore_api_key", "ann", null, null, """{"key":"ann","kind":"restore_api_key"}""", "Restore the API key ann")]
-    [InlineData("set_rate_limit", "ann", null, "60", """{"key":"ann","kind":"set_rate_limit","per_minute":60}""", "Limit the API key ann to 60 requests a minute")]
-    [InlineData("set_rate_limit", null, null, "0", """{"kind":"set_rate_limit","per_minute":0}""", "Take the rate limit of every other caller away")]
+    [InlineData("set_rate_limit", "ann", null, "60", """{"key":"ann","kind":"set_rate_limit","per_minute":60}""", "Limit the API key ann to 60 requests per minute")]
+    [InlineData("set_rate_limit", null, null, "0", """{"kind":"set_rate_limit","per_minute":0}""", "Remove the rate limit of every other caller")]
     public async Task Who_may_ask_and_how_often_is_proposed_here(string kind, string? key, string? why, string? limit, string operation, string title)
     {
         var page = await VisitAsync("alice", Role.Deployer);
         await page.Locator("#kind").SelectOptionAsync(kind);
-        foreach (var (label, value) in new[] { ("API key's name", key), ("Why", why), ("Requests a minute; 0 takes the limit away", limit) })
+        foreach (var (label, value) in new[] { ("API key name", key), ("Why", why), ("Requests per minute; 0 removes the limit", limit) })
             if (value is not null)
                 await page.Locator("#fields").GetByLabel(label).FillAsync(value);
         await page.Locator("#propose-reason").FillAsync("For security.");
@@ -178,7 +178,7 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
                 await route.ContinueAsync();
         });
         await Button(page, "Sign and propose").ClickAsync();
-        await Expect(page.Locator("#propose-failure")).ToHaveTextAsync("Recorded as entry 7. It is recorded, and takes effect by itself when enough nodes agree again.");
+        await Expect(page.Locator("#propose-failure")).ToHaveTextAsync("Recorded as entry 7. It is recorded and will take effect automatically when enough nodes agree again.");
         Forget("503");
     }
 

@@ -17,8 +17,8 @@ public sealed class ValueTests(Browser browser) : GovernanceTest(browser)
         })!.AsObject();
         var page = await VisitAsync();
         await Expect(page.Locator("#promotions")).ToContainTextAsync("Promoted for weather");
-        await Expect(page.Locator("#overrides .bad")).ToHaveTextAsync("ada allowed a quarantined value once: <b>I read it.</b>");
-        await Expect(page.GetByText("None is promoted")).ToBeHiddenAsync();
+        await Expect(page.Locator("#overrides .bad")).ToHaveTextAsync("ada allowed a blocked text once: <b>I read it.</b>");
+        await Expect(page.GetByText("No text is promoted")).ToBeHiddenAsync();
         await CheckAsync(page, "single values");
     }
 
@@ -32,10 +32,10 @@ public sealed class ValueTests(Browser browser) : GovernanceTest(browser)
             rulings = new[] { new { entry = "ruling/1", time = 1_800_014_400_000, act = new { member = "ada", expert = "beta", answers = 40, outside = 3, verdict = "breach" } } },
         })!.AsObject();
         var page = await VisitAsync();
-        await Expect(page.Locator("#breaches .bad")).ToHaveTextAsync("beta answered otherwise than the model that it declares.");
+        await Expect(page.Locator("#breaches .bad")).ToHaveTextAsync("beta failed an audit: its answers do not match its declared model.");
         await Expect(page.Locator("#breaches code")).ToHaveTextAsync("mesh propose release beta --reason ...");
-        await Expect(page.Locator("#audits tbody").First).ToContainTextAsync("1,200beta 3 (wrong)");
-        await Expect(page.Locator("#audits tbody").Last).ToContainTextAsync("betanot as its model3 of 40ada15 Jan 2027");
+        await Expect(page.Locator("#audits tbody").First).ToContainTextAsync("1,200beta 3 (failed)");
+        await Expect(page.Locator("#audits tbody").Last).ToContainTextAsync("betadoes not match its model3 of 40ada15 Jan 2027");
         await CheckAsync(page, "audits");
     }
 }

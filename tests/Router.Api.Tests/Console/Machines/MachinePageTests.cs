@@ -34,8 +34,8 @@ public sealed class MachinePageTests : GovernanceTest
         var page = await ShowAsync(await OpenAsync());
         var rows = page.Locator("#joined tbody tr");
         await Expect(rows.First.Locator("th, td")).ToHaveTextAsync(
-            ["sam", "a stranger's", "sam.small ready 1 audit passedsam.large unreachable It does not answer.", "worker-1, worker-2", "Revoke"]);
-        await Expect(rows.Last.Locator("th, td")).ToHaveTextAsync(["attic", "own", "attic unknown", "away", "Revoke"]);
+            ["sam", "untrusted", "sam.small ready 1 audit passedsam.large unreachable It does not answer.", "worker-1, worker-2", "Revoke"]);
+        await Expect(rows.Last.Locator("th, td")).ToHaveTextAsync(["attic", "trusted", "attic unknown", "disconnected", "Revoke"]);
 
         var button = page.GetByLabel("Revoke attic");
         await button.FocusAsync();
@@ -58,10 +58,10 @@ public sealed class MachinePageTests : GovernanceTest
     public async Task A_machine_is_invited_by_a_token_that_joins()
     {
         var page = await ShowAsync(await VisitAsync("ada", Role.Admin));
-        await page.GetByLabel("Its name").FillAsync("sam");
-        await page.GetByLabel("The token works for").SelectOptionAsync("7d");
-        await page.GetByLabel("Whose it is").SelectOptionAsync("own");
-        await page.GetByLabel("Its name").PressAsync("Enter");
+        await page.GetByLabel("Machine name").FillAsync("sam");
+        await page.GetByLabel("Token lifetime").SelectOptionAsync("7d");
+        await page.GetByLabel("Trust").SelectOptionAsync("own");
+        await page.GetByLabel("Machine name").PressAsync("Enter");
         await Button(page, "Copy the token").ClickAsync();
         await Expect(page.Locator("#announce")).ToHaveTextAsync("Copied.");
         var text = await page.EvaluateAsync<string>("navigator.clipboard.readText()");
@@ -77,11 +77,11 @@ public sealed class MachinePageTests : GovernanceTest
         await page.Locator("#announce").EvaluateAsync("told => told.textContent = ''");   // so that the second copy can be waited for
         await Button(page, "Copy the command with the token").ClickAsync();
         await Expect(page.Locator("#announce")).ToHaveTextAsync("Copied.");
-        await Expect(page.Locator("#invitations li")).ToContainTextAsync("sam by ada, own · ");
+        await Expect(page.Locator("#invitations li")).ToContainTextAsync("sam by ada, trusted · ");
         Assert.Equal($"mesh join {text} --models model.gguf", await page.EvaluateAsync<string>("navigator.clipboard.readText()"));
         await Button(page, "Hide the token").ClickAsync();
         await Expect(page.Locator("#invited")).ToBeEmptyAsync();
-        await Expect(page.GetByLabel("Its name")).ToBeFocusedAsync();
+        await Expect(page.GetByLabel("Machine name")).ToBeFocusedAsync();
     }
 
     [SkippableFact]
@@ -92,9 +92,9 @@ public sealed class MachinePageTests : GovernanceTest
         _machines.Joined = [new("sam", false, ["sam"], "worker-1")];
         var page = await ShowAsync(await VisitAsync("ada", Role.Admin));
         await Expect(page.Locator("#joined .hosts")).ToHaveTextAsync("sam ready");   // the page knows the experts now
-        await page.GetByLabel("Its name").FillAsync("poet");
+        await page.GetByLabel("Machine name").FillAsync("poet");
         await Button(page, "Invite").ClickAsync();
-        await Expect(page.Locator("#invite-failure")).ToHaveTextAsync("The mesh has an expert 'poet'. Give the machine another name.");
+        await Expect(page.Locator("#invite-failure")).ToHaveTextAsync("The mesh already has an expert named 'poet'. Choose another name.");
         Assert.Empty(_machines.Invitations);
     }
 
@@ -104,7 +104,7 @@ public sealed class MachinePageTests : GovernanceTest
         _machines.Joined = [new("sam", false, ["sam"], "worker-1")];
         var page = await ShowAsync(await VisitAsync("olga", Role.Oncall));
         await page.GetByLabel("Revoke sam").ClickAsync();
-        await Button(page, "Keep it").ClickAsync();
+        await Button(page, "Cancel").ClickAsync();
         await Expect(page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);
         await Expect(page.GetByLabel("Revoke sam")).ToBeFocusedAsync();
         await page.Keyboard.PressAsync("Enter");
@@ -126,12 +126,12 @@ public sealed class MachinePageTests : GovernanceTest
         _machines.Joined = [new("sam", false, ["sam"])];
         var page = await ShowAsync(await OpenAsync());
         await Expect(page.Locator("#invite-instead code")).ToHaveTextAsync("mesh invite --name ...");
-        await page.GetByLabel("Its name").FillAsync("attic");
-        await page.GetByLabel("The token works for").SelectOptionAsync("15m");
-        await page.GetByLabel("Whose it is").SelectOptionAsync("own");
+        await page.GetByLabel("Machine name").FillAsync("attic");
+        await page.GetByLabel("Token lifetime").SelectOptionAsync("15m");
+        await page.GetByLabel("Trust").SelectOptionAsync("own");
         await Expect(page.Locator("#invite-instead code")).ToHaveTextAsync("mesh invite --name attic --expires 15m --own");
         await Expect(page.Locator("#invite-now")).ToBeHiddenAsync();
-        await page.GetByLabel("Its name").PressAsync("Enter");
+        await page.GetByLabel("Machine name").PressAsync("Enter");
         await page.GetByLabel("Revoke sam").ClickAsync();
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Textbox).FillAsync("it's $(reboot)");
         await Expect(page.Locator("dialog[open] code")).ToHaveTextAsync("""mesh revoke sam --reason 'it'\''s $(reboot)'""");
@@ -144,12 +144,12 @@ public sealed class MachinePageTests : GovernanceTest
     {
         _machines.Joined = [new("sam", false, ["sam"])];
         var page = await ShowAsync(await VisitAsync("ada", Role.Admin));
-        await page.GetByLabel("Its name").FillAsync("sam");
+        await page.GetByLabel("Machine name").FillAsync("sam");
         await Button(page, "Invite").ClickAsync();
         await Expect(page.Locator("#invite-failure")).ToHaveTextAsync("A machine 'sam' is there.");
         await Expect(page.Locator("#invited")).ToBeEmptyAsync();
         _machines.Late = ("quorum_unavailable", "Recorded as entry 7.");
-        await page.GetByLabel("Its name").FillAsync("tom");
+        await page.GetByLabel("Machine name").FillAsync("tom");
         await Button(page, "Invite").ClickAsync();
         await Expect(page.Locator("#invited .bad")).ToContainTextAsync("Recorded as entry 7.");
         Assert.Equal("tom", JoinToken.Parse((await page.Locator("#invited code").First.TextContentAsync())!).Machine);
@@ -165,7 +165,7 @@ public sealed class MachinePageTests : GovernanceTest
         await Expect(page.Locator("#gateways code")).ToHaveTextAsync("Mesh__Gateway__Address=ADDRESS");
         await Expect(Button(page, "Invite")).ToBeDisabledAsync();
         _machines.Gateways = ["127.0.0.1:8443"];
-        await Expect(page.Locator("#gateways")).ToHaveTextAsync("Machines dial 127.0.0.1:8443. No other machine than this one reaches that. Mesh__Gateway__Address changes it.");
+        await Expect(page.Locator("#gateways")).ToHaveTextAsync("Machines connect to 127.0.0.1:8443. Only this machine can reach that address. Mesh__Gateway__Address changes it.");
         await Expect(Button(page, "Invite")).ToBeEnabledAsync();
     }
 
@@ -197,7 +197,7 @@ public sealed class MachinePageTests : GovernanceTest
         await EnrollAsync(page, "ada", Role.Admin);
         _machines.Joined = [new("sam", false, ["sam.small", "sam.large"], "worker-1"), new("a-machine-with-quite-a-long-name", true, ["a-machine-with-quite-a-long-name"])];
         await ShowAsync(page);
-        await page.GetByLabel("Its name").FillAsync("tom");
+        await page.GetByLabel("Machine name").FillAsync("tom");
         await Button(page, "Invite").ClickAsync();
         await Expect(page.Locator("#invitations li")).ToBeVisibleAsync();
         await CheckAsync(page, "invited");

@@ -72,7 +72,7 @@ internal sealed class FakeAgent
     public void Map(WebApplication app)
     {
         var all = app.MapGroup("/selfprompt").AddEndpointFilter(async (context, next) => IsAway
-            ? Results.Text("""{"error":{"message":"The self-prompt agent does not answer. The mesh answers on without it.","type":"server_error","param":null,"code":"selfprompt_unavailable"}}""", "application/json", Encoding.UTF8, 503)
+            ? Results.Text("""{"error":{"message":"The self-improvement agent is unavailable. The mesh keeps serving without it.","type":"server_error","param":null,"code":"selfprompt_unavailable"}}""", "application/json", Encoding.UTF8, 503)
             : await next(context)).ExcludeFromDescription();
         all.MapGet("/status", () => Results.Json(new
         {

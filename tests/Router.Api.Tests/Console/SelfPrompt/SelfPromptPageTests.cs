@@ -35,11 +35,11 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
     {
         var page = await VisitAsync();
         await page.GetByLabel("What to look for").SelectOptionAsync(choice);
-        await Button(page, "Begin").ClickAsync();
+        await Button(page, "Start").ClickAsync();
         await Expect(page.Locator("#begun")).ToHaveTextAsync("00000000: Look for what could be better.");
         Assert.Equal([kind], _agent.Asked);
         var card = page.Locator("#runs .card");
-        await Expect(card.Locator(".state")).ToHaveTextAsync("begun");
+        await Expect(card.Locator(".state")).ToHaveTextAsync("started");
         _agent.Step($"{0:x32}", "analyse", "1 of config_tuning: the evidence gate would be better by 0.24 nats a token.");
         await Expect(card.Locator(".steps li").Nth(1)).ToContainTextAsync("better by 0.24");
         await Expect(card.Locator(".found")).ToHaveTextAsync("Findings: 1 of config_tuning: the evidence gate would be better by 0.24 nats a token.");
@@ -79,9 +79,9 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
         var pictures = page.Locator("#selfprompt figure svg");
         await Expect(pictures).ToHaveCountAsync(2);
         await Expect(page.Locator("#selfprompt figcaption")).ToContainTextAsync([new Regex("token p99 ms, ms"), new Regex("perplexity, nats a token")]);
-        await Expect(pictures.Last.Locator("text.verdict")).ToHaveTextAsync(["not kept", "kept"]);
+        await Expect(pictures.Last.Locator("text.verdict")).ToHaveTextAsync(["not confirmed", "confirmed"]);
         await Expect(pictures.First.Locator("text.verdict")).ToHaveTextAsync("not measured yet");
-        await Expect(pictures.Last).ToHaveAttributeAsync("aria-label", new Regex(Regex.Escape("promised +0.24 (+0.2 to +0.28) nats a token, measured +0.26 (+0.19 to +0.33) nats a token, kept")));
+        await Expect(pictures.Last).ToHaveAttributeAsync("aria-label", new Regex(Regex.Escape("predicted +0.24 (+0.2 to +0.28) nats a token, measured +0.26 (+0.19 to +0.33) nats a token, confirmed")));
 
         // The intervals of one picture stand on one axis: what is less is further left, zero between what is worse and what is better.
         var zero = await CentreAsync(pictures.Last.Locator("line.zero"));
@@ -92,9 +92,9 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
         Assert.True(broken < zero && zero < less && less < more && more < kept, $"{broken} {zero} {less} {more} {kept}");
         Assert.Equal((less - zero) / 0.1, (more - zero) / 0.24, 1.0);
 
-        await page.GetByText("The same in numbers").ClickAsync();
+        await page.GetByText("Show as a table").ClickAsync();
         await Expect(page.Locator("#report tbody tr")).ToHaveCountAsync(3);
-        await Expect(page.Locator("#report tbody tr").Last).ToContainTextAsync("+0.24 (+0.2 to +0.28) nats a token+0.26 (+0.19 to +0.33) nats a tokenkeptkept");
+        await Expect(page.Locator("#report tbody tr").Last).ToContainTextAsync("+0.24 (+0.2 to +0.28) nats a token+0.26 (+0.19 to +0.33) nats a tokenconfirmedkept");
         await Expect(page.Locator("#report tbody tr").First).ToContainTextAsync("–not measured yetundone by its canary");
 
         static async Task<double> CentreAsync(ILocator mark)
@@ -111,7 +111,7 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
         var page = await VisitAsync();
         await Expect(page.Locator("#no-report")).ToBeVisibleAsync();
         _agent.End(run, "kept", FakeAgent.Estimate(0.24, 0.2, 0.28), FakeAgent.Estimate(0.26, 0.19, 0.33), true);
-        await Expect(page.Locator("#selfprompt figure text.verdict")).ToHaveTextAsync("kept");
+        await Expect(page.Locator("#selfprompt figure text.verdict")).ToHaveTextAsync("confirmed");
     }
 
     [SkippableFact]
@@ -157,12 +157,12 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
         _agent.Begin();
         var page = await VisitAsync();
         _agent.IsAway = true;
-        await Expect(page.Locator("#selfprompt-failure")).ToHaveTextAsync("The agent does not answer: The self-prompt agent does not answer. The mesh answers on without it.");
+        await Expect(page.Locator("#selfprompt-failure")).ToHaveTextAsync("The agent is unavailable: The self-improvement agent is unavailable. The mesh keeps serving without it.");
         await Expect(page.Locator("#runs .card")).ToBeVisibleAsync();   // what was seen last stays
         (_agent.IsAway, _agent.Mesh) = (false, "halted");
         await page.ReloadAsync();
-        await Expect(page.Locator("#agent")).ToContainTextAsync("halted: no run begins until people resume");
-        await Button(page, "Begin").ClickAsync();
+        await Expect(page.Locator("#agent")).ToContainTextAsync("halted: no runs start until the mesh is resumed");
+        await Button(page, "Start").ClickAsync();
         await Expect(page.Locator("#begin-failure")).ToHaveTextAsync("The mesh is halted.");
         await Expect(page.Locator("#selfprompt-failure")).ToBeEmptyAsync();
         Forget("503");
@@ -200,7 +200,7 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
         _agent.Mesh = "halted";
         await page.ReloadAsync();
         await Expect(page.Locator("#selfprompt figure")).ToBeVisibleAsync();
-        await page.GetByText("The same in numbers").ClickAsync();
+        await page.GetByText("Show as a table").ClickAsync();
         await CheckAsync(page, "runs");
         Assert.Equal((0, 0), (await OverflowAsync("html"), await OverflowAsync("#selfprompt")));
         _agent.IsAway = true;

@@ -47,7 +47,7 @@ public sealed class EqualModelsTests : IAsyncLifetime
         await _worker.ConfigureAsync(new(Sam), _router.Registry.SpecOf(Sam)!, CancellationToken.None);
         var refused = await Assert.ThrowsAsync<NoEqualModelException>(() => OpenAsync(Sam));
         Assert.Equal("no-identity", refused.Reason);
-        Assert.Contains("It is away", refused.Message);
+        Assert.Contains("It is disconnected", refused.Message);
     }
 
     private Task JoinAsync() => _router.Registry.GovernAsync([], [], CancellationToken.None, [new(new() { Id = Sam, ModelPath = MachineModel.Of("sam") }, false)]);

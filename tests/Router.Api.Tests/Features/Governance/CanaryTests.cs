@@ -108,7 +108,7 @@ public sealed class CanaryTests
         await Eventually.HoldsAsync(() => router.Experts.Governed is ([_], _), "it is admitted");
         Assert.Null(report.Report()!["refusal"]);
         router.Experts.Put("my", ExpertState.Refused, "It is no adapter.");
-        Assert.Equal("The expert 'my' is refused: It is no adapter.", report.Report()!["refusal"]!.GetValue<string>());
+        Assert.Equal("The expert 'my' was refused: It is no adapter.", report.Report()!["refusal"]!.GetValue<string>());
     }
 
     [Fact]

@@ -98,7 +98,7 @@ public sealed class LearnVerbTests : IDisposable
         {
             var refused = await tool.RunAsync(["learn", .. arguments]);
             Assert.Equal((ExitCode.Refused, ""), (refused.Code, refused.Output));
-            Assert.Contains("needs the role admin", refused.Error);
+            Assert.Contains("does not have the admin role", refused.Error);
         }
 
         tool.Variables["MESH_API_KEY"] = keys.Key;

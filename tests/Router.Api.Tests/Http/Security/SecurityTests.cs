@@ -124,6 +124,14 @@ public sealed class SecurityTests : IDisposable
         Assert.NotEmpty(error.ToString());
     }
 
+    [Fact]
+    public void Asking_for_help_is_not_an_error()
+    {
+        using var output = new StringWriter();
+        Assert.Equal(0, KeyCommand.Run(["keys", "--help"], output, TextWriter.Null));
+        Assert.Contains("keys add NAME", output.ToString());
+    }
+
     [Theory, InlineData(), InlineData("--Mesh:GrpcPort=0")]
     public async Task Listening_beyond_this_machine_needs_keys(params string[] settings)
     {
