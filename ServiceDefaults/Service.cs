@@ -22,6 +22,8 @@ public static class Service
         try
         {
             var builder = WebApplication.CreateBuilder([OwnFolder, .. args]);
+            foreach (var (setting, value) in RenamedSettings.Resolve(setting => builder.Configuration[setting]))
+                builder.Configuration[setting] = value;
             foreach (var (setting, path) in PathSettings.Resolve(GivenPath.Here, setting => builder.Configuration[setting]))
                 builder.Configuration[setting] = path;
             MeshProxy.Install(PartAddresses.Read(builder.Configuration));

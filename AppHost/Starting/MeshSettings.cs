@@ -1,3 +1,4 @@
+using Mesh.Contracts.Settings;
 using Mesh.Hub;
 using Mesh.Platform.Paths;
 using Microsoft.Extensions.Configuration;
@@ -56,6 +57,8 @@ internal sealed class MeshSettings
     /// <exception cref="DistributedApplicationException">Mesh__Port or Mesh__GrpcPort is no port.</exception>
     public static MeshSettings Read(IConfiguration configuration, string repository)
     {
+        foreach (var (setting, value) in RenamedSettings.Resolve(setting => configuration[setting]))
+            configuration[setting] = value;
         var values = configuration.GetSection("Mesh").AsEnumerable(makePathsRelative: true)
             .Where(v => v.Value is not null).ToDictionary(v => "Mesh__" + v.Key.Replace(":", "__"), v => v.Value!, StringComparer.OrdinalIgnoreCase);
         // Services run in other folders than the one where the command was typed.
@@ -118,6 +121,6 @@ internal sealed class MeshSettings
             context.EnvironmentVariables[name] = Environment.GetEnvironmentVariable(name) ?? milliseconds;
         context.EnvironmentVariables["Mesh__Instance"] = context.Resource.Name;
         context.EnvironmentVariables.TryAdd("Mesh__Inference__CoresFile", Path.Combine(Data, "cores"));
-        context.EnvironmentVariables.TryAdd("Mesh__Inference__AnchorsFolder", Path.Combine(Data, "anchors"));
+        context.EnvironmentVariables.TryAdd("Mesh__Inference__PromptCacheFolder", Path.Combine(Data, "anchors"));
     }
 }

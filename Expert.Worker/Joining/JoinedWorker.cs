@@ -2,6 +2,7 @@ using Expert.Worker.Experts;
 using Expert.Worker.Hosting;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Settings;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
@@ -74,6 +75,8 @@ public static class JoinedWorker
     private static WebApplication Build(JoinOptions options, JoinedMesh joined, IReadOnlyList<ExpertSpec> specs, MeshFacts facts, MeshClock clock, DialledListener listener)
     {
         var builder = WebApplication.CreateBuilder([$"--contentRoot={AppContext.BaseDirectory}", .. options.Settings]);
+        foreach (var (setting, value) in RenamedSettings.Resolve(setting => builder.Configuration[setting]))
+            builder.Configuration[setting] = value;
         const string Governance = GovernanceOptions.Section;
         builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
         {

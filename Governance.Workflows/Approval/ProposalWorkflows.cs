@@ -44,5 +44,5 @@ internal sealed class ProposalWorkflows(WorkflowStarter starter, IOptions<Servic
         return true;
     }
 
-    private DeploymentInput Deployment(ProposalState proposal) => new(proposal.Hash, options.Value.CanaryLook);
+    private DeploymentInput Deployment(ProposalState proposal) => new(proposal.Hash, options.Value.CanaryPollInterval);
 }

@@ -148,10 +148,10 @@ internal sealed class GovernanceLedger(IOptions<ServiceOptions> options, TimePro
         return new(appended.Index, appended.IsNew);
     }
 
-    /// <exception cref="QuorumUnavailableException">It is not committed within the patience of <see cref="ServiceOptions.CommitPatience"/>.</exception>
+    /// <exception cref="QuorumUnavailableException">It is not committed within the patience of <see cref="ServiceOptions.CommitTimeout"/>.</exception>
     public async Task WaitUntilCommittedAsync(long index, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(options.Value.CommitPatience, time);
+        using var deadline = new CancellationTokenSource(options.Value.CommitTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         while (true)
         {

@@ -14,7 +14,7 @@ internal sealed class StoreCheck(DaprClient dapr, IOptions<ServiceOptions> optio
     public async Task RequireAsync(CancellationToken cancellationToken)
     {
         var deadline = new SidecarDeadline(
-            options.Value.StorePatience, time, fault => new LedgerAwayException($"The Dapr sidecar does not answer: {fault.GetBaseException().Message}", fault));
+            options.Value.StoreTimeout, time, fault => new LedgerAwayException($"The Dapr sidecar does not answer: {fault.GetBaseException().Message}", fault));
         var sidecar = await deadline.RunAsync(dapr.GetMetadataAsync, cancellationToken);
         // One that is not there yet may come: reading it says so.
         if (sidecar.Components.FirstOrDefault(c => c.Name == options.Value.StateStore) is { } store && FaultOf(store) is { } why)

@@ -19,7 +19,7 @@ internal sealed partial class Announcements(DaprClient dapr, IOptions<ServiceOpt
     {
         try
         {
-            await new SidecarDeadline(options.Value.NodePatience, time).RunAsync(token => dapr.PublishEventAsync(options.Value.PubSub, topic, message, token), cancellationToken);
+            await new SidecarDeadline(options.Value.NodeTimeout, time).RunAsync(token => dapr.PublishEventAsync(options.Value.PubSub, topic, message, token), cancellationToken);
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested)
         {

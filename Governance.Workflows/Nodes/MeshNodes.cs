@@ -68,7 +68,7 @@ internal sealed class MeshNodes(GovernanceLedger ledger, Gateways gateways, IHtt
     {
         var counts = await Task.WhenAll(Known.Where(n => n.Kind == NodeKind.Router).Select(n => TryAsync(n.Name, async (_, url) =>
         {
-            using var deadline = new CancellationTokenSource(options.Value.NodePatience, time);
+            using var deadline = new CancellationTokenSource(options.Value.NodeTimeout, time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
             return (int?)(await clients.CreateClient(Routers).GetFromJsonAsync<JsonElement>(new Uri(url, "mesh/status"), either.Token)).GetProperty("experts_ready").GetInt32();
         }, cancellationToken)));
@@ -121,7 +121,7 @@ internal sealed class MeshNodes(GovernanceLedger ledger, Gateways gateways, IHtt
     {
         try
         {
-            return await call(new(clients.CreateClient(client), options.Value.NodePatience, time, stamps), url);
+            return await call(new(clients.CreateClient(client), options.Value.NodeTimeout, time, stamps), url);
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or TimeoutException or OperationCanceledException or NodeRefusedException or JsonException or KeyNotFoundException)
         {

@@ -29,7 +29,7 @@ internal sealed partial class WorkflowStarter(DaprWorkflowClient workflows, IOpt
 
     /// <summary>Starts what follows a halt or a resume; whoever asked waits a moment only, for an engine that is away is in nobody's way.</summary>
     public Task StartSoonAsync(DueWorkflow due, CancellationToken cancellationToken) =>
-        Task.WhenAny(WithoutFailingAsync(() => StartAsync(due, CancellationToken.None)), Task.Delay(options.Value.NodePatience, time, cancellationToken));
+        Task.WhenAny(WithoutFailingAsync(() => StartAsync(due, CancellationToken.None)), Task.Delay(options.Value.NodeTimeout, time, cancellationToken));
 
     [LoggerMessage(LogLevel.Warning, "The workflow engine was not told, it will be: {Fault}")]
     private partial void LogNotTold(string fault);

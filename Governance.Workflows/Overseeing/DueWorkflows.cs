@@ -40,7 +40,7 @@ internal sealed class DueWorkflows(
                     ProposalStatus.Open => Require(workflow, "open", state.OutcomeAt(proposal, now) is not null, patience),
                     // One canary at a time: the others wait, and there is nothing wrong with them.
                     ProposalStatus.Approved => Require(workflow, "approved", state.Configuration!.Canary is null, patience),
-                    _ => Require(workflow, $"{trials.Looks} looks", true, patience + options.Value.CanaryLook),
+                    _ => Require(workflow, $"{trials.Looks} looks", true, patience + options.Value.CanaryPollInterval),
                 };
         foreach (var awaited in ledger.View.FollowUps.Awaited.Values)
             if (awaited.Cause is EntryTypes.Halt or EntryTypes.Resume || (state.Proposals.TryGetValue(awaited.About, out var about) && !IsUndecided(about)))

@@ -8,46 +8,47 @@ internal sealed class ServiceOptions
 {
     public const string Section = "Mesh:Governance:Service";
 
-    /// <summary>The Dapr state store of the ledger and the artifacts.</summary>
+    /// <summary>Dapr state store for the ledger and artifacts.</summary>
     [Required]
     public string StateStore { get; set; } = "statestore";
 
-    /// <summary>The Dapr broker: reminders, and halts as their second way.</summary>
+    /// <summary>Dapr pub/sub for reminders and halts.</summary>
     [Required]
     public string PubSub { get; set; } = "pubsub";
 
-    /// <summary>How long an answer waits for its entry to be committed before it says <c>quorum_unavailable</c>.</summary>
+    /// <summary>Maximum wait for a commit, then <c>quorum_unavailable</c>.</summary>
     [TimeRange("00:00:00.100", "00:05:00")]
-    public TimeSpan CommitPatience { get; set; } = TimeSpan.FromSeconds(10);
+    public TimeSpan CommitTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long one call of a node may take.</summary>
+    /// <summary>Timeout of a call to a node.</summary>
     [TimeRange("00:00:00.050", "00:01:00")]
-    public TimeSpan NodePatience { get; set; } = TimeSpan.FromSeconds(2);
+    public TimeSpan NodeTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long one call of the state store may take.</summary>
+    /// <summary>Timeout of a state store call.</summary>
     [TimeRange("00:00:00.050", "00:01:00")]
-    public TimeSpan StorePatience { get; set; } = TimeSpan.FromSeconds(5);
+    public TimeSpan StoreTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a proposal waits for a vote before those who may give one are reminded.</summary>
+    /// <summary>Time until approvers are reminded to vote.</summary>
     [TimeRange("00:00:01", "30.00:00:00")]
     public TimeSpan Reminder { get; set; } = TimeSpan.FromHours(4);
 
-    /// <summary>How often a canary is judged.</summary>
+    /// <summary>How often a canary is evaluated.</summary>
     [TimeRange("00:00:00.200", "01:00:00")]
-    public TimeSpan CanaryLook { get; set; } = TimeSpan.FromSeconds(2);
+    public TimeSpan CanaryPollInterval { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Requests of its own that governance sends through the router while a change is tried, so that a mesh without traffic can judge one; 0 leaves it to the users'.</summary>
+    /// <summary>Test requests sent during a canary, so that an idle mesh can evaluate it.</summary>
     [Range(0, 1000)]
     public int Probes { get; set; }
 
-    /// <summary>A file with governance's own API key on one line, for routers that ask for keys; empty: it has none.</summary>
+    /// <summary>File with the API key for calling routers.</summary>
     public string ApiKeyFile { get; set; } = "";
 
-    /// <summary>How often governance starts a round of learning in phase 3, if the mesh has two members or more; 0 leaves that to people.</summary>
+    /// <summary>Time between training rounds in phase 3. 0: manual.</summary>
+    /// <remarks>A round needs two members or more.</remarks>
     [TimeRange("00:00:00", "30.00:00:00")]
     public TimeSpan RoundInterval { get; set; } = TimeSpan.FromDays(1);
 
-    /// <summary>How long a step that is due may stay undone before its workflow is woken, then begun again.</summary>
+    /// <summary>Time until a stalled workflow is woken, then restarted.</summary>
     [TimeRange("00:00:01", "01:00:00")]
     public TimeSpan StuckAfter { get; set; } = TimeSpan.FromSeconds(15);
 }

@@ -17,41 +17,45 @@ public sealed class RegistryOptions
 {
     public const string Section = "Mesh";
 
-    /// <summary>GGUF files, folders, catalogue files and names of models to download, separated by ';'. Empty: only experts registered at run time.</summary>
+    /// <summary>GGUF files, folders, catalogue files or names to download, separated by <c>;</c>.</summary>
+    /// <remarks>Empty: only experts that are registered at run time.</remarks>
     public string Models { get; set; } = "";
 
-    /// <summary>How tokens travel between router and workers: <c>Direct</c>, or <c>Actor</c> through the sidecars.</summary>
+    /// <summary>How tokens reach workers: <c>Direct</c>, or <c>Actor</c> through the sidecars.</summary>
     public TransportKind Transport { get; set; } = TransportKind.Direct;
 
-    /// <summary>
-    /// Every worker runs on a machine of one's own, as under AppHost: what its experts say of themselves is taken as it is. Else it counts as far as other experts bear it out.
-    /// </summary>
+    /// <summary>Trust the scores that workers report. Otherwise peers must confirm them.</summary>
+    /// <remarks>For workers that all run on one's own machines.</remarks>
     public bool OwnWorkers { get; set; }
 
-    /// <summary>A GGUF file whose tokenizer is the mesh's; by default that of the first expert in the catalogue that becomes ready.</summary>
+    /// <summary>GGUF file with the mesh's tokenizer. Default: that of the first ready expert.</summary>
     public string? Tokenizer { get; set; }
 
-    /// <summary>Name of the Dapr state store that keeps the experts registered at run time.</summary>
+    /// <summary>Dapr state store for experts added at run time.</summary>
     [Required]
     public string StateStore { get; set; } = "statestore";
 
-    /// <summary>How often an expert in use is asked how it is; idle experts take turns. A broken stream is noticed at once.</summary>
+    /// <summary>How often an active expert's status is polled.</summary>
+    /// <remarks>Idle experts take turns. A broken stream is noticed at once.</remarks>
     [TimeRange("00:00:00.050", "00:01:00")]
     public TimeSpan WatchInterval { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long one call of an actor may take; a call to an expert without a host can block in the sidecar.</summary>
+    /// <summary>Timeout of an actor call.</summary>
+    /// <remarks>A call to an expert without a host can block in the sidecar.</remarks>
     [TimeRange("00:00:00.500", "00:01:00")]
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Longest pause between two attempts to reach an expert. The second attempt comes at once, the third after an eightieth of it.</summary>
+    /// <summary>Maximum delay between attempts to reach an expert.</summary>
+    /// <remarks>The second attempt comes at once, the third after an eightieth of it.</remarks>
     [TimeRange("00:00:00.100", "00:01:00")]
     public TimeSpan MaxRetryDelay { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Over actor calls: how long an expert that moves to another worker counts as ready while it loads there. Requests that name it wait meanwhile.</summary>
+    /// <summary>With <c>Actor</c>: how long requests wait for an expert that changes workers.</summary>
+    /// <remarks>It counts as ready while it loads there.</remarks>
     [TimeRange("00:00:00", "00:10:00")]
     public TimeSpan MoveGrace { get; set; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>How long experts that are ready wait for one before them in the catalogue to become ready and set the tokenizer.</summary>
+    /// <summary>How long to wait for an earlier expert in the catalogue to set the tokenizer.</summary>
     [TimeRange("00:00:00", "00:10:00")]
     public TimeSpan TokenizerGrace { get; set; } = TimeSpan.FromSeconds(10);
 }

@@ -7,66 +7,64 @@ public sealed record RouterOptions
 {
     public const string Section = "Mesh:Router";
 
-    /// <summary>Completions generated at the same time, 1 or more.</summary>
+    /// <summary>Slots: completions that run at once.</summary>
     public int MaxConcurrent { get; init; } = 16;
 
-    /// <summary>Completions that may wait for their turn; more are answered with 429. 0 or more.</summary>
+    /// <summary>Completions that may wait for a slot. More get 429.</summary>
     public int MaxQueued { get; init; } = 64;
 
-    /// <summary>Longest wait for a turn before 429.</summary>
+    /// <summary>Maximum wait for a slot, then 429. Up to 1 h.</summary>
     public TimeSpan QueueTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>How long a request waits for a model that is being loaded, before 503. Zero to one hour.</summary>
+    /// <summary>Maximum wait for a model to load, then 503. Up to 1 h.</summary>
     public TimeSpan LoadTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>How long an answer waits for the gate's reader to read the question. Then the experts are chosen without it. Above zero to one minute.</summary>
+    /// <summary>Maximum wait for the gate to read the question. Up to 1 min.</summary>
+    /// <remarks>After that, experts are chosen without it.</remarks>
     public TimeSpan QuestionTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>
-    /// Share of the places, and while users are there of the tokens, that the mesh's own work (<c>mesh.background</c> of a request) takes at most; one place at least. 0.001 to 0.9.
-    /// </summary>
+    /// <summary>Maximum share of slots and tokens for <c>mesh.background</c> requests. 0.001 to 0.9.</summary>
+    /// <remarks>They get at least one slot. Tokens are limited only while users are being served.</remarks>
     public double BackgroundShare { get; init; } = 0.1;
 
-    /// <summary>How far back <c>GET /mesh/observations</c> looks, one minute to one day.</summary>
+    /// <summary>Period that <c>GET /mesh/observations</c> covers. 1 min to 1 day.</summary>
     public TimeSpan ObservationWindow { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Whether it shows prompts, answers and comments. Null: where there are no API keys, since then all users are one.</summary>
+    /// <summary>Include prompts, answers and comments in observations. Default: only without API keys.</summary>
+    /// <remarks>Without keys, all users are one.</remarks>
     public bool? ObserveTexts { get; init; }
 
-    /// <summary>Largest request body in bytes, 1 KiB to 64 MiB.</summary>
+    /// <summary>Maximum request size. 1 KiB to 64 MiB.</summary>
     public int MaxBodyBytes { get; init; } = 4 << 20;
 
-    /// <summary>
-    /// <c>min_p</c> of requests that bring neither it nor <c>top_p</c> nor <c>top_k</c>: tokens with less than this share of the most probable one's probability are not
-    /// drawn. 0 to 0.999; 0 is OpenAI's rule.
-    /// </summary>
+    /// <summary><c>min_p</c> for requests without <c>min_p</c>, <c>top_p</c> or <c>top_k</c>. 0 (as OpenAI) to 0.999.</summary>
     public double MinP { get; init; } = 0.05;
 
-    /// <summary>Most completions of one request (<c>n</c>), 1 to <see cref="MaxConcurrent"/>.</summary>
+    /// <summary>Maximum <c>n</c> of a request. 1 to <c>MaxConcurrent</c>.</summary>
     public int MaxChoices { get; init; } = 8;
 
-    /// <summary>Most tokens one completion may ask for, 1 or more; the context window ends it sooner anyhow.</summary>
+    /// <summary>Maximum tokens that a completion may request.</summary>
     public int MaxTokens { get; init; } = 131_072;
 
-    /// <summary>How far generation runs ahead of a slow reader before it waits for it, in bytes of the answer, 4 KiB to 16 MiB.</summary>
+    /// <summary>Output buffered for a slow client. 4 KiB to 16 MiB.</summary>
     public int ReadAheadBytes { get; init; } = 256 << 10;
 
-    /// <summary>How long a reader may take nothing of an answer that is there for it, 2 seconds to one hour; then its connection is closed.</summary>
+    /// <summary>Disconnects a client that stops reading. 2 s to 1 h.</summary>
     public TimeSpan ReaderTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long responses that are stored stay, one minute to 365 days.</summary>
+    /// <summary>How long stored responses are kept. 1 min to 365 days.</summary>
     public TimeSpan ResponseTtl { get; init; } = TimeSpan.FromDays(30);
 
-    /// <summary>Requests a minute for each API key, or each address where there are no keys; 0 is no limit.</summary>
+    /// <summary>Limit per API key, or per address without keys. 0: none.</summary>
     public int RequestsPerMinute { get; init; }
 
-    /// <summary>Wrong API keys a minute from one address, after which it is answered with 429 until the minute is over; 0 is no limit.</summary>
+    /// <summary>Limit of wrong API keys per address, then 429. 0: none.</summary>
     public int WrongKeysPerMinute { get; init; } = 30;
 
-    /// <summary>Origins (<c>https://example.org</c>) whose pages may use the router from a browser; none by default.</summary>
+    /// <summary>Origins allowed by CORS: <c>AllowedOrigins__0=https://example.org</c>, <c>__1</c> and so on.</summary>
     public IReadOnlyList<string> AllowedOrigins { get; init; } = [];
 
-    /// <summary>How long running completions may go on once the router is told to stop, zero to one minute; then they end with an error that says so.</summary>
+    /// <summary>Time for completions to finish at shutdown. Up to 1 min.</summary>
     public TimeSpan ShutdownGrace { get; init; } = TimeSpan.FromSeconds(5);
 }
 

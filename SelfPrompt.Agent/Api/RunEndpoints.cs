@@ -73,7 +73,8 @@ internal static class RunEndpoints
             // The status says itself that the mesh does not answer.
         }
         return TypedResults.Ok(new AgentStatus(
-            self.Enabled, mesh, keys.Member, self.Model, self.Endpoint.Length > 0 ? new Uri(self.Endpoint).Host : "the mesh", next, new(self.MostCalls, self.MostTokens, self.MostSeconds), open, [.. tasks.All.Select(t => t.Kind)]));
+            self.Enabled, mesh, keys.Member, self.Model, self.Endpoint.Length > 0 ? new Uri(self.Endpoint).Host : "the mesh", next,
+            new(self.MaxCalls, self.MaxTokens, self.MaxSeconds), open, [.. tasks.All.Select(t => t.Kind)]));
     }
 
     /// <exception cref="RunRefusedException">There is no such kind.</exception>

@@ -16,7 +16,7 @@ internal sealed class OpenRuns(Runs runs, RunLog log, RunProgress progress, Dapr
     private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(15);
 
     /// <summary>A call of the mesh may wait three minutes for users, and a run that waits for people looks now and then.</summary>
-    private readonly TimeSpan _patience = TimeSpan.FromMinutes(Math.Max(4, options.Value.Look.TotalMinutes + 2));
+    private readonly TimeSpan _patience = TimeSpan.FromMinutes(Math.Max(4, options.Value.PollInterval.TotalMinutes + 2));
 
     public async Task<IReadOnlyList<RequiredWorkflow>> ListAsync(CancellationToken cancellationToken) => !options.Value.Enabled ? [] :
     [

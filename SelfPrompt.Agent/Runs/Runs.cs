@@ -60,7 +60,10 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
         try
         {
             await RequireRoomAsync(id, cancellationToken);
-            var input = new RunInput(id, kind, time.GetUtcNow().ToUnixTimeSeconds(), options.Value.MostTried, options.Value.Look, (long)options.Value.ReviewTime.TotalSeconds) { Idea = idea };
+            var input = new RunInput(id, kind, time.GetUtcNow().ToUnixTimeSeconds(), options.Value.MaxTrials, options.Value.PollInterval, (long)options.Value.ReviewTime.TotalSeconds)
+            {
+                Idea = idea,
+            };
             var artifact = await mesh.PutArtifactAsync(JsonSerializer.SerializeToUtf8Bytes(input, AgentJson.Options), cancellationToken);
             var first = await log.WriteAsync(id, First, $"{NameOf(kind)}: begun {who}{(idea is null ? "" : ", to try an idea")}.", artifact, null, cancellationToken);
             meter.OnBegin();
@@ -107,8 +110,8 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
         if (open >= MostOpen)
             throw new RunRefusedException(StatusCodes.Status429TooManyRequests, "too_many_runs", $"{open} runs are under way, at most {MostOpen} are.");
         var since = time.GetUtcNow().AddHours(-1).ToUnixTimeSeconds();
-        if (begun.Values.Count(run => run[^1].Act.Created > since) >= options.Value.MostAnHour)
-            throw new RunRefusedException(StatusCodes.Status429TooManyRequests, "too_many_runs", $"{options.Value.MostAnHour} runs were begun within an hour, more are not.");
+        if (begun.Values.Count(run => run[^1].Act.Created > since) >= options.Value.MaxRunsPerHour)
+            throw new RunRefusedException(StatusCodes.Status429TooManyRequests, "too_many_runs", $"{options.Value.MaxRunsPerHour} runs were begun within an hour, more are not.");
     }
 
     private async Task TryStartAsync(OpenRun run)

@@ -8,68 +8,70 @@ public sealed class SelfPromptOptions
 {
     public const string Section = "Mesh:SelfPrompt";
 
-    /// <summary>Whether it looks for improvements and takes tasks.</summary>
+    /// <summary>Run the self-improvement agent. Needs governance.</summary>
     public bool Enabled { get; set; }
 
-    /// <summary>Time between two runs of its own; zero: only by hand.</summary>
+    /// <summary>Time between runs. 0: manual, otherwise at least 1 min.</summary>
     [TimeRange("00:00:00", "30.00:00:00")]
     public TimeSpan Interval { get; set; } = TimeSpan.FromHours(1);
 
-    /// <summary>The router, which passes governance's API on.</summary>
+    /// <summary>The router's address. AppHost sets it.</summary>
     [Required, Url]
     public string Router { get; set; } = "http://127.0.0.1:8080";
 
-    /// <summary>The OpenAI-compatible endpoint of the model that words proposals, with its version (<c>https://host/v1</c>); empty: the mesh itself.</summary>
+    /// <summary>OpenAI-compatible API (<c>https://host/v1</c>) that writes proposals. Default: the mesh.</summary>
     public string Endpoint { get; set; } = "";
 
-    /// <summary>The name of that model there.</summary>
+    /// <summary>Model name at that endpoint.</summary>
     [Required]
     public string Model { get; set; } = "mesh";
 
-    /// <summary>The API key of another endpoint than the mesh; never logged.</summary>
+    /// <summary>API key for that endpoint. Never logged.</summary>
     public string ApiKey { get; set; } = "";
 
-    /// <summary>Whether the model is offered tools. Small models choose better without.</summary>
+    /// <summary>Offer tools to the model.</summary>
+    /// <remarks>Small models choose better without.</remarks>
     public bool UsesTools { get; set; }
 
-    /// <summary>Whether the model words its reasons, or takes one of a few; null: another endpoint than the mesh writes.</summary>
+    /// <summary>The model writes its own reasons instead of picking one. Default: only with <c>Endpoint</c>.</summary>
     public bool? Writes { get; set; }
 
-    /// <summary>The member that signs: one with the role deployer and no other.</summary>
+    /// <summary>Member that signs proposals. Its only role must be deployer.</summary>
     [Required]
     public string Member { get; set; } = "agent";
 
-    /// <summary>The member's private key; empty: its name in the folder of the members' keys.</summary>
+    /// <summary>That member's private key. Default: in <c>Mesh__Governance__MemberKeys</c>.</summary>
     public string KeyFile { get; set; } = "";
 
-    /// <summary>A file with the API key that the router asks for; empty: none is sent, or in development one is made.</summary>
+    /// <summary>File with the API key for calling the router.</summary>
+    /// <remarks>Empty: none is sent, or in development one is made.</remarks>
     public string ApiKeyFile { get; set; } = "";
 
-    /// <summary>How long people have for a proposal.</summary>
+    /// <summary>Time until its proposals expire.</summary>
     [TimeRange("00:01:00", "90.00:00:00")]
     public TimeSpan ReviewTime { get; set; } = TimeSpan.FromDays(1);
 
-    /// <summary>How often it looks what became of a proposal.</summary>
+    /// <summary>How often it polls a proposal's status.</summary>
     [TimeRange("00:00:00.200", "01:00:00")]
-    public TimeSpan Look { get; set; } = TimeSpan.FromSeconds(5);
+    public TimeSpan PollInterval { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Findings that one run may try away from traffic before it gives up.</summary>
+    /// <summary>Findings tested per run.</summary>
     [Range(1, 16)]
-    public int MostTried { get; set; } = 3;
+    public int MaxTrials { get; set; } = 3;
 
-    /// <summary>Runs that are begun within an hour, by hand or by time.</summary>
+    /// <summary>Runs per hour, manual or scheduled.</summary>
     [Range(1, 200)]
-    public int MostAnHour { get; set; } = 60;
+    public int MaxRunsPerHour { get; set; } = 60;
 
-    /// <summary>Calls of tools in one run.</summary>
+    /// <summary>Tool calls per run.</summary>
     [Range(1, 100_000)]
-    public int MostCalls { get; set; } = 4000;
+    public int MaxCalls { get; set; } = 4000;
 
-    /// <summary>Tokens that one run may have scored and made.</summary>
+    /// <summary>Tokens scored or generated per run.</summary>
     [Range(1, 100_000_000)]
-    public int MostTokens { get; set; } = 400_000;
+    public int MaxTokens { get; set; } = 400_000;
 
-    /// <summary>Seconds that the tools of one run may take, one after the other.</summary>
+    /// <summary>Total time of a run's tool calls.</summary>
     [Range(1, 86_400)]
-    public int MostSeconds { get; set; } = 3600;
+    public int MaxSeconds { get; set; } = 3600;
 }

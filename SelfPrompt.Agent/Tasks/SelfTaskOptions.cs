@@ -7,7 +7,7 @@ internal sealed class SelfTaskOptions
 {
     public const string Section = "Mesh:SelfPrompt:Tasks";
 
-    /// <summary>Where accepted regression cases are kept.</summary>
+    /// <summary>Folder of accepted regression cases. Default: <c>self-prompt</c> in the data folder.</summary>
     [Required]
     public string CasesFolder { get; set; } = Path.Combine(".mesh", "self-prompt");
 }

@@ -1,36 +1,44 @@
+using System.Text.Json.Serialization;
+
 namespace Mesh.Swarm;
 
 /// <summary>The size and the pace of a swarm. The learner and all units need the same.</summary>
+/// <remarks>Every call of a unit carries them as JSON, also to a process of an earlier release, so the JSON names must stay.</remarks>
 public sealed record SwarmOptions
 {
     /// <summary>The most agents that one question may go to: their names must fit into the note of an advice.</summary>
     public const int MostAsked = 32;
 
-    /// <summary>Agents at the start, 1 to <see cref="MostAgents"/>.</summary>
+    /// <summary>Learners at the start. 1 to <c>MaxLearners</c>.</summary>
     public int Founders { get; init; } = 8;
 
-    /// <summary>Places for agents, 2 to 1,000,000. When all are taken, a child takes the place of the least fit agent.</summary>
-    public int MostAgents { get; init; } = 16;
+    /// <summary>Beyond this, a new learner replaces the least fit. 2 to 1000000.</summary>
+    [JsonPropertyName("mostAgents")]
+    public int MaxLearners { get; init; } = 16;
 
-    /// <summary>Agents that are asked for one question, 1 to 32. Disuse never leaves fewer.</summary>
+    /// <summary>Learners asked per question. 1 to 32.</summary>
+    /// <remarks>Disuse never leaves fewer.</remarks>
     public int Asked { get; init; } = 8;
 
-    /// <summary>An agent divides each time it has learned so many lessons, 1 or more.</summary>
+    /// <summary>Training examples after which a learner divides.</summary>
     public int DivideAt { get; init; } = 200;
 
-    /// <summary>An agent dies if it had no lesson while the average agent had so many, 1 or more.</summary>
+    /// <summary>Removes a learner that got no example while the average got this many.</summary>
     public int DisuseAt { get; init; } = 100;
 
-    /// <summary>Shards of memories, 1 to 256. The number may be raised later; lowering it leaves memories behind.</summary>
+    /// <summary>Memory shards. Lowering it loses memories. 1 to 256.</summary>
     public int Shards { get; init; } = 4;
 
-    /// <summary>Shards that keep each memory, 1 to 3. One is enough where the store has copies of its own.</summary>
+    /// <summary>Shards that hold each memory. 1 to 3.</summary>
+    /// <remarks>One is enough where the store keeps copies of its own.</remarks>
     public int Copies { get; init; } = 3;
 
-    /// <summary>Memories in one shard, 1 to 100,000.</summary>
-    public int MostMemories { get; init; } = 8192;
+    /// <summary>Memories per shard. 1 to 100000.</summary>
+    [JsonPropertyName("mostMemories")]
+    public int MaxMemories { get; init; } = 8192;
 
-    /// <summary>A memory is collected when a lesson comes that is so much newer; one of an unfit agent sooner. At most 10 years.</summary>
+    /// <summary>Maximum age of a memory. Up to 10 years.</summary>
+    /// <remarks>Measured against the newest training example. Memories of an unfit learner go sooner.</remarks>
     public TimeSpan MemoryLife { get; init; } = TimeSpan.FromDays(180);
 
     /// <summary>Whether a memory may hold a text. No setting: a router keeps no texts.</summary>
@@ -39,24 +47,25 @@ public sealed record SwarmOptions
     /// <summary>Advice leaves out the units that have not answered by then. At most a minute. No setting: a router derives it from its own wait.</summary>
     public TimeSpan AdviceDeadline { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A call of a unit is cancelled after this time. At most 10 minutes.</summary>
+    /// <summary>Timeout of a call in the swarm. Up to 10 min.</summary>
     public TimeSpan CallDeadline { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Decides the founders and which agents are asked.</summary>
+    /// <summary>Random seed.</summary>
+    /// <remarks>Decides the founders and which learners are asked.</remarks>
     public int Seed { get; init; } = 1;
 
     /// <exception cref="ArgumentException">Names every option that is out of range.</exception>
     public SwarmOptions Checked()
     {
         List<string> faults = [];
-        Within(nameof(Founders), Founders, 1, MostAgents);
-        Within(nameof(MostAgents), MostAgents, 2, 1_000_000);
+        Within(nameof(Founders), Founders, 1, MaxLearners);
+        Within(nameof(MaxLearners), MaxLearners, 2, 1_000_000);
         Within(nameof(Asked), Asked, 1, MostAsked);
         Within(nameof(DivideAt), DivideAt, 1, int.MaxValue);
         Within(nameof(DisuseAt), DisuseAt, 1, int.MaxValue);
         Within(nameof(Shards), Shards, 1, 256);
         Within(nameof(Copies), Copies, 1, 3);
-        Within(nameof(MostMemories), MostMemories, 1, 100_000);
+        Within(nameof(MaxMemories), MaxMemories, 1, 100_000);
         Within(nameof(MemoryLife), MemoryLife, TimeSpan.FromSeconds(1), TimeSpan.FromDays(3653));
         Within(nameof(AdviceDeadline), AdviceDeadline, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(1));
         Within(nameof(CallDeadline), CallDeadline, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(10));

@@ -32,80 +32,74 @@ public sealed record EnsembleOptions
     [Setting("Experts per token (K)", "Experts mixed for every token.", Least = 1, Most = Mixture.MostExperts)]
     public int K { get; init; } = 4;
 
-    [Setting("Experts asked beyond K", "Experts asked beyond K; the first K answers count.", Most = Mixture.MostExperts)]
+    [Setting("Experts asked beyond K", "Extra experts to ask. The first K answers count.", Most = Mixture.MostExperts)]
     public int OverSelection { get; init; }
 
-    [Setting("Gate", "How experts are weighed: alike, by how well they foresaw the text, or as a trained gate says.")]
+    [Setting("Gate", "How experts are weighted: equally, by how well they predicted the text, or by a trained gate.")]
     public GateKind Gate { get; init; } = GateKind.Learned;
 
-    [Setting("Mix", "The mean of the experts' probabilities: arithmetic or geometric.")]
+    [Setting("Mix", "How the experts' probabilities are averaged.")]
     public MixMode Mix { get; init; } = MixMode.Arithmetic;
 
-    [Setting("Evidence decay", "Share of the evidence that is left after one more token.", Most = 1, IsMostExcluded = true)]
+    [Setting("Evidence decay", "Share of the evidence kept after each token.", Most = 1, IsMostExcluded = true)]
     public double EvidenceDecay { get; init; } = 0.9;
 
-    [Setting("Evidence weight", "How much it counts that an expert foresaw the text.", Most = 1e6)]
+    [Setting("Evidence weight", "How much an expert's likelihood of the text counts.", Most = 1e6)]
     public double EvidenceWeight { get; init; } = 0.7;
 
-    [Setting("Deadline factor", "An expert is late that takes longer than its expected time, so many times.", Least = 1, IsLeastExcluded = true, Most = 1e6)]
+    [Setting("Deadline factor", "An expert is late after this multiple of its expected time.", Least = 1, IsLeastExcluded = true, Most = 1e6)]
     public double DeadlineFactor { get; init; } = 2;
 
-    [Setting("Least deadline (ms)", "The least time that an expert is given.", IsLeastExcluded = true)]
+    [Setting("Minimum deadline (ms)", "Minimum time before an expert is late.", IsLeastExcluded = true)]
     public TimeSpan MinimumDeadline { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <remarks>
     /// Else they are awaited as long as they are alive: on a busy machine a token without its best expert is wrong, not fast. For the first token everyone is
     /// awaited, since only the prompt's evidence tells who is best. With <see cref="OverSelection"/> the first K answers need the majority.
     /// </remarks>
-    [Setting("Negligible weight", "Late experts are left out of a token while they can hold no more than this share of its weight; 0 awaits everyone, 1 nobody.", Most = 1)]
+    [Setting("Negligible weight", "Late experts are skipped if their total weight is at most this.", Most = 1)]
     public double NegligibleWeight { get; init; } = 0.01;
 
-    [Setting("Hysteresis", "By how many nats another expert's score must be better before it takes the place of a chosen one.", Most = 1e6)]
+    [Setting("Hysteresis", "Lead in nats that an expert needs to replace a selected one.", Most = 1e6)]
     public double Hysteresis { get; init; } = 0.5;
 
-    [Setting("Refresh interval", "An expert that was not chosen is asked once in this many tokens, so that its evidence stays fresh; 0 never.")]
+    [Setting("Refresh interval", "Tokens between updates of an unselected expert's evidence. 0: never.")]
     public int RefreshInterval { get; init; } = 16;
 
     /// <remarks>Drafts are made only where they promise to pay. Without over-selection they do not change the text.</remarks>
-    [Setting("Speculation", "Most draft tokens that are checked in one round; 0 drafts none.", Most = StepLimits.Drafts)]
+    [Setting("Speculation", "Maximum draft tokens checked at once.", Most = StepLimits.Drafts)]
     public int Speculation { get; init; } = StepLimits.Drafts;
 
     /// <remarks>Null: a prompt beyond the context window is an error and a full window ends the text. Else the newest half of the window stays too.</remarks>
-    [Setting(
-        "Anchor of a sliding window", "Let the context window slide, keeping this many tokens at its start. Unset, a full window ends the text.", Scope = SettingScope.Request)]
+    [Setting("Tokens kept when sliding", "Slide a full context window, keeping this many tokens at its start.", Scope = SettingScope.Request)]
     public int? SlideAnchor { get; init; }
 
     /// <remarks>For an expert that has lost the step, though it is alive. Dead ones are noticed by their channel.</remarks>
-    [Setting(
-        "Longest wait for a step (ms)", "After this long a step without an answer counts as lost. A long prompt gets this time for every 1,024 tokens.",
-        Scope = SettingScope.Router, IsLeastExcluded = true)]
+    [Setting("Step timeout (ms)", "Timeout of a step, per 1,024 prompt tokens.", Scope = SettingScope.Router, IsLeastExcluded = true)]
     public TimeSpan TokenTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
-    [Setting("Wait for an expert (ms)", "How long an answer waits for an expert to come back when none is left.", Scope = SettingScope.Router)]
+    [Setting("Wait for an expert (ms)", "Maximum wait for an expert when none is left.", Scope = SettingScope.Router)]
     public TimeSpan NoExpertGrace { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <remarks>
     /// With the same noise they mostly draft what is drawn; without it an expert learns nothing by which it could foresee a draw. The text is the same either way.
     /// </remarks>
-    [Setting("Coupled drafts", "Above temperature 0, experts draft with the noise that the router draws with.", Scope = SettingScope.Router)]
+    [Setting("Coupled drafts", "Experts draft with the router's sampling noise.", Scope = SettingScope.Router)]
     public bool CoupledDrafts { get; init; } = true;
 
     /// <remarks>Read when the token loop is made. The text then depends on what else the mesh does.</remarks>
-    [Setting(
-        "Fatigue", "By how many nats at most an expert that this router keeps busy falls back when experts are chosen; 0 is off.",
-        Scope = SettingScope.Router, Most = 1)]
+    [Setting("Fatigue", "Maximum penalty in nats for selecting a busy expert.", Scope = SettingScope.Router, Most = 1)]
     public double Fatigue { get; init; }
 
     /// <remarks>Read when the token loop is made.</remarks>
-    [Setting(
-        "Exploration", "By how many nats at most noise moves an expert forward when experts are chosen; 0 is off.", Scope = SettingScope.Router, Most = 1)]
+    [Setting("Exploration", "Maximum random bonus in nats when selecting experts.", Scope = SettingScope.Router, Most = 1)]
     public double Exploration { get; init; }
 
     /// <remarks>
     /// As long as no expert fails: every voter is awaited up to <see cref="TokenTimeout"/>, also one that has to catch up, and nothing is asked whose time of arrival
     /// could matter (no over-selection, speculation or refresh). The experts must be deterministic too. Fatigue and exploration do not count here.
     /// </remarks>
-    [Setting("Deterministic", "The same request gets the same tokens whatever else runs; slower.", Scope = SettingScope.Router)]
+    [Setting("Deterministic", "The router's half of `Mesh__Deterministic`.", Scope = SettingScope.Router)]
     public bool Deterministic { get; init; }
 
     /// <summary>These options with what <see cref="Deterministic"/> implies.</summary>

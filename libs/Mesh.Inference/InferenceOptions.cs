@@ -1,3 +1,4 @@
+using Mesh.Contracts.Settings;
 using Mesh.Inference.Windows;
 
 namespace Mesh.Inference;
@@ -5,55 +6,61 @@ namespace Mesh.Inference;
 /// <summary>How experts are loaded and decoded. Section <c>Mesh:Inference</c>.</summary>
 public sealed record InferenceOptions
 {
-    /// <summary>Threads per expert, 1 to the machine's cores; null: as many as are free and pay, decode by decode.</summary>
+    /// <summary>Threads per expert. Default: idle cores, while they add speed.</summary>
     public int? Threads { get; init; }
 
-    /// <summary>Gives each expert the cores divided by this, 1 or more; null: experts share them by need.</summary>
+    /// <summary>Gives each expert the cores divided by this. Default: shared on demand.</summary>
     public int? ExpertsOnMachine { get; init; }
 
-    /// <summary>File in which the workers of a machine tell each other when they compute, made where it is missing; null: each shares the cores among its own experts only.</summary>
+    /// <summary>File through which a machine's workers share cores.</summary>
+    /// <remarks>Created if missing. Without it, a worker shares the cores among its own experts only.</remarks>
     public string? CoresFile { get; init; }
 
     /// <summary>Experts in the catalogue. No setting: the host gives it.</summary>
     public int Neighbours { get; init; } = 1;
 
-    /// <summary>
-    /// Most tokens of one session, 8 or more. Their memory is reserved where it fits. Null: the model's own context, up to 262,144 tokens, as far as the expert's share of
-    /// the spare memory allows; 8,192 at most for encoders, rerankers and deterministic experts.
-    /// </summary>
+    /// <summary>Context window in tokens, at least 8. Default: the model's, up to 262144, as memory allows.</summary>
+    /// <remarks>A value that is set is reserved where it fits. Encoders, rerankers and deterministic experts get at most 8,192 by default.</remarks>
     public int? MaxContext { get; init; }
 
     /// <summary>This expert's share of the memory that no weights take; null: all of it. No setting: the host gives it.</summary>
     public long? SpareBytes { get; init; }
 
-    /// <summary>Sessions an expert keeps in its cache at once, active or finished, 1 to 255; fewer where recurrent states take too much memory.</summary>
+    /// <summary>Sessions in an expert's KV cache. 1 to 255.</summary>
+    /// <remarks>Active or finished; fewer where recurrent states take too much memory.</remarks>
     public int MaxSequences { get; init; } = 64;
 
-    /// <summary>Bytes of K/V cache per expert, taken as sessions need them; one session of full length always fits. Recurrent states may take as much again, or four of them if that is more. Where all of it is in use, half as much again keeps what finished sessions left.</summary>
+    /// <summary>KV cache per expert. One full session always fits. Finished sessions may add half.</summary>
+    /// <remarks>Allocated as sessions need it. Recurrent states may take as much again, or four of them if that is more.</remarks>
     public long CacheBytes { get; init; } = 256L << 20;
 
-    /// <summary>Folder for anchors: what several prompts begin with, computed once and found again after a restart. Made where it is missing, and for its owner alone; null keeps none.</summary>
-    public string? AnchorsFolder { get; init; }
+    /// <summary>Folder of the prompt cache. Empty: off.</summary>
+    /// <remarks>It holds what several prompts begin with, also over a restart. Created if missing, for its owner alone.</remarks>
+    public string? PromptCacheFolder { get; init; }
 
-    /// <summary>Bytes that all anchors in the folder may take; those unused for longest go first. 0 keeps none.</summary>
-    public long AnchorBytes { get; init; } = 1L << 30;
+    /// <summary>Maximum size of the prompt cache. 0: off.</summary>
+    /// <remarks>The least recently used entries go first.</remarks>
+    public long PromptCacheBytes { get; init; } = 1L << 30;
 
-    /// <summary>Bytes of weights and cache that one expert may take; 0 is no limit.</summary>
+    /// <summary>Bytes of weights and KV cache per expert. 0: no limit.</summary>
     public long MemoryBudget { get; init; }
 
-    /// <summary>Most tokens in one llama_decode.</summary>
+    /// <summary>Maximum tokens per decode. 32 to 8192.</summary>
     public int BatchTokens { get; init; } = 512;
 
-    /// <summary>Longest that single tokens of other sessions shall wait for prompts in their batch; above 0.</summary>
+    /// <summary>How long prompts may delay other sessions' tokens.</summary>
     public TimeSpan PromptShare { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>A session unused for this long gives way to a new one when all sequences are taken: routers die without saying goodbye.</summary>
+    /// <summary>Idle time after which a session may be evicted.</summary>
+    /// <remarks>Only when all sequences are taken. A router that dies does not close its sessions.</remarks>
     public TimeSpan SessionIdle { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>One session at a time, fixed batch shape, nothing shared: the same tokens whatever else runs. Slower.</summary>
+    /// <summary>The workers' half of <c>Mesh__Deterministic</c>.</summary>
+    /// <remarks>One session at a time, a fixed batch shape and nothing shared.</remarks>
     public bool Deterministic { get; init; }
 
-    /// <summary>When a batch begins: <c>AtOnce</c>; <c>AllExpected</c> waits up to a decode for the sessions that were just answered; <c>Auto</c> tries both now and then and keeps the faster; <c>Phases</c> waits for the expert's phase.</summary>
+    /// <summary>When a batch starts: <c>AtOnce</c>, <c>AllExpected</c> (waits for active sessions), <c>Auto</c> (the faster of these) or <c>Phases</c> (oscillators).</summary>
+    /// <remarks><c>AllExpected</c> waits up to one decode for the sessions that were just answered. <c>Auto</c> tries both now and then.</remarks>
     public WindowPolicy BatchWindow { get; init; } = WindowPolicy.AtOnce;
 
     /// <summary>The phases of the experts of a process, for those whose windows follow them and for who looks at them; null where nobody turns them. No setting: the host gives it.</summary>
@@ -74,7 +81,7 @@ public sealed record InferenceOptions
         Check(MaxSequences is >= 1 and <= 255, $"MaxSequences is {MaxSequences}; give 1 to 255");
         Check(CacheBytes >= 0, $"CacheBytes is {CacheBytes}; give 0 or more");
         Check(MemoryBudget >= 0, $"MemoryBudget is {MemoryBudget}; give 0 or more");
-        Check(AnchorBytes >= 0, $"AnchorBytes is {AnchorBytes}; give 0 or more");
+        Check(PromptCacheBytes >= 0, $"PromptCacheBytes is {PromptCacheBytes}; give 0 or more");
         Check(BatchTokens is >= 32 and <= 8192, $"BatchTokens is {BatchTokens}; give 32 to 8192");
         Check(PromptShare > TimeSpan.Zero, $"PromptShare is {PromptShare}; give more than 0");
         Check(SessionIdle > TimeSpan.Zero, $"SessionIdle is {SessionIdle}; give more than 0");
@@ -86,7 +93,7 @@ public sealed record InferenceOptions
         void Check(bool sound, string fault)
         {
             if (!sound)
-                faults.Add(fault);
+                faults.Add(RenamedSettings.WithOldNames(fault));
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         await actors.RetireAsync(id, cancellationToken);
     }
 
-    public TimeSpan Keep => options.Value.KeepEqual;
+    public TimeSpan Keep => options.Value.ReferenceKeepAlive;
 
     public async ValueTask DisposeAsync()
     {

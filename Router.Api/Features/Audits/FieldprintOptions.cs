@@ -8,22 +8,22 @@ internal sealed class FieldprintOptions
 {
     public const string Section = "Mesh:Fieldprint";
 
-    /// <summary>Share of an expert's sessions that are audited; all of them after a breach.</summary>
+    /// <summary>Share of sessions audited. After a breach, all are.</summary>
     [Range(0.0, 1.0)]
     public double AuditShare { get; set; } = 0.02;
 
-    /// <summary>So many first sessions of a new expert are all audited, and as many audits have to pass before it may have as much weight as any other.</summary>
+    /// <summary>A new expert's first sessions, all audited. As many audits must pass for full weight.</summary>
     [Range(1, 100_000)]
     public int FirstAudits { get; set; } = 50;
 
-    /// <summary>How often the ledger is told of signed sessions and of audits, where there are any; of a breach it is told at once.</summary>
+    /// <summary>How often results go to the ledger. Breaches go at once.</summary>
     [TimeRange("00:00:01", "1.00:00:00")]
     public TimeSpan ReportInterval { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>File that <c>mesh fieldprint calibrate</c> wrote; without one, of larger models than the embedded ones only gross lies are found.</summary>
+    /// <summary>Output of <c>mesh fieldprint calibrate</c>. Without it, audits of larger models find only gross deviations.</summary>
     public string LimitsFile { get; set; } = "";
 
-    /// <summary>How long the equal model that an audit needed stays loaded for the next one.</summary>
+    /// <summary>How long a reference model stays loaded.</summary>
     [TimeRange("00:00:00", "01:00:00")]
-    public TimeSpan KeepEqual { get; set; } = TimeSpan.FromMinutes(1);
+    public TimeSpan ReferenceKeepAlive { get; set; } = TimeSpan.FromMinutes(1);
 }

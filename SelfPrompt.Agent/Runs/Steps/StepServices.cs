@@ -14,7 +14,7 @@ internal sealed partial class StepServices(
     RunLog runs, MeshClient mesh, IMeshStanding standing, RunProgress progress, IOptions<SelfPromptOptions> options, TimeProvider time, ILogger<StepServices> log)
 {
     private const int MostTold = 20;
-    private readonly Budget _budget = new(options.Value.MostCalls, options.Value.MostTokens, options.Value.MostSeconds);
+    private readonly Budget _budget = new(options.Value.MaxCalls, options.Value.MaxTokens, options.Value.MaxSeconds);
 
     public ToolGate Gate(string run, Spent spent) => new(_budget, progress.SpentBy(run, spent), standing, time, used => progress.Touch(run, used));
 

@@ -63,7 +63,7 @@ public sealed class PhaseField : IPhases
     {
         var (lag, longest) = (Clock.GetElapsedTime(_at, now).TotalSeconds, Options.Step.TotalSeconds);
         _at = now;
-        var steps = (int)Math.Clamp(Math.Ceiling(lag / longest), 0, Options.MostSteps);
+        var steps = (int)Math.Clamp(Math.Ceiling(lag / longest), 0, Options.MaxSteps);
         var dt = steps > 0 ? Math.Min(lag / steps, longest) : 0;
         for (var step = 0; step < steps; step++)
         {

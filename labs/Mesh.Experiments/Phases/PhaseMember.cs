@@ -41,10 +41,10 @@ internal sealed class PhaseMember(string name, ICycleCounter counter)
     /// </summary>
     private void Measure(long cycles, double gap, PhaseOptions options)
     {
-        if (cycles <= 0 || gap <= 0 || gap > cycles * options.MostPeriod.TotalSeconds)
+        if (cycles <= 0 || gap <= 0 || gap > cycles * options.MaxPeriod.TotalSeconds)
             return;
         _measured += cycles;
         var weight = Math.Max((double)cycles / _measured, 1 - Math.Pow(1 - options.Smoothing, cycles));
-        Period += (Math.Max(gap / cycles, options.LeastPeriod.TotalSeconds) - Period) * weight;
+        Period += (Math.Max(gap / cycles, options.MinPeriod.TotalSeconds) - Period) * weight;
     }
 }

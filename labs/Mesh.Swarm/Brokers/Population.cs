@@ -101,7 +101,7 @@ internal sealed class Population(SwarmOptions options)
             }
     }
 
-    private int? FreePlace() => _free.Count > 0 ? _free.Min : _places.Count < options.MostAgents ? _places.Count : null;
+    private int? FreePlace() => _free.Count > 0 ? _free.Min : _places.Count < options.MaxLearners ? _places.Count : null;
 
     private int? LeastFit(AgentId parent) => Mortals(Rivals, (ulong)Census.Births).Where(r => r.Id != parent).MinBy(r => (r.Fitness, r.Id.Number))?.Id.Place;
 

@@ -36,7 +36,7 @@ public sealed class CostRun
         ArgumentOutOfRangeException.ThrowIfLessThan(agents, 10);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(questions);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(questions, 100);
-        var options = new SwarmOptions { Founders = agents, MostAgents = agents, AdviceDeadline = TimeSpan.FromMinutes(1), CallDeadline = TimeSpan.FromMinutes(10) };
+        var options = new SwarmOptions { Founders = agents, MaxLearners = agents, AdviceDeadline = TimeSpan.FromMinutes(1), CallDeadline = TimeSpan.FromMinutes(10) };
         return new CostRun(options, cpuTime).RunAsync(questions, cancellationToken);
     }
 
@@ -63,7 +63,7 @@ public sealed class CostRun
         var words = lessons.Average(lesson => lesson.Decision.Question.Embedding.Count(value => value != 0));
         var stored = _hosts.Stored().GroupBy(value => value.Key.Unit, value => (long)value.Value.Length).ToLookup(unit => unit.Key.Split('-')[0], unit => unit.Sum());
         return new(
-            _options.MostAgents, Cost.Of(asked), Cost.Of(taught), report, division, Cost.Of([changed]), Cost.Of([forgotten]), Cost.Of([restart]),
+            _options.MaxLearners, Cost.Of(asked), Cost.Of(taught), report, division, Cost.Of([changed]), Cost.Of([forgotten]), Cost.Of([restart]),
             _options.Asked * Operations.OfQuestion(words, _world.Experts.Count), _options.Asked * Operations.OfLesson(words),
             stored["agent"].Average(), stored["broker"].Sum(), stored["shard"].Sum());
     }

@@ -15,10 +15,10 @@ public sealed record LifeRun(SwarmOptions Options, IReadOnlyList<LifePoint> Poin
     private const int QuestionsPerPoint = 25;
 
     /// <summary>The questions after which the average agent of the full swarm has had the lessons for one division.</summary>
-    public double QuestionsPerGeneration => (double)Options.MostAgents * Options.DivideAt / Options.Asked;
+    public double QuestionsPerGeneration => (double)Options.MaxLearners * Options.DivideAt / Options.Asked;
 
     /// <summary>Null if the swarm never reached its bound.</summary>
-    public LifePoint? Full => Points.FirstOrDefault(point => point.Census.Living == Options.MostAgents);
+    public LifePoint? Full => Points.FirstOrDefault(point => point.Census.Living == Options.MaxLearners);
 
     /// <summary>The CPU time of a generation in the full swarm; null if no question went to it.</summary>
     public TimeSpan? GenerationTime =>

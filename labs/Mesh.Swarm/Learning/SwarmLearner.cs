@@ -121,7 +121,7 @@ public sealed class SwarmLearner : ILearner
     /// <returns>The reply of the fittest agent; null if all that took part have died.</returns>
     private async Task<Learned?> TeachAsync(Example example, string? note, bool withResponse, CancellationToken cancellationToken)
     {
-        IReadOnlyList<AgentId> agents = [.. Roster.Read(note).Where(agent => agent.Place < _options.MostAgents)];
+        IReadOnlyList<AgentId> agents = [.. Roster.Read(note).Where(agent => agent.Place < _options.MaxLearners)];
         if (agents.Count == 0)
             agents = await StandInsAsync(example, cancellationToken);
         var replies = await Task.WhenAll(

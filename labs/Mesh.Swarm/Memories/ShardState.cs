@@ -37,11 +37,11 @@ internal sealed class ShardState(SwarmOptions options)
         else if (!memory.Example.Supersedes(_memories[at].Example))
             return [];
         // Where all are worth more than the new one, it is the one to be collected.
-        if (at == Count && Count >= options.MostMemories && EndOf(memory) < _ends[FirstToEnd()])
+        if (at == Count && Count >= options.MaxMemories && EndOf(memory) < _ends[FirstToEnd()])
             return [];
         _memories[at] = memory;
         Index(at);
-        while (_memories.ChangedPages < MostPages && FirstToEnd() is var first && (Count > options.MostMemories || _ends[first] < memory.Example.At.UtcTicks))
+        while (_memories.ChangedPages < MostPages && FirstToEnd() is var first && (Count > options.MaxMemories || _ends[first] < memory.Example.At.UtcTicks))
             Remove(first);
         return Save();
     }

@@ -22,7 +22,7 @@ public static class Founders
     internal static async Task<IReadOnlyList<Genome>> EvolveAsync(int seed)
     {
         // All agents get every lesson, so luck with the questions does not decide who is fit.
-        var swarm = new LocalSwarm(new() { Seed = seed, Founders = Agents, MostAgents = Agents, Asked = Agents, DivideAt = DivideAt, CallDeadline = TimeSpan.FromMinutes(10) });
+        var swarm = new LocalSwarm(new() { Seed = seed, Founders = Agents, MaxLearners = Agents, Asked = Agents, DivideAt = DivideAt, CallDeadline = TimeSpan.FromMinutes(10) });
         await new World(~seed).TeachAsync(swarm.Learner(LearningMethod.Swarm, Random(seed, Agents)), LearningMethod.Swarm, Lessons, CancellationToken.None);
         var living = await swarm.Broker.SampleAsync(new Sample(Agents, 0), CancellationToken.None);
         var heritages = await Task.WhenAll(living.Select(agent => swarm.Agent(agent.Place).BequeathAsync(agent, CancellationToken.None)));

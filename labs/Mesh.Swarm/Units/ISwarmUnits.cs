@@ -12,7 +12,7 @@ public interface ISwarmUnits
 {
     IBroker Broker { get; }
 
-    /// <param name="place">0 to <see cref="SwarmOptions.MostAgents"/> - 1.</param>
+    /// <param name="place">0 to <see cref="SwarmOptions.MaxLearners"/> - 1.</param>
     IAgent Agent(int place);
 
     /// <param name="number">0 to <see cref="SwarmOptions.Shards"/> - 1.</param>

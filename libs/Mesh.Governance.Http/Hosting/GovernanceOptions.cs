@@ -18,28 +18,29 @@ public sealed class GovernanceOptions
 {
     public const string Section = "Mesh:Governance";
 
-    /// <summary>Whether people govern it. <c>false</c>: everything is permitted, and nobody can halt this process through the mesh.</summary>
+    /// <summary><c>false</c>: changes need no vote, and nobody can halt the mesh.</summary>
     public bool Enabled { get; set; }
 
-    /// <summary>The file with the trust root; empty is <c>governance/genesis.json</c> in <c>Mesh:Data</c>.</summary>
+    /// <summary>The trust root. Default: <c>governance/genesis.json</c> in the data folder.</summary>
     public string Genesis { get; set; } = "";
 
-    /// <summary>Where nodes are reached, over what the configuration says: <c>name=url;name=url</c>.</summary>
+    /// <summary>Overrides node addresses: <c>name=url;name=url</c>. AppHost sets it.</summary>
     public string NodeUrls { get; set; } = "";
 
-    /// <summary>What a process does without a quorum: <c>readonly</c> changes nothing and answers; <c>halt</c> answers nothing either.</summary>
+    /// <summary>Without a quorum, <c>readonly</c> refuses changes. <c>halt</c> also refuses to answer.</summary>
     public OnLeaseLost OnLeaseLost { get; set; }
 
-    /// <summary>Who has not seen a quorum for so long has no lease. Heads are cosigned again every third of it.</summary>
+    /// <summary>How long a node keeps its lease without a quorum. Up to 10 min.</summary>
+    /// <remarks>Checkpoints are cosigned again every third of it.</remarks>
     public TimeSpan LeaseTime { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Most that the clocks of two machines differ.</summary>
+    /// <summary>Maximum clock difference. Up to two thirds of <c>LeaseTime</c>, minus 1.5 s.</summary>
     public TimeSpan Skew { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Governance makes a throw-away genesis with members of its own where there is none.</summary>
+    /// <summary>Create a missing genesis, with all members' keys on this machine.</summary>
     public bool Development { get; set; }
 
-    /// <summary>The folder of the development members' keys; empty is <c>governance/members</c> in <c>Mesh:Data</c>.</summary>
+    /// <summary>Folder of those keys. Default: <c>governance/members</c> in the data folder.</summary>
     public string MemberKeys { get; set; } = "";
 
     /// <summary>The folder of what governance and nodes keep, <c>Mesh:Data</c>.</summary>

@@ -42,18 +42,18 @@ internal sealed partial class AnchorFolder
     public static AnchorFolder? Open(LlamaModel model, ILogger logger)
     {
         var (plan, options) = (model.Plan, model.Options);
-        if (string.IsNullOrEmpty(options.AnchorsFolder) || options.AnchorBytes == 0 || plan.IsExact || model.Weights.IsRecurrent)
+        if (string.IsNullOrEmpty(options.PromptCacheFolder) || options.PromptCacheBytes == 0 || plan.IsExact || model.Weights.IsRecurrent)
             return null;
         try
         {
-            OwnerOnly.MakeFolder(options.AnchorsFolder);
-            var folder = new AnchorFolder(options.AnchorsFolder, AnchorIdentity.Of(model.Spec, plan), plan.ContextLength - 1, options, logger);
+            OwnerOnly.MakeFolder(options.PromptCacheFolder);
+            var folder = new AnchorFolder(options.PromptCacheFolder, AnchorIdentity.Of(model.Spec, plan), plan.ContextLength - 1, options, logger);
             folder.Find();
             return folder;
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
-            LogNoFolder(logger, options.AnchorsFolder, fault.Message);
+            LogNoFolder(logger, options.PromptCacheFolder, fault.Message);
             return null;
         }
     }
@@ -131,10 +131,10 @@ internal sealed partial class AnchorFolder
         try
         {
             var length = AnchorFile.LengthOf(anchor.Head, (long)state.Length);
-            if (length > _options.AnchorBytes)
+            if (length > _options.PromptCacheBytes)
                 return;
             OwnerOnly.MakeFolder(_path);
-            Trim(_options.AnchorBytes - length);
+            Trim(_options.PromptCacheBytes - length);
             using (var file = OwnerOnly.CreateFile(unfinished))
             {
                 AnchorFile.Write(file, _identity, anchor.Head, state);
@@ -175,7 +175,7 @@ internal sealed partial class AnchorFolder
     /// <summary>What an earlier process left.</summary>
     private void Find()
     {
-        Trim(_options.AnchorBytes);
+        Trim(_options.PromptCacheBytes);
         foreach (var file in new DirectoryInfo(_path).GetFiles($"{_name}-*{Extension}").OrderByDescending(f => f.LastWriteTimeUtc).Take(MostAnchors).Reverse())
             try
             {

@@ -8,8 +8,8 @@ public static class PathSettings
     /// <summary>One path each, or several separated by <c>;</c>.</summary>
     private static readonly string[] Others =
     [
-        "Mesh:Models", "Mesh:ModelRoots", "Mesh:Tokenizer", "Mesh:GateFile", "Mesh:ApiKeysFile", "Mesh:Inference:CoresFile", "Mesh:Inference:AnchorsFolder", "Mesh:Fieldprint:LimitsFile",
-        "Mesh:Governance:Genesis", "Mesh:Governance:MemberKeys", "Mesh:Governance:Service:ApiKeyFile",
+        "Mesh:Models", "Mesh:ModelRoots", "Mesh:Tokenizer", "Mesh:GateFile", "Mesh:ApiKeysFile", "Mesh:Inference:CoresFile", "Mesh:Inference:PromptCacheFolder",
+        "Mesh:Fieldprint:LimitsFile", "Mesh:Governance:Genesis", "Mesh:Governance:MemberKeys", "Mesh:Governance:Service:ApiKeyFile",
         "Mesh:SelfPrompt:KeyFile", "Mesh:SelfPrompt:ApiKeyFile", "Mesh:SelfPrompt:Tasks:CasesFolder",
     ];
 

@@ -3,15 +3,38 @@ using System.Text.RegularExpressions;
 
 namespace Architecture.Tests.Settings;
 
-/// <summary>A property that configuration sets, as its source describes it.</summary>
-internal sealed partial record OptionClass(string Name, string Default, string Text)
+/// <summary>Reads the settings of an option class from its source: each property's default, range and summary. Remarks stay in the source.</summary>
+internal static partial class OptionClass
 {
-    public static IEnumerable<OptionClass> Read(string file) =>
+    public static IEnumerable<Setting> Read(string file, string prefix) =>
         from Match property in Property().Matches(File.ReadAllText(Path.Combine(Repository.Root, file)).ReplaceLineEndings("\n"))
         let text = Plain(property.Groups["text"].Value)
         where !text.Contains("No setting:", StringComparison.Ordinal)
-        let range = property.Groups["range"] is { Success: true } limits && !limits.Value.Contains("MaxValue", StringComparison.Ordinal) ? $" {Limit(limits.Value, 0)} to {Limit(limits.Value, 1)}." : ""
-        select new OptionClass(property.Groups["name"].Value, DefaultOf(property.Groups["type"].Value, property.Groups["default"].Value), text + range);
+        select new Setting(
+            prefix + property.Groups["name"].Value, DefaultOf(property.Groups["type"].Value, property.Groups["default"].Value), text + RangeOf(property.Groups["range"].Value));
+
+    /// <summary>In the largest unit that gives a whole number: 50 ms, 1 min, 30 days.</summary>
+    private static string Brief(TimeSpan time) => time switch
+    {
+        { TotalDays: 1 } => "1 day",
+        { Milliseconds: > 0 } => $"{time.TotalMilliseconds} ms",
+        { Seconds: > 0 } => $"{time.TotalSeconds} s",
+        { Minutes: > 0 } => $"{time.TotalMinutes} min",
+        { Hours: > 0 } => $"{time.TotalHours} h",
+        _ => $"{time.TotalDays} days",
+    };
+
+    private static string RangeOf(string arguments) => arguments.Replace("_", "").Split(", ") switch
+    {
+        [_, var max] when max.Contains("MaxValue", StringComparison.Ordinal) => "",
+        ["\"00:00:00\"", var max] => $" Up to {Limit(max)}.",
+        [var min, var max] => $" {Limit(min)} to {Limit(max)}.",
+        _ => "",
+    };
+
+    private static string Limit(string argument) => argument[0] == '"'
+        ? Brief(TimeSpan.Parse(argument.Trim('"'), CultureInfo.InvariantCulture))
+        : $"{double.Parse(argument, CultureInfo.InvariantCulture)}";
 
     /// <summary>As a person writes it: 00:01:00 for TimeSpan.FromMinutes(1), 4194304 for 4 &lt;&lt; 20.</summary>
     private static string DefaultOf(string type, string value)
@@ -37,15 +60,14 @@ internal sealed partial record OptionClass(string Name, string Default, string T
             "" when type == "bool" => Code("false"),
             "" when type == "OnLeaseLost" => Code("readonly"),
             "" or "[]" or "\"\"" => "",
+            _ when value.StartsWith("Path.", StringComparison.Ordinal) => "",
             _ => Code(value.Replace("_", "").Trim('"').Split('.') is [_, var member] && char.IsLetter(member[0]) ? member : value.Replace("_", "").Trim('"')),
         };
     }
 
-    private static string Short(TimeSpan time) => time.ToString(time.Milliseconds == 0 ? "c" : @"hh\:mm\:ss\.fff", CultureInfo.InvariantCulture);
+    public static string Short(TimeSpan time) => time.ToString(time.Milliseconds == 0 ? "c" : @"hh\:mm\:ss\.fff", CultureInfo.InvariantCulture);
 
     private static string Code(string text) => $"`{text}`";
-
-    private static string Limit(string range, int index) => range.Split(", ")[index].Trim('"').Replace("_", "");
 
     private static string Plain(string comment)
     {
@@ -54,7 +76,7 @@ internal sealed partial record OptionClass(string Name, string Default, string T
     }
 
     [GeneratedRegex("""
-        (?:    /// <summary>(?<text>(?:(?!</summary>)[\s\S])*)</summary>\n)?(?:    \[(?!(?:Time)?Range).*\]\n)*(?:    \[(?:Time)?Range\((?<range>.*)\)\]\n)?    public (?<type>[\w<>?]+) (?<name>\w+) \{ get; (?:set|init); \}(?: = (?<default>.*);)?
+        (?:    /// <summary>(?<text>(?:(?!</summary>)[\s\S])*)</summary>\n)?(?:    ///.*\n)*(?:    \[(?!(?:Time)?Range).*\]\n)*(?:    \[(?:Time)?Range\((?<range>.*)\)\]\n)?    public (?<type>[\w<>?]+) (?<name>\w+) \{ get; (?:set|init); \}(?: = (?<default>.*);)?
         """)]
     private static partial Regex Property();
 

@@ -1,67 +1,108 @@
-using System.Text;
+using Mesh.Contracts.Settings;
 using Mesh.Ensemble;
 
 namespace Architecture.Tests.Settings;
 
-/// <summary>docs/settings.md, made of the settings' own descriptions: those of the token loop, and the option classes of each process.</summary>
+/// <summary>docs/settings.md, made of the settings' own descriptions.</summary>
 internal static class SettingsPage
 {
+    public const string Ensemble = "Mesh__Ensemble__";
+
     public static string Path { get; } = System.IO.Path.Combine(Repository.Root, "docs", "settings.md");
 
-    private static readonly (string Title, string File, string Section)[] Classes =
+    public static IReadOnlyList<(string Title, string Prefix, string File)> Classes { get; } =
     [
-        ("Experts of the mesh", "Router.Api/Settings/RegistryOptions.cs", "Mesh"),
-        ("Router", "Router.Api/Settings/RouterOptions.cs", "Mesh:Router"),
-        ("Audits", "Router.Api/Features/Audits/FieldprintOptions.cs", "Mesh:Fieldprint"),
-        ("Learning from feedback", "Router.Api/Features/Learning/Settings/LearningOptions.cs", "Mesh:Learning"),
-        ("The swarm, in the router", "labs/Mesh.Swarm/SwarmOptions.cs", "Mesh:Swarm"),
-        ("Learning together", "Router.Api/Features/Learning/Sharing/SharingOptions.cs", "Mesh:Learning:Sharing"),
-        ("Workers", "Expert.Worker/Experts/WorkerOptions.cs", "Mesh:Worker"),
-        ("Workers as gateways, where machines join", "Expert.Worker/Gateway/GatewayOptions.cs", "Mesh:Gateway"),
-        ("Models in a worker", "libs/Mesh.Inference/InferenceOptions.cs", "Mesh:Inference"),
-        ("Phases of a worker's experts", "labs/Mesh.Experiments/Phases/PhaseOptions.cs", "Mesh:Phases"),
-        ("Governance, in every process", "libs/Mesh.Governance.Http/Hosting/GovernanceOptions.cs", "Mesh:Governance"),
-        ("Governance service", "Governance.Workflows/Settings/ServiceOptions.cs", "Mesh:Governance:Service"),
-        ("Agent", "SelfPrompt.Agent/Settings/SelfPromptOptions.cs", "Mesh:SelfPrompt"),
+        ("General", "Mesh__", "Router.Api/Settings/RegistryOptions.cs"),
+        ("Router", "Mesh__Router__", "Router.Api/Settings/RouterOptions.cs"),
+        ("Inference", "Mesh__Inference__", "libs/Mesh.Inference/InferenceOptions.cs"),
+        ("Workers", "Mesh__Worker__", "Expert.Worker/Experts/WorkerOptions.cs"),
+        ("Gateway", "Mesh__Gateway__", "Expert.Worker/Gateway/GatewayOptions.cs"),
+        ("Audits of untrusted machines", "Mesh__Fieldprint__", "Router.Api/Features/Audits/FieldprintOptions.cs"),
+        ("Feedback", "Mesh__Learning__", "Router.Api/Features/Learning/Settings/LearningOptions.cs"),
+        ("Shared model", "Mesh__Learning__Sharing__", "Router.Api/Features/Learning/Sharing/SharingOptions.cs"),
+        ("Governance", "Mesh__Governance__", "libs/Mesh.Governance.Http/Hosting/GovernanceOptions.cs"),
+        ("Governance service", "Mesh__Governance__Service__", "Governance.Workflows/Settings/ServiceOptions.cs"),
+        ("Agent", "Mesh__SelfPrompt__", "SelfPrompt.Agent/Settings/SelfPromptOptions.cs"),
+        ("Agent tasks", "Mesh__SelfPrompt__Tasks__", "SelfPrompt.Agent/Tasks/SelfTaskOptions.cs"),
+        ("Swarm (experiment)", "Mesh__Swarm__", "labs/Mesh.Swarm/SwarmOptions.cs"),
+        ("Oscillators (experiment)", "Mesh__Phases__", "labs/Mesh.Experiments/Phases/PhaseOptions.cs"),
     ];
 
-    public static string Write()
+    /// <summary>Every setting whose name starts with <c>Mesh__</c>, with the prefix of its section.</summary>
+    public static IReadOnlyList<(string Prefix, Setting Setting)> All { get; } =
+    [
+        .. NamedSettings.OfMesh.Select(setting => ("Mesh__", setting)),
+        .. Classes.SelectMany(options => OptionClass.Read(options.File, options.Prefix).Select(setting => (options.Prefix, setting))),
+        .. EnsembleSetting.All.Select(setting => (Ensemble, OfEnsemble(setting))),
+    ];
+
+    /// <summary>These come first, and only there.</summary>
+    private static readonly string[] Common =
+    [
+        "Mesh__Models", "Mesh__Port", "Mesh__Data", "Mesh__ApiKeysFile", "Mesh__GateFile", "Mesh__Inference__MaxContext", "Mesh__Worker__MemoryBudget", "Mesh__Gateway__Address",
+        "Mesh__Governance__Enabled", "Mesh__SelfPrompt__Enabled", "Mesh__Sidecar", "Mesh__Deterministic", "Mesh__Verbose",
+    ];
+
+    public static string Write() => $"""
+        # Settings
+
+        Set an environment variable (`Mesh__Port=9000`) or pass an argument (`--Mesh:Port=9000`) to AppHost or `mesh up`, which passes it to every service.
+        `mesh join` reads the variables. Times are written `[days.]hh:mm:ss`. Paths are relative to the current folder.
+
+        A default marked † comes from AppHost. In a service that you start yourself, it is `false`, 0 or empty.
+
+        ## Common settings
+
+        {Table("Setting", "", Common.Select(name => All.Single(row => row.Setting.Name == name).Setting))}
+
+        ## Mixing experts
+
+        A request (in `"mesh"`) or a vote (`mesh propose ensemble`) can override the settings from `K` to `Speculation`, in snake case: `over_selection`, `minimum_deadline_ms`.
+        A request can also set `slide_anchor`.
+
+        {Section(Ensemble)}
+
+        {string.Join("\n\n", Classes.Select(options => $"## {options.Title}\n\n{Section(options.Prefix)}"))}
+
+        ## Other environment variables
+
+        | Variable | Meaning |
+        |---|---|
+        {string.Join('\n', NamedSettings.Variables.Select(row => $"| `{row.Names.Replace(" ", "`, `")}` | {row.Text} |"))}
+
+        ## Build properties
+
+        Pass `-p:MeshGpu=cuda` to `dotnet build`, or set an environment variable.
+
+        {Table("Property", "", NamedSettings.OfBuild)}
+
+        ## Old names
+
+        These still work (new name in parentheses). If both names are set, the new one wins.
+
+        {string.Join('\n', RenamedSettings.All.GroupBy(renamed => renamed.Section).Select(OldNames))}
+
+        <!-- Generated: MESH_WRITE_DOCS=1 dotnet test tests/Architecture.Tests --filter SettingsPage -->
+
+        """.ReplaceLineEndings("\n");
+
+    private static string OldNames(IGrouping<string, (string Section, string Old, string New)> section) =>
+        $"- `{section.Key.Replace(":", "__")}__`: {string.Join(", ", section.Select(renamed => $"`{renamed.Old}` (`{renamed.New}`)"))}";
+
+    private static string Section(string prefix) =>
+        Table($"`{prefix}`", prefix, All.Where(row => row.Prefix == prefix && !Common.Contains(row.Setting.Name)).Select(row => row.Setting));
+
+    private static string Table(string heading, string prefix, IEnumerable<Setting> settings) =>
+        $"| {heading} | Default | Meaning |\n|---|---|---|\n" + string.Join('\n', settings.Select(s => $"| `{s.Name[prefix.Length..]}` | {DefaultOf(s)} | {s.Text} |"));
+
+    private static string DefaultOf(Setting setting) => NamedSettings.UnderAppHost.TryGetValue(setting.Name, out var given) ? given + "†" : setting.Default;
+
+    private static Setting OfEnsemble(EnsembleSetting setting)
     {
-        var page = new StringBuilder("""
-            # Settings
-
-            A setting is an environment variable (`Mesh__Router__MinP=0`) or an argument (`--Mesh:Router:MinP=0`) of AppHost, which hands it to every process. A
-            process that you start yourself reads them too. Under AppHost governance and the agent are on unless a setting says `false`. A wrong value ends the start with a message that names it. Times are written `00:01:30`; a path means
-            the folder where the command is typed. `dotnet run --project AppHost -- --help` lists those that most people need: ports, models, the data folder.
-
-            This page is written from the code: `MESH_WRITE_DOCS=1 dotnet test tests/Architecture.Tests --filter SettingsPage`.
-
-            ## Token loop
-
-            Who may change it: *people* by a vote (`mesh propose ensemble`), a *request* for itself (the field in `"mesh": {...}`), and the *router* by its
-            configuration, `Mesh__Ensemble__` and the name. In requests and votes times count in milliseconds.
-
-            | router | request, vote | default | range | who | |
-            | --- | --- | --- | --- | --- | --- |
-
-            """.ReplaceLineEndings("\n"));
-        foreach (var setting in EnsembleSetting.All)
-            page.Append($"| `{setting.Key}` | {(setting.Scope == SettingScope.Router ? "" : $"`{setting.Name}`")} | {Shown(setting)} | {setting.Range} | {Who(setting.Scope)} | {setting.Help} |\n");
-        foreach (var (title, file, section) in Classes)
-        {
-            page.Append($"\n## {title}\n\n| `{section.Replace(":", "__")}__` | default | |\n| --- | --- | --- |\n");
-            foreach (var option in OptionClass.Read(file))
-                page.Append($"| `{option.Name}` | {option.Default} | {option.Text} |\n");
-        }
-        return page.ToString();
+        var value = setting is { Unit: "ms", Default: double time } ? OptionClass.Short(TimeSpan.FromMilliseconds(time)) : $"{setting.Default}".ToLowerInvariant();
+        var range = setting.Kind == SettingKind.Flag || setting.Range is "0 or more" or "above 0" ? ""
+            : setting.Kind == SettingKind.Name ? $" `{string.Join("`, `", setting.Choices)}`."
+            : $" {char.ToUpperInvariant(setting.Range[0])}{setting.Range[1..]}.";
+        return new(Ensemble + setting.Key, value.Length > 0 ? $"`{value}`" : "", setting.Help + range);
     }
-
-    private static string Shown(EnsembleSetting setting) => setting.Default is null ? "" : $"{setting.Default}{(setting.Unit is { } unit ? " " + unit : "")}".ToLowerInvariant();
-
-    private static string Who(SettingScope scope) => scope switch
-    {
-        SettingScope.Governed => "people, request, router",
-        SettingScope.Request => "request, router",
-        _ => "router",
-    };
 }

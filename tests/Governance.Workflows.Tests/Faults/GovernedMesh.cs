@@ -184,7 +184,7 @@ internal sealed class GovernedMesh : IAsyncDisposable
             ["Mesh__Governance__Enabled"] = "true",
             ["Mesh__Governance__NodeUrls"] = $"governance={Http.BaseAddress};router=http://127.0.0.1:{_ports[1]};worker=http://127.0.0.1:{_ports[2]}",
             ["Mesh__Governance__Service__ApiKeyFile"] = WriteApiKey(),
-            ["Mesh__Governance__Service__CanaryLook"] = "00:00:00.200",
+            ["Mesh__Governance__Service__CanaryPollInterval"] = "00:00:00.200",
             // A node that answers late once is not halted when the halt is answered, and fails a change of phase for good.
             ["Mesh__Governance__Service__Probes"] = "12",
             ["Mesh__Governance__Service__Reminder"] = "00:00:10",

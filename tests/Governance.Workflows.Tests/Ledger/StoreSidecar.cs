@@ -46,7 +46,8 @@ internal sealed class StoreSidecar : IAsyncDisposable
     }
 
     /// <inheritdoc cref="Client"/>
-    public ILedgerStore Store(DelegatingHandler? wire = null) => new DaprLedgerStore(Client(wire), Options.Create(new ServiceOptions { StorePatience = TimeSpan.FromMinutes(1) }), TimeProvider.System);
+    public ILedgerStore Store(DelegatingHandler? wire = null) =>
+        new DaprLedgerStore(Client(wire), Options.Create(new ServiceOptions { StoreTimeout = TimeSpan.FromMinutes(1) }), TimeProvider.System);
 
     private static WebApplication Silent()
     {

@@ -4,7 +4,7 @@ using Aspire.Hosting.Testing;
 namespace Mesh.EndToEnd.Tests.Halting;
 
 /// <summary>A mesh whose processes can be stopped or kept down, and whose governance reaches nodes over wires that can be cut.</summary>
-public abstract class FaultyMesh(string sidecar) : MeshFixture($"--Mesh:Sidecar={sidecar}", "--Mesh:Governance:Service:CommitPatience=00:00:03")
+public abstract class FaultyMesh(string sidecar) : MeshFixture($"--Mesh:Sidecar={sidecar}", "--Mesh:Governance:Service:CommitTimeout=00:00:03")
 {
     public static IReadOnlyList<string> Nodes { get; } = ["governance", "router", "worker-1", "worker-2"];
 

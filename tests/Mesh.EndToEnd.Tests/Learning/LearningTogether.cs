@@ -120,7 +120,7 @@ public abstract class LearningTogether<TMesh>(TMesh mesh) : IClassFixture<TMesh>
 
 /// <summary>A mesh of its own, because thumbs and a second router would change what other tests see.</summary>
 public abstract class LearningMesh(string sidecar) : MeshFixture(
-    $"--Mesh:Sidecar={sidecar}", "--Mesh:SelfPrompt:Enabled=false", "--Mesh:Governance:Service:CanaryLook=00:00:00.500",
+    $"--Mesh:Sidecar={sidecar}", "--Mesh:SelfPrompt:Enabled=false", "--Mesh:Governance:Service:CanaryPollInterval=00:00:00.500",
     "--Mesh:Governance:Service:Probes=12", "--Mesh:Governance:Service:RoundInterval=30.00:00:00", "--Mesh:Ensemble:MinimumDeadline=00:01:00");
 
 [Trait("Tier", "Full")]

@@ -156,7 +156,7 @@ public sealed class PhaseFieldTests
     [Fact]
     public void After_a_pause_there_is_no_giant_step_and_what_was_locked_still_is()
     {
-        var options = new PhaseOptions { MostSteps = 20 };
+        var options = new PhaseOptions { MaxSteps = 20 };
         var field = new PhaseField(options, _clock);
         for (var i = 0; i < 8; i++)
             field.Join($"e{i}", new Metronome(_clock, 20 + 0.02 * i, i * 7 % 20));
@@ -165,7 +165,7 @@ public sealed class PhaseFieldTests
         var steps = field.Current.Steps;
         _clock.Advance(TimeSpan.FromMinutes(1));
         field.Advance();
-        Assert.Equal(options.MostSteps, field.Current.Steps - steps);
+        Assert.Equal(options.MaxSteps, field.Current.Steps - steps);
         Assert.Equal(_clock.GetTimestamp(), field.Current.Timestamp);
         Assert.InRange(field.Current.Order.R, 0.95, 1);
     }
@@ -196,7 +196,7 @@ public sealed class PhaseFieldTests
     {
         var options = new PhaseOptions
         {
-            Step = TimeSpan.Zero, MostSteps = 0, Coupling = double.NaN, Noise = -1, Smoothing = 0, IdlePeriods = 1, LeastPeriod = TimeSpan.FromHours(1),
+            Step = TimeSpan.Zero, MaxSteps = 0, Coupling = double.NaN, Noise = -1, Smoothing = 0, IdlePeriods = 1, MinPeriod = TimeSpan.FromHours(1),
         };
         Assert.Equal(7, options.Faults().Count);
         Assert.Throws<ArgumentException>(() => new PhaseField(options, _clock));

@@ -30,7 +30,7 @@ public sealed class TwoClocksTests
         Assert.InRange(held[0].Order.R, 0.95, 1);
         // Afterwards it is new again, without a step for every moment of the minute, and in step.
         var last = snapshots[^1];
-        Assert.InRange(last.Steps - held[0].Steps, 1, (beside[^1] - to) / new PhaseOptions().Step + new PhaseOptions().MostSteps + 1);
+        Assert.InRange(last.Steps - held[0].Steps, 1, (beside[^1] - to) / new PhaseOptions().Step + new PhaseOptions().MaxSteps + 1);
         Assert.InRange(last.Order.R, 0.95, 1);
         Assert.Equal(Decode.TotalMilliseconds, last.Find("e0")!.Value.Period.TotalMilliseconds, 1);
     }

@@ -104,11 +104,11 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
         await MakeAsync(systems[0]);
         var most = new FileInfo(Files().Single()).Length * 5 / 2;
         await MakeAsync(systems[1], most);
-        await using (var expert = await LoadAsync(o => o with { AnchorBytes = most }))
+        await using (var expert = await LoadAsync(o => o with { PromptCacheBytes = most }))
             Assert.Equal(20, await AskAsync(expert, [.. systems[0], .. Tokens(9, 20)]));
         await MakeAsync(systems[2], most);
         Assert.Equal(2, Files().Length);
-        await using (var expert = await LoadAsync(o => o with { AnchorBytes = most }))
+        await using (var expert = await LoadAsync(o => o with { PromptCacheBytes = most }))
         {
             Assert.Equal(20, await AskAsync(expert, [.. systems[0], .. Tokens(9, 20)]));
             Assert.Equal(320, await AskAsync(expert, [.. systems[1], .. Tokens(9, 20)]));
@@ -122,7 +122,8 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
     public async Task Nothing_is_kept_where_sessions_share_nothing_or_the_settings_say_so()
     {
         Func<InferenceOptions, InferenceOptions>[] without =
-            [o => o with { Deterministic = true }, o => o with { CacheBytes = 256 << 20, Threads = null }, o => o with { AnchorBytes = 0 }, o => o with { AnchorsFolder = null }];
+            [o => o with { Deterministic = true }, o => o with { CacheBytes = 256 << 20, Threads = null }, o => o with { PromptCacheBytes = 0 },
+                o => o with { PromptCacheFolder = null }];
         foreach (var with in without)
         {
             await using var expert = await LoadAsync(with);
@@ -135,7 +136,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
     [Fact]
     public async Task A_folder_that_cannot_be_made_ends_no_start()
     {
-        await using var expert = await LoadAsync(o => o with { AnchorsFolder = _folder.Write("file", "") });
+        await using var expert = await LoadAsync(o => o with { PromptCacheFolder = _folder.Write("file", "") });
         Assert.Equal(320, await AskAsync(expert, [.. System, .. Tokens(2, 20)]));
     }
 
@@ -182,7 +183,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
 
     private async Task MakeAsync(int[] system, long most = 1 << 30, int sessions = 3)
     {
-        await using var expert = await LoadAsync(o => o with { AnchorBytes = most });
+        await using var expert = await LoadAsync(o => o with { PromptCacheBytes = most });
         for (var n = 0; n < sessions; n++)
             await DecodedAsync(expert, [.. system, .. Tokens(n + 2, 20)]);
     }
@@ -190,7 +191,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
     private Task<LlamaExpert> LoadAsync(Func<InferenceOptions, InferenceOptions>? with = null, string model = "arithmetic")
     {
         _time.Advance(TimeSpan.FromMinutes(1));
-        var options = ArithmeticFixture.SharedCache with { AnchorsFolder = _folder.Path, Threads = 1, Time = _time };
+        var options = ArithmeticFixture.SharedCache with { PromptCacheFolder = _folder.Path, Threads = 1, Time = _time };
         return Session.LoadAsync(TestModels.Embedded(model), with?.Invoke(options) ?? options);
     }
 

@@ -9,7 +9,7 @@ public sealed class BrokerTests
     [Fact]
     public async Task In_a_full_swarm_the_child_takes_the_place_of_the_least_fit_but_never_its_parents()
     {
-        var broker = await FoundedAsync(new() { Founders = 3, MostAgents = 3, DivideAt = 10 });
+        var broker = await FoundedAsync(new() { Founders = 3, MaxLearners = 3, DivideAt = 10 });
         var report = ReportOf(Status(0, 10, fitness: -9), Status(1, 1, fitness: 5), Status(2, 1, fitness: -1));
 
         await broker.ReportAsync(report, default);
@@ -22,7 +22,7 @@ public sealed class BrokerTests
     [Fact]
     public async Task A_parent_keeps_its_place_until_its_child_is_born()
     {
-        var broker = await FoundedAsync(new() { Founders = 2, MostAgents = 3, DivideAt = 1 });
+        var broker = await FoundedAsync(new() { Founders = 2, MaxLearners = 3, DivideAt = 1 });
         var report = ReportOf(Status(0, 1), Status(1, 1));
 
         var first = Assert.Single((await broker.ReportAsync(report, default)).Unborn);
@@ -51,7 +51,7 @@ public sealed class BrokerTests
     public async Task A_large_population_is_sampled_evenly_and_a_report_writes_a_small_part_of_it()
     {
         var hosts = new LocalHosts(1);
-        var broker = await FoundedAsync(new() { Founders = 2000, MostAgents = 2000 }, hosts);
+        var broker = await FoundedAsync(new() { Founders = 2000, MaxLearners = 2000 }, hosts);
         hosts.Kill(0);
         hosts.KillsAt = write => write.Bytes > 12_000;
 

@@ -4,7 +4,7 @@ namespace Mesh.Swarm.Tests.Growth;
 
 public sealed class LifeRunTests
 {
-    private static readonly SwarmOptions Small = new() { Founders = 2, MostAgents = 8, Asked = 2, DivideAt = 10 };
+    private static readonly SwarmOptions Small = new() { Founders = 2, MaxLearners = 8, Asked = 2, DivideAt = 10 };
 
     [Fact]
     public async Task A_swarm_grows_to_its_bound_and_then_each_child_costs_a_life()

@@ -38,7 +38,7 @@ public sealed class ShardTests(ITestOutputHelper output)
     [Fact]
     public async Task A_full_shard_drops_the_unfit_before_the_old_and_a_repeat_brings_none_back()
     {
-        var shard = new LocalSwarm(new() { MostMemories = 3 }, _hosts).Shard(0);
+        var shard = new LocalSwarm(new() { MaxMemories = 3 }, _hosts).Shard(0);
         Memory[] memories = [MemoryOf(0), MemoryOf(1), MemoryOf(2) with { Fitness = -0.5f }, MemoryOf(3), MemoryOf(4)];
 
         foreach (var memory in memories[..4])
@@ -78,7 +78,7 @@ public sealed class ShardTests(ITestOutputHelper output)
     [Fact]
     public async Task A_lesson_writes_few_pages_and_forgetting_leaves_nothing_in_the_store()
     {
-        var (shard, writes) = (new LocalSwarm(new() { MostMemories = 700 }, _hosts).Shard(0), new List<int>());
+        var (shard, writes) = (new LocalSwarm(new() { MaxMemories = 700 }, _hosts).Shard(0), new List<int>());
         _hosts.KillsAt = write =>
         {
             writes.Add(write.Bytes);

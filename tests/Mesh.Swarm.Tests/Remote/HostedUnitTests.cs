@@ -88,7 +88,7 @@ public sealed class HostedUnitTests
     {
         var host = Host();
         await ShardOn(host).KeepAsync(Memory(1), default);
-        await ShardOn(host, new() { MostMemories = 1 }).KeepAsync(Memory(2), default);
+        await ShardOn(host, new() { MaxMemories = 1 }).KeepAsync(Memory(2), default);
         Assert.Equal(1, await ShardOn(host).CountAsync(default));
     }
 

@@ -13,12 +13,12 @@ public sealed class CrashTests
 {
     private const LearningMethod Both = LearningMethod.SwarmMemories;
 
-    private static readonly SwarmOptions Options = SwarmContract.Options with { DivideAt = 3, MostMemories = 100 };
+    private static readonly SwarmOptions Options = SwarmContract.Options with { DivideAt = 3, MaxMemories = 100 };
 
     [Fact]
     public async Task A_kill_before_or_after_any_write_of_a_division_ends_in_the_same_stored_bytes()
     {
-        var options = Options with { Founders = 1, MostAgents = 2, Asked = 1, DivideAt = 1, Shards = 2 };
+        var options = Options with { Founders = 1, MaxLearners = 2, Asked = 1, DivideAt = 1, Shards = 2 };
         var (expected, moments) = await RunAsync(-1);
         Assert.InRange(moments, 20, 60);
 
@@ -48,7 +48,7 @@ public sealed class CrashTests
         for (var seed = 0; seed < Math.Min(40, Schedules.Or(4)); seed++)
         {
             var (random, hosts) = (new Random(seed), new LocalHosts(3));
-            var options = Options with { Seed = seed, Copies = 1 + seed % 3, MostAgents = seed % 2 == 0 ? 4 : 32, DisuseAt = seed % 4 < 2 ? 100 : 2 };
+            var options = Options with { Seed = seed, Copies = 1 + seed % 3, MaxLearners = seed % 2 == 0 ? 4 : 32, DisuseAt = seed % 4 < 2 ? 100 : 2 };
             var swarm = new LocalSwarm(options, hosts);
             SwarmLearner[] routers = [swarm.Learner(Both, Founders.Random(seed, 2)), swarm.Learner(Both, Founders.Random(seed, 2))];
             var (waiting, acknowledged, kills) = (new List<Lesson>(), new List<Lesson>(), 0);
@@ -63,7 +63,7 @@ public sealed class CrashTests
                 var lesson = acknowledged.Count > 0 && random.Next(5) == 0 ? acknowledged[random.Next(acknowledged.Count)] : waiting[random.Next(waiting.Count)];
                 if (await SucceedsAsync(() => router.LearnAsync(lesson, default).AsTask()) && waiting.Remove(lesson))
                     acknowledged.Add(lesson);
-                Assert.InRange((await swarm.Broker.CountAsync(default)).Places, 2, options.MostAgents);
+                Assert.InRange((await swarm.Broker.CountAsync(default)).Places, 2, options.MaxLearners);
             }
 
             await RepeatAsync(() => routers[0].StartAsync(default));
@@ -76,7 +76,7 @@ public sealed class CrashTests
             Assert.Equal(options.Founders + census.Divisions - census.Displaced - census.Disused, living.Count);
             Assert.Equal(living.Count, hosts.Stored().Keys.Count(key => key.Key == "genome"));
             Assert.All(living.Values, heritage => Assert.Equal(heritage.Fitness.Lessons, heritage.Journal.Count));
-            if (options is { MostAgents: 32, DisuseAt: 100 })
+            if (options is { MaxLearners: 32, DisuseAt: 100 })
                 Assert.Equal(await DivisionsDueAsync(swarm, acknowledged[0]), census.Divisions);
         }
     }
@@ -102,7 +102,7 @@ public sealed class CrashTests
     [Fact]
     public async Task Routers_that_teach_at_the_same_time_give_one_child_per_division()
     {
-        var swarm = new LocalSwarm(Options with { MostAgents = 64 });
+        var swarm = new LocalSwarm(Options with { MaxLearners = 64 });
         var first = swarm.Learner(Both, Founders.Random(1, 2));
         await first.StartAsync(default);
         var lessons = await Task.WhenAll(Enumerable.Range(0, 30).Select(number => first.ThumbAsync(Both, number)));

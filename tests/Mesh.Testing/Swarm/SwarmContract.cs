@@ -19,12 +19,12 @@ public abstract class SwarmContract
     public static SwarmOptions Options { get; } = new()
     {
         Founders = 2,
-        MostAgents = 4,
+        MaxLearners = 4,
         Asked = 2,
         DivideAt = 4,
         Shards = 4,
         Copies = 3,
-        MostMemories = 12,
+        MaxMemories = 12,
         AdviceDeadline = TimeSpan.FromMinutes(1),
         CallDeadline = TimeSpan.FromMinutes(2),
     };
@@ -98,8 +98,8 @@ public abstract class SwarmContract
         Assert.InRange(census.Divisions, 3, 20 * Options.Asked / Options.DivideAt);
         Assert.Equal(Options.Founders + census.Divisions, census.Births);
         Assert.Equal(census.Births - census.Displaced, (await units.LivingAsync()).Count);
-        Assert.Equal((Options.MostAgents, Options.MostAgents), (census.Living, census.Places));
-        Assert.Equal(Options.MostMemories, (await units.MemoriesAsync(Options.Shards)).Max());
+        Assert.Equal((Options.MaxLearners, Options.MaxLearners), (census.Living, census.Places));
+        Assert.Equal(Options.MaxMemories, (await units.MemoriesAsync(Options.Shards)).Max());
     }
 
     [SkippableFact]

@@ -37,6 +37,19 @@ public sealed class ServiceTests
         Assert.Equal(1, await Service.RunAsync(["--urls=http://127.0.0.1:0"], builder => builder.Services.AddHostedService<Failing>(), _ => { })
             .WaitAsync(TimeSpan.FromMinutes(2)));
 
+    [Fact]
+    public async Task A_service_reads_a_setting_under_its_old_name()
+    {
+        (string? Path, string? Count) read = default;
+        string[] arguments = ["--Mesh:Inference:AnchorsFolder=old", "--Mesh:Swarm:MostAgents=4", "--Mesh:Swarm:MaxLearners=8"];
+        await Service.RunAsync(arguments, builder =>
+        {
+            read = (builder.Configuration["Mesh:Inference:PromptCacheFolder"], builder.Configuration["Mesh:Swarm:MaxLearners"]);
+            throw new SettingException("This test needs no running service.");
+        }, _ => { });
+        Assert.Equal((Path.GetFullPath("old"), "8"), read);
+    }
+
     private sealed class Failing(IHostApplicationLifetime life) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -3,6 +3,7 @@ using Mesh.Ensemble;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Router.Api.Features.Audits;
 using Router.Api.Settings;
 using ServiceDefaults;
 
@@ -18,6 +19,8 @@ public sealed class SettingFaultTests
     [InlineData("Mesh:Transport", "pigeon", "Mesh__Transport is 'pigeon'; it must be one of Direct, Actor.")]
     [InlineData("Mesh:WatchInterval", "01:00:00", "WatchInterval must be between 00:00:00.0500000 and 00:01:00.")]
     [InlineData("Mesh:Router:MaxQueued", "-1", "Mesh:Router:MaxQueued must be 0 or more.")]
+    [InlineData("Mesh:Fieldprint:ReferenceKeepAlive", "long", "Mesh__Fieldprint__ReferenceKeepAlive (formerly KeepEqual) is 'long'; it must be a length of time such as 00:01:30.")]
+    [InlineData("Mesh:Fieldprint:ReferenceKeepAlive", "02:00:00", "ReferenceKeepAlive (formerly KeepEqual) must be between 00:00:00 and 01:00:00.")]
     public void A_wrong_setting_is_named_with_what_is_allowed(string setting, string value, string message)
     {
         var services = new ServiceCollection();
@@ -26,9 +29,11 @@ public sealed class SettingFaultTests
         services.AddOptions<RouterOptions>().BindConfiguration(RouterOptions.Section);
         services.AddSingleton<IValidateOptions<RouterOptions>, ValidateRouterOptions>();
         services.AddOptions<RegistryOptions>().BindConfiguration(RegistryOptions.Section).ValidateDataAnnotations();
+        services.AddOptions<FieldprintOptions>().BindConfiguration(FieldprintOptions.Section).ValidateDataAnnotations();
         using var provider = services.BuildServiceProvider();
         var fault = Assert.ThrowsAny<Exception>(() => (
-            provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<IOptions<RouterOptions>>().Value, provider.GetRequiredService<IOptions<RegistryOptions>>().Value));
+            provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<IOptions<RouterOptions>>().Value,
+            provider.GetRequiredService<IOptions<RegistryOptions>>().Value, provider.GetRequiredService<IOptions<FieldprintOptions>>().Value));
         Assert.Equal([message], SettingFault.Lines(fault));
     }
 

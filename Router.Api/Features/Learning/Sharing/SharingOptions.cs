@@ -7,10 +7,10 @@ internal sealed class SharingOptions
 {
     public const string Section = "Mesh:Learning:Sharing";
 
-    /// <summary>Whether governance gets this member's sums in a round. A router that gives none still learns from the pool.</summary>
+    /// <summary>Contribute to training rounds. The router uses the shared model either way.</summary>
     public bool Enabled { get; set; } = true;
 
-    /// <summary>The standard deviation of Gaussian noise on every shared sum; 0 adds none. One thumb moves a sum by at most 1.</summary>
+    /// <summary>Standard deviation of Gaussian noise on each shared sum. One rating moves a sum by at most 1.</summary>
     [Range(0.0, 100.0)]
     public double Noise { get; set; }
 }

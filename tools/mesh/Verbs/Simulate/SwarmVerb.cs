@@ -33,7 +33,7 @@ internal static class SwarmVerb
                 throw ToolException.Usage($"--svg is '{file}'; give a file in a folder that exists.");
 
             terminal.Say($"A swarm lives through {lived:N0} questions.");
-            var run = await LifeRun.LiveAsync(new SwarmOptions { MostAgents = 64 }, lived, ThreadClock.Read, cancellationToken);
+            var run = await LifeRun.LiveAsync(new SwarmOptions { MaxLearners = 64 }, lived, ThreadClock.Read, cancellationToken);
             // These runs do not count: the runtime optimises code only after it has run for a while.
             for (var i = 0; i < WarmUps; i++)
                 await CostRun.MeasureAsync(Sizes[0], asked, ThreadClock.Read, cancellationToken);
@@ -67,7 +67,7 @@ internal static class SwarmVerb
                 [Cost("whole swarm", c => c.StoredBytes / 1e6), Cost("broker, read at a restart", c => c.BrokerBytes / 1e6)]),
             new("A changed vote calls every agent", agents, new("calls (log scale)", IsLogarithmic: true),
                 [Cost("question", c => c.Question.Calls), Cost("lesson", c => c.Lesson.Calls), Cost("changed vote", c => c.ChangedVote.Calls)]),
-            new($"Growth to the bound of {run.Options.MostAgents}, then turnover", questions, new("agents"),
+            new($"Growth to the bound of {run.Options.MaxLearners}, then turnover", questions, new("agents"),
                 [Life("living", p => p.Census.Living), Life("born so far", p => p.Census.Births), Life("died so far", p => p.Census.Displaced + p.Census.Disused)]),
             new("Generations", questions, new("generation (founders are 0)"), [Life("highest so far", p => p.Census.Generation)]),
         ];

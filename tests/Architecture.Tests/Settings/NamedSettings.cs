@@ -1,0 +1,64 @@
+namespace Architecture.Tests.Settings;
+
+/// <summary>Settings that belong to no option class: the product reads each by its name.</summary>
+internal static class NamedSettings
+{
+    public static IReadOnlyList<Setting> OfMesh { get; } =
+    [
+        new("Mesh__Port", "`8080`", "The router's port on 127.0.0.1."),
+        new("Mesh__Data", "", "Data folder. Default: `.mesh` in the clone, or `~/.mesh` when installed."),
+        new("Mesh__ApiKeysFile", "", "Require an API key from this file."),
+        new("Mesh__GateFile", "", "Trained gate. Default: that of the bundled models or the preset. Empty: none."),
+        new("Mesh__Verbose", "`false`", "Print all logs, like `--verbose`. AppHost only."),
+        new("Mesh__Deterministic", "`false`", "The same request always gets the same tokens. Slower. AppHost only."),
+        new("Mesh__Sidecar", "", "`embedded` or `daprd`. Default: `daprd` if it is found and starts. AppHost only."),
+        new("Mesh__GrpcPort", "", "The router's gRPC port. AppHost picks a free one."),
+        new("Mesh__ModelRoots", "", "Folders that workers may load from. Default: those of `Models`, and `models` in the data folder."),
+        new("Mesh__Instance", "", "This node's name. AppHost sets it."),
+        new("Mesh__StreamAddress", "`127.0.0.1`", "Address on which a worker listens for routers."),
+        new("Mesh__StreamPort", "`0`", "Its port. 0: a free one."),
+        new("Mesh__StreamHost", "", "Host name that routers connect to. Default: that address, or the machine's name for `0.0.0.0`."),
+        new("Mesh__Apps", "", "`Apps__governance=URL`, `Apps__selfprompt=URL`: call that service directly, without Dapr."),
+        new("Mesh__AppsToken", "", "Token for those calls. Default: `APP_API_TOKEN`."),
+    ];
+
+    /// <summary>Names are separated by spaces.</summary>
+    public static IReadOnlyList<(string Names, string Text)> Variables { get; } =
+    [
+        ("MESH_URL MESH_API_KEY MESH_KEYS", "For `mesh`: router address, API key, folder of members' keys."),
+        ("HF_TOKEN HUGGING_FACE_HUB_TOKEN HF_TOKEN_PATH", "Hugging Face token, or its file."),
+        ("HF_HUB_CACHE HUGGINGFACE_HUB_CACHE HF_HOME XDG_CACHE_HOME", "Download cache. Default: `~/.cache/huggingface/hub`."),
+        ("HF_ENDPOINT HF_HUB_OFFLINE", "Another hub; `1` forbids downloads."),
+        ("HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY", "Proxy, never used between the mesh's services."),
+        ("MESH_LLAMA_DIR", "Your own llama.cpp libraries, for building and running."),
+        ("MESH_LLAMA_CPU OMP_WAIT_POLICY", "llama.cpp's CPU variant, such as `haswell`; how its threads wait (`passive`)."),
+        ("DAPRD", "Where `daprd` is, before `PATH` and `~/.dapr/bin`."),
+        ("DAPR_HTTP_ENDPOINT DAPR_HTTP_PORT DAPR_GRPC_ENDPOINT DAPR_GRPC_PORT DAPR_API_TOKEN APP_API_TOKEN NAMESPACE", "As in Dapr."),
+        ("OTEL_*", "As in OpenTelemetry."),
+        ("ASPNETCORE_URLS AllowedHosts ASPIRE_*", "As in ASP.NET Core and Aspire. Under AppHost, the URLs are the dashboard's."),
+        ("NO_COLOR", "No colours."),
+        ("MESH_PORT MESH_MODELS MESH_EXPERTS MESH_GATE MESH_GATEWAY MESH_GATEWAY_PORT", "For Docker Compose: see [Deployment](deployment.md)."),
+    ];
+
+    public static IReadOnlyList<Setting> OfBuild { get; } =
+    [
+        new("MeshGpu", "`cpu`", "`cuda`, `cuda12` or `vulkan`."),
+        new("MeshNatives", "", "Source of llama.cpp: `npm` or `nuget`. Default: npm on Linux, if it works."),
+        new("MeshNativePlatform", "", "Platform of llama.cpp, such as `linux-arm64`."),
+        new("MeshConsole", "", "`npm` requires the console's Markdown libraries. `plain` omits them."),
+        new("MeshReadyToRun", "", "`false` skips ahead-of-time compilation."),
+    ];
+
+    /// <summary>What AppHost gives a setting that the user leaves out, where the option class has another default.</summary>
+    public static IReadOnlyDictionary<string, string> UnderAppHost { get; } = new Dictionary<string, string>
+    {
+        ["Mesh__Models"] = "bundled models",
+        ["Mesh__OwnWorkers"] = "`true`",
+        ["Mesh__Governance__Enabled"] = "`true`",
+        ["Mesh__Governance__Development"] = "`true`",
+        ["Mesh__Governance__Service__Probes"] = "`40`",
+        ["Mesh__SelfPrompt__Enabled"] = "`true`",
+        ["Mesh__Inference__CoresFile"] = "`DATA/cores`",
+        ["Mesh__Inference__PromptCacheFolder"] = "`DATA/anchors`",
+    };
+}

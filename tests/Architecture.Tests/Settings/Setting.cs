@@ -1,0 +1,6 @@
+namespace Architecture.Tests.Settings;
+
+/// <summary>A row of docs/settings.md.</summary>
+/// <param name="Name">As an environment variable.</param>
+/// <param name="Default">Markdown; empty where there is none, or where the text gives it.</param>
+internal sealed record Setting(string Name, string Default, string Text);
