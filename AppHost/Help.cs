@@ -4,35 +4,42 @@ namespace AppHost;
 
 internal static class Help
 {
-    private static readonly string Command = Installation.Folder is null ? "dotnet run --project AppHost [-- settings]" : "mesh up [settings]";
+    private static readonly string Command = Installation.Folder is null ? "dotnet run --project AppHost [-- [--verbose] [settings]]" : "mesh up [--verbose] [settings]";
     private static readonly string Keys = Installation.Folder is { } folder ? $"dotnet {Path.Combine(folder, "Router.Api.dll")} keys" : "dotnet run --project Router.Api -- keys";
 
     public static string Text { get; } = $"""
-        Starts the mesh on this machine: router, two workers, governance, the agent that improves the mesh, Dapr sidecars.
+        Starts the mesh on this machine: the router, two workers, governance, the self-improvement agent and Dapr sidecars.
 
           {Command}
 
-        Settings are environment variables (Mesh__Port=9000) or arguments (--Mesh:Port=9000):
-          Mesh__Port        port of the router on 127.0.0.1; default 8080
-          Mesh__GrpcPort    port of the router's gRPC service; default: a free one, which the dashboard shows
-          Mesh__Models      GGUF files, folders of them, catalogue files, or names that are downloaded:
-                            hf:OWNER/REPO[:QUANT], preset:smollm2, preset:qwen2.5; separated by ';'; default: the tiny ones that ship
-          Mesh__GateFile    trained gate (mesh train gate); default: that of the tiny models, or of preset:smollm2
-          Mesh__Sidecar     embedded or daprd; default: daprd where it is found (DAPRD, PATH, ~/.dapr/bin) and comes up
-          Mesh__Transport   direct or actor: how tokens travel between router and workers; default direct
-          Mesh__Data        folder for everything kept; default {Installation.Data ?? ".mesh"}
-          Mesh__Deterministic   true: the same request gets the same tokens whatever else runs; slower
-          Mesh__Gateway__Address   address of this machine where others join (mesh invite); default: none can
-          Mesh__Gateway__Port      port there, and the next one; default 8443
-          Mesh__ApiKeysFile     callers must show a key of this file: {Keys} add NAME
-          Mesh__Governance__Enabled   false: nobody governs, as before there was governance; default true
-          Mesh__Governance__OnLeaseLost   readonly or halt: what routers do without a quorum; default readonly
-          Mesh__SelfPrompt__Enabled   false: the mesh does not look for what it could do better; default true where it is governed
-          Mesh__SelfPrompt__Interval   between two such looks, as 01:00:00; 00:00:00: by hand alone (mesh selfprompt run)
-          Mesh__SelfPrompt__Endpoint, __Model, __ApiKey   another OpenAI-compatible model that words proposals; default: the mesh itself
-          Mesh__Ensemble__K, __Gate (learned, evidence, uniform), __Mix (arithmetic, geometric), __OverSelection, __Speculation
-          ASPNETCORE_URLS   loopback address of the dashboard; default: a free port, printed with the token that opens it
+        Options:
+          --verbose    Show the logs of all services. The dashboard always has them.
+          -h, --help   Show this help.
 
-        Ctrl-C, SIGTERM or the end of the terminal stop everything in order; a second Ctrl-C waits for nothing.
+        Settings are environment variables (Mesh__Port=9000) or arguments (--Mesh:Port=9000):
+          Mesh__Port            Port of the router on 127.0.0.1. Default: 8080.
+          Mesh__GrpcPort        Port of the router's gRPC service. Default: a free port, shown in the dashboard.
+          Mesh__Models          GGUF files, folders, catalogue files or models to download, separated by ';':
+                                hf:OWNER/REPO[:QUANT], preset:smollm2, preset:qwen2.5. Default: the bundled models.
+          Mesh__GateFile        A trained gate (mesh train gate). Default: that of the bundled models or of preset:smollm2.
+          Mesh__Data            The data folder. Default: {Installation.Data ?? ".mesh"}
+          Mesh__Sidecar         embedded or daprd. Default: daprd if it is found (DAPRD, PATH, ~/.dapr/bin) and starts.
+          Mesh__Transport       How tokens travel between router and workers: direct or actor. Default: direct.
+          Mesh__Deterministic   true: a request gets the same tokens under any load, but more slowly. Default: false.
+          Mesh__Verbose         true: the same as --verbose.
+          Mesh__ApiKeysFile     Require an API key from this file. To add one: {Keys} add NAME
+          Mesh__Gateway__Address          Address at which other machines can join (mesh invite). Default: none.
+          Mesh__Gateway__Port             First of the two ports at that address. Default: 8443.
+          Mesh__Governance__Enabled       false: run without governance. Default: true.
+          Mesh__Governance__OnLeaseLost   What routers do without a quorum: readonly or halt. Default: readonly.
+          Mesh__SelfPrompt__Enabled       false: run without the self-improvement agent. Default: true with governance.
+          Mesh__SelfPrompt__Interval      Time between the agent's runs, as 01:00:00. 00:00:00: only on `mesh selfprompt run`.
+          Mesh__SelfPrompt__Endpoint, __Model, __ApiKey
+                                An OpenAI-compatible model that writes the agent's proposals. Default: the mesh itself.
+          Mesh__Ensemble__K, __Gate (learned, evidence, uniform), __Mix (arithmetic, geometric), __OverSelection, __Speculation
+                                How experts are chosen and mixed.
+          ASPNETCORE_URLS       Loopback address of the dashboard. Default: a free port, printed with its login token.
+
+        Ctrl+C, SIGTERM or closing the terminal shuts the mesh down cleanly. A second Ctrl+C stops it at once.
         """;
 }

@@ -7,6 +7,7 @@ using Mesh.Hub;
 using Mesh.Hub.Names;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
+using Mesh.Platform.Status;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -35,7 +36,7 @@ internal static class MeshApplication
         OrphanGuard.Start();
         var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions
         {
-            Args = [.. Defaults, OwnFolder, .. Installed, .. args],
+            Args = [.. Defaults, OwnFolder, .. Installed, .. args.Select(Verbosity.AsSetting)],
             AssemblyName = typeof(MeshApplication).Assembly.GetName().Name,
         });
         // The end of AppHost is the end of everything it started.
@@ -60,7 +61,7 @@ internal static class MeshApplication
         if (!builder.ExecutionContext.IsRunMode)
             return;
         if (builder.Configuration[PathSettings.Data] is { Length: > 0 } given && Path.GetFullPath(given) is var typed && typed != mesh.Data)
-            Console.WriteLine($"This mesh's data lies in '{mesh.Data}', where an earlier version put it. To have it in '{typed}', stop the mesh and move the folder.");
+            Console.WriteLine($"This mesh's data is in '{mesh.Data}', where an earlier version put it. To keep it in '{typed}', stop the mesh and move the folder.");
         builder.Configuration[PathSettings.Data] = mesh.Data;
         builder.Services.AddSingleton(DataFolder.Hold(mesh.Data));
         if (mesh.Data == Installation.Data)
@@ -85,17 +86,18 @@ internal static class MeshApplication
     }
 
     /// <summary>Once every resource is added.</summary>
-    /// <exception cref="DistributedApplicationException">A port is taken.</exception>
+    /// <exception cref="DistributedApplicationException">A port is taken, or Mesh__Verbose is wrong.</exception>
     public static DistributedApplication BuildMesh(this IDistributedApplicationBuilder builder, MeshSettings mesh)
     {
         if (builder.ExecutionContext.IsPublishMode)
             return builder.Build();
         Ports.MustBeFree(builder);
+        builder.AddTerminal();
         RouterAddress.Write(mesh.Data, $"http://127.0.0.1:{mesh.Port}");
         SidecarTokens.Make(builder);
         ProcessTags.TagResources(builder, mesh.Data);
         builder.Services.AddEventingSubscriber<StartOrder>();
-        builder.Services.AddSingleton<Screen>().AddSingleton<WrongSettings>().AddHostedService<OrderlyEnd>();
+        builder.Services.AddSingleton<WrongSettings>().AddHostedService<OrderlyEnd>();
         // Aspire's own starts return when the resources run: what watches them begins before.
         foreach (var watcher in new[] { typeof(Restarts), typeof(ResourceLines), typeof(Progress) })
             builder.Services.AddSingleton(watcher).Insert(0, ServiceDescriptor.Singleton(typeof(IHostedService), services => services.GetRequiredService(watcher)));
@@ -136,6 +138,18 @@ internal static class MeshApplication
         await app.DisposeAsync();
         screen.OnStopped();
         wrong.Throw();
+    }
+
+    private static void AddTerminal(this IDistributedApplicationBuilder builder)
+    {
+        builder.Services.AddSingleton(Verbosity.Read(builder.Configuration)).AddSingleton<Screen>()
+            .AddSingleton(services => new MeshNews(services.GetRequiredService<Screen>().Write, Screen.IsTerminal, services.GetRequiredService<TimeProvider>()));
+        foreach (var service in builder.Resources.OfType<ProjectResource>().Select(builder.CreateResourceBuilder))
+        {
+            service.WithEnvironment(StatusLine.Variable, "true");
+            foreach (var (name, level) in Verbosity.LogLevels(builder.Configuration))
+                service.WithEnvironment(name, level);
+        }
     }
 
     private static bool IsInstalled(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)

@@ -1,3 +1,4 @@
+using Mesh.Platform.Status;
 using Mesh.Pools;
 using Mesh.Serving;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -61,6 +62,8 @@ public static class RouterApi
         services.AddGrpc(grpc => grpc.IgnoreUnknownServices = true);
         services.AddSingleton<ModelNames>();
         services.AddSingleton<AgentTaskClient>();
+        if (StatusLine.IsWanted)
+            services.AddHostedService<StatusReporter>();
     }
 
     public static void MapRouterApi(this WebApplication app)

@@ -1,3 +1,4 @@
+using Mesh.Platform.Status;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
@@ -23,6 +24,9 @@ internal sealed class LogLines(TimeProvider time) : ConsoleFormatter(FormatterNa
         output.Write(OneLine(message));
         if (entry.Exception is { } fault)
             output.Write($" {OneLine(fault.ToString())}");
+        // By this AppHost recognizes a warning that repeats with other values.
+        if (StatusLine.IsWanted && entry.LogLevel >= LogLevel.Warning)
+            output.Write($" [{category[(category.LastIndexOf('.') + 1)..]}.{entry.EventId.Name ?? $"{entry.EventId.Id}"}]");
         output.Write(Environment.NewLine);
     }
 

@@ -104,9 +104,9 @@ internal sealed class Restarts(
         // One that was well is no crash loop: it comes back soon. Just after a start Aspire may still tell of the health before.
         var pause = BackOff(it.WasHealthy && lived > NewsAfter ? Math.Min(it.Crashes, 2) : it.Crashes);
         it.Crashes++;
-        var how = ended.Snapshot.State?.Text == KnownResourceStates.FailedToStart ? "could not be started"
+        var how = ended.Snapshot.State?.Text == KnownResourceStates.FailedToStart ? "failed to start"
             : ended.Snapshot.ExitCode is { } code and >= 0 ? $"exited with code {code}" : "crashed or was killed"; // by a signal; which one, nobody here learns
-        Say(ended, LogLevel.Warning, FormattableString.Invariant($"{how}; started again in {pause.TotalSeconds:0.##} s"));
+        Say(ended, LogLevel.Warning, FormattableString.Invariant($"{how}; restarting in {pause.TotalSeconds:0.##} s"));
         await notifications.PublishUpdateAsync(ended.Resource, ended.ResourceId, s => s with { State = new(KnownResourceStates.Exited, KnownResourceStateStyles.Error) });
         _ = StartAgainAsync(ended, it, pause);
     }
@@ -115,7 +115,7 @@ internal sealed class Restarts(
     private void Say(ResourceEvent about, LogLevel level, string text)
     {
         logs.GetLogger(about.ResourceId).Log(level, default, $"[{text}]", null, static (line, _) => line);
-        lines.Say(about.Resource, $"[{text}]");
+        lines.Say(about.Resource, text);
     }
 
     private async Task StartAgainAsync(ResourceEvent ended, Life it, TimeSpan pause)
@@ -133,7 +133,7 @@ internal sealed class Restarts(
                 var result = await commands.ExecuteCommandAsync(ended.ResourceId, KnownResourceCommands.StartCommand, life.ApplicationStopping);
                 if (result.Success)
                     return;
-                Say(ended, LogLevel.Error, $"could not be started again: {result.Message}");
+                Say(ended, LogLevel.Error, $"failed to restart: {result.Message}");
                 pause = BackOff(crash + refused - 1);
             }
         }

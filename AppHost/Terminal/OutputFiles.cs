@@ -36,7 +36,7 @@ internal sealed partial class OutputFiles(string folder) : IDisposable
             }
             foreach (var path in Directory.EnumerateFiles(folder, "*_out").Concat(Directory.EnumerateFiles(folder, "*_err")))
                 if (!_open.ContainsKey(path) && ResourceOf(path) is { } resource && isWanted(resource))
-                    _open[path] = new(resource, Open(path));
+                    _open[path] = new(resource, Open(path), path.EndsWith("_err", StringComparison.Ordinal));
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
@@ -44,8 +44,8 @@ internal sealed partial class OutputFiles(string folder) : IDisposable
         }
     }
 
-    /// <summary>The whole lines that came since the last call, each with the id of its resource.</summary>
-    public IEnumerable<(string Resource, string Line)> ReadNew()
+    /// <summary>The whole lines that came since the last call, each with the id of its resource and whether it came on standard error.</summary>
+    public IEnumerable<(string Resource, string Line, bool IsError)> ReadNew()
     {
         foreach (var output in _open.Values)
             for (int count; (count = output.Reader.Read(_buffer)) > 0;)
@@ -53,7 +53,7 @@ internal sealed partial class OutputFiles(string folder) : IDisposable
                 {
                     if (_buffer[i] != '\n' && output.Line.Append(_buffer[i]).Length < LongestLine)
                         continue;
-                    yield return (output.Resource, Stamp().Replace(output.Line.ToString().TrimEnd('\r'), ""));
+                    yield return (output.Resource, Stamp().Replace(output.Line.ToString().TrimEnd('\r'), ""), output.IsError);
                     output.Line.Clear();
                 }
     }
@@ -83,7 +83,7 @@ internal sealed partial class OutputFiles(string folder) : IDisposable
     [GeneratedRegex(@"^\d+ \d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d) ")]
     private static partial Regex Stamp();
 
-    private sealed record Output(string Resource, StreamReader Reader)
+    private sealed record Output(string Resource, StreamReader Reader, bool IsError)
     {
         public StringBuilder Line { get; } = new();
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 
@@ -6,38 +5,26 @@ namespace AppHost.Terminal;
 
 /// <summary>Says what is awaited while the mesh starts, and at the end where it is.</summary>
 internal sealed class Progress(
-    DistributedApplicationModel model, ResourceNotificationService notifications, IConfiguration configuration, Screen screen, IHostApplicationLifetime life, TimeProvider time) : BackgroundService
+    DistributedApplicationModel model, ResourceNotificationService notifications, IConfiguration configuration, Screen screen, MeshNews news, Verbosity verbosity,
+    IHostApplicationLifetime life, TimeProvider time) : BackgroundService
 {
-    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan CalmLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FirstReminder = TimeSpan.FromSeconds(30), MaxReminderInterval = TimeSpan.FromMinutes(5), DashboardTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(1), CalmLimit = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<string, bool> _awaited = [];
+    private readonly long _began = time.GetTimestamp();
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var began = time.GetTimestamp();
         var resources = model.Processes();
-        foreach (var resource in resources)
-            _awaited[resource.Name] = true;
-        screen.Write($"Starting {string.Join(", ", resources.Select(r => r.Name))}.");
+        screen.Write(verbosity.IsVerbose ? $"Starting {string.Join(", ", resources.Select(r => r.Name))}." : "Starting the mesh.");
         try
         {
-            var up = Task.WhenAll(resources.Select(async resource =>
-            {
-                await HealthyAsync(resource.Name);
-                _awaited.TryRemove(resource.Name, out _);
-                screen.Write($"{resource.Name} is up after {time.GetElapsedTime(began).TotalSeconds:0.0} s.");
-            }));
-            if (await Task.WhenAny(up, Task.Delay(Patience, time, life.ApplicationStopping)) != up && !life.ApplicationStopping.IsCancellationRequested)
-                screen.Write($"Not up yet: {string.Join(", ", _awaited.Keys.Order())}. Their logs are in the dashboard: {Dashboard()}");
-            await up;
-            if (model.Resources.Any(r => r.Name == Shown.Dashboard))
-                await Task.WhenAny(HealthyAsync(Shown.Dashboard), Task.Delay(Patience, time, life.ApplicationStopping));
-            // The addresses come last, under what the services say when they begin.
-            for (var healthy = time.GetTimestamp(); screen.Quiet < Calm && time.GetElapsedTime(healthy) < CalmLimit;)
-                await Task.Delay(Calm / 4, time, life.ApplicationStopping);
-            Announce();
+            var starts = resources.Select(resource => (resource.Name, Up: UpAsync(resource.Name))).ToList();
+            starts.Add(("dashboard", DashboardAsync(Task.WhenAll(starts.Select(start => start.Up)))));
+            do
+                await WaitAsync(() => [.. news.Awaited.Union(starts.Where(start => !start.Up.IsCompletedSuccessfully).Select(start => start.Name))]);
+            while (!news.TryEndStart(Addresses()));
         }
         catch (OperationCanceledException)
         {
@@ -45,19 +32,58 @@ internal sealed class Progress(
         }
     }
 
-    private Task HealthyAsync(string resource) => notifications.WaitForResourceHealthyAsync(resource, WaitBehavior.WaitOnResourceUnavailable, life.ApplicationStopping);
-
-    private void Announce()
+    private async Task WaitAsync(Func<string[]> awaited)
     {
-        var lines = new List<string> { "", "The mesh is up." };
-        if (Dashboard() is { } dashboard)
-            lines.Add($"  Dashboard: {dashboard}");
-        lines.Add($"  Router:    {Address("router")}");
-        lines.Add("Press Ctrl+C to shut down.");
-        screen.Write(string.Join(Environment.NewLine, lines));
+        var (interval, reminded) = (FirstReminder, time.GetTimestamp());
+        while (awaited() is { Length: > 0 } names)
+        {
+            screen.ShowStatus($"Waiting for {Names.Some(names)}");
+            if (time.GetElapsedTime(reminded) >= interval && (verbosity.ShowsLogs || screen.Quiet >= FirstReminder))
+            {
+                var logs = interval == FirstReminder && Dashboard() is { } dashboard ? $" Logs: {dashboard}" : "";
+                screen.Write($"Still waiting for {Names.Some(names)} after {time.GetElapsedTime(_began).TotalSeconds:0} s.{logs}");
+                (interval, reminded) = (interval * 2 < MaxReminderInterval ? interval * 2 : MaxReminderInterval, time.GetTimestamp());
+            }
+            await Task.Delay(PollInterval, time, life.ApplicationStopping);
+        }
+        // The addresses come last, under what the services log when they begin. The router gets its lease a moment after governance is up.
+        for (var healthy = time.GetTimestamp(); (news.IsReadOnly || verbosity.ShowsLogs && screen.Quiet < Calm) && time.GetElapsedTime(healthy) < CalmLimit;)
+            await Task.Delay(PollInterval, time, life.ApplicationStopping);
+        life.ApplicationStopping.ThrowIfCancellationRequested();
     }
 
-    /// <summary>With the token that lets in.</summary>
+    private async Task UpAsync(string resource)
+    {
+        await HealthyAsync(resource);
+        if (verbosity.IsVerbose)
+            screen.Write($"{resource} is up after {time.GetElapsedTime(_began).TotalSeconds:0.0} s.");
+    }
+
+    /// <summary>The mesh works without it.</summary>
+    private async Task DashboardAsync(Task others)
+    {
+        if (!model.Resources.Any(r => r.Name == Shown.Dashboard))
+            return;
+        await Task.WhenAny(HealthyAsync(Shown.Dashboard), TimeoutAsync());
+
+        async Task TimeoutAsync()
+        {
+            await others;
+            await Task.Delay(DashboardTimeout, time, life.ApplicationStopping);
+        }
+    }
+
+    private Task HealthyAsync(string resource) => notifications.WaitForResourceHealthyAsync(resource, WaitBehavior.WaitOnResourceUnavailable, life.ApplicationStopping);
+
+    private IEnumerable<string> Addresses()
+    {
+        yield return $"  Router:    {Address("router")}";
+        if (Dashboard() is { } dashboard)
+            yield return $"  Dashboard: {dashboard}";
+        yield return "Press Ctrl+C to shut down.";
+    }
+
+    /// <summary>With the login token.</summary>
     private string? Dashboard() =>
         Address(Shown.Dashboard) is { } address ? configuration["AppHost:BrowserToken"] is { Length: > 0 } token ? $"{address}/login?t={token}" : address : null;
 

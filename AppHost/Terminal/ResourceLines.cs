@@ -1,16 +1,17 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Settings;
+using Mesh.Platform.Status;
 using Microsoft.Extensions.Hosting;
 
 namespace AppHost.Terminal;
 
 /// <summary>
-/// The services' own lines, each after the name of its resource, and what AppHost says of any resource. The lines of the sidecars are in the dashboard: Dapr and its etcd
-/// warn on every developer's machine.
+/// Follows the services' output. It shows their warnings, or every line after the name of its resource, and what AppHost says of any resource.
+/// The lines of the sidecars are only in the dashboard: Dapr and its etcd warn on every developer's machine.
 /// </summary>
 internal sealed class ResourceLines(
-    DistributedApplicationModel model, ResourceNotificationService notifications, IServiceProvider services, Screen screen, IHostApplicationLifetime life, TimeProvider time)
-    : BackgroundService
+    DistributedApplicationModel model, ResourceNotificationService notifications, IServiceProvider services, Screen screen, MeshNews news, Verbosity verbosity,
+    IHostApplicationLifetime life, TimeProvider time) : BackgroundService
 {
     /// <summary>
     /// The files are read often for a while after a line or a change of state, and else seldom.
@@ -23,14 +24,19 @@ internal sealed class ResourceLines(
     private readonly IResource[] _resources = model.Processes();
     private readonly ConcurrentDictionary<string, IResource> _services = [];
     private readonly OutputFiles _files = new(OutputFiles.FolderOf(services));
+    private readonly Warnings _warnings = new(time);
     private readonly Lock _gate = new();
     private long _newest = time.GetTimestamp();
 
     /// <summary>Writes a line about a resource, after all that the resource has printed itself.</summary>
-    public void Say(IResource resource, string line)
+    /// <param name="predicate">The sentence without its subject.</param>
+    public void Say(IResource resource, string predicate)
     {
         ShowNew(discovers: true);
-        Write(resource, line);
+        if (verbosity.ShowsLogs)
+            Write(resource, $"[{predicate}]");
+        else if (!screen.IsStopping)
+            screen.Write($"{resource.Name} {predicate}.");
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -81,13 +87,25 @@ internal sealed class ResourceLines(
                 return;
             if (discovers)
                 _files.Discover(_services.ContainsKey);
-            foreach (var (id, line) in _files.ReadNew())
+            foreach (var (id, line, isError) in _files.ReadNew())
             {
                 Volatile.Write(ref _newest, time.GetTimestamp());
-                if (!line.StartsWith(SettingException.LinePrefix, StringComparison.Ordinal))
-                    Write(_services[id], line);
+                Show(_services[id], line, isError);
             }
+            news.SayChanges();
         }
+    }
+
+    private void Show(IResource service, string line, bool isError)
+    {
+        if (screen.IsStopping || line.StartsWith(SettingException.LinePrefix, StringComparison.Ordinal))
+            return;
+        if (StatusLine.Parse(line) is { } status)
+            news.Take(status);
+        else if (verbosity.ShowsLogs)
+            Write(service, Warnings.WithoutEvent(line));
+        else if (_warnings.Pick(service.Name, line, isError) is { } warning)
+            screen.Write(warning);
     }
 
     private void Write(IResource resource, string line)

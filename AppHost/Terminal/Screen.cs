@@ -3,9 +3,15 @@ namespace AppHost.Terminal;
 /// <summary>The one console that everything writes to, a line at a time.</summary>
 internal sealed class Screen(TimeProvider time)
 {
+    /// <summary>Fits the narrowest terminal: a line that wraps could not be overwritten.</summary>
+    private const int StatusWidth = 79;
+
     private readonly Lock _gate = new();
+    private string _status = "";
     private long _newest = time.GetTimestamp();
     private long _stopping;
+
+    public static bool IsTerminal { get; } = !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("TERM") != "dumb";
 
     /// <summary>How long nothing was written.</summary>
     public TimeSpan Quiet => time.GetElapsedTime(Volatile.Read(ref _newest));
@@ -16,8 +22,21 @@ internal sealed class Screen(TimeProvider time)
     {
         lock (_gate)
         {
+            ShowStatus("");
             Console.WriteLine(line);
             _newest = time.GetTimestamp();
+        }
+    }
+
+    /// <summary>On a terminal, a last line that the next one overwrites; empty removes it.</summary>
+    public void ShowStatus(string text)
+    {
+        lock (_gate)
+        {
+            text = IsStopping ? "" : text.Length <= StatusWidth ? text : $"{text[..(StatusWidth - 3)]}...";
+            if (IsTerminal && text != _status)
+                Console.Write($"\r{text.PadRight(_status.Length)}\r");
+            _status = text;
         }
     }
 
@@ -32,7 +51,7 @@ internal sealed class Screen(TimeProvider time)
     public void OnInterrupted()
     {
         OnStopping();
-        Write("The start was interrupted; what had begun ends with it.");
+        Write("The start was interrupted.");
     }
 
     public void OnStopped()

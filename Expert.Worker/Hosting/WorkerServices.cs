@@ -80,6 +80,7 @@ internal static partial class WorkerServices
         app.UseRouting();
         app.Use(GuardAsync);
         app.UseCallerCheck();
+        app.Use(HaltRule.RefuseAsync);
         app.MapActorsHandlers();
         app.MapStreams();
         app.MapMeshNode();   // on the sidecar's port

@@ -33,7 +33,7 @@ public sealed partial class RestartsTests : IDisposable
         await using var app = Build("crasher", "exit 3");
         using var limit = new CancellationTokenSource(Limit);
         await app.StartAsync(limit.Token);
-        await SaysAsync(app, [.. new[] { "0.25 s", "0.5 s", "1 s", "2 s" }.Select(pause => $"[exited with code 3; started again in {pause}]")], limit.Token);
+        await SaysAsync(app, [.. new[] { "0.25 s", "0.5 s", "1 s", "2 s" }.Select(pause => $"[exited with code 3; restarting in {pause}]")], limit.Token);
         await app.StopAsync(limit.Token);
     }
 
@@ -113,7 +113,7 @@ public sealed partial class RestartsTests : IDisposable
         else
             Volatile.Write(ref refuses, true);
         Assert.Equal(0, Signal(first, Terminate));
-        await SaysAsync(app, ["again in 0.25 s", "again in 0.5 s", "again in 1 s"], limit.Token);
+        await SaysAsync(app, ["restarting in 0.25 s", "restarting in 0.5 s", "restarting in 1 s"], limit.Token);
         if (atTheOrchestrator)
             File.Move(program + ".away", program);
         Volatile.Write(ref refuses, false);

@@ -54,7 +54,7 @@ public sealed class HaltTests : IAsyncLifetime
         var actor = Actor();
         await _worker.Node.HaltAsync("halt", default);
         foreach (var call in new Func<Task>[] { () => actor.StepAsync(Steps.Encode(Steps.Request(1, 5))), () => actor.EmbedAsync([]), () => actor.AdmitAsync("router"), () => actor.ConfigureAsync(Unix) })
-            Assert.StartsWith("mesh_halted", (await Assert.ThrowsAsync<InvalidOperationException>(call)).Message);
+            Assert.StartsWith("mesh_halted", (await Assert.ThrowsAsync<HaltedException>(call)).Message);
         // Looking goes on.
         Assert.Equal(ExpertState.Unknown, (await actor.DescribeAsync()).State);
         await _worker.Node.ResumeAsync("resume", default);

@@ -57,7 +57,7 @@ public abstract partial class MeshProcesses<TFixture>(TFixture mesh) : MeshTests
         var worker = Fixture.App.Services.GetRequiredService<DistributedApplicationModel>().Resources.Single(r => r.Name == "worker-2");
         using var limit = new CancellationTokenSource(Recovery);
         await foreach (var batch in Fixture.App.Services.GetRequiredService<ResourceLoggerService>().WatchAsync(worker).WithCancellation(limit.Token))
-            if (batch.Any(line => line.Content.Contains("started again in")))
+            if (batch.Any(line => line.Content.Contains("restarting in")))
                 break;
         await RecoveredAsync();
     }

@@ -33,7 +33,7 @@ public sealed class ProcessesBehindProxyTests : IDisposable
 
         using var host = AppHostProcess.Start(
             ["env", .. environment.Select(variable => $"{variable.Name}={variable.Value}")],
-            $"--Mesh:Port={_port}", $"--Mesh:Data={Path.Combine(_folder.Path, "mesh")}", "--Mesh:Models=hf:ada/sums-GGUF");
+            $"--Mesh:Port={_port}", $"--Mesh:Data={Path.Combine(_folder.Path, "mesh")}", "--Mesh:Models=hf:ada/sums-GGUF", "--verbose");
         using var router = new HttpClient { BaseAddress = new(url) };
         await host.SaysAsync("The mesh is up.");
         await host.UntilAsync(() => router.HasReadyAsync(1), "it is ready");

@@ -15,7 +15,7 @@ internal static partial class ProductSource
 
     /// <summary>AppHost sets these for its own processes, or the operating system for all.</summary>
     private static readonly string[] Internal =
-        ["MESH_APPHOST", "MESH_RESOURCE", "DAPR_HOST_IP", "DAPR_SENTRY_TOKEN_FILE", "DAPR_TRUST_ANCHORS", "DCP_DISABLE_MONITOR_PROCESS", "PATH"];
+        ["MESH_APPHOST", "MESH_RESOURCE", "MESH_STATUS_LINES", "DAPR_HOST_IP", "DAPR_SENTRY_TOKEN_FILE", "DAPR_TRUST_ANCHORS", "DCP_DISABLE_MONITOR_PROCESS", "PATH"];
 
     /// <summary>Sections, settings and environment variables that the code names in a string.</summary>
     public static IEnumerable<string> Names => Find(Code, Literal()).Concat(Find(Code, Variable())).Select(name => name.Replace(":", "__")).Except(Internal);

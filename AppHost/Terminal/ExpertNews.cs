@@ -1,0 +1,113 @@
+using Mesh.Platform.Status;
+
+namespace AppHost.Terminal;
+
+/// <summary>What the terminal says of the experts: their progress during the start, and later what goes wrong. For one thread at a time.</summary>
+internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProvider time)
+{
+    /// <summary>More experts than this are counted instead of listed.</summary>
+    private const int MaxListed = 8;
+
+    /// <summary>An expert whose worker died is back on another one sooner than this, which is no news.</summary>
+    public static readonly TimeSpan OutageGrace = TimeSpan.FromSeconds(20);
+
+    private readonly OrderedDictionary<string, Expert> _experts = [];
+    private int _listed, _quarters;
+    private bool _isCounted;
+
+    private sealed class Expert(StatusLine status)
+    {
+        public StatusLine Status = status;
+        public string? Said;
+        public long? DownSince;
+        public bool WasReady;
+    }
+
+    public int Count => _experts.Count;
+
+    public int Failed => _experts.Values.Count(expert => expert.Status.State == "refused");
+
+    /// <summary>Those that the start waits for; what makes progress comes first.</summary>
+    public StatusLine[] Pending => [.. _experts.Values.Select(expert => expert.Status).Where(IsPending).OrderByDescending(status => status.Percent)];
+
+    /// <summary>As "geography (downloading, 40 %)".</summary>
+    public static string Describe(StatusLine status) => status switch
+    {
+        { State: "downloading" } => $"{status.Expert} (downloading, {status.Percent} %)",
+        { Reason: { } reason } => $"{status.Expert} ({reason.ReplaceLineEndings(" ").TrimEnd('.')})",
+        _ => $"{status.Expert} (loading{(status.Percent > 0 ? $", {status.Percent} %" : "")})",
+    };
+
+    public void Take(StatusLine status)
+    {
+        if (status.State == "removed")
+            _experts.Remove(status.Expert!);
+        else if (!_experts.TryAdd(status.Expert!, new(status)))
+            _experts[status.Expert!].Status = status;
+    }
+
+    public void SayProgress()
+    {
+        if (!_isCounted && (_isCounted = Count > 0))
+            write(Count == 1 ? "Loading 1 expert." : $"Loading {Count} experts.");
+        var isListed = Count <= MaxListed;
+        foreach (var (name, expert) in _experts)
+        {
+            var status = expert.Status;
+            expert.WasReady |= status.State == "ready";
+            var text = status switch
+            {
+                { State: "refused" } => $"failed: {status.Reason}",
+                _ when !isListed => null,
+                { State: "ready" or "offline" or "quarantined" or "canary" } => status.State,
+                { State: "downloading" } when !isTerminal => $"downloading, {Math.Min(status.Percent, 99) / 25 * 25} %",
+                _ => null,
+            };
+            if (IsNew(expert, text) && (isListed || _listed++ < MaxListed))
+                write($"  {name}: {text}");
+        }
+        var ready = _experts.Values.Count(expert => expert.Status.State == "ready");
+        var quarters = isListed ? 0 : 4 * (Count - Pending.Length) / Count;
+        if (quarters > _quarters && ready > 0)
+            write($"  {ready} of {Count} ready");
+        _quarters = Math.Max(_quarters, quarters);
+    }
+
+    /// <param name="maySpeak">While the mesh is halted no expert is connected, and that is said once for all.</param>
+    public void SayChanges(bool maySpeak)
+    {
+        var news = new List<(string Name, string What, string? Reason)>();
+        foreach (var (name, expert) in _experts)
+        {
+            var status = expert.Status;
+            expert.DownSince = maySpeak && expert.WasReady && IsLoadingOrLost(status) ? expert.DownSince ?? time.GetTimestamp() : null;
+            if (status.State == "refused" && IsNew(expert, $"failed: {status.Reason}"))
+                news.Add((name, "failed", status.Reason));
+            else if (expert.DownSince is { } since && time.GetElapsedTime(since) >= OutageGrace && IsNew(expert, "unavailable"))
+                news.Add((name, "unavailable", status.Reason));
+            else if (status.State == "ready" && (expert.Said is not null || !expert.WasReady) && IsNew(expert, "ready"))
+                news.Add((name, "ready", null));
+            else if (status.State == "quarantined" && IsNew(expert, "quarantined"))
+                news.Add((name, "quarantined", null));
+            expert.WasReady |= status.State == "ready";
+        }
+        foreach (var alike in news.GroupBy(item => item.What))
+        {
+            var (names, isOne) = (Names.Some([.. alike.Select(item => item.Name)]), alike.Count() == 1);
+            var verb = alike.Key == "failed" ? "" : isOne ? "is " : "are ";
+            write($"{(isOne ? "Expert" : "Experts")} {names} {verb}{alike.Key}{(alike.First().Reason is { } reason ? $": {reason}" : ".")}");
+        }
+    }
+
+    private static bool IsNew(Expert expert, string? text)
+    {
+        if (text is null || text == expert.Said)
+            return false;
+        expert.Said = text;
+        return true;
+    }
+
+    private static bool IsLoadingOrLost(StatusLine status) => status.State is "unknown" or "loading" or "downloading" or "draining" or "unreachable";
+
+    private static bool IsPending(StatusLine status) => !status.IsRemote && (IsLoadingOrLost(status) || status.State == "halted");
+}

@@ -1,0 +1,48 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Mesh.Platform.Status;
+
+/// <summary>
+/// A change of state that the router prints for the AppHost that started it. AppHost reads that output anyway, so it needs no API key and polls no route.
+/// A report is a line for each expert that changed, then one for the mesh.
+/// </summary>
+/// <param name="Expert">Null in the line for the mesh.</param>
+/// <param name="State">Of an expert: as in <c>GET /mesh/experts</c>, or downloading or removed. Of the mesh: ready, waiting, halted, or paused without its lease.</param>
+public sealed record StatusLine(string? Expert, string State, string? Reason = null)
+{
+    /// <summary>The environment variable by which AppHost asks for these lines, and for the event's name after each warning.</summary>
+    public const string Variable = "MESH_STATUS_LINES";
+
+    private const string Prefix = "status: ";
+
+    public static bool IsWanted { get; } = Environment.GetEnvironmentVariable(Variable) is not null;
+
+    /// <summary>Of the download, or then of the loading.</summary>
+    public int Percent { get; init; }
+
+    /// <summary>The expert runs on a machine that joined, which may be away for any time.</summary>
+    public bool IsRemote { get; init; }
+
+    /// <summary>The mesh has no lease from governance and accepts no changes.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <returns>Null for any other line.</returns>
+    public static StatusLine? Parse(string line)
+    {
+        try
+        {
+            return line.StartsWith(Prefix, StringComparison.Ordinal) ? JsonSerializer.Deserialize(line.AsSpan(Prefix.Length), StatusJson.Default.StatusLine) : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    public override string ToString() => Prefix + JsonSerializer.Serialize(this, StatusJson.Default.StatusLine);
+}
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
+[JsonSerializable(typeof(StatusLine))]
+internal sealed partial class StatusJson : JsonSerializerContext;

@@ -1,0 +1,83 @@
+using AppHost.Terminal;
+using Mesh.Platform.Status;
+using Microsoft.Extensions.Time.Testing;
+
+namespace AppHost.Tests;
+
+public sealed class MeshNewsTests
+{
+    private const string Up = "The mesh is up.";
+    private readonly List<string> _lines = [];
+    private readonly FakeTimeProvider _time = new();
+    private readonly MeshNews _news;
+
+    public MeshNewsTests() => _news = new(_lines.Add, isTerminal: false, _time);
+
+    [Fact]
+    public void The_start_waits_for_the_router_and_every_expert_but_those_of_other_machines()
+    {
+        Assert.False(_news.TryEndStart([]));
+        Report("ready", new("a", "ready"), new("b", "downloading") { Percent = 60 }, new("far", "loading") { IsRemote = true });
+        Assert.Equal(["b (downloading, 60 %)"], _news.Awaited);
+        Assert.False(_news.TryEndStart([]));
+        Report("ready", new StatusLine("b", "ready"));
+        Assert.True(_news.TryEndStart(["address"]));
+        Assert.Equal(["Loading 3 experts.", "  a: ready", "  b: downloading, 50 %", "  b: ready", Up, "address"], _lines);
+    }
+
+    [Fact]
+    public void An_expert_that_failed_is_named_with_its_reason_and_counted()
+    {
+        Start("ready", new("a", "ready"), new("b", "refused", "The file is\ndamaged."));
+        Assert.Contains("  b: failed: The file is damaged.", _lines);
+        Assert.StartsWith("1 of 2 experts failed to load.", _lines[^2]);
+        Assert.Equal(Up, _lines[^1]);
+    }
+
+    [Theory, InlineData("waiting", "refused", "Every expert failed"), InlineData("waiting", "removed", "no experts"), InlineData("halted", "unreachable", "is halted")]
+    public void A_mesh_that_cannot_answer_says_why_and_is_up_only_when_it_can(string mesh, string expert, string why)
+    {
+        Start(mesh, new StatusLine("a", expert));
+        Assert.Contains(why, _lines[^1]);
+        Assert.DoesNotContain(Up, _lines);
+        Report("ready", new StatusLine("a", "ready"));
+        Assert.Equal(Up, _lines[^1]);
+    }
+
+    [Theory, InlineData("ready", 7), InlineData("refused", 11)]
+    public void A_hundred_experts_take_few_lines(string state, int maxLines)
+    {
+        StatusLine[] experts = [.. Enumerable.Range(0, 100).Select(i => new StatusLine($"e{i}", "loading"))];
+        Report("waiting", experts);
+        foreach (var expert in experts)
+            Report(state == "ready" ? "ready" : "waiting", expert with { State = state });
+        Assert.True(_news.TryEndStart([]));
+        Assert.InRange(_lines.Count, 3, maxLines);
+    }
+
+    [Fact]
+    public void An_outage_is_said_once_and_only_if_it_lasts()
+    {
+        Start("ready", new("a", "ready"), new("b", "ready"), new("c", "ready"));
+        _lines.Clear();
+        Report("waiting", new("a", "unreachable", "No worker."), new("b", "unreachable", "No worker."), new("c", "unreachable"));
+        Report("ready", new StatusLine("c", "ready"));
+        _time.Advance(ExpertNews.OutageGrace);
+        _news.SayChanges();
+        _news.SayChanges();
+        Report("ready", new("a", "ready"), new("b", "ready"));
+        Assert.Equal(["Experts a, b are unavailable: No worker.", "Experts a, b are ready."], _lines);
+    }
+
+    private void Start(string mesh, params StatusLine[] experts)
+    {
+        Report(mesh, experts);
+        Assert.True(_news.TryEndStart([]));
+    }
+
+    private void Report(string mesh, params StatusLine[] experts)
+    {
+        foreach (var line in experts.Append(new(null, mesh)))
+            _news.Take(StatusLine.Parse(line.ToString())!);
+    }
+}
