@@ -1,4 +1,4 @@
-# Where machines join. Nothing listens there until the config map `gateway` is made (docs/containers.md).
+# Where machines join. Nothing listens there until the config map `gateway` is made (docs/deployment.md).
 apiVersion: v1
 kind: Service
 metadata: { name: gateway }

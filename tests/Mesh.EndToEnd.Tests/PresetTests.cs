@@ -6,7 +6,7 @@ using Mesh.Testing.Hub;
 
 namespace Mesh.EndToEnd.Tests;
 
-/// <summary>The README's first real conversation: the branches that ship, on a base that comes from a hub on loopback.</summary>
+/// <summary>The quickstart's real model: the adapters that ship, on a base that comes from a hub on loopback.</summary>
 [Trait("Tier", "Full")]
 public sealed class PresetTests : IDisposable
 {
@@ -34,7 +34,7 @@ public sealed class PresetTests : IDisposable
         var experts = await router.ExpertsAsync();
         Assert.Equal(["base", "arithmetic", "unix", "lexicon", "geography", "chemistry"], experts.Select(e => e.Id));
         Assert.Single(hub.Store.Requests);
-        var promised = Regex.Matches(await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "README.md")), @"^\| (.+\?) \| (.+) \| `\w+` \|$", RegexOptions.Multiline);
+        var promised = Regex.Matches(await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs", "quickstart.md")), @"^\| (.+\?) \| (.+) \| `\w+` \|$", RegexOptions.Multiline);
         Assert.NotEmpty(promised);
         foreach (var row in promised.Select(match => match.Groups))
             Assert.Equal(row[2].Value, await router.AskAsync(row[1].Value));

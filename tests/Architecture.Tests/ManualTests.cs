@@ -1,0 +1,60 @@
+using System.Text.RegularExpressions;
+using Mesh.Testing;
+using Mesh.Testing.Manual;
+
+namespace Architecture.Tests;
+
+/// <summary>What holds for every Markdown file. Mesh.EndToEnd.Tests runs the examples.</summary>
+public sealed partial class ManualTests
+{
+    [Fact]
+    public void Every_link_leads_to_a_file_and_heading_that_exist() =>
+        None(Page.All.SelectMany(page => page.Links.Where(link => !link.Contains("://") && !Exists(page, link)).Select(link => $"{page.Name}: {link}")));
+
+    [Fact]
+    public void The_README_lists_every_page()
+    {
+        var links = Page.Named("README.md").Links.ToHashSet();
+        None(Page.All.Select(page => page.Name).Where(name => name.StartsWith("docs/", StringComparison.Ordinal) && !links.Contains(name)));
+    }
+
+    [Fact]
+    public void Every_picture_is_shown()
+    {
+        var linked = Page.All.SelectMany(page => page.Links).Select(Path.GetFileName).ToHashSet();
+        None(Directory.GetFiles(Path.Combine(Checkout.Root, "docs", "images"), "*.png").Where(file => !linked.Contains(Path.GetFileName(file))));
+    }
+
+    [Fact]
+    public void The_manual_is_short()
+    {
+        Assert.InRange(Page.Named("README.md").Words, 1, 900);
+        Assert.InRange(Page.All.Sum(page => page.Words), 1, 28_000);
+    }
+
+    [Fact]
+    public void The_manual_uses_the_terms_of_the_field() =>
+        None(Page.All.SelectMany(page => PrivateTerm().Matches(page.Prose).Select(term => $"{page.Name}: {term.Value}")));
+
+    [Fact]
+    public void No_example_needs_files_beside_the_clone() =>
+        None(Page.All.SelectMany(page => page.Examples.Where(example => example.Command.Contains("../shared")).Select(example => $"{page.Name}: {example.Command}")));
+
+    private static bool Exists(Page page, string link)
+    {
+        var parts = link.Split('#');
+        var target = parts[0].Length == 0 ? page.Name : Path.GetRelativePath(Checkout.Root, Path.Combine(Checkout.Root, Path.GetDirectoryName(page.Name)!, parts[0])).Replace('\\', '/');
+        return parts is [_, var heading]
+            ? Page.All.Any(other => other.Name == target && other.HeadingIds.Contains(heading))
+            : !target.StartsWith("..", StringComparison.Ordinal) && Path.Exists(Path.Combine(Checkout.Root, target));
+    }
+
+    private static void None(IEnumerable<string> faults)
+    {
+        var all = string.Join('\n', faults);
+        Assert.True(all.Length == 0, all);
+    }
+
+    [GeneratedRegex(@"\b(anchors?|thumbs?|lessons?|fores(ee|aw)\w*|strangers?|thoughts|K/V|(embedded|tiny) experts|the paper|the blueprint)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex PrivateTerm();
+}
