@@ -16,6 +16,10 @@ public static class Attachments
     public static int QuestionIn(in JsonFields body, JsonElement messages) =>
         messages.ValueKind == JsonValueKind.Array && !body.HasSome("tools") ? messages.GetArrayLength() - 1 : -1;
 
+    /// <summary>Whether a message contains a document or a search result, which somebody other than its speaker wrote.</summary>
+    public static bool HasDocument(in JsonFields message) => message.TryGet("content", out var content) && content.ValueKind == JsonValueKind.Array &&
+        content.EnumerateArray().Any(part => part.ValueKind == JsonValueKind.Object && new JsonFields(part).Text("type") is "document" or "search_result");
+
     /// <summary>What the model reads for a part that is no plain text. Null for an unknown type.</summary>
     /// <exception cref="ApiException">It is in the question and cannot be read.</exception>
     public static string? Read(in JsonFields part, string type, bool isQuestion)
