@@ -18,7 +18,7 @@ public sealed class EnsembleSettingsTests
     [InlineData("""{"k":2.5}""", "k is 2.5; it must be a whole number")]
     [InlineData("""{"k":"3"}""", "k is \"3\"; it must be a whole number")]
     [InlineData("""{"evidence_decay":"0,9"}""", "write 0.9")]
-    [InlineData("""{"gate":1}""", "it must be a text")]
+    [InlineData("""{"gate":1}""", "it must be a string")]
     [InlineData("""[]""", "an object")]
     public void What_is_no_setting_is_refused_with_the_reason(string json, string reason) =>
         Assert.Contains(reason, Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<EnsembleSettings>(json)).Message);

@@ -18,7 +18,7 @@ public sealed class JsonFaultTests
     [InlineData("""{"path":"a","threads":2.5}""", "'threads' is 2.5; it must be a whole number.")]
     [InlineData("""{"path":"a","share":"0,7"}""", "'share' is \"0,7\"; it must be a number such as 0.7; write 0.7.")]
     [InlineData("""{"path":"a","colour":"green"}""", "'colour' is \"green\"; it must be one of dark_red, blue.")]
-    [InlineData("""{"path":["a"]}""", "'path' is [\"a\"]; it must be a text.")]
+    [InlineData("""{"path":["a"]}""", "'path' is [\"a\"]; it must be a string.")]
     [InlineData("""{"path":"a","parts":7}""", "'parts' is 7; it must be a list.")]
     [InlineData("""{"path":"a","parts":[1,"b"]}""", "'parts[1]' is \"b\"; it must be a whole number.")]
     [InlineData("""{"path":"a","thread":2}""", "there is no field 'thread'.")]

@@ -26,7 +26,7 @@ public sealed class QuestionMapTests : IDisposable
         Assert.Equal(Math.Log(2000), sure.Of("sums"), 0.01);
         Assert.Equal(Math.Log(40), sure.Of("base"), 0.01);
         Assert.Equal((0, 0), (sure.Of("unix"), sure.Of("stranger")));
-        Assert.Contains("another model", Assert.Throws<ArgumentException>(() => gate.Read([1, 2])).Message);
+        Assert.Contains("a different model", Assert.Throws<ArgumentException>(() => gate.Read([1, 2])).Message);
     }
 
     [Fact]

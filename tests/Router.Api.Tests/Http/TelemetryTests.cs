@@ -20,7 +20,7 @@ public sealed class TelemetryTests
         await using var router = await RouterHost.StartRealAsync(["arithmetic"]);
         await AskAsync(router, traceparent: null);
         var text = await router.Client.GetStringAsync("/metrics");
-        Assert.Contains("# HELP mesh_router_completion_tokens_total Tokens of answers.", text);
+        Assert.Contains("# HELP mesh_router_completion_tokens_total Completion tokens.", text);
         Assert.Matches(@"mesh_router_completion_tokens_total\S* [1-9]", text);
         // The exporter reads the gauges of every router in this process, so the value may be another test's.
         Assert.Matches(@"mesh_router_running\S* \d", text);

@@ -264,7 +264,7 @@ public sealed class ForwardingTests : IAsyncLifetime
         Assert.StartsWith($"Mesh__Apps__governance is '{address}'", fault.Message);
     }
 
-    private static bool IsOutage(FakeLogRecord entry) => entry.Message.StartsWith("Requests for governance get 503", StringComparison.Ordinal);
+    private static bool IsOutage(FakeLogRecord entry) => entry.Message.StartsWith("governance is unavailable, so requests for it get status 503", StringComparison.Ordinal);
 
     private static FakeLogCollector LogOf(RouterHost router)
     {

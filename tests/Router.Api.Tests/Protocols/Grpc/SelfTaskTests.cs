@@ -80,7 +80,7 @@ public sealed class SelfTaskTests : IAsyncLifetime
         await using var router = await StartAsync();
         var answer = await SubmitAsync(router);
         Assert.False(answer.Accepted);
-        Assert.Contains("does not answer", answer.PromptPreview);
+        Assert.Contains("is unavailable", answer.PromptPreview);
         Assert.Equal("selfprompt_unavailable", (await RouterHost.ErrorAsync(await router.Client.GetAsync("/selfprompt/runs"), 503)).GetProperty("code").GetString());
     }
 

@@ -21,7 +21,7 @@ public sealed class RequestFieldTests
     [InlineData("\"n_predicts\":5", "n_predicts", "'n_predict'")]
     [InlineData("\"ignore_eos\":true,\"json_schema\":{}", "ignore_eos", null)]
     [InlineData("\"min_tokens\":2,\"response_format\":{\"type\":\"json_object\"}", "min_tokens", null)]
-    [InlineData("\"grammar\":\"root ::= [a\"", "grammar", "no end")]
+    [InlineData("\"grammar\":\"root ::= [a\"", "grammar", "not closed")]
     [InlineData("\"grammar\":\"root ::= [a]\",\"json_schema\":{}", "grammar", "'json_schema'")]
     [InlineData("\"json_schema\":{},\"response_format\":{\"type\":\"json_object\"}", "json_schema", "'response_format'")]
     [InlineData("\"json_schema\":{\"type\":\"thing\"}", "json_schema.type", null)]
