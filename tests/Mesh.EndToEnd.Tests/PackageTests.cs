@@ -30,6 +30,11 @@ public sealed class PackageTests : IDisposable
     {
         await InstallAsync();
         Assert.Contains("mesh up [settings]", await MeshAsync("up", "--help"));
+        foreach (var (command, file) in new[] { ("eval", "models/eval"), ("eval answers", "bench/answers/kept-back.jsonl"), ("learn compare", "bench/learning/table.json") })
+        {
+            var words = (await MeshAsync([.. command.Split(' '), "--help"])).Split([' ', ']', '\n']);
+            Assert.Contains(words, word => word.StartsWith(Tools, StringComparison.Ordinal) && word.EndsWith(file, StringComparison.Ordinal) && Path.Exists(word));
+        }
         Assert.NotEmpty((await UseAsync(Installed, isFirst: true)).Ledger);
     }
 

@@ -1,4 +1,5 @@
 using Mesh.Testing;
+using Mesh.Tool.Verbs;
 using System.Diagnostics;
 
 namespace Mesh.Tool.Tests.Verbs;
@@ -38,17 +39,40 @@ public sealed class VerbTests : IDisposable
         Assert.Equal((1, $"'{gate}' is not a valid gate file: 'weights' is null; it must have a value."), (code, error.TrimEnd()));
     }
 
-    [SkippableFact, Trait("Tier", "Full")]
+    [Fact]
+    public void The_files_that_commands_read_by_default_exist() =>
+        Assert.All([Bundled.Models, Bundled.Gate, Bundled.Texts, Bundled.Questions, Bundled.AnswerTable], path => Assert.True(Path.Exists(path), path));
+
+    [Fact, Trait("Tier", "CI")]
+    public async Task Eval_finds_the_bundled_models_texts_and_gate_from_any_folder()
+    {
+        var (code, output, error) = await RunAsync("eval", "--limit", "1", "--samples", "10");
+        Assert.True(code == 0, error);
+        foreach (var row in new[] { "arithmetic", "code", "lexicon", "scripture", "unix", "generalist", "learned prior and evidence" })
+            Assert.Contains($"| {row}", output);
+    }
+
+    [Fact, Trait("Tier", "CI")]
+    public async Task A_models_folder_in_the_working_folder_comes_before_the_bundled_one()
+    {
+        File.Copy(Samples.Model("code"), Path.Combine(Directory.CreateDirectory(Path.Combine(_folder.Path, "models")).FullName, "mine.gguf"));
+        var (code, output, error) = await RunAsync("eval", "--limit", "1", "--samples", "10");
+        Assert.True(code == 0, error);
+        Assert.Contains("| mine", output);
+        Assert.DoesNotContain("generalist", output);
+        Assert.DoesNotContain("learned", output);
+    }
+
+    [Fact, Trait("Tier", "Full")]
     public async Task A_gate_is_trained_written_and_measured()
     {
-        var texts = Path.GetFullPath(Path.Combine(Samples.Root, "..", "shared", "eval"));
-        Skip.IfNot(Directory.Exists(texts), "The shared folder with the evaluation texts is not beside this repository.");
         var models = $"{Samples.Model("arithmetic")};{Samples.Model("scripture")}";
-        string[] corpus = ["--models", models, "--texts", texts, "--limit", "3", "--cache", Path.Combine(_folder.Path, "cache")];
-        var gate = Path.Combine(_folder.Path, "gate.json");
-        var trained = await RunAsync(["train", "gate", "--out", gate, "--epochs", "1", "--force", .. corpus]);
+        string[] corpus = ["--models", models, "--limit", "3", "--cache", Path.Combine(_folder.Path, "cache")];
+        var gate = Path.Combine(_folder.Path, ".mesh", "gate.json");
+        var trained = await RunAsync(["train", "gate", "--epochs", "1", "--force", .. corpus]);
         Assert.True(trained.Code == 0, trained.Error);
         Assert.Contains("Written:", trained.Output);
+        Assert.True(File.Exists(gate), trained.Output);
         var measured = await RunAsync(["eval", "--gate", gate, "--samples", "100", "--k", "1", .. corpus]);
         Assert.True(measured.Code == 0, measured.Error);
         foreach (var row in new[] { "arithmetic", "scripture", "uniform mix", "evidence", "learned prior and evidence, best 1", "learned / evidence" })
@@ -61,11 +85,12 @@ public sealed class VerbTests : IDisposable
 
     private string Foreign(string gate) => _folder.Write("foreign.json", File.ReadAllText(gate).Replace("\"tokenizer\": \"", "\"tokenizer\": \"0"));
 
-    private static async Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments)
+    private async Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(3));
         using var process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "mesh.dll"), .. arguments])
         {
+            WorkingDirectory = _folder.Path,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         })!;

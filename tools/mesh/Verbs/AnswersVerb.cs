@@ -18,7 +18,7 @@ internal static class AnswersVerb
         var questions = new Option<string>("--questions")
         {
             Description = "A .jsonl file, {\"domain\", \"question\", \"accept\"} a line. A reply is right if it holds a text of \"accept\" as a whole word.",
-            DefaultValueFactory = _ => Path.Combine("bench", "answers", "kept-back.jsonl"),
+            DefaultValueFactory = _ => Bundled.Questions,
         };
         var experts = new Option<string?>("--experts") { Description = "Those that also answer alone, separated by ',', or 'none'. Default: all that are ready." };
         var baseName = new Option<string?>("--base") { Description = "The expert that the others branched from. Default: the one called base, if there is one." };

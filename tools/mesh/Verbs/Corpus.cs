@@ -14,11 +14,11 @@ namespace Mesh.Tool.Verbs;
 /// <summary>The options that measuring and training share, and what they ask for: experts, texts and the scores that the former gave to the latter.</summary>
 internal sealed class Corpus
 {
-    private readonly Option<string> _models = new("--models") { Description = "GGUF files, folders of them or catalogue files, separated by ';'.", DefaultValueFactory = _ => "models" };
+    private readonly Option<string> _models = Bundled.ModelsOption();
     private readonly Option<string> _texts = new("--texts")
     {
         Description = "A .jsonl file or a folder of them, {\"domain\", \"text\"} a line.",
-        DefaultValueFactory = _ => Path.Combine("..", "shared", "eval"),
+        DefaultValueFactory = _ => Bundled.Texts,
     };
     private readonly Option<int> _window = new("--window") { Description = "Tokens that an expert reads at once; texts are cut into such windows. The embedded experts were trained on 256.", DefaultValueFactory = _ => 256 };
     private readonly Option<int> _segment = new("--segment") { Description = "Tokens after which the switching texts change domain.", DefaultValueFactory = _ => 64 };
@@ -35,6 +35,8 @@ internal sealed class Corpus
     }
 
     public int Segment(ParseResult arguments) => arguments.GetValue(_segment);
+
+    public bool HasOwnTexts(ParseResult arguments) => arguments.GetResult(_texts) is { Implicit: false };
 
     /// <summary>Those that say which texts are read, and how.</summary>
     public IEnumerable<Option> TextOptions => [_texts, _window, _segment, _limit, _cache];

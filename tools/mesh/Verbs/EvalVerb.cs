@@ -17,7 +17,7 @@ internal static class EvalVerb
     {
         var command = new Command("eval", "Perplexity per domain, and on texts that change domain, of every expert and every way to mix them.") { AnswersVerb.Create(terminal) };
         var corpus = new Corpus(command);
-        var gate = new Option<string>("--gate") { Description = "Gate file of `mesh train gate`; left out when it is not there.", DefaultValueFactory = _ => Path.Combine("models", "gate.json") };
+        var gate = new Option<string>("--gate") { Description = "Gate file of `mesh train gate`; left out when it is not there.", DefaultValueFactory = _ => Bundled.Gate };
         var part = new Option<Part>("--part") { Description = "Which texts: those the gate file was not trained on, or all: then each fifth is measured with a gate fitted on the other four.", DefaultValueFactory = _ => Part.HeldOut };
         var k = new Option<int>("--k") { Description = "Experts mixed for a token in the rows that say so.", DefaultValueFactory = _ => new EnsembleOptions().K };
         var samples = new Option<int>("--samples") { Description = "Bootstrap samples of the 95 % intervals.", DefaultValueFactory = _ => 1000 };
@@ -30,7 +30,13 @@ internal static class EvalVerb
             var model = Path.Exists(arguments.GetValue(gate)) ? GateModel.Load(arguments.GetValue(gate)!, TextFile.Read) : null;
             var scores = await corpus.ScoreAsync(arguments, arguments.GetValue(part), terminal, cancellationToken);
             if (model is not null && model.Tokenizer != scores.Fingerprint)
-                throw new EvalException($"'{arguments.GetValue(gate)}' was trained for another tokenizer than these experts have.");
+            {
+                var mismatch = $"'{arguments.GetValue(gate)}' was trained for another tokenizer than these experts use.";
+                if (arguments.GetResult(gate) is { Implicit: false })
+                    throw new EvalException(mismatch);
+                terminal.Say($"{mismatch} Evaluating without it.");
+                model = null;
+            }
             var rows = EvalRows.Make(scores.Table, ModelOf(scores, model, arguments.GetValue(part), cancellationToken), arguments.GetValue(k), corpus.Segment(arguments));
             Print(rows, scores.Table, arguments.GetValue(samples));
         }));

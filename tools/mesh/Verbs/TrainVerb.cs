@@ -26,7 +26,7 @@ internal static class TrainVerb
             "gate", "Fits the gate's learned prior: which tokens of a text speak for which expert, or with --questions who should answer a question.",
             "mesh train gate --models experts.json --questions questions.jsonl --out gate.json");
         var corpus = new Corpus(command);
-        var output = new Option<string>("--out") { Description = "The gate file to write.", DefaultValueFactory = _ => Path.Combine("models", "gate.json") };
+        var output = new Option<string>("--out") { Description = "Gate file to write. Default: models/gate.json with your own texts or models folder, else .mesh/gate.json." };
         var epochs = new Option<int>("--epochs") { Description = "Times that every text is read.", DefaultValueFactory = _ => TrainingPlan.DefaultEpochs };
         var force = new Option<bool>("--force") { Description = "Write it even if it is not better than the evidence alone." };
         var questions = new Option<string?>("--questions") { Description = "In place of texts: a .jsonl file, {\"domain\", \"question\"} a line. A domain names an expert." };
@@ -65,7 +65,8 @@ internal static class TrainVerb
             Consoles.Out.WriteLine(string.Create(culture, $"token decay {plan.TokenDecay}, evidence decay {plan.EvidenceDecay}, weight {model.EvidenceWeight:f2}, penalty {plan.Penalty}: trained on {line}"));
             if (learned >= evidence && !arguments.GetValue(force))
                 throw new EvalException("It is not better than the evidence alone, so it is not written; --force writes it.");
-            var path = Path.GetFullPath(arguments.GetValue(output)!);
+            var path = Path.GetFullPath(arguments.GetValue(output) ?? Bundled.GateToWrite(corpus.HasOwnTexts(arguments)));
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             model.Save(path, line);
             Consoles.Out.WriteLine($"Written: {path}");
         }));

@@ -15,7 +15,7 @@ internal static class CalibrateVerb
 {
     public static Verb Create(Terminal terminal)
     {
-        var models = new Option<string>("--models") { Description = "GGUF files, folders of them or catalogue files, separated by ';'.", DefaultValueFactory = _ => "models" };
+        var models = Bundled.ModelsOption();
         var most = CalibrationTexts.All.Count;
         var texts = new Option<int>("--texts") { Description = $"Texts that each model reads, 1 to {most}.", DefaultValueFactory = _ => most / 2 };
         var kernels = new Option<string?>("--kernels") { Description = "Some of those that run here, as MESH_LLAMA_CPU names them, separated by ';'; all unless given." };

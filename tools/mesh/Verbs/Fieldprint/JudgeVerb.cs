@@ -31,7 +31,7 @@ internal static class JudgeVerb
     public static Verb Create(Terminal terminal)
     {
         var file = new Argument<string>("file") { Description = "The session that the router kept: nodes/ROUTER/breaches/EXPERT.json in its data folder." };
-        var models = new Option<string>("--models") { Description = "GGUF files, folders of them or catalogue files, separated by ';'; one has the expert's name.", DefaultValueFactory = _ => "models" };
+        var models = Bundled.ModelsOption();
         var limits = new Option<string?>("--limits") { Description = "A file of `mesh fieldprint calibrate`. Default: the built-in ones, which are wide for models of more than 10 million parameters." };
         var command = new Verb("judge", "Reads the session again for which an expert was found wrong. With --as the ruling is signed and recorded in the ledger.",
             "mesh fieldprint judge nodes/router/breaches/code.json --models models --as ada") { file, models, limits };

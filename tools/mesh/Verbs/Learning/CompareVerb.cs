@@ -14,7 +14,7 @@ internal static class CompareVerb
 
     public static Command Create(Terminal terminal)
     {
-        var path = new Option<string>("--table") { Description = "A file of `mesh learn table`.", DefaultValueFactory = _ => Path.Combine("bench", "learning", "table.json") };
+        var path = Bundled.TableOption();
         var newExpert = new Option<string>("--new-expert") { Description = "The expert that comes half-way; the table's last one unless given." };
         var noise = new Option<int[]>("--noise") { Description = "Per cent of wrong thumbs.", AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => [0, 10, 30] };
         var answers = new Option<int>("--answers") { Description = "Answers that people judge before the new expert comes, and again after it.", DefaultValueFactory = _ => 100 };

@@ -17,7 +17,7 @@ internal static class PoisonVerb
 
     public static Command Create(Terminal terminal)
     {
-        var path = new Option<string>("--table") { Description = "A file of `mesh learn table`.", DefaultValueFactory = _ => Path.Combine("bench", "learning", "table.json") };
+        var path = Bundled.TableOption();
         var thumbs = new Option<int>("--thumbs") { Description = $"Thumbs of each member, 1 to {MostThumbs}; a tenth are wrong.", DefaultValueFactory = _ => 300 };
         var seeds = new Option<int>("--seeds") { Description = $"Rounds of each kind, 5 to {MostSeeds}.", DefaultValueFactory = _ => 40 };
         var verb = new Verb("poison", "Simulates rounds of ten members, two of whom poison the pool. It needs no model and no mesh.", "mesh learn poison --thumbs 100")

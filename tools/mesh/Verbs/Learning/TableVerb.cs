@@ -17,7 +17,7 @@ internal static class TableVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var models = new Option<string>("--models") { Description = "GGUF files, folders of them or catalogue files, separated by ';'.", DefaultValueFactory = _ => "models" };
+        var models = Bundled.ModelsOption();
         var questions = new Option<string>("--questions") { Description = "A .jsonl file, {\"domain\", \"question\", \"accept\"} a line.", Required = true };
         var newDomain = new Option<string>("--new-domain") { Description = "The domain that no gate is trained on.", Required = true };
         var output = new Option<string>("--out") { Description = "The table to write.", Required = true };
