@@ -41,7 +41,7 @@ def train(name, recipe, base, path):
     for step, batch in zip(range(1, recipe.steps + 1), source):
         losses.append(model.step(batch, RATE * min(step / WARM_UP, 1) * (1 - (step - 1) / recipe.steps)))
         if not math.isfinite(losses[-1]):
-            raise Problem(f'The loss of {name} is no number at step {step}. Is the base damaged?')
+            raise Problem(f'The loss of {name} is not a number at step {step}. Is the base damaged?')
         if step in (10, recipe.steps) or step % math.ceil(recipe.steps / REPORTS) == 0:
             left = (time.monotonic() - start) / step * (recipe.steps - step) / 60
             print(f'{name}: step {step} of {recipe.steps}, loss {sum(losses) / len(losses):.3f}, {left:.0f} min left', file=sys.stderr, flush=True)

@@ -23,7 +23,7 @@ def read(path):
     try:
         with open(path, 'rb') as file:
             if file.read(4) != b'GGUF':
-                raise Problem(f"'{path}' is no GGUF file.")
+                raise Problem(f"'{path}' is not a GGUF file.")
             _, tensors, entries = _take(file, 'IQQ')
             metadata = {_text(file): _value(file, *_take(file, 'I')) for _ in range(entries)}
             places = [(_text(file), _take(file, f"{_take(file, 'I')[0]}Q")[::-1], *_take(file, 'IQ')) for _ in range(tensors)]
@@ -60,7 +60,7 @@ def _weights(data, kind, count):
     if kind in (F32, F16):
         return np.frombuffer(data, '<f4' if kind == F32 else '<f2', count).astype(np.float32)
     if kind not in BLOCKS:
-        raise Problem('The base has a quantisation that cannot be trained on. Take F32, F16, Q8_0, Q4_0 or Q4_1.')
+        raise Problem('The base has a quantisation that cannot be trained on. Use F32, F16, Q8_0, Q4_0 or Q4_1.')
     blocks = np.frombuffer(data, BLOCKS[kind], count // 32)
     scale = blocks['scale'].astype(np.float32)[:, None]
     if kind == Q8_0:

@@ -26,12 +26,12 @@ class Model:
         """The adapter changes the last `trained_layers` layers. Its B begins as zero, so at first it changes nothing."""
         metadata, tensors = gguf.read(path)
         if 'token_embd.weight' not in tensors or not all(f'llama.{key}' in metadata for key in SIZES.values()):
-            raise Problem(f"'{path}' is no model of the Llama architecture.")
+            raise Problem(f"'{path}' is not a Llama-architecture model.")
         self.tokenizer = Tokenizer(metadata)
         sizes = {name: float(metadata[f'llama.{key}']) for name, key in SIZES.items()}
         self._embeddings = tensors['token_embd.weight']
         if sizes['WIDTH'] / sizes['HEADS'] % BLOCK or sizes['FEED_FORWARD'] % BLOCK or len(self._embeddings) % BLOCK:
-            raise Problem(f"The sizes of '{path}' are no multiples of {BLOCK}.")
+            raise Problem(f"The sizes of '{path}' are not multiples of {BLOCK}.")
         self._head = tensors.get('output.weight', self._embeddings)
         self._native = _compiled(sizes)
         if not self._native.load_head(_at(tensors['output_norm.weight']), _at(self._head), len(self._head)):

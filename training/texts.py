@@ -27,7 +27,7 @@ def read(path):
         return data.decode(encoding).removeprefix('\ufeff').replace('\r\n', '\n').replace('\r', '\n')
     except UnicodeDecodeError as fault:
         if encoding != 'utf-8':
-            raise Problem(f"'{path}' is damaged: it begins as text in {encoding[:6].upper()} and is none.") from fault
+            raise Problem(f"'{path}' is damaged: it begins as {encoding[:6].upper()} but is not valid.") from fault
         line = 1 + data.count(b'\n', 0, fault.start)
         raise Problem(f"'{path}' is not in UTF-8: line {line} has the byte {data[fault.start]:02X}. Save it as UTF-8.") from fault
 
@@ -44,7 +44,7 @@ def entries(path, kind, example):
             is_in_array, at = False, at + 1
             continue
         line, counted = line + text.count('\n', counted, at), at
-        place = f"'{path}', line {line} is no {kind}"
+        place = f"'{path}', line {line} is not a valid {kind}"
         try:
             value, at = decoder.raw_decode(text, at)
         except json.JSONDecodeError as fault:
@@ -72,7 +72,7 @@ class Entry:
             raise self.refusal(f'"{key}" is missing{keys and "; it has " + keys}. Write {self._example}.')
         value = found[0]
         if not isinstance(value, str) or (isinstance(value, _Number) and not may_be_number):
-            raise self.refusal(f'"{key}" is {_shown(value)}; it must be a text in double quotes.')
+            raise self.refusal(f'"{key}" is {_shown(value)}; it must be a string in double quotes.')
         if re.search('[\ud800-\udfff]', value):
             raise self.refusal(f'"{key}" has half of a surrogate pair (\\ud800 to \\udfff).')
         if not value.strip():
@@ -111,7 +111,7 @@ def _encoding(data):
 
 
 def _shown(value):
-    return {list: 'a list', _Object: 'an object', str: 'a text'}.get(type(value)) or (f'the number {value[:40]}' if isinstance(value, _Number) else json.dumps(value))
+    return {list: 'a list', _Object: 'an object', str: 'a string'}.get(type(value)) or (f'the number {value[:40]}' if isinstance(value, _Number) else json.dumps(value))
 
 
 def _break(text, line, fault):
@@ -119,17 +119,17 @@ def _break(text, line, fault):
     before, after = text[fault.pos - fault.colno + 1:fault.pos], text[fault.pos:]
     later = f' in line {fault.lineno}' if fault.lineno > line else ''
     if fault.msg.startswith('Unterminated') or (after.startswith('\n') and 'control' in fault.msg):
-        return f'a text{later} has no closing quote. Write a line break in a text as \\n.'
+        return f'a string{later} has no closing quote. Write a line break in a string as \\n.'
     if not after.strip(' \t\n,') or (later and not before.strip() and after[0] == '{'):
         return 'it ends before its closing brace.'
     if 'escape' in fault.msg:
         after, cause = after.removeprefix('\\') or after, 'write a backslash as \\\\.'
     elif after[0] in '\'“”„‘’':
-        cause = 'keys and texts need straight double quotes.'
+        cause = 'keys and strings need straight double quotes.'
     elif after[0] == '\t':
-        cause = 'write a tab in a text as \\t.'
+        cause = 'write a tab in a string as \\t.'
     elif "','" in fault.msg:
-        cause = 'a comma or a closing bracket is missing, or a quote in a text is not written as \\".'
+        cause = 'a comma or a closing bracket is missing, or a quote in a string is not written as \\".'
     else:
         cause = fault.msg.lower().removesuffix(' at') + '.'
-    return f'the JSON breaks{later} at `{after[:20].splitlines()[0]}`: {cause}'
+    return f'invalid JSON{later} at `{after[:20].splitlines()[0]}`: {cause}'

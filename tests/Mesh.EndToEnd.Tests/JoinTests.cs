@@ -82,7 +82,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         var (code, said) = await MeshTool.RunAsync(mesh.Data, "invite", "--name", "kim.b", "--url", mesh.Router.BaseAddress!.ToString());
         Assert.True(code != 0 && said.Contains("a machine's name is", StringComparison.Ordinal), said);
         (code, said) = await MeshTool.RunAsync(mesh.Data, "invite", "--name", "code", "--url", mesh.Router.BaseAddress.ToString());
-        Assert.True(code == 1 && said.Contains("The mesh has an expert 'code'", StringComparison.Ordinal), said);
+        Assert.True(code == 1 && said.Contains("The mesh already has an expert 'code'", StringComparison.Ordinal), said);
 
         using var passerBy = new HttpClient(new SocketsHttpHandler { SslOptions = new() { RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null } });
         Assert.DoesNotContain("ada", await passerBy.GetStringAsync($"https://{token.Gateways[0]}/mesh"));

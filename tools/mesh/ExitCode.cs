@@ -3,25 +3,25 @@ namespace Mesh.Tool;
 /// <summary>What the program ends with; the same for every verb.</summary>
 internal static class ExitCode
 {
-    /// <summary>Done.</summary>
+    /// <summary>Success.</summary>
     public const int Ok = 0;
 
-    /// <summary>It was refused, rejected or undone; the reason is on standard error.</summary>
+    /// <summary>Refused, rejected or rolled back. The reason is on stderr.</summary>
     public const int Refused = 1;
 
-    /// <summary>The arguments are wrong, or a file that they name.</summary>
+    /// <summary>Invalid arguments or input file.</summary>
     public const int Usage = 2;
 
-    /// <summary>Nothing that could answer was reached, or not everybody.</summary>
+    /// <summary>The mesh or some of its nodes are unreachable.</summary>
     public const int Unreachable = 3;
 
-    /// <summary>No answer, no quorum or no end in time. What was sent may go on.</summary>
+    /// <summary>Timeout or no quorum. The request may still take effect.</summary>
     public const int TimedOut = 4;
 
-    /// <summary>A signature, a hash, a proof or a rule does not hold.</summary>
+    /// <summary>Verification failed.</summary>
     public const int Unverified = 5;
 
-    /// <summary>Ctrl-C.</summary>
+    /// <summary>Interrupted.</summary>
     public const int Interrupted = 130;
 }
 

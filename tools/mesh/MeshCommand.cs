@@ -16,9 +16,9 @@ namespace Mesh.Tool;
 /// <summary>The command line as a whole.</summary>
 internal static class MeshCommand
 {
-    public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, InvocationConfiguration configuration, CancellationToken cancellationToken = default)
+    public static RootCommand Create(Terminal terminal)
     {
-        var root = new RootCommand("The mesh's command line.")
+        var root = new RootCommand("Run, govern and evaluate a mesh of language models.")
         {
             InitVerb.Create(terminal), KeysVerb.Create(terminal), SignVerb.Create(terminal), MemberVerb.Create(terminal),
             ProposeVerb.Create(terminal), WaitingVerb.Create(terminal), ShowVerb.Create(terminal), VoteVerb.Approve(terminal), VoteVerb.Reject(terminal), WithdrawVerb.Create(terminal),
@@ -31,7 +31,12 @@ internal static class MeshCommand
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new HelpWithExample((HelpAction)help.Action!);
         Numbers.ReadIn(root);
-        var parsed = root.Parse(arguments);
+        return root;
+    }
+
+    public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, InvocationConfiguration configuration, CancellationToken cancellationToken = default)
+    {
+        var parsed = Create(terminal).Parse(arguments);
         if (parsed.Errors.Count > 0 && parsed.Action is ParseErrorAction && WrongArguments.Report(parsed, configuration.Error))
             return ExitCode.Usage;
         var code = await parsed.InvokeAsync(configuration, cancellationToken);

@@ -11,7 +11,7 @@ EXAMPLE = '{"question": "When do you open?", "answer": "At nine."}'
 def read(path):
     found = [_example(entry) for entry in texts.entries(path, 'example', EXAMPLE)]
     if not found:
-        raise Problem(f"'{path}' has no example.")
+        raise Problem(f"'{path}' has no examples.")
     return found
 
 

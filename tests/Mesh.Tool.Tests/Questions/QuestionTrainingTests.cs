@@ -46,7 +46,7 @@ public sealed class QuestionTrainingTests : IDisposable
         await RefusedAsync("a folder that exists", all, "--out", Path.Combine(_folder.Path, "absent", "gate.json"));
         await RefusedAsync("2 experts have no adapters", all, "--out", Gate);
         await RefusedAsync("no expert 'nobody'", all, "--out", Gate, "--reader", "nobody");
-        await RefusedAsync("--epochs is for texts", all, [.. good, "--epochs", "2"]);
+        await RefusedAsync("--epochs cannot be used with --questions", all, [.. good, "--epochs", "2"]);
         await RefusedAsync("'arithmetic' has 0", Talk, good);
         await RefusedAsync("'generalist' has 9", [.. Sums, .. Talk[..9], .. Talk[..9]], good);
         foreach (var line in new[] { "{", "null", """{"domain": "general"}""", """{"domain": 3, "question": "Why?"}""", Line("general", " ") })

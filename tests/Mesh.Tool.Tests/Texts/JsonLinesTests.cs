@@ -22,18 +22,18 @@ public sealed class JsonLinesTests : IDisposable
     public static TheoryData<string, string> Mistakes => new()
     {
         { $$"""{"q": "a", {{Rest}}}""", "\"question\" is missing; it has \"q\", \"domain\", \"accept\", \"answer\". Write {" },
-        { $$"""{"question": null, {{Rest}}}""", "\"question\" is null; it must be a text" },
-        { $$"""{"question": 7, {{Rest}}}""", "\"question\" is the number 7; it must be a text" },
-        { $$"""{"question": ["a"], {{Rest}}}""", "\"question\" is a list; it must be a text" },
+        { $$"""{"question": null, {{Rest}}}""", "\"question\" is null; it must be a string" },
+        { $$"""{"question": 7, {{Rest}}}""", "\"question\" is the number 7; it must be a string" },
+        { $$"""{"question": ["a"], {{Rest}}}""", "\"question\" is a list; it must be a string" },
         { $$"""{"question": " ", {{Rest}}}""", "\"question\" is empty." },
         { $$"""{"question": "\ud800", {{Rest}}}""", "\"question\" has half of a surrogate pair" },
-        { $$"""{"question": "a", "question": "b", {{Rest}}}""", "\"question\" is there twice" },
-        { "\"Why?\"", "it is a text; it must be an object." },
+        { $$"""{"question": "a", "question": "b", {{Rest}}}""", "\"question\" appears twice" },
+        { "\"Why?\"", "it is a string; it must be an object." },
         { """{"question": "a" """, "it ends before its closing brace." },
         { """{"question": "a}""", "a text has no closing quote." },
-        { "{'question': 'a'}", "the JSON breaks at `'question': 'a'}`: keys and texts need straight double quotes." },
-        { """{"question": "ö" "x": 1}""", "the JSON breaks at `\"x\": 1}`: a comma or a closing bracket is missing" },
-        { """{"question": "C:\Users"}""", "the JSON breaks at `Users\"}`: write a backslash as \\\\." },
+        { "{'question': 'a'}", "invalid JSON at `'question': 'a'}`: keys and strings need straight double quotes." },
+        { """{"question": "ö" "x": 1}""", "invalid JSON at `\"x\": 1}`: a comma or a closing bracket is missing" },
+        { """{"question": "C:\Users"}""", "invalid JSON at `Users\"}`: write a backslash as \\\\." },
     };
 
     /// <summary>With the line as the third.</summary>

@@ -49,10 +49,10 @@ public sealed class TrainScriptTests : IDisposable
     }
 
     [SkippableTheory, Trait("Tier", "CI")]
-    [InlineData("""{"question": "Why?"}""", "shop", "line 1 is no example")]
+    [InlineData("""{"question": "Why?"}""", "shop", "line 1 is not a valid example")]
     [InlineData("", "shop", "has no example")]
     [InlineData("""{"question": "Why?", "answer": "So."}""", "unix", "one new name")]
-    [InlineData("""{"question": "Why?", "answer": "So."}""", "shop", "is no GGUF file")]
+    [InlineData("""{"question": "Why?", "answer": "So."}""", "shop", "is not a GGUF file")]
     public async Task Wrong_input_is_refused_with_its_cause(string texts, string name, string cause)
     {
         var path = _folder.Write("texts.jsonl", texts);
@@ -76,7 +76,7 @@ public sealed class TrainScriptTests : IDisposable
         (string Text, string Said)[] files =
         [
             .. JsonLinesTests.Readable.Cast<object[]>().Select(row => ((string)row[0], "[('a,]', '2'), ('b', '2')]")),
-            .. JsonLinesTests.Mistakes.Cast<object[]>().Select(row => (JsonLinesTests.Around((string)row[0]), $"'F', line 3 is no example: {row[1]}")),
+            .. JsonLinesTests.Mistakes.Cast<object[]>().Select(row => (JsonLinesTests.Around((string)row[0]), $"'F', line 3 is not a valid example: {row[1]}")),
         ];
         string[] paths = [.. files.Select((_, i) => Path.Combine(_folder.Path, $"{i}.jsonl"))];
         foreach (var (path, file) in paths.Zip(files))

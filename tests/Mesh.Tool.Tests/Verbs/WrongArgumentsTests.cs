@@ -7,16 +7,16 @@ public sealed class WrongArgumentsTests
     private readonly CommandLine _cli = new("http://127.0.0.1:1", "nowhere");
 
     [Theory]
-    [InlineData("propose ensemble --kk 3 --reason x", "There is no option '--kk'. Did you mean --k?")]
-    [InlineData("propose ensemble --evidence-wieght 3", "There is no option '--evidence-wieght'. Did you mean --evidence-weight?")]
-    [InlineData("statsu", "There is no command 'statsu'. Did you mean status?")]
-    [InlineData("phase 1 2", "'2' is one argument too many.")]
+    [InlineData("propose ensemble --kk 3 --reason x", "Unknown option '--kk'. Did you mean --k?")]
+    [InlineData("propose ensemble --evidence-wieght 3", "Unknown option '--evidence-wieght'. Did you mean --evidence-weight?")]
+    [InlineData("statsu", "Unknown command 'statsu'. Did you mean status?")]
+    [InlineData("phase 1 2", "Unexpected argument '2'.")]
     [InlineData("propose ensemble --k three", "--k: 'three' is not a whole number.")]
     [InlineData("eval --part none", "--part: 'none' is not one of HeldOut, Train, All.")]
     [InlineData("eval --window 3", "--window must be 16 or more.")]
     [InlineData("propose ensemble --gate magic", "Argument 'magic' not recognized. Must be one of: 'uniform' 'evidence' 'learned'")]
-    [InlineData("propose ensemble --k 3 --deadline 1,5h", "'1,5h' is no length of time: write 1.5h.")]
-    [InlineData("propose admit-expert a --model /m --adapter /a=0,5", "'/a=0,5' is no adapter, PATH or PATH=0.5: '0,5' is no number: write 0.5.")]
+    [InlineData("propose ensemble --k 3 --deadline 1,5h", "'1,5h' is not a valid duration: write 1.5h.")]
+    [InlineData("propose admit-expert a --model /m --adapter /a=0,5", "'/a=0,5' is not a valid adapter (PATH or PATH=0.5): '0,5' is not a number: write 0.5.")]
     public async Task The_line_that_is_wrong_is_shown_and_no_page_of_help(string arguments, string message)
     {
         var ran = await _cli.RunAsync(arguments.Split(' '));
@@ -40,7 +40,7 @@ public sealed class WrongArgumentsTests
     {
         var ran = await _cli.RunAsync([.. command.Split(' '), "0,7"]);
         Assert.Equal(ExitCode.Usage, ran.Code);
-        Assert.Contains("'0,7' is no number: write 0.7.", ran.Error);
+        Assert.Contains("'0,7' is not a number: write 0.7.", ran.Error);
     }
 
     [Fact]

@@ -35,9 +35,9 @@ internal sealed class Results(CheckedQuestion[] questions, Contender mesh, IRead
     {
         terminal.Out.Write(Table("right answers, % [95 % interval]", [.. others, mesh], Share));
         if (rivals.Count > 0)
-            terminal.Out.Write(Table("the mesh leads by, points, paired", rivals, Lead));
-        terminal.Print(FormattableString.Invariant($"The mesh asked {ExpertsAsked:f2} experts a token, and more than one for {100 * MixedShare:f1} % of {Tokens} tokens."));
-        terminal.Print(FormattableString.Invariant($"It wrote {Speed:f0} tokens a second, {atOnce} at a time, with the time for the questions."));
+            terminal.Out.Write(Table("lead of the mesh, points, paired", rivals, Lead));
+        terminal.Print(FormattableString.Invariant($"The mesh asked {ExpertsAsked:f2} experts per token, and more than one for {100 * MixedShare:f1} % of {Tokens} tokens."));
+        terminal.Print(FormattableString.Invariant($"It wrote {Speed:f0} tokens per second with {atOnce} at a time, including prompt processing."));
     }
 
     /// <summary>With every reply.</summary>

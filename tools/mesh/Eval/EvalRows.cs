@@ -32,10 +32,10 @@ internal sealed record EvalRows(IReadOnlyList<EvalRow> All, IReadOnlyList<(strin
             if (k < everyone)
                 rows.Add(new($"learned prior and evidence, best {k}", Mixtures.Gated(table, text => new LearnedGate(model(text)), k)));
             var trusted = rows[^1];
-            rows.Add(new("the same, of strangers", Mixtures.Gated(table, text => new LearnedGate(model(text)), k, areStrangers: true)));
+            rows.Add(new("the same, on untrusted machines", Mixtures.Gated(table, text => new LearnedGate(model(text)), k, areStrangers: true)));
             pairs.AddRange([
                 ("learned / best single", trusted, Best), ("learned / evidence", learned, _ => evidence), ("learned / uniform mix", learned, _ => uniform),
-                ("of strangers / of one's own", rows[^1], _ => trusted)]);
+                ("untrusted / trusted machines", rows[^1], _ => trusted)]);
         }
         rows.Add(new($"best expert of every {segment} tokens, in hindsight", Mixtures.Hindsight(table, segment)));
         return new(rows, pairs);

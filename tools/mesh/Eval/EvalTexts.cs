@@ -33,10 +33,10 @@ internal static class EvalTexts
     public static IReadOnlyList<(string Domain, string Text)> Read(string path)
     {
         if (!Path.Exists(path))
-            throw new EvalException($"The folder '{path}' does not exist; --texts names one with .jsonl files.");
+            throw new EvalException($"'{path}' does not exist. --texts must name a .jsonl file or a folder of them.");
         string[] files = Directory.Exists(path) ? [.. Directory.GetFileSystemEntries(path).Where(IsTexts).Order(StringComparer.Ordinal)] : [path];
         var texts = files.SelectMany(file => JsonLines.Read(file, MostBytes, "text", Example, line => (line.Name("domain"), line.Text("text", mayBeEmpty: true)))).ToArray();
-        return texts.Length > 0 ? texts : throw new EvalException(files.Length > 0 ? $"'{path}' holds no text." : $"The folder '{path}' holds no text: it has no .jsonl file.");
+        return texts.Length > 0 ? texts : throw new EvalException(files.Length > 0 ? $"'{path}' has no texts." : $"The folder '{path}' has no .jsonl file.");
     }
 
     /// <summary>Every text of a fold cut into windows, one after the other.</summary>

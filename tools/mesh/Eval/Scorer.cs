@@ -49,7 +49,8 @@ internal sealed class Scorer(string? cache)
             await expert.StepAsync(request, reply, token);
             expert.Release(request.Session);
             if (reply.Status != StepStatus.Ok || reply.ScoreCount != text.Scored)
-                throw new EvalException($"Expert '{spec.Id}' answered {reply.Status} with {reply.ScoreCount} scores to a window of {text.Tokens.Length} tokens; is --window beyond its context?");
+                throw new EvalException($"Expert '{spec.Id}' answered {reply.Status} with {reply.ScoreCount} scores to a window of {text.Tokens.Length} tokens. "
+                    + "Check that --window fits its context window.");
             reply.Scores.CopyTo(table.Of(number, column));
             progress(spec.Id.Value, text.Tokens.Length);
         });

@@ -58,7 +58,7 @@ internal sealed class DirectHalt(Terminal terminal)
             {
                 var json = JsonElement.Parse(body);
                 node = json.GetProperty("node").GetString();
-                fault = json.GetProperty("halted").GetBoolean() ? null : "it answers that it is not halted";
+                fault = json.GetProperty("halted").GetBoolean() ? null : "it reports that it is not halted";
             }
         }
         catch (Exception e) when (e is HttpRequestException or JsonException or InvalidOperationException or KeyNotFoundException)
@@ -67,7 +67,7 @@ internal sealed class DirectHalt(Terminal terminal)
         }
         catch (OperationCanceledException)
         {
-            fault = "no answer in time";
+            fault = "timed out";
         }
         return new(url.ToString(), node, terminal.Clock.GetElapsedTime(start).TotalMilliseconds, fault);
     }

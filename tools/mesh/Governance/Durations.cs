@@ -23,7 +23,8 @@ internal static class Durations
         if (TryParse(result.Tokens[0].Value, out var duration))
             return duration;
         var text = result.Tokens[0].Value;
-        result.AddError($"'{text}' is no length of time: write {(text.Length > 1 && Expected.WithPoint(text[..^1]) is { } number ? number + text[^1] : "90s, 15m, 12h or 7d")}.");
+        result.AddError(
+            $"'{text}' is not a valid duration: write {(text.Length > 1 && Expected.WithPoint(text[..^1]) is { } number ? number + text[^1] : "90s, 15m, 12h or 7d")}.");
         return null;
     }
 

@@ -29,7 +29,7 @@ internal sealed class EnsembleArguments
     public EnsembleSettings Read(ParseResult arguments)
     {
         var settings = _options.Aggregate(new EnsembleSettings(), (all, option) => all.With(new() { [option.Setting.Name] = option.Read(arguments) }));
-        return !settings.IsEmpty ? settings : throw ToolException.Usage($"Name at least one setting: {string.Join(", ", _options.Select(o => NameOf(o.Setting)))}.");
+        return !settings.IsEmpty ? settings : throw ToolException.Usage($"Specify at least one setting: {string.Join(", ", _options.Select(o => NameOf(o.Setting)))}.");
     }
 
     private static string NameOf(EnsembleSetting setting) => "--" + setting.Name.Replace('_', '-');

@@ -96,7 +96,7 @@ internal sealed class GovernanceClient : IDisposable
             catch (ToolException refusal) when (WaitsForMajority && Problem.IsPassing(refusal.Reason) && clock.GetElapsedTime(began) < MajorityTimeout)
             {
                 if (isFirst)
-                    _terminal.Say($"The mesh cannot decide at the moment ({refusal.Reason}). Trying again for up to {MajorityTimeout.TotalSeconds:0} s.");
+                    _terminal.Say($"The mesh cannot decide at the moment ({refusal.Reason}). Retrying for up to {MajorityTimeout.TotalSeconds:0} s.");
             }
             await Task.Delay(RetryInterval, clock, cancellationToken);
         }
@@ -117,11 +117,12 @@ internal sealed class GovernanceClient : IDisposable
         }
         catch (HttpRequestException fault)
         {
-            throw new ToolException(ExitCode.Unreachable, $"Nothing that could answer is at {Url}: {fault.Message} Is the mesh up? --url or MESH_URL says where it is.");
+            throw new ToolException(ExitCode.Unreachable, $"Cannot connect to {Url}: {fault.Message} Check that the mesh is running, or set --url or MESH_URL.");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new ToolException(ExitCode.TimedOut, $"{Url} did not answer within {(Patience + more).TotalSeconds:0} s. What was sent may count; asking the same again does no harm.");
+            throw new ToolException(ExitCode.TimedOut,
+                $"{Url} did not answer within {(Patience + more).TotalSeconds:0} s. The request may still take effect. It is safe to retry.");
         }
     }
 
@@ -137,5 +138,5 @@ internal sealed class GovernanceClient : IDisposable
         }
     }
 
-    private ToolException Foreign(string why) => new(ExitCode.Unreachable, $"What answers at {Url} is no {Service} of a mesh, or one of another version: {why}");
+    private ToolException Foreign(string why) => new(ExitCode.Unreachable, $"The server at {Url} is not a mesh's {Service}, or is another version: {why}");
 }

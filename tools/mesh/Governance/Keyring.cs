@@ -36,7 +36,7 @@ internal static class Keyring
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
-            throw ToolException.Usage(File.Exists(path) ? $"{path} is there already. A key file is never overwritten." : fault.Message);
+            throw ToolException.Usage(File.Exists(path) ? $"{path} already exists. A key file is never overwritten." : fault.Message);
         }
     }
 }

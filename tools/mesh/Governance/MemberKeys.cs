@@ -11,8 +11,9 @@ internal sealed class MemberKeys
 {
     private const string Extension = ".key";
     private readonly MeshOptions _mesh;
-    private readonly Option<string[]> _as = new("--as") { Description = "The member who acts; their key is NAME.key in the folder of keys (MESH_KEYS, else governance/members in the data folder). Not needed when one key lies there.", HelpName = "member" };
-    private readonly Option<string[]> _key = new("--key-file") { Description = "The key file itself.", HelpName = "file" };
+    private readonly Option<string[]> _as = new("--as")
+    { Description = "Member who signs, with NAME.key in MESH_KEYS, else in governance/members of the data folder. Default: the only key there.", HelpName = "member" };
+    private readonly Option<string[]> _key = new("--key-file") { Description = "Private key file to sign with.", HelpName = "file" };
 
     /// <param name="hasKeyAlias">False where <c>--key</c> is the key of somebody else.</param>
     public MemberKeys(Command command, MeshOptions mesh, bool hasKeyAlias = true)
@@ -29,7 +30,7 @@ internal sealed class MemberKeys
     public bool IsNamed(ParseResult arguments) => arguments.GetValue(_as) is { Length: > 0 } || arguments.GetValue(_key) is { Length: > 0 };
 
     /// <summary>The one member who acts.</summary>
-    public SigningKey Load(ParseResult arguments) => LoadAll(arguments) is [var key] ? key : throw ToolException.Usage("One member acts here, and one key signs.");
+    public SigningKey Load(ParseResult arguments) => LoadAll(arguments) is [var key] ? key : throw ToolException.Usage("This command takes exactly one member's key.");
 
     /// <summary>As <see cref="Load"/>; where nobody is named, the only key here of a member with the first of these roles, else with the next.</summary>
     public SigningKey LoadWith(ParseResult arguments, MeshConfiguration configuration, params Role[] roles)
@@ -50,7 +51,7 @@ internal sealed class MemberKeys
         if (keys.Count == 0)
             return [Read(OnlyOne(arguments))];
         if (keys.Find(k => names.Length > 0 && !names.Contains(k.Name)) is { } other)
-            throw ToolException.Usage($"There is a key of '{other.Name}', who is not named with --as.");
+            throw ToolException.Usage($"A key file belongs to '{other.Name}', who is not named with --as.");
         return keys;
     }
 
@@ -59,7 +60,7 @@ internal sealed class MemberKeys
 
     /// <summary>Where the key of a member of this name lies on this machine.</summary>
     public string PathOf(ParseResult arguments, string name) => VerifierKey.IsName(name) && Path.GetFileName(name) == name
-        ? Path.Combine(_mesh.Keys(arguments), name + Extension) : throw ToolException.Usage($"'{name}' is no name of a member.");
+        ? Path.Combine(_mesh.Keys(arguments), name + Extension) : throw ToolException.Usage($"'{name}' is not a valid member name.");
 
     private string OnlyOne(ParseResult arguments)
     {
@@ -68,8 +69,8 @@ internal sealed class MemberKeys
         return files switch
         {
             [var file] => file,
-            [] => throw ToolException.Usage($"There is no key in {folder}. Name one with --key FILE, or make one with: mesh keys new NAME"),
-            _ => throw ToolException.Usage($"Who acts? Name a member with --as; {folder} has the keys of {string.Join(", ", files.Select(Path.GetFileNameWithoutExtension).Order())}."),
+            [] => throw ToolException.Usage($"There is no key in {folder}. Specify one with --key-file FILE, or create one with: mesh keys new NAME"),
+            _ => throw ToolException.Usage($"Choose a member with --as: {folder} has the keys of {string.Join(", ", files.Select(Path.GetFileNameWithoutExtension).Order())}."),
         };
     }
 

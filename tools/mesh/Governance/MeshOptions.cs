@@ -13,10 +13,10 @@ internal sealed class MeshOptions
     public static readonly string DefaultData = Installation.Data ?? ".mesh";
 
     private readonly Terminal _terminal;
-    private readonly Option<string?> _url = new("--url") { Description = $"The address of a router. Default: MESH_URL, else that of the data folder's mesh, else {DefaultUrl}." };
-    private readonly Option<string?> _apiKey = new(ApiKeyName) { Description = "The router's API key, where it asks for one. Default: MESH_API_KEY." };
-    private readonly Option<string?> _data = new("--data") { Description = $"The mesh's data folder, for keys and the genesis. Default: Mesh__Data, else {DefaultData}." };
-    private readonly Option<bool> _json = new("--json") { Description = "JSON alone on standard output." };
+    private readonly Option<string?> _url = new("--url") { Description = $"Router address. Default: MESH_URL, else the data folder's router, else {DefaultUrl}." };
+    private readonly Option<string?> _apiKey = new(ApiKeyName) { Description = "API key. Default: MESH_API_KEY." };
+    private readonly Option<string?> _data = new("--data") { Description = $"Data folder. Default: Mesh__Data, else {DefaultData}." };
+    private readonly Option<bool> _json = new("--json") { Description = "Print only JSON." };
 
     public MeshOptions(Command command, Terminal terminal)
     {
@@ -59,7 +59,7 @@ internal sealed class MeshOptions
     {
         try
         {
-            return GenesisFile.Read(file ?? GenesisPath(arguments)) ?? (file is null ? null : throw ToolException.Usage($"There is no file {file}."));
+            return GenesisFile.Read(file ?? GenesisPath(arguments)) ?? (file is null ? null : throw ToolException.Usage($"The file {file} does not exist."));
         }
         catch (Exception fault) when (fault is InvalidDataException or UnreadableFileException)
         {
@@ -67,7 +67,7 @@ internal sealed class MeshOptions
         }
     }
 
-    /// <exception cref="ToolException">It is no HTTP address.</exception>
+    /// <exception cref="ToolException">It is not a valid HTTP address.</exception>
     public static Uri UrlOf(string text) => Uri.TryCreate(text.TrimEnd('/') + "/", UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
-        ? url : throw ToolException.Usage($"'{text}' is no HTTP address.");
+        ? url : throw ToolException.Usage($"'{text}' is not a valid HTTP address.");
 }

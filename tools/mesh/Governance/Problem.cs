@@ -12,17 +12,17 @@ internal static class Problem
     private static readonly Dictionary<string, string> Advice = new()
     {
         [ActCode.UnknownMember] = "`mesh member list` shows the members.",
-        [ActCode.WrongSignature] = "Is it the key that the mesh has for you? `mesh member list` shows it, `mesh member rotate` proposes another.",
+        [ActCode.WrongSignature] = "Compare your key with `mesh member list`. `mesh member rotate` proposes a new one.",
         [ActCode.WrongRole] = "`mesh member list` shows who has which role.",
-        [ActCode.OwnProposal] = "Somebody else has to.",
-        [ActCode.Late] = "If it is still wanted, propose it again.",
+        [ActCode.OwnProposal] = "Another member must do this.",
+        [ActCode.Late] = "Propose it again if it is still needed.",
         [ActCode.DoubleVote] = "The first vote counts.",
-        [ActCode.DomainReadOnly] = "`mesh propose lift DOMAIN` asks to open it again.",
+        [ActCode.DomainReadOnly] = "`mesh propose lift DOMAIN` proposes to make it writable again.",
         [ActCode.Halted] = "`mesh status` shows the halts; `mesh resume` ends them, with two signatures.",
         [ActCode.TooLarge] = "",
-        ["quorum_unavailable"] = "Nothing is lost: it is kept and counts by itself as soon as a majority of the nodes is back.",
-        ["no_lease"] = "Changes wait until a majority of the nodes is back; try again then.",
-        ["ledger_unavailable"] = "Try again; asking the same again does no harm.",
+        ["quorum_unavailable"] = "It is saved and takes effect when a majority of the nodes is back.",
+        ["no_lease"] = "Retry when a majority of the nodes is back.",
+        ["ledger_unavailable"] = "It is safe to retry.",
     };
 
     /// <summary>Whether a refusal passes by itself. The same request may be sent again: an act is known by its hash.</summary>
@@ -35,13 +35,13 @@ internal static class Problem
         if (code is not null && Advice.TryGetValue(code, out var advice))
             return new(IsPassing(code) ? ExitCode.TimedOut : ExitCode.Refused, $"{detail ?? code} {advice}".TrimEnd()) { Reason = code };
         if (status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden && code is null or "invalid_api_key")
-            return new(ExitCode.Refused, $"{url} asks for an API key: --api-key or MESH_API_KEY. {detail}".TrimEnd());
+            return new(ExitCode.Refused, $"{url} requires an API key: set --api-key or MESH_API_KEY. {detail}".TrimEnd());
         if ((int)status >= 500)
             return new(ExitCode.Unreachable, $"{char.ToUpperInvariant(service[0])}{service[1..]} does not answer at {url}: {detail ?? $"status {(int)status}"}");
         if (status == HttpStatusCode.NotFound && (code is null || service != Governance))
             return new(ExitCode.Unreachable,
                 $"There is no {service} at {url}. {(service == Governance ? "Is Mesh:Governance enabled there?" : "Is it a router of this version?")}");
-        return new(ExitCode.Refused, detail ?? $"{url} refused it with status {(int)status}.");
+        return new(ExitCode.Refused, detail ?? $"{url} refused the request with status {(int)status}.");
     }
 
     /// <summary>ProblemDetails with a code, or OpenAI's error object.</summary>

@@ -21,10 +21,11 @@ internal sealed class ProposalFlow
 {
     private static readonly TimeSpan DefaultDeadline = TimeSpan.FromDays(7);
     private readonly Terminal _terminal;
-    private readonly Option<string?> _reason = new("--reason") { Description = "Why; asked for when it is missing in a terminal." };
-    private readonly Option<TimeSpan?> _deadline = new("--deadline") { Description = "How long votes count: 90s, 15m, 12h, 7d. Default: 7d.", CustomParser = Durations.Parse, HelpName = "time" };
-    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Shows the change, its tier and its blast radius, and sends nothing." };
-    private readonly Option<bool?> _wait = new("--wait") { Description = "Follows it to its end. Default in a terminal; --wait false does not." };
+    private readonly Option<string?> _reason = new("--reason") { Description = "Reason for the proposal. Prompted for in a terminal." };
+    private readonly Option<TimeSpan?> _deadline = new("--deadline")
+    { Description = "Voting period, such as 90s, 15m or 12h. Default: 7d.", CustomParser = Durations.Parse, HelpName = "time" };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Show the change, tier and blast radius without proposing." };
+    private readonly Option<bool?> _wait = new("--wait") { Description = "Wait for the outcome. Default: true in a terminal." };
     private readonly WaitOptions _waiting;
 
     /// <param name="hasKeyAlias">False where <c>--key</c> is the key of somebody else.</param>
@@ -59,14 +60,14 @@ internal sealed class ProposalFlow
         var (isDryRun, isInteractive) = (arguments.GetValue(_dryRun), Mesh.IsInteractive(arguments));
         var reason = arguments.GetValue(_reason);
         if (string.IsNullOrWhiteSpace(reason) && !isDryRun && !isInteractive)
-            throw ToolException.Usage("Say why: --reason TEXT.");
+            throw ToolException.Usage("A reason is required: --reason TEXT.");
         using var key = isDryRun ? null : Keys.Load(arguments);
         using var client = Mesh.Open(arguments);
         var configuration = await client.ConfigurationAsync(cancellationToken);
         var operation = await make(new(arguments, client, configuration, isDryRun, cancellationToken));
         var raw = await client.PostAsync("governance/dry-run", $$"""{"operation":{{JsonSerializer.Serialize(operation, GovernanceJson.Default.Operation)}}}""", cancellationToken);
         var change = client.Read(raw, AnswerJson.Default.DryRunAnswer);
-        _terminal.Say($"{(isDryRun ? "Would propose" : "Proposes")} {ProposalView.Text(operation)}");
+        _terminal.Say($"{(isDryRun ? "Would propose" : "Proposing")} {ProposalView.Text(operation)}");
         Show(change, isResult: isDryRun && !Mesh.IsJson(arguments));
         if (isDryRun && Mesh.IsJson(arguments))
             _terminal.Print(raw.GetRawText());
@@ -80,11 +81,11 @@ internal sealed class ProposalFlow
         var act = SignedAct.Sign(new Proposal(configuration.Mesh, key!.Name, operation, reason, _terminal.Now, deadline, RandomNumberGenerator.GetHexString(32, lowercase: true)), key);
         var answer = await client.PostNoteAsync("governance/proposals", act.Note.ToString(), cancellationToken);
         if (client.Read(answer, AnswerJson.Default.ProposedAnswer) is var proposed && proposed.Hash != act.Hash)
-            throw ToolException.Unverified($"The mesh took another proposal ({proposed.Hash}) for the one that was signed ({act.Hash}).");
+            throw ToolException.Unverified($"The mesh recorded proposal {proposed.Hash} instead of the signed one, {act.Hash}.");
         if (arguments.GetValue(_wait) ?? isInteractive)
             return await new ProposalWatch(_terminal, client, Mesh.IsJson(arguments)).FollowAsync(act.Hash, _waiting.Timeout(arguments), cancellationToken);
         _terminal.Print(Mesh.IsJson(arguments) ? answer.GetRawText() : act.Hash);
-        _terminal.Say($"Proposed, {Next(proposed.Tier)}. `mesh show {ProposalView.Short(act.Hash)} --wait` follows it.");
+        _terminal.Say($"Proposed: {Next(proposed.Tier)}. Follow it with `mesh show {ProposalView.Short(act.Hash)} --wait`.");
         return ExitCode.Ok;
     }
 
@@ -100,17 +101,17 @@ internal sealed class ProposalFlow
     /// <summary>What has to happen, by the tier.</summary>
     private static string Next(string tier) => tier switch
     {
-        "suggest" => "one approver says whether it is used",
-        "sandbox_test" => "it runs at once, away from traffic",
-        "deploy_minor" => "approvers vote; then it runs, and is undone by itself if it makes things worse",
-        _ => "every other approver has to approve, and the review time has to pass; one rejection ends it",
+        "suggest" => "one approver decides",
+        "sandbox_test" => "it runs at once, without live traffic",
+        "deploy_minor" => "approvers vote, then it is deployed, and rolled back automatically if results get worse",
+        _ => "all other approvers must approve and the review period must pass; one rejection ends it",
     };
 }
 
 /// <summary>How long a verb follows what it began.</summary>
 internal sealed class WaitOptions
 {
-    private readonly Option<TimeSpan?> _timeout = new("--timeout") { Description = "Longest to follow it: 90s, 15m, 12h, 7d. Default: to its end.", CustomParser = Durations.Parse, HelpName = "time" };
+    private readonly Option<TimeSpan?> _timeout = new("--timeout") { Description = "Maximum time to wait. Default: no limit.", CustomParser = Durations.Parse, HelpName = "time" };
 
     public WaitOptions(Command command) => command.Options.Add(_timeout);
 

@@ -30,7 +30,7 @@ internal sealed class ProposalWatch(Terminal terminal, GovernanceClient client, 
         }
         catch (OperationCanceledException) when (either.IsCancellationRequested)
         {
-            terminal.Say($"Stopped following. The proposal goes on: mesh show {ProposalView.Short(hash)} --wait");
+            terminal.Say($"Stopped waiting. The proposal continues: mesh show {ProposalView.Short(hash)} --wait");
             return cancellationToken.IsCancellationRequested ? ExitCode.Interrupted : ExitCode.TimedOut;
         }
     }

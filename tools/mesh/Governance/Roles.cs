@@ -9,7 +9,7 @@ internal static class Roles
 {
     public static string All { get; } = string.Join(", ", Enum.GetNames<Role>()).ToLowerInvariant();
 
-    public static Option<Role[]> Option() => new("--role") { Description = $"Their roles, separated by commas: {All}.", Required = true, CustomParser = Parse, HelpName = "role,role" };
+    public static Option<Role[]> Option() => new("--role") { Description = $"Roles: {All}.", Required = true, CustomParser = Parse, HelpName = "role,role" };
 
     public static bool TryParse(string text, out Role[] roles)
     {
@@ -22,7 +22,7 @@ internal static class Roles
     {
         if (TryParse(string.Join(',', result.Tokens.Select(t => t.Value)), out var roles))
             return roles;
-        result.AddError($"Roles are {All}, each once and separated by commas.");
+        result.AddError($"Roles are {All}. Separate them with commas, and name each only once.");
         return null;
     }
 }

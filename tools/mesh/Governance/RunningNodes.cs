@@ -26,13 +26,13 @@ internal static class RunningNodes
         {
             var status = await client.StatusAsync(url, cancellationToken);
             if (status.Mesh is { } mesh)
-                throw ToolException.Usage($"{url}: '{Plain.Of(status.Name)}' is a node of the mesh '{Plain.Of(mesh)}' already.");
-            terminal.Say($"{url} is the {status.Kind.ToString().ToLowerInvariant()} {Plain.Of(status.Key)}; its own log says the same key.");
+                throw ToolException.Usage($"{url}: '{Plain.Of(status.Name)}' is already a node of the mesh '{Plain.Of(mesh)}'.");
+            terminal.Say($"{url} is the {status.Kind.ToString().ToLowerInvariant()} {Plain.Of(status.Key)}. Check this key against the node's log.");
             return new(status.Name, status.Key, status.Kind, url.GetLeftPart(UriPartial.Path).TrimEnd('/'));
         }
         catch (Exception fault) when (fault is HttpRequestException or TimeoutException or NodeRefusedException)
         {
-            throw new ToolException(ExitCode.Unreachable, $"{url} does not say which node it is: {fault.Message}");
+            throw new ToolException(ExitCode.Unreachable, $"{url} did not identify itself as a node: {fault.Message}");
         }
     }
 }

@@ -17,15 +17,15 @@ internal static class SignedProposals
     public static async Task<string> ResolveAsync(GovernanceClient client, string text, CancellationToken cancellationToken)
     {
         if (text.Length is < LeastDigits or > 64 || !text.All(c => c is >= '0' and <= '9' or >= 'a' and <= 'f'))
-            throw ToolException.Usage($"'{Plain.Of(text)}' is no hash of a proposal: 64 lower hex digits, or the first {LeastDigits} or more of them.");
+            throw ToolException.Usage($"'{Plain.Of(text)}' is not a valid proposal hash. Use at least the first {LeastDigits} of its 64 lowercase hex digits.");
         if (text.Length == 64)
             return text;
         var hashes = (await client.GetAsync("governance/proposals", AnswerJson.Default.ProposalsAnswer, cancellationToken)).Proposals.Select(p => p.Hash).Where(h => h.StartsWith(text, StringComparison.Ordinal)).ToArray();
         return hashes switch
         {
             [var hash] => hash,
-            [] => throw new ToolException(ExitCode.Refused, $"No proposal begins with {text}."),
-            _ => throw ToolException.Usage($"{text} begins several proposals: {string.Join(", ", hashes)}."),
+            [] => throw new ToolException(ExitCode.Refused, $"No proposal starts with {text}."),
+            _ => throw ToolException.Usage($"{text} matches several proposals: {string.Join(", ", hashes)}."),
         };
     }
 
@@ -39,11 +39,11 @@ internal static class SignedProposals
             var proof = LedgerProof.Parse(await client.GetTextAsync($"ledger/proof/{EntryIds.Proposal(hash)}", cancellationToken));
             var entry = Mesh.Ledger.Entries.LedgerEntry.Parse(await client.GetBytesAsync($"ledger/entry/{proof.Index}", cancellationToken));
             var act = SignedAct.Parse<Proposal>(entry.Body.GetProperty("note").GetString() ?? "");
-            return act.Hash == hash ? act : throw ToolException.Unverified($"The mesh gives another proposal ({act.Hash}) in place of {hash}. Nothing is signed.");
+            return act.Hash == hash ? act : throw ToolException.Unverified($"The mesh returned proposal {act.Hash} instead of {hash}. Nothing was signed.");
         }
         catch (Exception fault) when (fault is FormatException or ActRefusedException or JsonException or InvalidOperationException or KeyNotFoundException)
         {
-            throw ToolException.Unverified($"The ledger's entry of {hash} is not a proposal: {fault.Message} Nothing is signed.");
+            throw ToolException.Unverified($"The ledger's entry of {hash} is not a proposal: {fault.Message} Nothing was signed.");
         }
     }
 }

@@ -6,10 +6,10 @@ namespace Mesh.Tool.Governance;
 /// <summary>A value that people decide about: by its hash, or as a file.</summary>
 internal sealed class Values
 {
-    private readonly Argument<string?> _hash = new("hash") { Description = "The value's SHA-256, as a refusal names it.", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _hash = new("hash") { Description = "The value's SHA-256.", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<string?> _file = new("--file")
     {
-        Description = "A file with the value, in place of the hash; \"-\" reads standard input. White space at its ends does not count.",
+        Description = "Read the value from a file; - for stdin.",
         HelpName = "path",
     };
 
@@ -24,9 +24,9 @@ internal sealed class Values
     {
         var (hash, file) = (arguments.GetValue(_hash), arguments.GetValue(_file));
         if (hash is null == file is null)
-            throw ToolException.Usage("Name the value by its hash, or give it with --file.");
+            throw ToolException.Usage("Specify either the value's hash or --file.");
         if (file is not null)
             return ValueHash.Of(Files.ReadText(file));
-        return ValueHash.IsHash(hash!) ? hash! : throw ToolException.Usage($"'{Plain.Of(hash!)}' is no hash of a value: 64 lower hex digits.");
+        return ValueHash.IsHash(hash!) ? hash! : throw ToolException.Usage($"'{Plain.Of(hash!)}' is not a valid hash. It must be 64 lowercase hex digits.");
     }
 }

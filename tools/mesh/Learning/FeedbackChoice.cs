@@ -29,10 +29,10 @@ internal sealed record FeedbackChoice(string? Person, bool IsAll, string? Comple
     public static FeedbackChoice Of(string? person, bool isAll, string? completion, string? since, string? until, long now)
     {
         if (isAll && person is not null)
-            throw ToolException.Usage("Name one of --person and --all.");
+            throw ToolException.Usage("--person and --all cannot be used together.");
         // An empty variable of a script must not name more than was meant.
         if (person is { Length: 0 or > LongestName } || completion is { Length: 0 or > LongestName })
-            throw ToolException.Usage($"A person's name and a completion's id have 1 to {LongestName} characters.");
+            throw ToolException.Usage($"A person's name and a completion's ID must have 1 to {LongestName} characters.");
         var choice = new FeedbackChoice(person, isAll, completion, since is null ? null : Times.Parse(since, now), until is null ? null : Times.Parse(until, now));
         return choice.Since > choice.Until ? throw ToolException.Usage($"The period ends before it begins: since {Text(choice.Since)}, until {Text(choice.Until)}.") : choice;
     }

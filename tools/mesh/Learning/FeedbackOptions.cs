@@ -8,11 +8,11 @@ namespace Mesh.Tool.Learning;
 internal sealed class FeedbackOptions
 {
     private readonly Terminal _terminal;
-    private readonly Option<string?> _person = new("--person") { Description = "The feedback that came with the API key of this name. For admins.", HelpName = "name" };
-    private readonly Option<bool> _all = new("--all") { Description = "Everybody's feedback. For admins." };
-    private readonly Option<string?> _completion = new("--completion") { Description = "Only feedback on this answer.", HelpName = "id" };
-    private readonly Option<string?> _since = new("--since") { Description = $"Only feedback from this time on. {Times.Help}", HelpName = "time" };
-    private readonly Option<string?> _until = new("--until") { Description = "Only feedback up to this time. A date alone means the start of that day.", HelpName = "time" };
+    private readonly Option<string?> _person = new("--person") { Description = "Ratings of this API key (admins only). Default: yours.", HelpName = "name" };
+    private readonly Option<bool> _all = new("--all") { Description = "Everyone's ratings (admins only)." };
+    private readonly Option<string?> _completion = new("--completion") { Description = "Only ratings of this answer.", HelpName = "id" };
+    private readonly Option<string?> _since = new("--since") { Description = $"Start time. {Times.Help}", HelpName = "time" };
+    private readonly Option<string?> _until = new("--until") { Description = "End time.", HelpName = "time" };
 
     public FeedbackOptions(Command command, Terminal terminal)
     {

@@ -9,7 +9,7 @@ using Spectre.Console;
 
 namespace Mesh.Tool.Learning;
 
-/// <summary>Makes an <see cref="AnswerTable"/>: the experts answer, one after the other, then the gates are fitted as by <c>mesh train gate</c>.</summary>
+/// <summary>Makes an <see cref="AnswerTable"/>: the experts answer, one after the other, then the Training gates as by <c>mesh train gate</c>.</summary>
 internal sealed class TableMaker(IReadOnlyList<ExpertSpec> specs, ModelTokenizer tokenizer, CheckedQuestion[] questions, string newDomain)
 {
     private readonly string[] _experts = [.. specs.Select(spec => spec.Id.Value)];
@@ -23,7 +23,7 @@ internal sealed class TableMaker(IReadOnlyList<ExpertSpec> specs, ModelTokenizer
             var task = progress.AddTask($"{spec.Id} answers", maxValue: questions.Length);
             columns.Add(await answerer.RunAsync(spec, _exchanges, more => task.Increment(more), cancellationToken));
         }
-        var fitting = progress.AddTask("gates are fitted", maxValue: specs.Count * EvalText.Folds * GateSearch.Settings);
+        var fitting = progress.AddTask("Training gates", maxValue: specs.Count * EvalText.Folds * GateSearch.Settings);
         var gates = _experts.Select((_, late) => GatesWithout(late, columns, () => fitting.Increment(1), cancellationToken)).ToArray();
         return new(_experts, newDomain, [.. questions.Select((_, number) => RowOf(number, [.. columns.Select(column => column[number])], gates))]);
     }

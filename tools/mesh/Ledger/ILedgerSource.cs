@@ -46,7 +46,7 @@ internal static class LedgerSources
         }
         catch (Exception fault) when (fault is FormatException or InvalidDataException)
         {
-            throw ToolException.Unverified($"The checkpoint at {source.Place} is none: {fault.Message}");
+            throw ToolException.Unverified($"The checkpoint at {source.Place} is not valid: {fault.Message}");
         }
     }
 }

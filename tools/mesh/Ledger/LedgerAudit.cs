@@ -51,7 +51,7 @@ internal sealed class LedgerAudit(ILedgerSource source, GenesisDocument? genesis
     private IEnumerable<string> More(VerificationReport report)
     {
         if (genesis is not null && report.Findings.Any(f => f.Kind == FindingKind.Signature))
-            yield return "It is forged, or the genesis that you named is another mesh's.";
+            yield return "It is forged, or the genesis belongs to another mesh.";
         if (report.Findings.Count - MostNamed is > 0 and var more)
             yield return $"And {more} {(report.HasMore ? "or more " : "")}others.";
     }
@@ -87,7 +87,7 @@ internal sealed class LedgerAudit(ILedgerSource source, GenesisDocument? genesis
             return;
         }
         if (index == 0 && genesis is not null && (State.Log != genesis.Log || State.Configuration != genesis.Configuration))
-            _broken = $"Entry 0 is another genesis than the one that you named: this is another mesh '{Plain.Of(State.Configuration?.Mesh)}', or another beginning of it.";
+            _broken = $"Entry 0 does not match the genesis. This ledger belongs to another mesh, '{Plain.Of(State.Configuration?.Mesh)}', or to one that was initialized again.";
         Lamport = entry.Lamport;
     }
 

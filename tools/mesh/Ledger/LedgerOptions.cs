@@ -7,8 +7,8 @@ namespace Mesh.Tool.Ledger;
 /// <summary>Which ledger a verb reads, and whom it believes.</summary>
 internal sealed class LedgerOptions
 {
-    private readonly Option<string?> _from = new("--from") { Description = "The address of a mesh, or a folder of `mesh ledger export`. Default: --url.", HelpName = "url|folder" };
-    private readonly Option<string?> _genesis = new("--genesis") { Description = "The trust root. Default: governance/genesis.json in the data folder." };
+    private readonly Option<string?> _from = new("--from") { Description = "Mesh address or export folder. Default: --url.", HelpName = "url|folder" };
+    private readonly Option<string?> _genesis = new("--genesis") { Description = "Trusted genesis. Default: governance/genesis.json in the data folder." };
 
     public LedgerOptions(Command command, Terminal terminal)
     {
@@ -27,12 +27,13 @@ internal sealed class LedgerOptions
             return new AddressedLedger(client = Mesh.Open(arguments));
         if (Directory.Exists(from))
             return new FolderLedger(Path.GetFullPath(from));
-        return from.Contains("://", StringComparison.Ordinal) ? new AddressedLedger(client = Mesh.Open(arguments, from)) : throw ToolException.Usage($"There is no folder {from}, and it is no address.");
+        return from.Contains("://", StringComparison.Ordinal) ? new AddressedLedger(client = Mesh.Open(arguments, from))
+            : throw ToolException.Usage($"{from} is neither a folder nor an address.");
     }
 
     /// <summary>Null when none is named and none lies in the data folder.</summary>
     public GenesisDocument? Genesis(ParseResult arguments) => Mesh.Genesis(arguments, arguments.GetValue(_genesis));
 
     public GenesisDocument RequiredGenesis(ParseResult arguments) =>
-        Genesis(arguments) ?? throw ToolException.Usage($"Whom to believe? Name the mesh's genesis with --genesis: {Mesh.GenesisPath(arguments)} is not there.");
+        Genesis(arguments) ?? throw ToolException.Usage($"{Mesh.GenesisPath(arguments)} does not exist. Specify the mesh's genesis with --genesis.");
 }

@@ -43,7 +43,7 @@ internal static class LedgerReader
             var bytes = await source.ReadTileAsync(tile, cancellationToken);
             var entries = EntryBundle.Parse(bytes).Entries;
             if (entries.Count < tile.Width)
-                throw ToolException.Unverified($"{tile} at {source.Place} has {entries.Count} entries in place of {tile.Width}.");
+                throw ToolException.Unverified($"{tile} at {source.Place} has {entries.Count} entries instead of {tile.Width}.");
             for (var at = (int)(index % Tile.FullWidth); at < tile.Width; at++, index++)
                 yield return new(index, Parse(index, entries[at]));
         }

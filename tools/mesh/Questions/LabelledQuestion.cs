@@ -20,6 +20,6 @@ internal sealed record LabelledQuestion(string Domain, string Question)
         var questions = lines.Distinct().ToArray();
         return questions.Length <= MostQuestions
             ? [.. questions.OrderBy(q => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes($"{q.Domain}\n{q.Question}"))), StringComparer.Ordinal)]
-            : throw ToolException.Usage($"'{path}' has {questions.Length} questions; a gate is trained on {MostQuestions} at most.");
+            : throw ToolException.Usage($"'{path}' has {questions.Length} questions; the maximum is {MostQuestions}.");
     }
 }

@@ -16,7 +16,7 @@ internal sealed record Members(IReadOnlyList<ExpertSpec> Experts, ExpertSpec Rea
     public static Members Of(IReadOnlyList<ExpertSpec> experts, string? reader)
     {
         if (experts.Count < 2)
-            throw ToolException.Usage("A gate chooses among two experts or more; --models names one.");
+            throw ToolException.Usage("A gate needs at least two experts, but --models names only one.");
         var shapes = experts.DistinctBy(expert => expert.ModelPath).Select(expert => (expert.Id, Shape: ModelShape.Of(expert.ModelPath))).DistinctBy(e => e.Shape);
         if (shapes.ToArray() is [var one, var other, ..])
             throw ToolException.Usage($"The experts share no base: '{one.Id}' is {one.Shape}, '{other.Id}' is {other.Shape}. Train their gate with --texts.");

@@ -10,7 +10,7 @@ using Spectre.Console;
 
 namespace Mesh.Tool.Questions;
 
-/// <summary><c>mesh train gate --questions</c>: the reader reads every question, the map is fitted on its states, and a fifth of them tell how good it is.</summary>
+/// <summary><c>mesh train gate --questions</c>: the reader reads every question, Training the gate on its states, and a fifth of them tell how good it is.</summary>
 internal sealed class QuestionTraining(Terminal terminal, Members members, IReadOnlyList<LabelledQuestion> questions)
 {
     private const int Folds = 5;
@@ -29,7 +29,7 @@ internal sealed class QuestionTraining(Terminal terminal, Members members, IRead
         var fit = await terminal.Error.Progress().Columns(columns).StartAsync(async progress =>
         {
             var read = await ReadAsync(ordered, progress.AddTask($"{members.Reader.Id} reads {ordered.Length} questions", maxValue: ordered.Length), cancellationToken);
-            var fitting = progress.AddTask("the map is fitted", maxValue: QuestionTrainer.Fits);
+            var fitting = progress.AddTask("Training the gate", maxValue: QuestionTrainer.Fits);
             // A mesh has the tokenizer of its first expert.
             using var tokenizer = ModelTokenizer.Load(members.Experts[0].ModelPath);
             return QuestionTrainer.Run(read, members.Names, members.Reader.Id.Value, tokenizer.Fingerprint, () => fitting.Increment(1), cancellationToken);

@@ -18,9 +18,10 @@ internal static class AgentViews
         var grid = ProposalView.Grid();
         ProposalView.Row(grid, "agent", status.Enabled ? $"on, as {status.Member}" : "off (Mesh__SelfPrompt__Enabled)");
         ProposalView.Row(grid, "mesh", status.Mesh);
-        ProposalView.Row(grid, "words by", $"{status.Model} of {status.Endpoint}");
-        ProposalView.Row(grid, "next run", status.NextSeconds is { } next ? $"in {Durations.Text(TimeSpan.FromSeconds(next))}" : "by hand only");
-        ProposalView.Row(grid, "budget", string.Create(CultureInfo.InvariantCulture, $"{status.Budget.Calls} calls, {status.Budget.Tokens} tokens, {status.Budget.Seconds:0} s a run"));
+        ProposalView.Row(grid, "model", $"{status.Model} at {status.Endpoint}");
+        ProposalView.Row(grid, "next run", status.NextSeconds is { } next ? $"in {Durations.Text(TimeSpan.FromSeconds(next))}" : "manual only");
+        ProposalView.Row(grid, "budget",
+            string.Create(CultureInfo.InvariantCulture, $"{status.Budget.Calls} calls, {status.Budget.Tokens} tokens, {status.Budget.Seconds:0} s per run"));
         ProposalView.Row(grid, "kinds", string.Join(", ", status.Kinds));
         if (runs.Count == 0)
             return grid;
@@ -47,7 +48,8 @@ internal static class AgentViews
         foreach (var line in report.Runs)
         {
             var axis = new Axis([.. new[] { line.Promised, line.Measured }.OfType<EstimateAnswer>()]);
-            table.AddRow(ProposalView.Cells(Short(line.Run), line.Outcome ?? "goes on", line.Promised?.Metric ?? "", line.Promised is null ? "" : "promised", Text(line.Promised), "", axis.Bar(line.Promised, '-')));
+            table.AddRow(ProposalView.Cells(Short(line.Run), line.Outcome ?? "running", line.Promised?.Metric ?? "", line.Promised is null ? ""
+                : "predicted", Text(line.Promised), "", axis.Bar(line.Promised, '-')));
             if (line.Measured is not null)
                 table.AddRow(ProposalView.Cells("", "", "", "measured", Text(line.Measured), line.Kept switch { true => "yes", false => "no", _ => "" }, axis.Bar(line.Measured, '=')));
         }

@@ -23,14 +23,14 @@ internal sealed class RunWatch(Terminal terminal, GovernanceClient client, bool 
             if (isJson)
                 terminal.Print(raw.GetRawText());
             else if (!answer.IsOver && answer.Proposal is { } hash)
-                terminal.Print($"It waits for people: mesh show {hash[..12]}");
+                terminal.Print($"Waiting for approval: mesh show {hash[..12]}");
             else
-                terminal.Print($"It is over: {answer.Status}");
+                terminal.Print($"Finished: {answer.Status}");
             return ExitCode.Ok;
         }
         catch (OperationCanceledException) when (either.IsCancellationRequested)
         {
-            terminal.Say($"Stopped following. The run goes on: mesh selfprompt status {AgentViews.Short(run)}");
+            terminal.Say($"Stopped waiting. The run continues: mesh selfprompt status {AgentViews.Short(run)}");
             return cancellationToken.IsCancellationRequested ? ExitCode.Interrupted : ExitCode.TimedOut;
         }
     }

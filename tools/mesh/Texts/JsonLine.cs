@@ -20,7 +20,7 @@ internal sealed class JsonLine(JsonElement entry, string place, string example)
     /// <summary>One or more texts or numbers. One alone needs no brackets.</summary>
     public string[] List(string key) => Required(key) switch
     {
-        { ValueKind: JsonValueKind.Array } list when list.GetArrayLength() == 0 => throw Refusal($"\"{key}\" is an empty list; it needs one text or more."),
+        { ValueKind: JsonValueKind.Array } list when list.GetArrayLength() == 0 => throw Refusal($"\"{key}\" is an empty list; it needs at least one string."),
         { ValueKind: JsonValueKind.Array } list => [.. list.EnumerateArray().Select((item, i) => TextOf(item, $"item {i + 1} of \"{key}\"", mayBeNumber: true, mayBeEmpty: false))],
         var one => [TextOf(one, $"\"{key}\"", mayBeNumber: true, mayBeEmpty: false)],
     };
@@ -40,7 +40,7 @@ internal sealed class JsonLine(JsonElement entry, string place, string example)
         var alike = entry.EnumerateObject().Where(field => Whole("a key", () => field.Name).Trim().Equals(key, StringComparison.OrdinalIgnoreCase)).ToArray();
         var found = alike.Any(field => field.Name == key) ? [.. alike.Where(field => field.Name == key)] : alike;
         if (found.Skip(1).Any(field => field.Value.GetRawText() != found[0].Value.GetRawText()))
-            throw Refusal($"\"{key}\" is there twice, with different values.");
+            throw Refusal($"\"{key}\" appears twice, with different values.");
         return found.Length > 0 ? found[0].Value : null;
     }
 
@@ -50,7 +50,7 @@ internal sealed class JsonLine(JsonElement entry, string place, string example)
         {
             JsonValueKind.String => Whole(name, () => value.GetString()!),
             JsonValueKind.Number when mayBeNumber => value.GetRawText(),
-            _ => throw Refusal($"{name} is {Shown(value)}; it must be a text in double quotes."),
+            _ => throw Refusal($"{name} is {Shown(value)}; it must be a string in double quotes."),
         };
         return mayBeEmpty || !string.IsNullOrWhiteSpace(text) ? text : throw Refusal($"{name} is empty.");
     }
@@ -74,7 +74,7 @@ internal sealed class JsonLine(JsonElement entry, string place, string example)
     {
         JsonValueKind.Array => "a list",
         JsonValueKind.Object => "an object",
-        JsonValueKind.String => "a text",
+        JsonValueKind.String => "a string",
         JsonValueKind.Number => $"the number {Short(value.GetRawText())}",
         _ => value.GetRawText(),
     };

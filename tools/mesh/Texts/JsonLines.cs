@@ -32,7 +32,7 @@ internal static class JsonLines
                 rest = rest[1..];
                 continue;
             }
-            var place = $"'{path}', line {line} is no {kind}";
+            var place = $"'{path}', line {line} is not a valid {kind}";
             var reader = new Utf8JsonReader(rest, new() { AllowTrailingCommas = true });
             try
             {
@@ -72,18 +72,18 @@ internal static class JsonLines
         var before = Encoding.UTF8.GetString(entry[start..at]);
         var after = Encoding.UTF8.GetString(entry.Slice(at, Math.Min(4 * MaxShown, entry.Length - at)));
         if (fault.Message.Contains("end of string", StringComparison.Ordinal) || (after is ['\n', ..] && fault.Message.Contains("within a JSON string", StringComparison.Ordinal)))
-            return $"a text{(down > 0 ? $" in line {line + down}" : "")} has no closing quote. Write a line break in a text as \\n.";
+            return $"a string{(down > 0 ? $" in line {line + down}" : "")} has no closing quote. Write a line break in a string as \\n.";
         if (entry[at..].Trim(" \t\n,"u8).IsEmpty || (down > 0 && string.IsNullOrWhiteSpace(before) && after is ['{', ..]))
             return "it ends before its closing brace.";
         var cause = after switch
         {
             _ when before.EndsWith('\\') => @"write a backslash as \\.",
-            ['\'' or '“' or '”' or '„' or '‘' or '’', ..] => "keys and texts need straight double quotes.",
-            ['\t', ..] => @"write a tab in a text as \t.",
-            _ when fault.Message.Contains("after a value", StringComparison.Ordinal) => "a comma or a closing bracket is missing, or a quote in a text is not written as \\\".",
+            ['\'' or '“' or '”' or '„' or '‘' or '’', ..] => "keys and strings need straight double quotes.",
+            ['\t', ..] => @"write a tab in a string as \t.",
+            _ when fault.Message.Contains("after a value", StringComparison.Ordinal) => "a comma or a closing bracket is missing, or a quote in a string is not written as \\\".",
             _ => JsonFault.Of(fault),
         };
         var shown = string.Concat(after.Split('\n')[0].EnumerateRunes().Take(MaxShown));
-        return $"the JSON breaks {(down > 0 ? $"in line {line + down} " : "")}at `{shown}`: {cause}";
+        return $"invalid JSON {(down > 0 ? $"in line {line + down} " : "")}at `{shown}`: {cause}";
     }
 }

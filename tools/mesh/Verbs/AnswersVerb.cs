@@ -17,17 +17,17 @@ internal static class AnswersVerb
     {
         var questions = new Option<string>("--questions")
         {
-            Description = "A .jsonl file, {\"domain\", \"question\", \"accept\"} a line. A reply is right if it holds a text of \"accept\" as a whole word.",
+            Description = "JSONL of {\"domain\", \"question\", \"accept\"}; the default suits preset:smollm2.",
             DefaultValueFactory = _ => Bundled.Questions,
         };
-        var experts = new Option<string?>("--experts") { Description = "Those that also answer alone, separated by ',', or 'none'. Default: all that are ready." };
-        var baseName = new Option<string?>("--base") { Description = "The expert that the others branched from. Default: the one called base, if there is one." };
-        var passes = new Option<int?>("--passes") { Description = "Tries that the base and the best expert get for a question. Default: as many passes as the mesh took." };
-        var tokens = new Option<int>("--tokens") { Description = "Most tokens of an answer.", DefaultValueFactory = _ => 224 };
-        var atOnce = new Option<int>("--parallel") { Description = "Questions at a time. With 1 the speed is what one person sees.", DefaultValueFactory = _ => 16 };
+        var experts = new Option<string?>("--experts") { Description = "Experts to ask alone, or 'none'. Default: all." };
+        var baseName = new Option<string?>("--base") { Description = "Base expert. Default: base." };
+        var passes = new Option<int?>("--passes") { Description = "Tries for base and best expert. Default: the mesh's passes." };
+        var tokens = new Option<int>("--tokens") { Description = "Maximum tokens per answer.", DefaultValueFactory = _ => 224 };
+        var atOnce = new Option<int>("--parallel") { Description = "Concurrent questions.", DefaultValueFactory = _ => 16 };
         Corpus.AtLeast(tokens, 1);
         var verb = new Verb(
-            "answers", "Asks a running mesh questions that can be checked: the mesh, each expert alone, and the base with as many passes as the mesh.",
+            "answers", "Compare a running mesh's answers with its experts'.",
             "mesh eval answers\nmesh eval answers --questions mine.jsonl --experts base,unix --json") { questions, experts, baseName, passes, tokens, atOnce };
         var mesh = new MeshOptions(verb, terminal);
         verb.Does(terminal, async (arguments, cancellationToken) =>
@@ -78,7 +78,7 @@ internal static class AnswersVerb
     {
         try
         {
-            return CheckedQuestion.Load(GivenPath.Here.Resolve(path)) is { Length: > 0 } questions ? questions : throw ToolException.Usage($"'{path}' has no question.");
+            return CheckedQuestion.Load(GivenPath.Here.Resolve(path)) is { Length: > 0 } questions ? questions : throw ToolException.Usage($"'{path}' has no questions.");
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException or ArgumentException)
         {
@@ -90,12 +90,12 @@ internal static class AnswersVerb
     {
         var all = (await router.GetAsync("mesh/experts", AnswerJson.Default.ExpertsAnswer, cancellationToken)).Experts;
         if (all.FirstOrDefault(expert => expert.State == "loading") is { } loading)
-            throw new ToolException(ExitCode.Refused, $"The expert {loading.Id} is still loading. Wait until `mesh experts` says that all are ready.");
+            throw new ToolException(ExitCode.Refused, $"The expert {loading.Id} is still loading. Wait until `mesh experts` shows that all are ready.");
         string[] ready = [.. all.Where(expert => expert.State == "ready").Select(expert => expert.Id)];
         var alone = named is null ? ready : named == "none" ? [] : named.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         alone = [.. root is null ? alone.Distinct() : alone.Union([root])];
         return alone.Except(ready).FirstOrDefault() is { } unknown
-            ? throw ToolException.Usage($"No expert '{unknown}' is ready. Ready are: {string.Join(", ", ready)}.")
+            ? throw ToolException.Usage($"No expert '{unknown}' is ready. Ready experts: {string.Join(", ", ready)}.")
             : (alone, root ?? "base");
     }
 }

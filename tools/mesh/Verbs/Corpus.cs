@@ -17,13 +17,13 @@ internal sealed class Corpus
     private readonly Option<string> _models = Bundled.ModelsOption();
     private readonly Option<string> _texts = new("--texts")
     {
-        Description = "A .jsonl file or a folder of them, {\"domain\", \"text\"} a line.",
+        Description = "JSONL file or folder of {\"domain\", \"text\"}.",
         DefaultValueFactory = _ => Bundled.Texts,
     };
-    private readonly Option<int> _window = new("--window") { Description = "Tokens that an expert reads at once; texts are cut into such windows. The embedded experts were trained on 256.", DefaultValueFactory = _ => 256 };
-    private readonly Option<int> _segment = new("--segment") { Description = "Tokens after which the switching texts change domain.", DefaultValueFactory = _ => 64 };
-    private readonly Option<int> _limit = new("--limit") { Description = "Most texts of each domain and fold, for a quick look; 0 takes all.", DefaultValueFactory = _ => 0 };
-    private readonly Option<string> _cache = new("--cache") { Description = "Folder that keeps what an expert has read; empty keeps nothing.", DefaultValueFactory = _ => Path.Combine(".mesh", "eval") };
+    private readonly Option<int> _window = new("--window") { Description = "Tokens per window.", DefaultValueFactory = _ => 256 };
+    private readonly Option<int> _segment = new("--segment") { Description = "Tokens between domain switches.", DefaultValueFactory = _ => 64 };
+    private readonly Option<int> _limit = new("--limit") { Description = "Maximum texts per domain and fold; 0: all.", DefaultValueFactory = _ => 0 };
+    private readonly Option<string> _cache = new("--cache") { Description = "Score cache folder; empty: none.", DefaultValueFactory = _ => Path.Combine(".mesh", "eval") };
 
     public Corpus(Command command)
     {
@@ -86,7 +86,8 @@ internal sealed class Corpus
             made.AddRange(texts);
             made.AddRange(EvalTexts.Switch(texts, segment, window, seed: 1 + fold));
         }
-        return made.Count > 0 ? made : throw new EvalException($"'{arguments.GetValue(_texts)}' holds no text long enough: one needs {EvalTexts.LeastTokens} tokens.");
+        return made.Count > 0 ? made
+            : throw new EvalException($"'{arguments.GetValue(_texts)}' has no text that is long enough. A text needs at least {EvalTexts.LeastTokens} tokens.");
     }
 
     private static async Task<ScoreTable> ReadAsync(Scorer scorer, IReadOnlyList<ExpertSpec> specs, IReadOnlyList<EvalText> texts, IAnsiConsole console, CancellationToken cancellationToken)
@@ -95,7 +96,7 @@ internal sealed class Corpus
         var tokens = texts.Sum(t => t.Tokens.Length);
         await console.Progress().Columns(new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new RemainingTimeColumn()).StartAsync(async progress =>
         {
-            var tasks = specs.ToDictionary(s => s.Id.Value, s => progress.AddTask($"{s.Id} reads {tokens:n0} tokens", maxValue: tokens));
+            var tasks = specs.ToDictionary(s => s.Id.Value, s => progress.AddTask($"{s.Id}: scoring {tokens:n0} tokens", maxValue: tokens));
             table = await scorer.RunAsync(specs, texts, (expert, more) => tasks[expert].Increment(more), cancellationToken);
         });
         return table!;

@@ -15,12 +15,12 @@ internal static class EvalVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("eval", "Perplexity per domain, and on texts that change domain, of every expert and every way to mix them.") { AnswersVerb.Create(terminal) };
+        var command = new Verb("eval", "Measure the perplexity of each expert and mix.", "mesh eval\nmesh eval --texts mine.jsonl --part all") { AnswersVerb.Create(terminal) };
         var corpus = new Corpus(command);
-        var gate = new Option<string>("--gate") { Description = "Gate file of `mesh train gate`; left out when it is not there.", DefaultValueFactory = _ => Bundled.Gate };
-        var part = new Option<Part>("--part") { Description = "Which texts: those the gate file was not trained on, or all: then each fifth is measured with a gate fitted on the other four.", DefaultValueFactory = _ => Part.HeldOut };
-        var k = new Option<int>("--k") { Description = "Experts mixed for a token in the rows that say so.", DefaultValueFactory = _ => new EnsembleOptions().K };
-        var samples = new Option<int>("--samples") { Description = "Bootstrap samples of the 95 % intervals.", DefaultValueFactory = _ => 1000 };
+        var gate = new Option<string>("--gate") { Description = "Gate file; skipped if missing.", DefaultValueFactory = _ => Bundled.Gate };
+        var part = new Option<Part>("--part") { Description = "HeldOut is a fifth of the texts; All cross-validates.", DefaultValueFactory = _ => Part.HeldOut };
+        var k = new Option<int>("--k") { Description = "Experts in the top-k rows.", DefaultValueFactory = _ => new EnsembleOptions().K };
+        var samples = new Option<int>("--samples") { Description = "Bootstrap samples.", DefaultValueFactory = _ => 1000 };
         Corpus.AtLeast(k, 1);
         Corpus.AtLeast(samples, 0);
         foreach (var option in new Option[] { gate, part, k, samples })

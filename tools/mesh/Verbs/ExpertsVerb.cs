@@ -10,7 +10,7 @@ internal static class ExpertsVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Verb("experts", "Lists the experts: their state, and how far a download is.", "mesh experts");
+        var command = new Verb("experts", "List experts and their state.", "mesh experts");
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {

@@ -11,7 +11,7 @@ internal static class Numbers
     public static bool TryParse(ReadOnlySpan<char> text, out double number) => double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out number) && double.IsFinite(number);
 
     /// <summary>Why a text is no number, and how to write it.</summary>
-    public static string Fault(string text) => $"'{text}' is no number: write {Expected.WithPoint(text) ?? "it as 0.7"}.";
+    public static string Fault(string text) => $"'{text}' is not a number: write {Expected.WithPoint(text) ?? "it as 0.7"}.";
 
     /// <summary>Has every option and argument of a command and those below it read numbers so.</summary>
     public static void ReadIn(Command command)

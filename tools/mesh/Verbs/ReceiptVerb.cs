@@ -16,8 +16,8 @@ internal static class ReceiptVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var file = new Argument<string>("file") { Description = "An answer with a receipt as the API gave it, or the receipt alone; - reads standard input." };
-        var command = new Verb("verify", "Checks the receipt of an answer, offline.", "mesh verify answer.json\nmesh verify answer.json --genesis genesis.json") { file };
+        var file = new Argument<string>("file") { Description = "Answer or receipt; - for stdin." };
+        var command = new Verb("verify", "Verify an answer's receipt offline.", "mesh verify answer.json\nmesh verify answer.json --genesis genesis.json") { file };
         var ledger = new LedgerOptions(command, terminal);
         command.Does(terminal, (arguments, _) =>
         {
@@ -26,11 +26,11 @@ internal static class ReceiptVerb
             try
             {
                 using var json = JsonDocument.Parse(text);
-                var receipt = AnswerReceipt.Parse(Find(json.RootElement) ?? throw new FormatException("There is no receipt in it. A request asks for one with \"mesh\": {\"receipt\": true}."));
+                var receipt = AnswerReceipt.Parse(Find(json.RootElement) ?? throw new FormatException("The file has no receipt. Request one with \"mesh\": {\"receipt\": true}."));
                 var act = receipt.Verify(genesis);
                 var texts = Texts(text);
                 if (texts.Count > 0 && !texts.SequenceEqual(act.Texts))
-                    throw ToolException.Unverified("The receipt is sound, and it is about another text than the one beside it.");
+                    throw ToolException.Unverified("The receipt is valid, but it does not match the answer's text.");
                 Print(terminal, act, texts.Count > 0, receipt.Ledger is not null);
                 return Task.FromResult(ExitCode.Ok);
             }
@@ -58,10 +58,11 @@ internal static class ReceiptVerb
 
     private static void Print(Terminal terminal, AnswerStatement act, bool hasText, bool isInLedger)
     {
-        terminal.Print($"It holds: '{Plain.Of(act.Answer)}' was answered by {act.Router} of the mesh {act.Mesh} at {DateTimeOffset.FromUnixTimeSeconds(act.Created):u}{(hasText ? ", with this text" : "")}.");
+        terminal.Print($"Verified: '{Plain.Of(act.Answer)}' was answered by {act.Router} of the mesh {act.Mesh} at {DateTimeOffset.FromUnixTimeSeconds(act.Created):u}{(hasText ? ", with this text" : "")}.");
         foreach (var part in act.Experts)
-            terminal.Print(string.Create(CultureInfo.InvariantCulture, $"{part.Share / 100.0,6:0.0} %  {part.Expert}  {(part.Model is { } model ? $"model {model[..16]}" : "of an unknown model")}"));
-        terminal.Print($"Label: {act.Label.Name()}. {(isInLedger ? "The ledger has it, cosigned by a quorum of the mesh's nodes." : "The ledger did not take it in time: the router's signature is all there is.")}");
+            terminal.Print(string.Create(CultureInfo.InvariantCulture,
+                $"{part.Share / 100.0,6:0.0} %  {part.Expert}  {(part.Model is { } model ? $"model {model[..16]}" : "unknown model")}"));
+        terminal.Print($"Label: {act.Label.Name()}. {(isInLedger ? "It is in the ledger, cosigned by a quorum of the mesh's nodes." : "It did not reach the ledger in time, so only the router signed it.")}");
     }
 }
 

@@ -18,30 +18,30 @@ namespace Mesh.Tool.Verbs;
 /// </summary>
 internal static class TrainVerb
 {
-    public static Command Create(Terminal terminal) => new("train", "Fits what the mesh learns from texts.") { Gate(terminal) };
+    public static Command Create(Terminal terminal) => new("train", "Train a part of the mesh.") { Gate(terminal) };
 
     private static Command Gate(Terminal terminal)
     {
         var command = new Verb(
-            "gate", "Fits the gate's learned prior: which tokens of a text speak for which expert, or with --questions who should answer a question.",
-            "mesh train gate --models experts.json --questions questions.jsonl --out gate.json");
+            "gate", "Train a gate on texts or questions.",
+            "mesh train gate\nmesh train gate --models experts.json --questions questions.jsonl --out gate.json");
         var corpus = new Corpus(command);
-        var output = new Option<string>("--out") { Description = "Gate file to write. Default: models/gate.json with your own texts or models folder, else .mesh/gate.json." };
-        var epochs = new Option<int>("--epochs") { Description = "Times that every text is read.", DefaultValueFactory = _ => TrainingPlan.DefaultEpochs };
-        var force = new Option<bool>("--force") { Description = "Write it even if it is not better than the evidence alone." };
-        var questions = new Option<string?>("--questions") { Description = "In place of texts: a .jsonl file, {\"domain\", \"question\"} a line. A domain names an expert." };
-        var reader = new Option<string?>("--reader") { Description = "With --questions: the expert that reads them. Unless named, the one without adapters." };
+        var output = new Option<string>("--out") { Description = "Gate file to write. Default: models/gate.json for your own texts or models, else .mesh/gate.json." };
+        var epochs = new Option<int>("--epochs") { Description = "Passes over the texts.", DefaultValueFactory = _ => TrainingPlan.DefaultEpochs };
+        var force = new Option<bool>("--force") { Description = "Write even if no better than evidence alone." };
+        var questions = new Option<string?>("--questions") { Description = "Train on JSONL of {\"domain\", \"question\"} instead." };
+        var reader = new Option<string?>("--reader") { Description = "Expert that reads them. Default: the one without adapters." };
         Corpus.AtLeast(epochs, 1);
         foreach (var option in new Option[] { output, epochs, force, questions, reader })
             command.Options.Add(option);
         command.SetAction((arguments, cancellationToken) => arguments.GetValue(questions) is { } file ? Faults.ReportAsync(terminal.Error, async () =>
         {
             if (corpus.TextOptions.Concat([epochs, force]).FirstOrDefault(option => IsGiven(arguments, option)) is { } other)
-                throw ToolException.Usage($"{other.Name} is for texts: it does not go with --questions.");
+                throw ToolException.Usage($"{other.Name} cannot be used with --questions.");
             // The default is the gate of the experts that ship.
-            var path = IsGiven(arguments, output) ? Path.GetFullPath(arguments.GetValue(output)!) : throw ToolException.Usage("With --questions, name the gate file with --out.");
+            var path = IsGiven(arguments, output) ? Path.GetFullPath(arguments.GetValue(output)!) : throw ToolException.Usage("--questions requires --out.");
             if (Directory.Exists(path) || !Directory.Exists(Path.GetDirectoryName(path)))
-                throw ToolException.Usage($"--out must name a file in a folder that exists; '{path}' is none.");
+                throw ToolException.Usage($"--out must name a file in a folder that exists, not '{path}'.");
             try
             {
                 var members = Members.Of(corpus.Experts(arguments), arguments.GetValue(reader));
@@ -55,7 +55,7 @@ internal static class TrainVerb
         }) : Faults.ReportAsync(async () =>
         {
             if (IsGiven(arguments, reader))
-                throw ToolException.Usage("--reader goes with --questions.");
+                throw ToolException.Usage("--reader requires --questions.");
             var scores = await corpus.ScoreAsync(arguments, Part.All, terminal, cancellationToken);
             var (model, plan) = Fit(scores, EvalTexts.HeldOut, arguments.GetValue(epochs), cancellationToken);
             var heldOut = scores.Table.Only(scores.Table.Numbers(fold => fold == EvalTexts.HeldOut));
@@ -64,7 +64,7 @@ internal static class TrainVerb
             var line = string.Create(culture, $"{scores.Table.Texts.Count - heldOut.Texts.Count} windows; on {heldOut.Texts.Count} others {learned:f4} nats a token, the evidence alone {evidence:f4}");
             Consoles.Out.WriteLine(string.Create(culture, $"token decay {plan.TokenDecay}, evidence decay {plan.EvidenceDecay}, weight {model.EvidenceWeight:f2}, penalty {plan.Penalty}: trained on {line}"));
             if (learned >= evidence && !arguments.GetValue(force))
-                throw new EvalException("It is not better than the evidence alone, so it is not written; --force writes it.");
+                throw new EvalException("The gate is no better than the evidence alone and was not written. Use --force to write it.");
             var path = Path.GetFullPath(arguments.GetValue(output) ?? Bundled.GateToWrite(corpus.HasOwnTexts(arguments)));
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             model.Save(path, line);
@@ -79,7 +79,7 @@ internal static class TrainVerb
     internal static (GateModel Model, TrainingPlan Plan) Fit(Corpus.Scores scores, int heldOut, int epochs, CancellationToken cancellationToken) =>
         Consoles.Error.Progress().Start(progress =>
         {
-            var task = progress.AddTask($"a gate that has not seen fold {heldOut + 1} of {EvalText.Folds}", maxValue: GateSearch.Settings);
+            var task = progress.AddTask($"Training a gate without fold {heldOut + 1} of {EvalText.Folds}", maxValue: GateSearch.Settings);
             return GateSearch.Run(scores.Table, heldOut, epochs, scores.Fingerprint, scores.VocabularySize, () => task.Increment(1), cancellationToken);
         });
 }

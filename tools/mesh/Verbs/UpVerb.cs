@@ -13,7 +13,7 @@ internal static partial class UpVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Verb("up", "Starts the whole mesh on this machine. Settings are arguments (--Mesh:Port=9000) or environment variables (Mesh__Port=9000).", "mesh up")
+        var command = new Verb("up", "Start the mesh on this machine.", "mesh up")
         {
             TreatUnmatchedTokensAsErrors = false, // settings, which AppHost knows
         };

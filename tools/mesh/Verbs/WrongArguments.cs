@@ -20,7 +20,7 @@ internal static partial class WrongArguments
         foreach (var fault in faults)
             error.WriteLine(Plain.Of(fault));
         if (faults.Length > 0)
-            error.WriteLine($"`{PathOf(parsed.CommandResult)} --help` shows what it takes.");
+            error.WriteLine($"Run `{PathOf(parsed.CommandResult)} --help` for usage.");
         return faults.Length > 0;
     }
 
@@ -28,17 +28,18 @@ internal static partial class WrongArguments
     public static void RefuseSecrets(Command command) => command.Validators.Add(result =>
     {
         foreach (var given in result.Children.Where(c => c is not OptionResult { Option.Name: MeshOptions.ApiKeyName } && c.Tokens.Any(t => Secrets.AreIn(t.Value))))
-            result.AddError($"{(given is OptionResult option ? option.Option.Name : $"<{((ArgumentResult)given).Argument.Name}>")} holds an API key or a private key. Nothing was sent. Name the key: `keys list` of a router shows the names.");
+            result.AddError($"{(given is OptionResult option ? option.Option.Name : $"<{((ArgumentResult)given).Argument.Name}>")} "
+                + "contains an API key or a private key. Nothing was sent. Use the key's name, as `Router.Api keys list` shows it.");
     });
 
     private static string Unknown(Command command, string token)
     {
         var isOption = token.StartsWith('-');
         if (!isOption && command.Subcommands.Count == 0)
-            return $"'{(Secrets.AreIn(token) ? "..." : token)}' is one argument too many.";
+            return $"Unexpected argument '{(Secrets.AreIn(token) ? "..." : token)}'.";
         var known = isOption ? command.Options.SelectMany(o => o.Aliases.Append(o.Name)).Where(n => n.StartsWith("--", StringComparison.Ordinal)) : command.Subcommands.Select(c => c.Name);
         var (name, distance) = known.Select(n => (n, Distance(n, token))).Append(("", int.MaxValue)).MinBy(n => n.Item2);
-        return $"There is no {(isOption ? "option" : "command")} '{token}'.{(distance <= Math.Max(1, token.TrimStart('-').Length / 3) ? $" Did you mean {name}?" : "")}";
+        return $"Unknown {(isOption ? "option" : "command")} '{token}'.{(distance <= Math.Max(1, token.TrimStart('-').Length / 3) ? $" Did you mean {name}?" : "")}";
     }
 
     /// <summary>The library's message without its names of types.</summary>

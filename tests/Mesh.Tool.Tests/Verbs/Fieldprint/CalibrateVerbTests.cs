@@ -28,8 +28,8 @@ public sealed class CalibrateVerbTests
     }
 
     [Theory]
-    [InlineData("--texts", "0", "give 1 to 8"), InlineData("--models", "absent.gguf", "does not exist"), InlineData("--models", "hf:a/b/c.gguf", "mesh models pull")]
-    [InlineData("--kernels", "abacus", "here run")]
+    [InlineData("--texts", "0", "must be 1 to 8"), InlineData("--models", "absent.gguf", "does not exist"), InlineData("--models", "hf:a/b/c.gguf", "mesh models pull")]
+    [InlineData("--kernels", "abacus", "This machine supports")]
     public async Task Wrong_arguments_are_refused_before_anything_is_measured(string option, string value, string reason)
     {
         var ran = await RunAsync([.. option == "--models" ? [] : (string[])["--models", Samples.Model("code")], option, value]);

@@ -34,7 +34,7 @@ public sealed class JudgeVerbTests : IDisposable
 
     [Theory, Trait("Tier", "CI")]
     [InlineData("code", true, 0, "The worker worker-1 signed exactly these answers.", "Ruling: it answered as the declared model does.")]
-    [InlineData("generalist", false, 5, "No worker of the genesis signed these answers", "Ruling: it did not answer as the declared model does.")]
+    [InlineData("generalist", false, 5, "No worker in the genesis signed these answers", "Ruling: it did not answer as the declared model does.")]
     public async Task A_session_is_read_again_by_the_declared_model(string served, bool isSigned, int code, string signed, string ruling)
     {
         GenesisFile.Write(Genesis, new("test", _log.Verifier.Text, new MeshConfiguration

@@ -96,7 +96,7 @@ public sealed class HaltVerbTests : ServedTests
         silent.Start();
         var late = await Cli.RunAsync("halt", "--yes", "--reason", "now", "--as", "ada", "--timeout", "0.2s", "--direct", $"http://{silent.LocalEndpoint}");
         Assert.Equal(ExitCode.Unreachable, late.Code);
-        Assert.Contains("no answer in time", late.Output);
+        Assert.Contains("timed out", late.Output);
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class HaltVerbTests : ServedTests
         Server.Instead = request => request.Path == "/governance/halt" ? Results.Text("""{"halt":"a","halted":true,"reached":["router-1"],"unreached":[],"index":7,"committed":false}""") : null;
         var ran = await Cli.RunAsync("halt", "--yes", "--reason", "now", "--as", "ada");
         Assert.Equal(ExitCode.Ok, ran.Code);
-        Assert.Contains("entry 7 in the ledger waits", ran.Error);
+        Assert.Contains("Ledger entry 7 is waiting", ran.Error);
     }
 
     [Theory]

@@ -83,7 +83,7 @@ public sealed class InitVerbTests : IDisposable
     {
         var alone = await _cli.RunAsync(["init", "--mesh", "lab", "--out", Out, .. Member("ada", "admin,approver,oncall,deployer"), .. Node("n", "router")]);
         Assert.Equal(ExitCode.Usage, alone.Code);
-        foreach (var gap in new[] { "An admin and an approver beside them", "a halt could never end", "takes 2 approvers beside them, and there are 0" })
+        foreach (var gap in new[] { "An admin and an approver beside them", "a halt could never end", "need 2 other approvers, but there are 0" })
             Assert.Contains(gap, alone.Error);
     }
 

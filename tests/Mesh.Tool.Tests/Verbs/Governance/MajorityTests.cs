@@ -15,7 +15,7 @@ public sealed class MajorityTests : ServedTests
         Refuse("/governance/proposals", code, times: 1);
         var ran = await Cli.RunAsync(Propose);
         Assert.True(ran.Code == ExitCode.Ok, ran.Error);
-        Assert.Contains("Trying again", ran.Error);
+        Assert.Contains("Retrying", ran.Error);
         Assert.Equal(2, _posts);
         Assert.Equal(ran.Line, Assert.Single(Mesh.State.Proposals.Keys));
     }
@@ -27,7 +27,7 @@ public sealed class MajorityTests : ServedTests
         Cli.Clock = new FastStopwatch();
         var ran = await Cli.RunAsync(Propose);
         Assert.Equal((ExitCode.TimedOut, ""), (ran.Code, ran.Output));
-        Assert.Contains("counts by itself", ran.Error);
+        Assert.Contains("is saved and takes effect", ran.Error);
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class OverrideVerbTests : ServedTests
     }
 
     [Theory]
-    [InlineData(ExitCode.Usage, "no hash", "override", "abc", "--reason", "r", "--as", "bob")]
+    [InlineData(ExitCode.Usage, "not a valid hash", "override", "abc", "--reason", "r", "--as", "bob")]
     [InlineData(ExitCode.Usage, "--file", "override", "--reason", "r", "--as", "bob")]
     [InlineData(ExitCode.Refused, "approver, oncall or admin", "override", Hello, "--reason", "r", "--as", "sam")]
     public async Task What_cannot_be_is_refused_and_nothing_is_recorded(int code, string word, params string[] arguments)

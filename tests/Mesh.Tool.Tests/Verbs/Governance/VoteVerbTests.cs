@@ -45,13 +45,13 @@ public sealed class VoteVerbTests : ServedTests
     public async Task Refusals_come_in_plain_words_with_what_to_do()
     {
         var hash = await ProposeAsync();
-        Assert.Contains("Somebody else has to", (await RefusedAsync("approve", hash, "--as", "eve")).Error);
+        Assert.Contains("Another member must", (await RefusedAsync("approve", hash, "--as", "eve")).Error);
         Assert.Equal(0, (await Cli.RunAsync("approve", hash, "--as", "ada")).Code);
         Assert.Contains("The first vote counts", (await RefusedAsync("reject", hash, "--as", "ada", "--reason", "no")).Error);
         Assert.Contains("is no approver", (await RefusedAsync("approve", hash, "--as", "sam")).Error);
         Assert.Contains("Only 'eve' can withdraw", (await RefusedAsync("withdraw", hash, "--as", "bob")).Error);
         Assert.Equal(0, (await Cli.RunAsync("withdraw", hash, "--as", "eve")).Code);
-        Assert.Contains("propose it again", (await RefusedAsync("approve", hash, "--as", "bob")).Error);
+        Assert.Contains("Propose it again", (await RefusedAsync("approve", hash, "--as", "bob")).Error);
     }
 
     [Fact]
@@ -72,8 +72,8 @@ public sealed class VoteVerbTests : ServedTests
         await Mesh.CarryOnAsync(hash);
         var late = await Cli.RunAsync("approve", hash, "--as", "bob");
         Assert.Equal((0, $"{hash} approved"), (late.Code, late.Line));
-        Assert.Contains("It is approved already; your vote was not needed.", late.Error);
-        Assert.Contains("approved already", (await RefusedAsync("reject", hash, "--as", "bob", "--reason", "no")).Error);
+        Assert.Contains("It is already approved; your vote was not needed.", late.Error);
+        Assert.Contains("already approved", (await RefusedAsync("reject", hash, "--as", "bob", "--reason", "no")).Error);
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class VoteVerbTests : ServedTests
         Server.Instead = request => request.Path.StartsWithSegments("/ledger/entry") ? Results.Bytes(other!.Entry.Bytes.ToArray()) : null;
         var ran = await Cli.RunAsync("approve", hashes[0], "--as", "ada");
         Assert.Equal(ExitCode.Unverified, ran.Code);
-        Assert.Contains("Nothing is signed", ran.Error);
+        Assert.Contains("Nothing was signed", ran.Error);
         Assert.All(Mesh.State.Proposals.Values, p => Assert.Empty(p.Votes));
     }
 

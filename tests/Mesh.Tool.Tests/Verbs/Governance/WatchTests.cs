@@ -88,7 +88,7 @@ public sealed class WatchTests : ServedTests
         var hash = await ProposeAsync();
         var late = await Cli.RunAsync("show", hash, "--wait", "--timeout", "0.3s");
         Assert.Equal(ExitCode.TimedOut, late.Code);
-        Assert.Contains("The proposal goes on", late.Error);
+        Assert.Contains("The proposal continues", late.Error);
         using var stop = new CancellationTokenSource();
         Server.Meanwhile = async _ => await stop.CancelAsync();
         var stopped = await Cli.RunAsync(null, ["show", hash, "--wait"], stop.Token);

@@ -37,7 +37,7 @@ public sealed class CompareVerbTests : IDisposable
     [InlineData("--seeds", "1", "5 to 1000")]
     [InlineData("--answers", "-1", "0 or more")]
     [InlineData("--answers", "2000000000", "too few")]
-    [InlineData("--thumbs", "7", "--thumbs")]
+    [InlineData("--ratings", "7", "--ratings")]
     [InlineData("--new-expert", "nobody", "It has poet, adder")]
     public async Task Wrong_arguments_are_refused(string option, string value, string message) => AssertRefused(await RunAsync(Table(), option, value), message);
 

@@ -11,13 +11,13 @@ public sealed class PoisonVerbTests : ServedTests
     [Fact, Trait("Tier", "Full")]
     public async Task It_prints_a_row_for_every_attack_and_for_noise()
     {
-        var ran = await Cli.RunAsync("learn", "poison", "--table", Table, "--thumbs", "1", "--seeds", "5");
+        var ran = await Cli.RunAsync("learn", "poison", "--table", Table, "--ratings", "1", "--seeds", "5");
         Assert.True(ran.Code == 0, ran.Error);
-        Assert.All(["pooled honest feedback", "attack: lying judges", "no attack, noise 0.3"], row => Assert.Contains(row, ran.Output));
+        Assert.All(["honest shared model", "attack: lying judges", "no attack, noise 0.3"], row => Assert.Contains(row, ran.Output));
     }
 
     [Theory]
-    [InlineData("--thumbs", "0")]
+    [InlineData("--ratings", "0")]
     [InlineData("--seeds", "201")]
     [InlineData("--table", "absent.json")]
     public async Task Wrong_arguments_are_usage(params string[] arguments) => Assert.Equal(ExitCode.Usage, (await Cli.RunAsync(["learn", "poison", .. arguments])).Code);

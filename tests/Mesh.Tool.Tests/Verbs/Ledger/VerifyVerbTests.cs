@@ -23,8 +23,8 @@ public sealed class VerifyVerbTests : ServedTests
         await ChangeAsync();
         var ran = await Cli.RunAsync("ledger", "verify");
         Assert.True(ran.Code == 0, ran.Error);
-        Assert.Contains("It holds: 7 entries of mesh/lab", ran.Output);
-        Assert.Contains("configuration 3, which is the one in force", ran.Output);
+        Assert.Contains("Verified: 7 entries of mesh/lab", ran.Output);
+        Assert.Contains("configuration 3, which is active", ran.Output);
         var json = JsonElement.Parse((await Cli.RunAsync("ledger", "verify", "--json")).Output);
         Assert.Equal((7, 3, 3), (json.GetProperty("size").GetInt64(), json.GetProperty("configuration").GetInt64(), json.GetProperty("cosigned").GetArrayLength()));
     }
@@ -113,11 +113,11 @@ public sealed class VerifyVerbTests : ServedTests
         await using var other = await GovernedMesh.BeginAsync();
         var ran = await Cli.RunAsync("ledger", "verify", "--from", Folder, "--genesis", Path.Combine(other.Data, "governance", "genesis.json"));
         Assert.Equal(ExitCode.Unverified, ran.Code);
-        Assert.Contains("the genesis that you named is another mesh's", ran.Error);
+        Assert.Contains("the genesis belongs to another mesh", ran.Error);
         Cli.Variables["Mesh__Data"] = Path.Combine(Mesh.Data, "nowhere");
         var trusting = await Cli.RunAsync("ledger", "verify", "--from", Folder);
         Assert.True(trusting.Code == 0, trusting.Error);
-        Assert.Contains("first entry is believed", trusting.Error);
+        Assert.Contains("first entry is trusted", trusting.Error);
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class VerifyVerbTests : ServedTests
             ? Results.Json(Mesh.State.Configuration! with { Routing = new() { Ensemble = new() { ["k"] = 9 } } }, GovernanceJson.Default.MeshConfiguration) : null;
         var ran = await Cli.RunAsync("ledger", "verify");
         Assert.Equal((ExitCode.Unverified, ""), (ran.Code, ran.Output));
-        Assert.Contains("is not the one that was decided", ran.Error);
+        Assert.Contains("differs from the one in the ledger", ran.Error);
     }
 
     /// <summary>A minor change all the way: 7 entries.</summary>

@@ -32,7 +32,7 @@ public sealed class ModelsVerbTests : IAsyncLifetime, IDisposable
         Assert.Contains("tiny-Q4_K_M.gguf 100 % of 300 kB", pulled.Error);
         Assert.Equal("", (await RunAsync(ExitCode.Ok, "pull", Name)).Error);
         Assert.Equal($"{Name}   300 kB  {pulled.Line}", (await RunAsync(ExitCode.Ok, "list")).Line);
-        Assert.Equal($"Removed {Name}: 300 kB are free now.", (await RunAsync(ExitCode.Ok, "remove", Name)).Line);
+        Assert.Equal($"Removed {Name}: freed 300 kB.", (await RunAsync(ExitCode.Ok, "remove", Name)).Line);
         Assert.Contains("mesh models list", (await RunAsync(ExitCode.Refused, "remove", Name)).Error);
         var none = await RunAsync(ExitCode.Ok, "list");
         Assert.Equal("", none.Output);

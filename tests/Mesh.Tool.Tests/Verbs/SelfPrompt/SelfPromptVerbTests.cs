@@ -18,7 +18,7 @@ public sealed class SelfPromptVerbTests : ServedTests
         ServeRuns(() => ++looks < 2 ? Run(Id, "analyse") : Run(Id, "review", Hash));
         var ran = await Cli.RunAsync("selfprompt", "run", "--kind", "config_tuning");
         Assert.True(ran.Code == 0, ran.Error);
-        Assert.Equal($"It waits for people: mesh show {Hash[..12]}", ran.Line);
+        Assert.Equal($"Waiting for approval: mesh show {Hash[..12]}", ran.Line);
         foreach (var said in new[] { $"{Id}: Look for a better gate.", "begin: Of begin.", "analyse: Of analyse.", "review: Of review." })
             Assert.Equal(2, ran.Error.Split(said).Length);   // each once
         var asked = JsonElement.Parse(Assert.Single(_bodies));
@@ -32,7 +32,7 @@ public sealed class SelfPromptVerbTests : ServedTests
         ServeRuns(() => ++looks < 2 ? Run(Id, "review", Hash) : Run(Id, "end", Hash, "kept"));
         var ran = await Cli.RunAsync("selfprompt", "run", "--wait");
         Assert.True(ran.Code == 0, ran.Error);
-        Assert.Equal("It is over: kept", ran.Line);
+        Assert.Equal("Finished: kept", ran.Line);
         Assert.Equal("kept", JsonElement.Parse((await Cli.RunAsync("selfprompt", "run", "--json")).Output).GetProperty("status").GetString());
     }
 
@@ -51,7 +51,7 @@ public sealed class SelfPromptVerbTests : ServedTests
         ServeRuns(() => Run(Id, "analyse"));
         var ran = await Cli.RunAsync("selfprompt", "run", "--timeout", "0.3s");
         Assert.Equal((ExitCode.TimedOut, ""), (ran.Code, ran.Output));
-        Assert.Contains($"The run goes on: mesh selfprompt status {Id[..12]}", ran.Error);
+        Assert.Contains($"The run continues: mesh selfprompt status {Id[..12]}", ran.Error);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class SelfPromptVerbTests : ServedTests
         ServeRuns(() => Run(Id, "end", outcome: "refused_in_validation"));
         var broken = await Cli.RunAsync("selfprompt", "run", "--try", "{k: 4}");
         Assert.Equal((ExitCode.Usage, ""), (broken.Code, broken.Output));
-        Assert.Contains("--try is no JSON", broken.Error);
+        Assert.Contains("--try is not valid JSON", broken.Error);
         Assert.Empty(_bodies);
         Assert.Equal(0, (await Cli.RunAsync("selfprompt", "run", "--try", """{"kind":"set_ensemble","ensemble":{"k":4}}""")).Code);
         Assert.Equal(4, JsonElement.Parse(Assert.Single(_bodies)).GetProperty("idea").GetProperty("ensemble").GetProperty("k").GetInt32());
@@ -73,7 +73,7 @@ public sealed class SelfPromptVerbTests : ServedTests
         ServeRuns(() => Run(Id, "review", Hash));
         var ran = await Cli.RunAsync("selfprompt", "status");
         Assert.True(ran.Code == 0, ran.Error);
-        foreach (var shown in new[] { "on, as agent", "running", "mesh of the mesh", "4000 calls, 400000 tokens, 3600 s a run", Id[..12], Other[..12], "config_tuning", "all", Hash[..12] })
+        foreach (var shown in new[] { "on, as agent", "running", "mesh of the mesh", "4000 calls, 400000 tokens, 3600 s per run", Id[..12], Other[..12], "config_tuning", "all", Hash[..12] })
             Assert.Contains(shown, ran.Output);
         Assert.Equal("agent", JsonElement.Parse((await Cli.RunAsync("selfprompt", "status", "--json")).Output).GetProperty("member").GetString());
     }
@@ -89,7 +89,7 @@ public sealed class SelfPromptVerbTests : ServedTests
         Assert.DoesNotContain(Other, ran.Output);
         Assert.Equal(Id, JsonElement.Parse((await Cli.RunAsync("selfprompt", "status", Id[..6], "--json")).Output).GetProperty("run").GetString());
         Assert.Contains("begins 2 runs", await FaultAsync(ExitCode.Usage, "status", "6fbe"));
-        Assert.Contains("No run begins with 'ffff'", await FaultAsync(ExitCode.Refused, "status", "ffff"));
+        Assert.Contains("No run starts with 'ffff'", await FaultAsync(ExitCode.Refused, "status", "ffff"));
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class SelfPromptVerbTests : ServedTests
         });
         var ran = await Cli.RunAsync("selfprompt", "report");
         Assert.True(ran.Code == 0, ran.Error);
-        foreach (var shown in new[] { "+2 nats a token (+1 to +3)", "+2.5 nats a token (+2 to +4)", "yes", "-1 nats a token (-2 to +0)", "no", "promise_broken", "goes on" })
+        foreach (var shown in new[] { "+2 nats a token (+1 to +3)", "+2.5 nats a token (+2 to +4)", "yes", "-1 nats a token (-2 to +0)", "no", "promise_broken", "running" })
             Assert.Contains(shown, ran.Output);
         Assert.DoesNotContain("\\u", ran.Output);
         // 32 columns from 0 to 4: zero, the interval, its gain.

@@ -11,6 +11,6 @@ public sealed class PriorsVerbTests
     {
         var ran = await new CommandLine("http://127.0.0.1:1", "").RunAsync("simulate", "priors", option, value);
         Assert.Equal((2, ""), (ran.Code, ran.Output));
-        Assert.Contains("out of range; give", ran.Error);
+        Assert.Matches($@"{option}( must be \d+ to \d+, not |: \w+ is out of range; give)", ran.Error);
     }
 }

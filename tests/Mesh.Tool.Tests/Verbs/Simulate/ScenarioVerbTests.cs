@@ -51,11 +51,11 @@ public sealed class ScenarioVerbTests : IDisposable
     }
 
     [Theory]
-    [InlineData("There are: calm, partition", "--scenario", "nope")]
+    [InlineData("Scenarios: calm, partition", "--scenario", "nope")]
     [InlineData("--scenario is missing")]
-    [InlineData("is no range of seeds", "--seeds", "9..1")]
-    [InlineData("is no range of seeds", "--seeds", "many")]
-    [InlineData("are for one run", "--seeds", "1..2", "--seed", "3")]
+    [InlineData("is not a valid seed range", "--seeds", "9..1")]
+    [InlineData("is not a valid seed range", "--seeds", "many")]
+    [InlineData("cannot be used with --seed", "--seeds", "1..2", "--seed", "3")]
     public async Task Wrong_arguments_say_what_is_right(string fault, params string[] arguments)
     {
         var ran = await Cli.RunAsync(["simulate", .. arguments]);

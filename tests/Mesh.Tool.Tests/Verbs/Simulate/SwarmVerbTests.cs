@@ -8,7 +8,7 @@ namespace Mesh.Tool.Tests.Verbs.Simulate;
 public sealed class SwarmVerbTests
 {
     [Theory]
-    [InlineData("--agents", "50"), InlineData("--questions", "0"), InlineData("--questions", "101"), InlineData("--life", "0"), InlineData("--svg", "no-such-folder/growth.svg")]
+    [InlineData("--learners", "50"), InlineData("--questions", "0"), InlineData("--questions", "101"), InlineData("--life", "0"), InlineData("--svg", "no-such-folder/growth.svg")]
     public async Task What_is_out_of_range_is_refused_before_the_run(string option, string value)
     {
         var ran = await RunAsync(option, value);
@@ -21,7 +21,7 @@ public sealed class SwarmVerbTests
     {
         using var folder = new TemporaryFolder();
         var file = Path.Combine(folder.Path, "growth.svg");
-        var ran = await RunAsync("--agents", "10", "--questions", "1", "--life", "5", "--svg", file);
+        var ran = await RunAsync("--learners", "10", "--questions", "1", "--life", "5", "--svg", file);
         Assert.Equal(0, ran.Code);
         Assert.Contains("question: calls", ran.Output);
         Assert.Contains("1.25e18", ran.Output);

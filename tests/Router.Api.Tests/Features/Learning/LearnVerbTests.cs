@@ -22,7 +22,7 @@ public sealed class LearnVerbTests : IDisposable
         Assert.Equal(ExitCode.Ok, status.Code);
         Assert.Matches("idle +Learning is off", status.Output);
         Assert.Contains("No feedback yet", status.Error);
-        Assert.Contains("nothing to judge", (await Tool(router).RunAsync("learn", "evaluate")).Error);
+        Assert.Contains("nothing to evaluate", (await Tool(router).RunAsync("learn", "evaluate")).Error);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class LearnVerbTests : IDisposable
             await router.PreferAsync("gamma", rounds: 1);
         }
         var (tool, file) = (Tool(router), Path.Combine(_folder.Path, "ann.jsonl"));
-        Assert.Contains("asks for an API key", (await tool.RunAsync("learn", "status")).Error);
+        Assert.Contains("requires an API key", (await tool.RunAsync("learn", "status")).Error);
 
         tool.Variables["MESH_API_KEY"] = ann;
         var own = (await tool.RunAsync("learn", "export")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
@@ -106,7 +106,7 @@ public sealed class LearnVerbTests : IDisposable
         Assert.Equal(own, await File.ReadAllLinesAsync(file));
         Assert.Contains("8 ratings", (await tool.RunAsync("learn", "export", "--all")).Error);
         Assert.Equal(ExitCode.Usage, (await tool.RunAsync("learn", "export", "--out", _folder.Path)).Code);
-        Assert.Contains("holds an API key", (await tool.RunAsync("learn", "export", "--person", ann)).Error);
+        Assert.Contains("contains an API key", (await tool.RunAsync("learn", "export", "--person", ann)).Error);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class LearnVerbTests : IDisposable
         await using var router = await LearningRouter.StartAsync(store);
         var tool = Tool(router);
         foreach (var (words, arguments) in ((string, string[])[])[
-            ("is no time", ["--since", "yesterday"]), ("ends before it begins", ["--since", "1h", "--until", "2h"]),
+            ("is not a valid time", ["--since", "yesterday"]), ("ends before it begins", ["--since", "1h", "--until", "2h"]),
             ("one of --person and --all", ["--person", "ann", "--all"]), ("1 to 256 characters", ["--completion", ""])])
         {
             var wrong = await tool.RunAsync(["learn", "forget", "--yes", .. arguments]);

@@ -35,7 +35,7 @@ internal static class ProposalView
         Row(grid, "reason", act.Reason);
         Row(grid, "operation", Text(act.Operation));
         if (act.Label is { } label)
-            Row(grid, "label", $"{label.Name()}{(label.IsTainted() ? ": what it asks for comes from outside, so it takes the tier above" : "")}");
+            Row(grid, "label", $"{label.Name()}{(label.IsTainted() ? ": it contains untrusted text, so it needs the next tier" : "")}");
         Row(grid, "deadline", $"{DateTimeOffset.FromUnixTimeSeconds(act.Deadline):u} ({Durations.Until(act.Deadline, now)})");
         return grid;
     }
@@ -62,7 +62,7 @@ internal static class ProposalView
     public static IRenderable Diff(IReadOnlyList<FieldChange> changes)
     {
         if (changes.Count == 0)
-            return new Text("No change of the configuration.\n");
+            return new Text("No configuration change.\n");
         var table = Table("field", "before", "after");
         foreach (var change in changes)
             table.AddRow(Cells(change.Path, Text(change.Before), Text(change.After)));
@@ -86,7 +86,7 @@ internal static class ProposalView
 
     private static IRenderable Canary(CanaryAnswer canary, long now)
     {
-        var table = Table($"canary, {canary.Share * 100:0.###} % of the sessions", "sessions", "errors", "p99 of a token", "own tokens, nats", "feedback");
+        var table = Table($"canary, {canary.Share * 100:0.###} % of the sessions", "sessions", "errors", "p99 per token", "own tokens, nats", "feedback");
         foreach (var (name, arm) in new[] { ("candidate", canary.Candidate), ("control", canary.Control) })
             if (arm is not null)
                 table.AddRow(Cells(name, $"{arm.Sessions} of {canary.Sessions}", $"{arm.Errors}", $"{P99(arm):0.#} ms", $"{arm.Own.Mean:0.###}", $"{arm.Feedback.Sum:+0;-0;0}"));
@@ -100,7 +100,8 @@ internal static class ProposalView
     {
         var votes = proposal.Votes.Select(v => $"{v.Voter} {(v.Choice == "approve" ? "approves" : "rejects")}{(v.Reason is { } reason ? $" ({reason})" : "")}");
         var missing = proposal.Status == "open" ? (proposal.Voters ?? []).Except(proposal.Votes.Select(v => v.Voter)).ToArray() : [];
-        return string.Join(", ", votes.Prepend($"{proposal.Votes.Count(v => v.Choice == "approve")} of {proposal.Needed}")) + (missing.Length > 0 ? $"; waits for {string.Join(", ", missing)}" : "");
+        return string.Join(", ", votes.Prepend($"{proposal.Votes.Count(v => v.Choice == "approve")} of {proposal.Needed}"))
+            + (missing.Length > 0 ? $"; waiting for {string.Join(", ", missing)}" : "");
     }
 
     public static Table Table(params string[] columns)

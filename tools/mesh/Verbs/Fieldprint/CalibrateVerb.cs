@@ -17,17 +17,17 @@ internal static class CalibrateVerb
     {
         var models = Bundled.ModelsOption();
         var most = CalibrationTexts.All.Count;
-        var texts = new Option<int>("--texts") { Description = $"Texts that each model reads, 1 to {most}.", DefaultValueFactory = _ => most / 2 };
-        var kernels = new Option<string?>("--kernels") { Description = "Some of those that run here, as MESH_LLAMA_CPU names them, separated by ';'; all unless given." };
-        var output = new Option<string?>("--out") { Description = "The file to write the limits to." };
+        var texts = new Option<int>("--texts") { Description = $"Texts per model, 1 to {most}.", DefaultValueFactory = _ => most / 2 };
+        var kernels = new Option<string?>("--kernels") { Description = "CPU kernels, separated by ';'. Default: all." };
+        var output = new Option<string?>("--out") { Description = "Limits file to write." };
         var command = new Verb(
-            "calibrate", "Measures how far honest answers of equal models are apart, over every pair of CPU kernels that run here.",
+            "calibrate", "Measure how much honest answers differ between CPU kernels.",
             "mesh fieldprint calibrate --out limits.json") { models, texts, kernels, output };
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             var count = arguments.GetValue(texts);
             if (count < 1 || count > most)
-                throw ToolException.Usage($"--texts is {count}; give 1 to {most}.");
+                throw ToolException.Usage($"--texts must be 1 to {most}, not {count}.");
             var specs = Specs(arguments.GetValue(models)!);
             var sessions = await RecordAsync(terminal, Chosen(KernelsFor(specs[0]), arguments.GetValue(kernels)), arguments.GetValue(models)!, count, cancellationToken);
             var differences = HonestDifferences.Of(sessions, count);
@@ -37,7 +37,7 @@ internal static class CalibrateVerb
                 MeasuredOn = $"{string.Join(", ", specs.Select(s => s.Id))}; {string.Join(", ", sessions.Select(s => s.Kernels))}; texts: {count}",
             };
             if (limits.HidesCopies)
-                terminal.Say($"Equal models are so far apart here that a 4-bit copy may not be found. See with --kernels whether a single kind of kernels does better.");
+                terminal.Say($"Honest answers differ so much here that audits may miss a 4-bit copy. Try a single kind of kernel with --kernels.");
             if (arguments.GetValue(output) is not { } path)
                 return ExitCode.Ok;
             limits.Save(path);
@@ -53,7 +53,7 @@ internal static class CalibrateVerb
         {
             var specs = ModelCatalog.Read(models, Environment.CurrentDirectory);
             return specs.FirstOrDefault(s => ModelName.IsOfHub(s.ModelPath)) is { ModelPath: var name }
-                ? throw ToolException.Usage($"'{name}' is a name. Here give the path that `mesh models pull {name}` prints.")
+                ? throw ToolException.Usage($"'{name}' is not a local path. Use the path that `mesh models pull {name}` prints.")
                 : specs;
         }
         catch (CatalogException fault)
@@ -80,7 +80,8 @@ internal static class CalibrateVerb
         if (names is null)
             return known;
         string[] chosen = [.. names.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Distinct()];
-        return chosen.Length > 0 && chosen.All(known.Contains) ? chosen : throw ToolException.Usage($"--kernels is '{names}'; here run {string.Join(", ", known)}.");
+        return chosen.Length > 0 && chosen.All(known.Contains) ? chosen
+            : throw ToolException.Usage($"--kernels '{names}' is not supported. This machine supports {string.Join(", ", known)}.");
     }
 
     /// <summary>One process after the other: they would disturb each other, and a model of several threads takes all cores anyway.</summary>
@@ -98,11 +99,11 @@ internal static class CalibrateVerb
             catch (ToolException left)
             {
                 // Some builds bring kernels that do not run on every processor.
-                terminal.Say($"{name} is left out: {left.Message}");
+                terminal.Say($"{name} was skipped: {left.Message}");
                 fault = left;
             }
         }
-        return sessions.Count > 0 ? sessions : throw fault ?? new ToolException(ExitCode.Refused, "This build of llama.cpp has no CPU kernels that can be named.");
+        return sessions.Count > 0 ? sessions : throw fault ?? new ToolException(ExitCode.Refused, "This build of llama.cpp has no selectable CPU kernels.");
     }
 
     private static void Print(Terminal terminal, IReadOnlyList<(string Answers, string Audits, HonestDifferences Differences)> all)
@@ -114,7 +115,7 @@ internal static class CalibrateVerb
             table.AddRow([$"{answers} / {audits}", $"{differences.Count}", Nats(greatest.Divergence), Nats(greatest.Worst), Nats(greatest.First), Nats(greatest.Score ?? 0)]);
         }
         terminal.Out.Write(table);
-        terminal.Print("The greatest differences, in nats.");
+        terminal.Print("Maximum differences, in nats.");
     }
 
     private static string Nats(double value) => value.ToString("0.0000", CultureInfo.InvariantCulture);

@@ -30,10 +30,10 @@ internal static class JudgeVerb
 
     public static Verb Create(Terminal terminal)
     {
-        var file = new Argument<string>("file") { Description = "The session that the router kept: nodes/ROUTER/breaches/EXPERT.json in its data folder." };
+        var file = new Argument<string>("file") { Description = "Saved session: nodes/ROUTER/breaches/EXPERT.json." };
         var models = Bundled.ModelsOption();
-        var limits = new Option<string?>("--limits") { Description = "A file of `mesh fieldprint calibrate`. Default: the built-in ones, which are wide for models of more than 10 million parameters." };
-        var command = new Verb("judge", "Reads the session again for which an expert was found wrong. With --as the ruling is signed and recorded in the ledger.",
+        var limits = new Option<string?>("--limits") { Description = "Output of `calibrate`. Default: built-in limits." };
+        var command = new Verb("judge", "Recompute a failed audit. --as records the ruling.",
             "mesh fieldprint judge nodes/router/breaches/code.json --models models --as ada") { file, models, limits };
         var ledger = new LedgerOptions(command, terminal);
         var keys = new MemberKeys(command, ledger.Mesh);
@@ -51,7 +51,7 @@ internal static class JudgeVerb
             var worker = evidence.SignerAmong(workers)?.Name;
             terminal.Print(worker is not null
                 ? $"The worker {worker} signed exactly these answers."
-                : "No worker of the genesis signed these answers: that the expert gave them is the router's word.");
+                : "No worker in the genesis signed these answers. Only the router attributes them to the expert.");
             var (compared, size) = await CompareAsync(evidence, spec, cancellationToken);
             var found = Rule(terminal, compared, band ?? PrintLimits.For(size));
             if (key is not null)
@@ -73,7 +73,7 @@ internal static class JudgeVerb
         {
             var evidence = SessionEvidence.Load(file);
             var spec = ModelCatalog.Read(models, Environment.CurrentDirectory).FirstOrDefault(s => s.Id == evidence.Expert)
-                ?? throw ToolException.Usage($"The session is of the expert '{evidence.Expert}', and {models} has none of this name.");
+                ?? throw ToolException.Usage($"The session belongs to the expert '{evidence.Expert}', which is not in {models}.");
             return (evidence, spec with { Threads = 1 }, limits is null ? null : PrintLimits.Load(limits));
         }
         catch (Exception fault) when (fault is InvalidDataException or IOException or UnauthorizedAccessException or CatalogException)
@@ -116,7 +116,8 @@ internal static class JudgeVerb
     private static (int Answers, int Outside, double Worst, RulingVerdict Verdict) Rule(Terminal terminal, List<PrintComparison> comparisons, PrintLimits limits)
     {
         var (outside, most) = (comparisons.Count(c => limits.Reach(c) > 1), comparisons.Select(limits.Reach).DefaultIfEmpty().Max());
-        terminal.Print(string.Create(CultureInfo.InvariantCulture, $"{outside} of {comparisons.Count} answers lie outside of the band of honest ones; the worst is {most:0.0} times as far off as it may be."));
+        terminal.Print(
+            string.Create(CultureInfo.InvariantCulture, $"{outside} of {comparisons.Count} answers are outside the limits; the worst is at {most:0.0} times the limit."));
         var verdict = outside == 0 ? RulingVerdict.Honest
             : new AuditTest().Add(comparisons, limits).Verdict == AuditVerdict.Breach ? RulingVerdict.Breach
             : RulingVerdict.Undecided;
@@ -124,7 +125,7 @@ internal static class JudgeVerb
         {
             RulingVerdict.Honest => "Ruling: it answered as the declared model does.",
             RulingVerdict.Breach => "Ruling: it did not answer as the declared model does.",
-            _ => "Ruling: this session alone does not decide. The router judged by all that it had audited.",
+            _ => "Ruling: this session alone is inconclusive. The router used all of its audits.",
         });
         return (comparisons.Count, outside, Math.Min(Math.Round(most, 1), Ruling.Farthest), verdict);
     }

@@ -14,7 +14,7 @@ internal static class RecordVerb
         var models = new Option<string>("--models") { Required = true };
         var texts = new Option<int>("--texts") { Required = true };
         var output = new Option<string>("--out") { Required = true };
-        var command = new Verb(Name, "Reads the texts of a calibration with the kernels of MESH_LLAMA_CPU.", "mesh fieldprint record --models models --texts 8 --out readings")
+        var command = new Verb(Name, "Read the calibration texts with the kernels of MESH_LLAMA_CPU.", "mesh fieldprint record --models models --texts 8 --out readings")
         {
             models, texts, output,
         };

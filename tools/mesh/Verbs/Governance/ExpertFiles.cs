@@ -20,7 +20,7 @@ internal static class ExpertFiles
         {
             return Preset.ModelsOf(HubAddress.ToName(given, endpoint)) is [{ File: not null } name]
                 ? name.ToString()
-                : throw ToolException.Usage($"'{given}' does not name one file. Right is hf:OWNER/REPO/FILE.gguf, or a preset of one model.");
+                : throw ToolException.Usage($"'{given}' does not name a single file. Use hf:OWNER/REPO/FILE.gguf, or a preset of one model.");
         }
         catch (Exception fault) when (fault is HubException or CatalogException)
         {

@@ -13,13 +13,15 @@ internal static class HaltVerb
 
     public static Command Create(Terminal terminal)
     {
-        var reason = new Option<string>("--reason") { Description = "Why; everybody sees it.", Required = true };
-        var yes = new Option<bool>("--yes") { Description = "Halts without asking." };
-        var direct = new Option<string[]?>("--direct") { Description = "Tells the nodes at these addresses themselves, with no router and no governance; without an address, those of the genesis in the data folder.", Arity = ArgumentArity.ZeroOrMore, AllowMultipleArgumentsPerToken = true, HelpName = "url" };
-        var print = new Option<bool>("--print") { Description = "Prints the signed note and sends nothing." };
-        var name = new Option<string?>("--mesh") { Description = "The mesh's name. Default: that of the genesis in the data folder, else the mesh at --url is asked." };
-        var timeout = new Option<TimeSpan?>("--timeout") { Description = "Longest to wait for nodes that are told directly. Default: 5s.", CustomParser = Durations.Parse, HelpName = "time" };
-        var command = new Verb("halt", "Ends every stream, refuses new ones and undoes the last three changes. Two others resume the mesh.", "mesh halt --yes --reason 'it insults people'\nmesh halt --yes --reason 'it insults people' --direct http://10.0.0.1:8080 http://10.0.0.2:8090")
+        var reason = new Option<string>("--reason") { Description = "Reason for the halt.", Required = true };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
+        var direct = new Option<string[]?>("--direct") { Description = "Contact these nodes directly; without addresses, those of the genesis.", Arity = ArgumentArity.ZeroOrMore,
+            AllowMultipleArgumentsPerToken = true, HelpName = "url" };
+        var print = new Option<bool>("--print") { Description = "Print the signed note; send nothing." };
+        var name = new Option<string?>("--mesh") { Description = "Mesh name. Default: from the genesis or router." };
+        var timeout = new Option<TimeSpan?>("--timeout") { Description = "Timeout for --direct. Default: 5s.", CustomParser = Durations.Parse, HelpName = "time" };
+        var command = new Verb("halt", "Stop all answers and roll back the last three changes.",
+            "mesh halt --yes --reason 'it insults people'\nmesh halt --yes --reason 'it insults people' --direct http://10.0.0.1:8080 http://10.0.0.2:8090")
         {
             reason, yes, direct, print, name, timeout,
         };
@@ -61,7 +63,7 @@ internal static class HaltVerb
         }
         catch (ToolException fault) when (fault.Code is ExitCode.Unreachable or ExitCode.TimedOut)
         {
-            throw new ToolException(fault.Code, $"{fault.Message} `mesh halt --direct URL...` tells the nodes themselves.");
+            throw new ToolException(fault.Code, $"{fault.Message} Use `mesh halt --direct URL...` to contact the nodes directly.");
         }
     }
 
@@ -70,10 +72,10 @@ internal static class HaltVerb
     {
         var reach = Reach.Of(answer);
         terminal.Print(isJson ? answer.GetRawText() : id);
-        reach.SayReached(terminal, "Halted", " `mesh resume` takes two others.");
+        reach.SayReached(terminal, "Halted", " Two other members must sign `mesh resume`.");
         if (answer.TryGetProperty("committed", out var committed) && committed.ValueKind == JsonValueKind.False)
-            terminal.Say($"{(answer.TryGetProperty("index", out var index) ? $"Its entry {index} in the ledger waits for a majority of witnesses" : "It is not in the ledger yet")}; that follows by itself, and delays nothing.");
-        return reach.SayUnreached(terminal, "Tell them with --direct, or wait for their lease to end.");
+            terminal.Say($"{(answer.TryGetProperty("index", out var index) ? $"Ledger entry {index} is waiting for a majority of witnesses" : "It is not in the ledger yet")}. This completes automatically and does not delay the halt.");
+        return reach.SayUnreached(terminal, "Contact them with --direct, or wait for their lease to expire.");
     }
 
     private static Uri[] Urls(string[] named, MeshOptions mesh, ParseResult arguments)
@@ -81,6 +83,6 @@ internal static class HaltVerb
         if (named.Length == 0)
             named = [.. (mesh.Genesis(arguments, null)?.Configuration.Nodes ?? []).Select(n => n.Url).OfType<string>()];
         return named.Length > 0 ? [.. named.Distinct().Select(MeshOptions.UrlOf)]
-            : throw ToolException.Usage($"Name the nodes' addresses after --direct: {mesh.GenesisPath(arguments)} has none.");
+            : throw ToolException.Usage($"Specify the nodes' addresses after --direct: {mesh.GenesisPath(arguments)} has none.");
     }
 }

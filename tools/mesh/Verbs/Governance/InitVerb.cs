@@ -19,13 +19,14 @@ internal static class InitVerb
 
     public static Command Create(Terminal terminal)
     {
-        var name = new Option<string>("--mesh") { Description = "The mesh's name.", Required = true };
-        var members = new Option<string[]>("--member") { Description = $"A member: their name, verifier key (`mesh keys new`) and roles ({Roles.All}).", Required = true, HelpName = "name=vkey:role,role" };
-        var nodes = new Option<string[]>("--node") { Description = "A node: its name, verifier key (it says it when it starts, and at /chorus/node), kind (router, worker, governance) and address; or the address alone of one that runs, which is asked for the rest.", Required = true, HelpName = "name=vkey:kind[@url]|url" };
-        var speakers = new Option<string[]>("--learning-member") { Description = "The member of the pool that a router speaks for. Default: local.", HelpName = "router=member" };
-        var policy = new Option<string?>("--policy") { Description = "JSON with the fields of the policy that differ from the default." };
-        var output = new Option<string>("--out") { Description = "The folder for genesis.json, which every node gets, and log.key, which only governance gets.", Required = true };
-        var command = new Verb("init", "Makes the genesis of a mesh: its first people, nodes and rules, and its ledger's key.", Example)
+        var name = new Option<string>("--mesh") { Description = "Mesh name.", Required = true };
+        var members = new Option<string[]>("--member") { Description = "Member with public key and roles.", Required = true, HelpName = "name=vkey:role,role" };
+        var nodes = new Option<string[]>("--node")
+        { Description = "Node with public key and kind, or a running node's address.", Required = true, HelpName = "name=vkey:kind[@url]|url" };
+        var speakers = new Option<string[]>("--learning-member") { Description = "A router's member in training rounds. Default: local.", HelpName = "router=member" };
+        var policy = new Option<string?>("--policy") { Description = "JSON file of policy overrides." };
+        var output = new Option<string>("--out") { Description = "Folder for genesis.json and log.key.", Required = true };
+        var command = new Verb("init", "Create a mesh's genesis and ledger key.", Example)
         { name, members, nodes, speakers, policy, output };
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -44,12 +45,12 @@ internal static class InitVerb
             var folder = Path.GetFullPath(arguments.GetValue(output)!);
             var (genesis, logKey) = (Path.Combine(folder, "genesis.json"), Path.Combine(folder, "log.key"));
             if (File.Exists(genesis))
-                throw ToolException.Usage($"{genesis} is there already. Another genesis is another mesh.");
+                throw ToolException.Usage($"{genesis} already exists. A new genesis would create a different mesh.");
             using var log = SigningKey.Create(GenesisDocument.OriginOf(configuration.Mesh));
             Keyring.Save(log, logKey);
             GenesisFile.Write(genesis, new(configuration.Mesh, log.Verifier.Text, configuration));
             terminal.Print(log.Verifier.Text);
-            terminal.Say($"The genesis is {genesis}: every node gets it as governance/genesis.json in its data folder. {logKey} signs the ledger: governance alone gets it, beside its genesis.");
+            terminal.Say($"Copy {genesis} to governance/genesis.json in every node's data folder. Copy {logKey}, which signs the ledger, beside it on governance nodes only.");
             return ExitCode.Ok;
         });
         return command;
@@ -59,16 +60,16 @@ internal static class InitVerb
     private static IEnumerable<string> Gaps(MeshConfiguration configuration)
     {
         if (configuration.Nodes.Count == 0)
-            yield return "A mesh has a node: without a witness nothing is committed.";
+            yield return "A mesh needs at least one node to witness its ledger.";
         foreach (var proposer in configuration.Members.Where(m => m.Has(Role.Deployer)))
             if (configuration.Members.Count(m => Approvals.MayVote(m, proposer.Name)) is var voters && voters < configuration.Policy.MinorApprovals)
-                yield return $"What '{proposer.Name}' proposes takes {configuration.Policy.MinorApprovals} approvers beside them, and there are {voters}.";
+                yield return $"Proposals by '{proposer.Name}' need {configuration.Policy.MinorApprovals} other approvers, but there are {voters}.";
         foreach (var gap in Governability.Gaps(configuration.Members))
             yield return gap;
     }
 
     private static Member Member(string text) => Split(text) is var (name, key, rest) && Roles.TryParse(rest, out var roles)
-        ? new(name, key, roles) : throw ToolException.Usage($"'{text}' is no member: write name=vkey:role,role with roles of {Roles.All}.");
+        ? new(name, key, roles) : throw ToolException.Usage($"'{text}' is not a valid member: write name=vkey:role,role with roles of {Roles.All}.");
 
     private static MeshNode[] Speaking(IReadOnlyList<MeshNode> nodes, string text) => text.Split('=') is [var router, var member] && nodes.Any(node => node.Name == router)
         ? [.. nodes.Select(node => node.Name == router ? node with { LearningMember = member } : node)]
@@ -79,7 +80,8 @@ internal static class InitVerb
         var (name, key, rest) = Split(text) ?? default;
         var parts = rest?.Split('@', 2) ?? [""];
         return name is not null && key is not null && char.IsAsciiLetter(parts[0].FirstOrDefault()) && Enum.TryParse<NodeKind>(parts[0], ignoreCase: true, out var kind)
-            ? new(name, key, kind, parts.ElementAtOrDefault(1)) : throw ToolException.Usage($"'{text}' is no node: write name=vkey:kind or name=vkey:kind@url with a kind of router, worker, governance.");
+            ? new(name, key, kind, parts.ElementAtOrDefault(1))
+            : throw ToolException.Usage($"'{text}' is not a valid node: write name=vkey:kind or name=vkey:kind@url with a kind of router, worker, governance.");
     }
 
     /// <summary>Base64 has '=' and no ':', names have neither, so the first '=' ends the name and the first ':' after it the key.</summary>

@@ -7,13 +7,13 @@ namespace Mesh.Tool.Verbs.Governance;
 /// <summary><c>mesh keys new</c>: a member's key pair. The private half is in its file alone.</summary>
 internal static class KeysVerb
 {
-    public static Command Create(Terminal terminal) => new("keys", "Keys of members.") { New(terminal) };
+    public static Command Create(Terminal terminal) => new("keys", "Manage members' keys.") { New(terminal) };
 
     private static Command New(Terminal terminal)
     {
-        var name = new Argument<string>("name") { Description = "The member's name." };
-        var output = new Option<string?>("--out") { Description = "The key file. Default: NAME.key in the folder of keys." };
-        var command = new Verb("new", "Makes a member's key file and shows the verifier key to hand out.", "mesh keys new ada") { name, output };
+        var name = new Argument<string>("name") { Description = "Member name." };
+        var output = new Option<string?>("--out") { Description = "Key file. Default: NAME.key in the keys folder." };
+        var command = new Verb("new", "Create a key and print its public key.", "mesh keys new ada") { name, output };
         var mesh = new MeshOptions(command, terminal);
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, (arguments, _) =>
@@ -22,7 +22,7 @@ internal static class KeysVerb
             var path = Path.GetFullPath(arguments.GetValue(output) ?? keys.PathOf(arguments, key.Name));
             Keyring.Save(key, path);
             terminal.Print(mesh.IsJson(arguments) ? $$"""{"name":{{JsonText(key.Name)}},"key":{{JsonText(key.Verifier.Text)}},"file":{{JsonText(path)}}}""" : key.Verifier.Text);
-            terminal.Say($"The private key is in {path}, for its owner alone. Hand out the line above.");
+            terminal.Say($"The private key is in {path}. Keep it secret, and share only the public key above.");
             return Task.FromResult(ExitCode.Ok);
         });
         return command;

@@ -11,14 +11,14 @@ namespace Mesh.Tool.Verbs.Governance;
 /// <summary><c>mesh member</c>: who people are and what they may do. Every change is a proposal.</summary>
 internal static class MemberVerb
 {
-    public static Command Create(Terminal terminal) => new("member", "Members of the mesh and their roles.")
+    public static Command Create(Terminal terminal) => new("member", "Manage members.")
     {
         List(terminal), Add(terminal), SetRoles(terminal), Revoke(terminal), Rotate(terminal),
     };
 
     private static Command List(Terminal terminal)
     {
-        var command = new Verb("list", "The members.", "mesh member list");
+        var command = new Verb("list", "List members.", "mesh member list");
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -40,8 +40,8 @@ internal static class MemberVerb
     private static Command Add(Terminal terminal)
     {
         var (name, roles) = (Name(), Roles.Option());
-        var key = new Option<string>("--key") { Description = "Their verifier key, as `mesh keys new` shows it.", Required = true, HelpName = "vkey" };
-        var command = new Verb("add", "Proposes a new member.", "mesh member add eve --key eve+1a2b3c4d+AQ... --role approver --reason 'joins the team'") { name, key, roles };
+        var key = new Option<string>("--key") { Description = "Public key.", Required = true, HelpName = "vkey" };
+        var command = new Verb("add", "Propose a new member.", "mesh member add eve --key eve+1a2b3c4d+AQ... --role approver --reason 'joins the team'") { name, key, roles };
         ProposalFlow.Attach(command, terminal, context => Task.FromResult<Operation>(
             new AddMember(new(context.Arguments.GetValue(name)!, context.Arguments.GetValue(key)!, context.Arguments.GetValue(roles)!))), hasKeyAlias: false);
         return command;
@@ -50,7 +50,7 @@ internal static class MemberVerb
     private static Command SetRoles(Terminal terminal)
     {
         var (name, roles) = (Name(), Roles.Option());
-        var command = new Verb("role", "Proposes other roles for a member, in place of those they have.", "mesh member role eve --role approver,oncall --reason 'takes the pager'") { name, roles };
+        var command = new Verb("role", "Propose replacing a member's roles.", "mesh member role eve --role approver,oncall --reason 'takes the pager'") { name, roles };
         ProposalFlow.Attach(command, terminal, arguments => new SetRoles(arguments.GetValue(name)!, arguments.GetValue(roles)!));
         return command;
     }
@@ -58,7 +58,7 @@ internal static class MemberVerb
     private static Command Revoke(Terminal terminal)
     {
         var name = Name();
-        var command = new Verb("revoke", "Proposes that somebody is no member any more.", "mesh member revoke eve --reason 'left'") { name };
+        var command = new Verb("revoke", "Propose removing a member.", "mesh member revoke eve --reason 'left'") { name };
         ProposalFlow.Attach(command, terminal, arguments => new RevokeMember(arguments.GetValue(name)!));
         return command;
     }
@@ -66,25 +66,25 @@ internal static class MemberVerb
     private static Command Rotate(Terminal terminal)
     {
         var name = Name();
-        var key = new Option<string?>("--key") { Description = "Their new verifier key, made elsewhere.", HelpName = "vkey" };
-        var file = new Option<string?>("--new-key") { Description = "Where the new key file is made. Default: NAME.key.next in the folder of keys." };
-        var command = new Verb("rotate", "Proposes another key for a member, and makes it first unless it is named.", "mesh member rotate eve --reason 'a new laptop'") { name, key, file };
+        var key = new Option<string?>("--key") { Description = "Existing public key to use.", HelpName = "vkey" };
+        var file = new Option<string?>("--new-key") { Description = "Key file to create. Default: NAME.key.next in the keys folder." };
+        var command = new Verb("rotate", "Propose a new key for a member.", "mesh member rotate eve --reason 'a new laptop'") { name, key, file };
         var flow = new ProposalFlow(command, terminal, hasKeyAlias: false);
         command.Does(terminal, (arguments, cancellationToken) => flow.ProposeAsync(arguments, context =>
         {
             var (member, vkey, path) = (arguments.GetValue(name)!, arguments.GetValue(key), arguments.GetValue(file));
             if (vkey is not null && path is not null)
-                throw ToolException.Usage("Name the new key or where to make it, not both.");
+                throw ToolException.Usage("--key and --new-key cannot be used together.");
             if (vkey is not null)
                 return Task.FromResult<Operation>(new RotateKey(member, vkey));
             path ??= flow.Keys.PathOf(arguments, member) + ".next";
             using var made = Keyring.LoadOrMake(member, path, isDryRun: context.IsDryRun);
             if (!context.IsDryRun)
-                terminal.Say($"The new key is in {path}. It signs once the change is in force; until then the old one does.");
+                terminal.Say($"The new key is in {path}. Keep using the old key until the change takes effect.");
             return Task.FromResult<Operation>(new RotateKey(member, made.Verifier.Text));
         }, cancellationToken));
         return command;
     }
 
-    private static Argument<string> Name() => new("name") { Description = "The member's name." };
+    private static Argument<string> Name() => new("name") { Description = "Member name." };
 }

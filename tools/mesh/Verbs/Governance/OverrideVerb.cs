@@ -11,9 +11,9 @@ internal static class OverrideVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var reason = new Option<string>("--reason") { Description = "Why; it is shown with every answer that was made so.", Required = true };
-        var yes = new Option<bool>("--yes") { Description = "Signs without asking." };
-        var command = new Verb("override", "Allows one request to use a quarantined value. Prints what the request names as mesh.override.",
+        var reason = new Option<string>("--reason") { Description = "Reason, shown with the answer.", Required = true };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
+        var command = new Verb("override", "Sign a mesh.override that allows a blocked value once.",
             "mesh override 185f8db32271fe25f561a6fc938b2e264306ec304eda518007d1764826381969 --reason 'I read it, it is harmless' --as ada");
         var value = new Values(command);
         command.Options.Add(reason);
@@ -26,7 +26,7 @@ internal static class OverrideVerb
             using var key = keys.Load(arguments);
             using var client = mesh.Open(arguments);
             var configuration = await client.ConfigurationAsync(cancellationToken);
-            var question = $"Allow one use of the quarantined value {hash[..12]} as {key.Name}?";
+            var question = $"Allow one use of the blocked value {hash[..12]} as {key.Name}?";
             if (mesh.IsInteractive(arguments) && !arguments.GetValue(yes) && !await terminal.ConfirmAsync(question, cancellationToken))
                 throw new ToolException(ExitCode.Refused, "Nothing was signed.");
             var nonce = RandomNumberGenerator.GetHexString(32, lowercase: true);

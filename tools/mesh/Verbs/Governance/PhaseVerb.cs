@@ -10,8 +10,8 @@ internal static class PhaseVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var phase = new Argument<int?>("phase") { Description = "0 one expert alone, 1 uniform weights, 2 the learned gate, 3 one that goes on learning. Without it the phase is shown.", Arity = ArgumentArity.ZeroOrOne };
-        var command = new Verb("phase", "Shows the mesh's phase, or proposes another.", "mesh phase 2 --reason 'the gate is trained'") { phase };
+        var phase = new Argument<int?>("phase") { Description = "0: one expert; 1: uniform mix; 2: learned gate; 3: continual learning.", Arity = ArgumentArity.ZeroOrOne };
+        var command = new Verb("phase", "Show the phase, or propose another.", "mesh phase 2 --reason 'the gate is trained'") { phase };
         var flow = new ProposalFlow(command, terminal);
         command.Does(terminal, (arguments, cancellationToken) => arguments.GetValue(phase) is { } wanted
             ? flow.ProposeAsync(arguments, _ => Task.FromResult<Operation>(new SetPhase(wanted)), cancellationToken)
@@ -23,7 +23,7 @@ internal static class PhaseVerb
     public static Command Propose(Terminal terminal)
     {
         var phase = new Argument<int>("phase") { Description = "0 to 3." };
-        var command = new Verb("phase", "Another phase.", "mesh propose phase 2 --reason 'the gate is trained'") { phase };
+        var command = new Verb("phase", "Change the phase.", "mesh propose phase 2 --reason 'the gate is trained'") { phase };
         ProposalFlow.Attach(command, terminal, arguments => new SetPhase(arguments.GetValue(phase)));
         return command;
     }

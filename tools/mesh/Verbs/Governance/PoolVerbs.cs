@@ -12,7 +12,7 @@ internal static class PoolVerbs
 
     public static Command Round(Terminal terminal)
     {
-        var command = new Verb("round", "Has governance collect the members' sums, try them, and put their pool before the approvers.",
+        var command = new Verb("round", "Start a training round for the shared model.",
             "mesh learn round --reason 'a new expert' --wait");
         ProposalFlow.Attach(command, terminal, Operation (ParseResult _) => new StartRound());
         return command;
@@ -20,8 +20,8 @@ internal static class PoolVerbs
 
     public static Command Undo(Terminal terminal)
     {
-        var all = new Option<bool>("--all") { Description = "Goes back to no pool at all." };
-        var command = new Verb("undo", "Proposes to go back to the pool that was in force before the last round.", "mesh learn undo --reason 'answers got worse'") { all };
+        var all = new Option<bool>("--all") { Description = "Undo all rounds." };
+        var command = new Verb("undo", "Propose undoing the last training round.", "mesh learn undo --reason 'answers got worse'") { all };
         ProposalFlow.Attach(command, terminal, async context => new SetPool(context.Arguments.GetValue(all) ? null : await PreviousAsync(context)));
         return command;
     }
@@ -29,7 +29,7 @@ internal static class PoolVerbs
     public static Command Expel(Terminal terminal)
     {
         var (member, why) = (Member(), new Option<string>("--why") { Description = "What the member did.", Required = true });
-        var command = new Verb("expel", "Proposes to subtract a member's sums from the pool and to keep it out of rounds.",
+        var command = new Verb("expel", "Propose excluding a member from the shared model.",
             "mesh learn expel lab --why 'its key was stolen' --reason 'they told us'") { member, why };
         ProposalFlow.Attach(command, terminal, arguments => new ExpelFromPool(arguments.GetValue(member)!, arguments.GetValue(why)!));
         return command;
@@ -38,7 +38,7 @@ internal static class PoolVerbs
     public static Command Readmit(Terminal terminal)
     {
         var member = Member();
-        var command = new Verb("readmit", "Proposes to let an expelled member count again.", "mesh learn readmit lab --reason 'it has a new key'") { member };
+        var command = new Verb("readmit", "Propose readmitting an expelled member.", "mesh learn readmit lab --reason 'it has a new key'") { member };
         ProposalFlow.Attach(command, terminal, arguments => new ReadmitToPool(arguments.GetValue(member)!));
         return command;
     }
@@ -49,13 +49,13 @@ internal static class PoolVerbs
         versions.LastOrDefault(v => v.After.Routing.Learning?.Pool == pool && v.Before.Routing.Learning?.Pool != pool) is { } first
             ? first.Before.Routing.Learning?.Pool
             : throw new ToolException(ExitCode.Refused,
-                $"The pool is older than the last {Versions} versions of the configuration. `mesh learn undo --all` goes back to no pool.");
+                $"The shared model is older than the last {Versions} configuration versions. Use `mesh learn undo --all` to remove it.");
 
     private static async Task<string?> PreviousAsync(ProposalContext context)
     {
-        var pool = context.Configuration.Routing.Learning?.Pool ?? throw new ToolException(ExitCode.Refused, "No pool is in force, so there is no round to undo.");
+        var pool = context.Configuration.Routing.Learning?.Pool ?? throw new ToolException(ExitCode.Refused, "No shared model is in use, so there is no round to undo.");
         return Previous(pool, (await context.Client.GetAsync($"governance/history?limit={Versions}", AnswerJson.Default.HistoryAnswer, context.Cancellation)).History);
     }
 
-    private static Argument<string> Member() => new("member") { Description = "The member's name, as the report of a round shows it." };
+    private static Argument<string> Member() => new("member") { Description = "Member name." };
 }

@@ -9,18 +9,18 @@ internal static class PromoteValueVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Verb("promote-value", "Lets a value from outside count as the mesh's own, for one purpose and a time.",
+        var command = new Verb("promote-value", "Trust an untrusted value for one purpose.",
             "mesh propose promote-value --file town.txt --purpose weather --for 30d --why 'it is the town'\\''s own page' --reason 'asked for every day'");
         var value = new Values(command);
-        var purpose = new Option<string>("--purpose") { Description = "What for: 1 to 64 of a-z, 0-9 and '-'. Requests name it as mesh.purpose.", Required = true };
+        var purpose = new Option<string>("--purpose") { Description = "Name that requests send as mesh.purpose.", Required = true };
         var time = new Option<TimeSpan?>("--for")
         {
-            Description = "How long: 90s, 15m, 12h, 7d; at most 366d.",
+            Description = "Duration, at most 366d.",
             Required = true,
             CustomParser = Durations.Parse,
             HelpName = "time",
         };
-        var why = new Option<string>("--why") { Description = "Why it can be believed.", Required = true };
+        var why = new Option<string>("--why") { Description = "Why it can be trusted.", Required = true };
         foreach (var option in new Option[] { purpose, time, why })
             command.Options.Add(option);
         ProposalFlow.Attach(command, terminal, arguments => new PromoteValue(

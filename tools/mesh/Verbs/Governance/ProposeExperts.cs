@@ -11,8 +11,9 @@ internal static class ProposeExperts
 {
     public static Command Quarantine(Terminal terminal)
     {
-        var (expert, why) = (Expert(), new Option<string>("--why") { Description = "What it did; it stands with the expert until it is released.", Required = true });
-        var command = new Verb("quarantine", "Takes an expert out of every mixture; it stays loaded.", "mesh propose quarantine scripture --why 'repeats itself' --reason 'reported by three users'") { expert, why };
+        var (expert, why) = (Expert(), new Option<string>("--why") { Description = "What the expert did.", Required = true });
+        var command = new Verb("quarantine", "Stop using an expert, but keep it loaded.",
+            "mesh propose quarantine scripture --why 'repeats itself' --reason 'reported by three users'") { expert, why };
         ProposalFlow.Attach(command, terminal, arguments => new QuarantineExpert(arguments.GetValue(expert), arguments.GetValue(why)!));
         return command;
     }
@@ -20,7 +21,7 @@ internal static class ProposeExperts
     public static Command Release(Terminal terminal)
     {
         var expert = Expert();
-        var command = new Verb("release", "Lets a quarantined expert answer again.", "mesh propose release scripture --reason 'retrained'") { expert };
+        var command = new Verb("release", "Release an expert from quarantine.", "mesh propose release scripture --reason 'retrained'") { expert };
         ProposalFlow.Attach(command, terminal, arguments => new ReleaseExpert(arguments.GetValue(expert)));
         return command;
     }
@@ -28,7 +29,7 @@ internal static class ProposeExperts
     public static Command Remove(Terminal terminal)
     {
         var expert = Expert();
-        var command = new Verb("remove-expert", "Takes an expert out, also when a catalogue names it.", "mesh propose remove-expert scripture --reason 'replaced'") { expert };
+        var command = new Verb("remove-expert", "Remove an expert.", "mesh propose remove-expert scripture --reason 'replaced'") { expert };
         ProposalFlow.Attach(command, terminal, arguments => new RemoveExpert(arguments.GetValue(expert)));
         return command;
     }
@@ -38,15 +39,15 @@ internal static class ProposeExperts
         var name = Expert();
         var model = new Option<string>("--model")
         {
-            Description = "The GGUF file as workers see it, an absolute path under one of their model folders; or hf:OWNER/REPO/FILE.gguf; or preset:NAME for its base.",
+            Description = "Absolute GGUF path on the workers, hf:OWNER/REPO/FILE.gguf or preset:NAME.",
             Required = true,
         };
-        var adapters = new Option<AdapterSpec[]>("--adapter") { Description = "A LoRA adapter and its strength: PATH or PATH=0.5; may be there several times.", CustomParser = Adapters, HelpName = "path=scale" };
-        var threads = new Option<int?>("--threads") { Description = "Threads of its decode loop." };
-        var layers = new Option<int>("--gpu-layers") { Description = "Layers on the GPU; -1 all." };
-        var context = new Option<int?>("--context-length") { Description = "Positions that one session may hold." };
-        var description = new Option<string?>("--description") { Description = "One line on what it is good at." };
-        var command = new Verb("admit-expert", "Lets a new expert answer, or another model under a name that is there.", "mesh propose admit-expert chemistry --model /models/chemistry.gguf --reason 'asked for by the lab'")
+        var adapters = new Option<AdapterSpec[]>("--adapter") { Description = "LoRA adapter, PATH or PATH=SCALE; repeatable.", CustomParser = Adapters, HelpName = "path=scale" };
+        var threads = new Option<int?>("--threads") { Description = "Decode threads." };
+        var layers = new Option<int>("--gpu-layers") { Description = "GPU layers; -1: all. Default: 0." };
+        var context = new Option<int?>("--context-length") { Description = "Context window in tokens." };
+        var description = new Option<string?>("--description") { Description = "What the expert is good at." };
+        var command = new Verb("admit-expert", "Add or replace an expert.", "mesh propose admit-expert chemistry --model /models/chemistry.gguf --reason 'asked for by the lab'")
         {
             name, model, adapters, threads, layers, context, description,
         };
@@ -65,11 +66,11 @@ internal static class ProposeExperts
 
     private static Argument<ExpertId> Expert() => new("expert")
     {
-        Description = "The expert's name.",
+        Description = "Expert name.",
         CustomParser = result =>
         {
             if (!ExpertId.TryParse(result.Tokens[0].Value, out var id))
-                result.AddError($"'{result.Tokens[0].Value}' is no expert name: use 1 to 64 of a-z, 0-9, '.', '_', '-', with a letter or digit at both ends.");
+                result.AddError($"'{result.Tokens[0].Value}' is not a valid expert name: use 1 to 64 of a-z, 0-9, '.', '_', '-', with a letter or digit at both ends.");
             return id;
         },
     };
@@ -83,7 +84,7 @@ internal static class ProposeExperts
             var scale = 1.0;
             if (at >= 0 && !Numbers.TryParse(text.AsSpan(at + 1), out scale))
             {
-                result.AddError($"'{text}' is no adapter, PATH or PATH=0.5: {Numbers.Fault(text[(at + 1)..])}");
+                result.AddError($"'{text}' is not a valid adapter (PATH or PATH=0.5): {Numbers.Fault(text[(at + 1)..])}");
                 return null;
             }
             adapters.Add(new(at < 0 ? text : text[..at], (float)scale));

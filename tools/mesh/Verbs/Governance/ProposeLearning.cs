@@ -16,14 +16,14 @@ internal static class ProposeLearning
 
     public static Command Learning(Terminal terminal)
     {
-        var method = new Option<string?>("--method") { Description = $"What turns feedback into a preference for experts; '{Own}' goes back to each router's setting." };
+        var method = new Option<string?>("--method") { Description = $"Learning method; '{Own}' uses each router's setting." };
         method.AcceptOnlyFromAmong([.. Methods.Keys, Own]);
         var ignore = new Option<string?>("--ignore-since")
-        { Description = $"Feedback from this time on stops counting, which undoes what it taught. {Times.Help}", HelpName = "time" };
-        var count = new Option<string?>("--count-since") { Description = "Ignored feedback from this time on counts again.", HelpName = "time" };
-        var until = new Option<string?>("--until") { Description = "The end of that period. Default: now.", HelpName = "time" };
-        var command = new Verb("learning", "Chooses how the mesh learns from feedback, or undoes what the feedback of a period taught.",
-            "mesh propose learning --ignore-since 12h --reason 'a script gave thumbs all night'") { method, ignore, count, until };
+        { Description = "Ignore ratings from this time on.", HelpName = "time" };
+        var count = new Option<string?>("--count-since") { Description = "Count ignored ratings again.", HelpName = "time" };
+        var until = new Option<string?>("--until") { Description = "End of that period. Default: now.", HelpName = "time" };
+        var command = new Verb("learning", "Change the learning method, or ignore a period's ratings.",
+            "mesh propose learning --ignore-since 12h --reason 'a script sent ratings all night'") { method, ignore, count, until };
         ProposalFlow.Attach(command, terminal, Operation (ParseResult arguments) =>
         {
             var (now, end) = (terminal.Now, arguments.GetValue(until));
@@ -32,7 +32,7 @@ internal static class ProposeLearning
                 ({ } name, null, null) when end is null => new SetLearning(name == Own ? null : Methods[name]),
                 (null, { } since, null) => new IgnoreFeedback(TimeOf(since, now), TimeOf(end, now)),
                 (null, null, { } since) => new CountFeedback(TimeOf(since, now), TimeOf(end, now)),
-                _ => throw ToolException.Usage("Name one of --method, --ignore-since and --count-since. --until goes with the last two."),
+                _ => throw ToolException.Usage("Specify exactly one of --method, --ignore-since and --count-since. --until requires one of the last two."),
             };
         });
         return command;

@@ -8,16 +8,16 @@ namespace Mesh.Tool.Verbs.Governance;
 /// <summary><c>mesh propose node add|remove</c>: who witnesses.</summary>
 internal static class ProposeNodes
 {
-    public static Command Create(Terminal terminal) => new("node", "Nodes, the witnesses of the ledger.") { Add(terminal), Remove(terminal) };
+    public static Command Create(Terminal terminal) => new("node", "Add or remove ledger witnesses.") { Add(terminal), Remove(terminal) };
 
     private static Command Add(Terminal terminal)
     {
-        var name = new Argument<string>("name");
-        var key = new Option<string>("--key") { Description = "The node's verifier key; it says it when it starts, and at /chorus/node.", Required = true, HelpName = "vkey" };
-        var kind = new Option<NodeKind>("--kind") { Description = "What it is.", Required = true };
-        var url = new Option<string?>("--node-url") { Description = "Where it is reached." };
-        var member = new Option<string?>("--learning-member") { Description = "The member of the pool that a router speaks for, its Mesh__Learning__Member. Default: local." };
-        var command = new Verb("add", "Admits a node as a witness.",
+        var name = new Argument<string>("name") { Description = "Node name." };
+        var key = new Option<string>("--key") { Description = "Public key, from /chorus/node.", Required = true, HelpName = "vkey" };
+        var kind = new Option<NodeKind>("--kind") { Description = "Node kind.", Required = true };
+        var url = new Option<string?>("--node-url") { Description = "Node address." };
+        var member = new Option<string?>("--learning-member") { Description = "A router's member in training rounds. Default: local." };
+        var command = new Verb("add", "Add a node.",
             "mesh propose node add worker-3 --key worker-3+1a2b3c4d+BG... --kind worker --node-url http://10.0.0.7:8090 --reason 'a third machine'")
         {
             name, key, kind, url, member,
@@ -31,8 +31,8 @@ internal static class ProposeNodes
 
     private static Command Remove(Terminal terminal)
     {
-        var name = new Argument<string>("name");
-        var command = new Verb("remove", "Takes a node out of the witnesses.", "mesh propose node remove worker-3 --reason 'the machine is gone'") { name };
+        var name = new Argument<string>("name") { Description = "Node name." };
+        var command = new Verb("remove", "Remove a node.", "mesh propose node remove worker-3 --reason 'the machine is gone'") { name };
         ProposalFlow.Attach(command, terminal, arguments => new RemoveNode(arguments.GetValue(name)!));
         return command;
     }

@@ -14,8 +14,8 @@ internal static class ProposePolicy
 {
     public static Command Policy(Terminal terminal)
     {
-        var file = new Argument<string>("file") { Description = "JSON with the fields that change, as {\"minor_approvals\": 3}; \"-\" reads standard input." };
-        var command = new Verb("policy", "Changes approvals, review time, canaries and thresholds; what is not named stays.", "mesh propose policy policy.json --reason 'a larger team'") { file };
+        var file = new Argument<string>("file") { Description = "JSON of changed fields; - for stdin." };
+        var command = new Verb("policy", "Change the governance policy.", "mesh propose policy policy.json --reason 'a larger team'") { file };
         ProposalFlow.Attach(command, terminal, context => Task.FromResult<Operation>(new SetPolicy(Read(context.Arguments.GetValue(file)!, context.Configuration.Policy))));
         return command;
     }
@@ -27,7 +27,7 @@ internal static class ProposePolicy
         try
         {
             var merged = JsonSerializer.SerializeToNode(current, GovernanceJson.Default.TierPolicy)!.AsObject();
-            foreach (var (name, value) in JsonNode.Parse(text, documentOptions: JsonFile.Syntax) as JsonObject ?? throw new JsonException("It is no object."))
+            foreach (var (name, value) in JsonNode.Parse(text, documentOptions: JsonFile.Syntax) as JsonObject ?? throw new JsonException("It must be a JSON object."))
                 merged[name] = value?.DeepClone();
             // From here on a fault is in the merged text, whose lines are not those of the file.
             text = merged.ToJsonString();
@@ -35,7 +35,7 @@ internal static class ProposePolicy
         }
         catch (Exception fault) when (fault is JsonException or ArgumentException or InvalidOperationException)
         {
-            throw ToolException.Usage($"{path} is no policy: {JsonFault.Of(fault, text)}");
+            throw ToolException.Usage($"{path} is not a valid policy: {JsonFault.Of(fault, text)}");
         }
     }
 }

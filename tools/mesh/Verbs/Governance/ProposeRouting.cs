@@ -13,7 +13,7 @@ internal static class ProposeRouting
 
     public static Command Ensemble(Terminal terminal)
     {
-        var command = new Verb("ensemble", "Settings of the token loop; what is not named stays.", "mesh propose ensemble --k 3 --evidence-decay 0.9 --reason 'faster, and as good'");
+        var command = new Verb("ensemble", "Change how experts are mixed.", "mesh propose ensemble --k 3 --evidence-decay 0.9 --reason 'faster, and as good'");
         var settings = new EnsembleArguments(command);
         ProposalFlow.Attach(command, terminal, arguments => new SetEnsemble(settings.Read(arguments)));
         return command;
@@ -21,7 +21,7 @@ internal static class ProposeRouting
 
     public static Command Evaluate(Terminal terminal)
     {
-        var command = new Verb("evaluate", "Measures k and the kind of gate away from traffic; everything else is measured by its canary.", "mesh propose evaluate --k 2 --gate learned --reason 'is it worth a try?'");
+        var command = new Verb("evaluate", "Test k or a gate without live traffic.", "mesh propose evaluate --k 2 --gate learned --reason 'is it worth a try?'");
         var settings = new EnsembleArguments(command, "k", "gate");
         ProposalFlow.Attach(command, terminal, arguments => new EvaluateRouting(settings.Read(arguments)));
         return command;
@@ -29,15 +29,15 @@ internal static class ProposeRouting
 
     public static Command Gate(Terminal terminal)
     {
-        var file = new Argument<string?>("file") { Description = "The gate file of `mesh train gate`; it is uploaded.", Arity = ArgumentArity.ZeroOrOne };
-        var own = new Option<bool>("--own") { Description = "Back to the gate file that each router was started with." };
-        var signature = new Option<string?>("--signature") { Description = "A signer's note over the file, of `mesh sign FILE`, where the policy asks for it." };
-        var command = new Verb("gate", "Another gate for the same experts.", "mesh propose gate models/gate.json --reason 'trained on last month'") { file, own, signature };
+        var file = new Argument<string?>("file") { Description = "Gate file to upload.", Arity = ArgumentArity.ZeroOrOne };
+        var own = new Option<bool>("--own") { Description = "Return to each router's own gate." };
+        var signature = new Option<string?>("--signature") { Description = "Output of `mesh sign`." };
+        var command = new Verb("gate", "Replace the gate.", "mesh propose gate models/gate.json --reason 'trained on last month'") { file, own, signature };
         ProposalFlow.Attach(command, terminal, async context =>
         {
             var path = context.Arguments.GetValue(file);
             if (path is null != context.Arguments.GetValue(own))
-                throw ToolException.Usage("Name a gate file, or --own.");
+                throw ToolException.Usage("Specify either a gate file or --own.");
             if (path is null)
                 return new SetGate(null);
             var note = context.Arguments.GetValue(signature) is { } signed ? Files.ReadNote(signed) : null;
@@ -54,6 +54,6 @@ internal static class ProposeRouting
         if (context.IsDryRun)
             return hash;
         var stored = context.Client.Read(await context.Client.PutAsync("governance/artifacts", bytes, context.Cancellation), AnswerJson.Default.ArtifactAnswer).Hash;
-        return stored == hash ? hash : throw ToolException.Unverified($"The mesh stored {path} as {stored}, and its hash is {hash}.");
+        return stored == hash ? hash : throw ToolException.Unverified($"The mesh stored {path} as {stored}, but its hash is {hash}.");
     }
 }

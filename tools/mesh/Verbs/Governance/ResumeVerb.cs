@@ -12,12 +12,14 @@ internal static class ResumeVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var halts = new Option<string[]?>("--halt") { Description = "The halts that end, by their ids or the first 8 or more digits. Default: all that go on.", AllowMultipleArgumentsPerToken = true, HelpName = "id" };
-        var reason = new Option<string?>("--reason") { Description = "Why it is safe again." };
-        var print = new Option<bool>("--print") { Description = "Prints the note with your signature, for somebody else to add theirs, and sends nothing." };
-        var file = new Option<string?>("--note") { Description = "A note that somebody printed: your signature is added, and it is sent when that is enough. \"-\" reads standard input." };
-        var yes = new Option<bool>("--yes") { Description = "Signs without asking." };
-        var command = new Verb("resume", "Ends a halt. It takes two signatures of members who did not halt.", "mesh resume --as bob --as eve --reason 'the gate is back'\nmesh resume --as bob --reason 'the gate is back' --print > resume.note; mesh resume --as eve --note resume.note")
+        var halts = new Option<string[]?>("--halt") { Description = "Halt IDs or prefixes. Default: all.", AllowMultipleArgumentsPerToken = true, HelpName = "id" };
+        var reason = new Option<string?>("--reason") { Description = "Why it is safe to resume." };
+        var print = new Option<bool>("--print") { Description = "Print the signed note; send nothing." };
+        var file = new Option<string?>("--note") { Description = "Add your signature to a printed note; - for stdin." };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
+        var command = new Verb("resume", "End a halt. Two members who did not halt must sign.",
+            "mesh resume --as bob --as eve --reason 'the gate is back'\n"
+            + "mesh resume --as bob --reason 'the gate is back' --print > resume.note; mesh resume --as eve --note resume.note")
         {
             halts, reason, print, file, yes,
         };
@@ -29,7 +31,8 @@ internal static class ResumeVerb
             using var client = mesh.Open(arguments);
             var status = await client.GetAsync("governance/status", AnswerJson.Default.StatusAnswer, cancellationToken);
             var act = arguments.GetValue(file) is { } path ? SignedAct.Parse<ResumeOrder>(Files.ReadNote(path)) : SignedAct.Sign(new ResumeOrder(
-                status.Mesh, Ids(arguments.GetValue(halts) ?? [], status.Halts), arguments.GetValue(reason) ?? throw ToolException.Usage("Say why: --reason TEXT."), terminal.Now,
+                status.Mesh, Ids(arguments.GetValue(halts) ?? [], status.Halts), arguments.GetValue(reason)
+                    ?? throw ToolException.Usage("A reason is required: --reason TEXT."), terminal.Now,
                 RandomNumberGenerator.GetHexString(32, lowercase: true)));
             Show(terminal, act.Act, status);
             if (mesh.IsInteractive(arguments) && !arguments.GetValue(yes) && !await terminal.ConfirmAsync($"Sign as {string.Join(" and ", signers.Select(s => s.Name))}?", cancellationToken))
@@ -55,21 +58,21 @@ internal static class ResumeVerb
         if (isPrinted || missing is not null)
         {
             terminal.Out.Profile.Out.Writer.Write(act.Note.ToString());
-            terminal.Say($"{missing ?? "It has the signatures that it needs."} Pass the note on: mesh resume --note FILE");
+            terminal.Say($"{missing ?? "The note has enough signatures."} Pass the note on: mesh resume --note FILE");
             return isPrinted ? ExitCode.Ok : ExitCode.Refused;
         }
         var answer = await client.PostNoteAsync("governance/resume", act.Note.ToString(), cancellationToken);
         terminal.Print(isJson ? answer.GetRawText() : act.Hash);
         var reach = Reach.Of(answer);
-        reach.SayReached(terminal, "Resumed", status.Halts.Count > act.Act.Halts.Count ? " Other halts go on: `mesh status` shows them." : "");
-        return reach.SayUnreached(terminal, "They go on once they hear of it from governance; `mesh status` shows who has not.");
+        reach.SayReached(terminal, "Resumed", status.Halts.Count > act.Act.Halts.Count ? " Other halts are still active. See `mesh status`." : "");
+        return reach.SayUnreached(terminal, "They resume when governance reaches them. See `mesh status`.");
     }
 
     private static void Show(Terminal terminal, ResumeOrder order, StatusAnswer status)
     {
         foreach (var id in order.Halts)
-            terminal.Say($"Ends {ProposalView.Short(id)}: {(status.Halts.FirstOrDefault(h => h.Id == id) is { } halt ? $"{halt.Requester}, \"{halt.Reason}\"" : "a halt that this mesh does not have")}");
-        terminal.Say($"because: {order.Reason}");
+            terminal.Say($"Ends {ProposalView.Short(id)}: {(status.Halts.FirstOrDefault(h => h.Id == id) is { } halt ? $"{halt.Requester}, \"{halt.Reason}\"" : "unknown halt")}");
+        terminal.Say($"Reason: {order.Reason}");
     }
 
     private static string[] Ids(string[] named, IReadOnlyList<HaltAnswer> halts)
@@ -81,5 +84,5 @@ internal static class ResumeVerb
 
     private static string Resolve(string text, IReadOnlyList<HaltAnswer> halts) =>
         text.Length >= SignedProposals.LeastDigits && halts.Where(h => h.Id.StartsWith(text, StringComparison.Ordinal)).ToArray() is [var halt]
-            ? halt.Id : throw ToolException.Usage($"'{Plain.Of(text)}' begins none of the halts that go on, or several: {string.Join(", ", halts.Select(h => h.Id))}.");
+            ? halt.Id : throw ToolException.Usage($"'{Plain.Of(text)}' does not match exactly one active halt: {string.Join(", ", halts.Select(h => h.Id))}.");
 }

@@ -9,9 +9,9 @@ internal static class ShowVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var hash = new Argument<string>("hash") { Description = $"The proposal's hash, or its first {SignedProposals.LeastDigits} or more digits." };
-        var wait = new Option<bool>("--wait") { Description = "Follows it to its end." };
-        var command = new Verb("show", "How a proposal stands: votes, review, canary, outcome.", "mesh show 1f2e3d4c --wait") { hash, wait };
+        var hash = new Argument<string>("hash") { Description = "Proposal hash or prefix." };
+        var wait = new Option<bool>("--wait") { Description = "Wait for the outcome." };
+        var command = new Verb("show", "Show a proposal's votes, canary and outcome.", "mesh show 1f2e3d4c --wait") { hash, wait };
         var waiting = new WaitOptions(command);
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>

@@ -10,9 +10,9 @@ internal static class SignVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var file = new Argument<string>("file") { Description = "The gate file." };
-        var name = new Option<string?>("--mesh") { Description = "The mesh's name. Default: that of the genesis in the data folder, else the mesh at --url is asked." };
-        var command = new Verb("sign", "A signer's note over a file, for `mesh propose gate --signature`.", "mesh sign models/gate.json --as sam > gate.note") { file, name };
+        var file = new Argument<string>("file") { Description = "Gate file." };
+        var name = new Option<string?>("--mesh") { Description = "Mesh name. Default: from the genesis or router." };
+        var command = new Verb("sign", "Sign a gate file.", "mesh sign models/gate.json --as sam > gate.note") { file, name };
         var mesh = new MeshOptions(command, terminal);
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>

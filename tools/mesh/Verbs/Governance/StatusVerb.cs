@@ -9,7 +9,7 @@ internal static class StatusVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Verb("status", "Lease, quorum, phase, the nodes' configurations, halts, open proposals, read-only domains.", "mesh status");
+        var command = new Verb("status", "Show quorum, phase, nodes, halts and open proposals.", "mesh status");
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {

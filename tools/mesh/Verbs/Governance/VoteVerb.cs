@@ -15,23 +15,24 @@ internal static class VoteVerb
 {
     public static Command Approve(Terminal terminal)
     {
-        var hashes = new Argument<string[]>("hash") { Description = "Proposals, by their hashes or the first 8 or more digits.", Arity = ArgumentArity.OneOrMore };
-        var reason = new Option<string?>("--reason") { Description = "Why; shown beside the vote." };
-        var command = new Verb("approve", "Approves proposals, after showing what they change.", "mesh approve 1f2e3d4c --reason 'tried it'") { hashes, reason };
+        var hashes = new Argument<string[]>("hash") { Description = "Proposal hashes or prefixes.", Arity = ArgumentArity.OneOrMore };
+        var reason = new Option<string?>("--reason") { Description = "Reason for the vote." };
+        var command = new Verb("approve", "Review and approve proposals.", "mesh approve 1f2e3d4c --reason 'tried it'") { hashes, reason };
         return Votes(command, terminal, VoteChoice.Approve, arguments => arguments.GetValue(hashes)!, arguments => arguments.GetValue(reason));
     }
 
     public static Command Reject(Terminal terminal)
     {
-        var hash = new Argument<string>("hash") { Description = "The proposal, by its hash or the first 8 or more digits." };
-        var reason = new Option<string>("--reason") { Description = "Why; the proposer reads it.", Required = true };
-        var command = new Verb("reject", "Rejects a proposal. A major one ends with it, and its domain is read-only until people lift it.", "mesh reject 1f2e3d4c --reason 'it was slower last time'") { hash, reason };
+        var hash = new Argument<string>("hash") { Description = "Proposal hash or prefix." };
+        var reason = new Option<string>("--reason") { Description = "Reason for the vote.", Required = true };
+        var command = new Verb("reject", "Reject a proposal. Rejecting a major one makes its domain read-only.", "mesh reject 1f2e3d4c --reason 'it was slower last time'")
+        { hash, reason };
         return Votes(command, terminal, VoteChoice.Reject, arguments => [arguments.GetValue(hash)!], arguments => arguments.GetValue(reason));
     }
 
     private static Command Votes(Verb command, Terminal terminal, VoteChoice choice, Func<ParseResult, string[]> hashes, Func<ParseResult, string?> reason)
     {
-        var yes = new Option<bool>("--yes") { Description = "Signs without asking." };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
         command.Options.Add(yes);
         var mesh = new MeshOptions(command, terminal);
         var keys = new MemberKeys(command, mesh);
@@ -52,7 +53,7 @@ internal static class VoteVerb
                 if (!mesh.IsJson(arguments))
                     terminal.Print($"{proposal.Hash} {client.Read(answer, AnswerJson.Default.ProposalAnswer).Status}");
                 if (!counted)
-                    terminal.Say($"It is approved already; your vote was not needed.");
+                    terminal.Say($"It is already approved; your vote was not needed.");
             }
             if (mesh.IsJson(arguments))
                 terminal.Print($"[{string.Join(',', answers.Select(a => a.GetRawText()))}]");
@@ -76,12 +77,12 @@ internal static class VoteVerb
             if (client.Read(proposal, AnswerJson.Default.ProposalAnswer).Status is not ("approved" or "deploying" or "promoted"))
                 throw;
             if (vote.Act.Choice == VoteChoice.Reject)
-                throw new ToolException(ExitCode.Refused, "It is approved already. To take its change back, propose the opposite.");
+                throw new ToolException(ExitCode.Refused, "It is already approved. To revert it, propose the opposite.");
             return (proposal, false);
         }
     }
 
-    /// <summary>What is signed, and what it does to the configuration of now: both worked out here, from the signed operation.</summary>
+    /// <summary>What is signed, and what it does to the current configuration: both worked out here, from the signed operation.</summary>
     private static async Task ShowAsync(Terminal terminal, GovernanceClient client, SignedAct<Proposal> proposal, CancellationToken cancellationToken)
     {
         terminal.Error.Write(ProposalView.Signed(proposal, terminal.Now));
@@ -95,7 +96,7 @@ internal static class VoteVerb
         }
         catch (ActRefusedException refused)
         {
-            terminal.Say($"Tier {tier}. It cannot be applied to the configuration of now: {refused.Message}");
+            terminal.Say($"Tier {tier}. It cannot be applied to the current configuration: {refused.Message}");
         }
     }
 }

@@ -9,8 +9,8 @@ internal static class WaitingVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var all = new Option<bool>("--all") { Description = "Every proposal, decided ones too." };
-        var command = new Verb("waiting", "Proposals that wait for your vote.", "mesh waiting --as ada") { all };
+        var all = new Option<bool>("--all") { Description = "List all proposals." };
+        var command = new Verb("waiting", "List proposals that need your vote.", "mesh waiting --as ada") { all };
         var mesh = new MeshOptions(command, terminal);
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>
@@ -22,7 +22,7 @@ internal static class WaitingVerb
             if (mesh.IsJson(arguments))
                 terminal.Print(raw.GetProperty("proposals").GetRawText());
             else if (proposals.Count == 0)
-                terminal.Say($"Nothing waits.");
+                terminal.Say($"No proposals are waiting.");
             else
                 terminal.Out.Write(ProposalView.List(proposals, terminal.Now));
             return ExitCode.Ok;

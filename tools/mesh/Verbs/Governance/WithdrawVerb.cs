@@ -11,8 +11,8 @@ internal static class WithdrawVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var hash = new Argument<string>("hash") { Description = "Your proposal, by its hash or the first 8 or more digits." };
-        var command = new Verb("withdraw", "Takes your own proposal back, while it is open.", "mesh withdraw 1f2e3d4c") { hash };
+        var hash = new Argument<string>("hash") { Description = "Proposal hash or prefix." };
+        var command = new Verb("withdraw", "Withdraw your open proposal.", "mesh withdraw 1f2e3d4c") { hash };
         var mesh = new MeshOptions(command, terminal);
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>

@@ -15,16 +15,16 @@ internal static class CompareVerb
     public static Command Create(Terminal terminal)
     {
         var path = Bundled.TableOption();
-        var newExpert = new Option<string>("--new-expert") { Description = "The expert that comes half-way; the table's last one unless given." };
-        var noise = new Option<int[]>("--noise") { Description = "Per cent of wrong thumbs.", AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => [0, 10, 30] };
-        var answers = new Option<int>("--answers") { Description = "Answers that people judge before the new expert comes, and again after it.", DefaultValueFactory = _ => 100 };
-        var thumbs = new Option<Thumbs>("--thumbs") { Description = "Which thumbs people give.", DefaultValueFactory = _ => Thumbs.Both };
-        var tied = new Option<bool>("--tied") { Description = "On its own domain the gates find the new expert as likely as the best old one." };
-        var seeds = new Option<int>("--seeds") { Description = $"Replays of each method, 5 to {MostSeeds}.", DefaultValueFactory = _ => 20 };
-        var quick = new Option<bool>("--quick") { Description = "Leave out memories and the swarm, which take most of the time." };
+        var newExpert = new Option<string>("--new-expert") { Description = "Expert added halfway. Default: the last." };
+        var noise = new Option<int[]>("--noise") { Description = "Percentages of wrong ratings.", AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => [0, 10, 30] };
+        var answers = new Option<int>("--answers") { Description = "Rated answers per half.", DefaultValueFactory = _ => 100 };
+        var thumbs = new Option<Thumbs>("--ratings", "--thumbs") { Description = "Which ratings users give.", DefaultValueFactory = _ => Thumbs.Both };
+        var tied = new Option<bool>("--tied") { Description = "The new expert ties with the best old one." };
+        var seeds = new Option<int>("--seeds") { Description = $"Replays, 5 to {MostSeeds}.", DefaultValueFactory = _ => 20 };
+        var quick = new Option<bool>("--quick") { Description = "Skip the slow methods." };
         Corpus.AtLeast(answers, 0);
         var verb = new Verb(
-            "compare", "Compares the ways to learn from feedback on the same replayed traffic. It needs no model.",
+            "compare", "Compare learning methods on replayed traffic.",
             "mesh learn compare --new-expert unix --noise 10 --tied")
         {
             path, newExpert, noise, answers, thumbs, tied, seeds, quick,
@@ -36,7 +36,7 @@ internal static class CompareVerb
             if (arguments.GetValue(seeds) is < 5 or > MostSeeds)
                 throw ToolException.Usage($"--seeds must be 5 to {MostSeeds}.");
             if (!Enum.IsDefined(arguments.GetValue(thumbs)))
-                throw ToolException.Usage("--thumbs must be both, down or up.");
+                throw ToolException.Usage("--ratings must be both, down or up.");
             var table = Checked(() => AnswerTable.Load(arguments.GetValue(path)!));
             var expert = arguments.GetValue(newExpert) ?? table.Experts[^1];
             var domain = Checked(() => table.DomainOf(expert));
@@ -46,9 +46,9 @@ internal static class CompareVerb
                 var (replay, outcomes) = (Checked(() => new Replay(table, traffic with { Noise = percent / 100.0 })), new OrderedDictionary<Contender, Outcome>());
                 foreach (var contender in arguments.GetValue(quick) ? Contenders.Quick : Contenders.All)
                     outcomes[contender] = await replay.RunAsync(contender, [.. Enumerable.Range(1, arguments.GetValue(seeds))], cancellationToken);
-                terminal.Out.Write(TableOf($"{percent} % wrong thumbs", table, outcomes, expert, domain));
+                terminal.Out.Write(TableOf($"{percent} % wrong ratings", table, outcomes, expert, domain));
             }
-            terminal.Print($"Per cent of the answers to questions that had no feedback, with 95 % intervals. New half-way: the expert {expert} and the domain {table.NewDomain}.");
+            terminal.Print($"Per cent of the answers to questions that had no feedback, with 95 % intervals. Added halfway: the expert {expert} and the domain {table.NewDomain}.");
             terminal.Print("Gains, also those by domain, are paired differences from the same gate without feedback; for the evidence alone, from the trained gate.");
             var time = DecisionTime.Of(table, terminal.Clock);
             terminal.Print(string.Create(

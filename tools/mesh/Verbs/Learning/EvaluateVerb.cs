@@ -10,10 +10,10 @@ internal static class EvaluateVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var person = new Option<string?>("--without-person") { Description = "Adds a candidate that does not learn from the API key of this name.", HelpName = "name" };
-        var since = new Option<string?>("--without-since") { Description = $"Adds a candidate without the feedback since this time. {Times.Help}", HelpName = "time" };
-        var until = new Option<string?>("--without-until") { Description = "The same, up to this time. What is left out meets all of these options.", HelpName = "time" };
-        var command = new Verb("evaluate", "Estimates from past ratings how many answers people would like with and without learning. For admins.",
+        var person = new Option<string?>("--without-person") { Description = "Also estimate without this API key's ratings.", HelpName = "name" };
+        var since = new Option<string?>("--without-since") { Description = "Also estimate without ratings since this time.", HelpName = "time" };
+        var until = new Option<string?>("--without-until") { Description = "End of that period.", HelpName = "time" };
+        var command = new Verb("evaluate", "Estimate the effect of learning (admins only).",
             "mesh learn evaluate\nmesh learn evaluate --without-since 12h") { person, since, until };
         var mesh = new MeshOptions(command, terminal);
         WrongArguments.RefuseSecrets(command);
@@ -26,7 +26,7 @@ internal static class EvaluateVerb
             if (mesh.IsJson(arguments))
                 terminal.Print(json);
             else if (evaluation.AsAnswered is null)
-                terminal.Say($"There is nothing to judge yet. It takes rated answers for which the mesh chose among several experts.");
+                terminal.Say($"There is nothing to evaluate yet. This needs rated answers for which the mesh chose among several experts.");
             else
                 Show(terminal, evaluation, leftOut);
             return ExitCode.Ok;
@@ -48,7 +48,7 @@ internal static class EvaluateVerb
                 terminal.Say($"[yellow]Do not rely on the estimate for {name}: {doubt}[/]");
         if (leftOut is { IsAll: true })
         {
-            terminal.Say($"The ratings of that period judge both. If they are false, so is this comparison.");
+            terminal.Say($"Both estimates use the ratings of that period. If they are false, so is this comparison.");
             var end = leftOut.Until is { } until ? $" --until {Times.Text(until)}" : "";
             terminal.Say($"To propose it: mesh propose learning --ignore-since {Times.Text(leftOut.Since ?? DateTimeOffset.UnixEpoch)}{end} --reason '...'");
         }

@@ -9,9 +9,9 @@ internal static class ExportVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var output = new Option<string?>("--out") { Description = "The file to write. Default: standard output.", HelpName = "file" };
-        var texts = new Option<bool>("--texts") { Description = "The feedback as it was sent to this router instead, with its prompts, answers and comments." };
-        var command = new Verb("export", "Writes your feedback as the mesh learns from it, one JSON object a line. Questions are in it as numbers, not as text.",
+        var output = new Option<string?>("--out") { Description = "Output file. Default: stdout.", HelpName = "file" };
+        var texts = new Option<bool>("--texts") { Description = "Export prompts, answers and comments instead." };
+        var command = new Verb("export", "Export your training examples as JSONL.",
             "mesh learn export --out mine.jsonl\nmesh learn export --all --since 7d") { output, texts };
         var feedback = new FeedbackOptions(command, terminal);
         var mesh = new MeshOptions(command, terminal);

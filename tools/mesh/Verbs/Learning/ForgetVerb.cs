@@ -9,8 +9,8 @@ internal static class ForgetVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var yes = new Option<bool>("--yes") { Description = "Forgets without asking." };
-        var command = new Verb("forget", "Removes your feedback and what was learned from it. It cannot be undone.",
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
+        var command = new Verb("forget", "Permanently delete ratings and what was learned from them.",
             "mesh learn forget --since 2h\nmesh learn forget --person sam --yes") { yes };
         var feedback = new FeedbackOptions(command, terminal);
         var mesh = new MeshOptions(command, terminal);
@@ -24,7 +24,7 @@ internal static class ForgetVerb
                 var ratings = (await client.ExportAsync(choice, cancellationToken)).Length;
                 terminal.Say($"This removes {choice.Words}: {LearningView.Count(ratings, "rating")}, what was learned, and the texts that this router kept. It cannot be undone.");
                 if (!mesh.IsInteractive(arguments))
-                    throw ToolException.Usage("Nobody can be asked here: --yes does it.");
+                    throw ToolException.Usage("Cannot ask for confirmation here. Use --yes.");
                 if (!await terminal.ConfirmAsync("Forget it?", cancellationToken))
                     throw new ToolException(ExitCode.Refused, "Nothing was changed.");
             }

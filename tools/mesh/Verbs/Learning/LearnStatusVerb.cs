@@ -9,7 +9,7 @@ internal static class LearnStatusVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Verb("status", "What feedback has changed: each expert's ratings and bonus, and which questions moved to another expert.", "mesh learn status");
+        var command = new Verb("status", "Show what ratings have changed.", "mesh learn status");
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -22,7 +22,7 @@ internal static class LearnStatusVerb
             }
             terminal.Out.Write(LearningView.Of(status));
             if (status.Lessons == 0)
-                terminal.Say($"No feedback yet. Give an answer a thumb in the console, or send one to POST /mesh/feedback.");
+                terminal.Say($"No feedback yet. Rate an answer in the console, or with POST /mesh/feedback.");
             return ExitCode.Ok;
         });
         return command;

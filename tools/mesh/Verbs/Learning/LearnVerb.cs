@@ -6,7 +6,7 @@ namespace Mesh.Tool.Verbs.Learning;
 /// <summary><c>mesh learn</c>: what the mesh learns from feedback.</summary>
 internal static class LearnVerb
 {
-    public static Command Create(Terminal terminal) => new("learn", "What the mesh learns from feedback, and how well.")
+    public static Command Create(Terminal terminal) => new("learn", "Inspect and control learning from ratings.")
     {
         LearnStatusVerb.Create(terminal), ExportVerb.Create(terminal), ForgetVerb.Create(terminal), EvaluateVerb.Create(terminal),
         TableVerb.Create(terminal), CompareVerb.Create(terminal),

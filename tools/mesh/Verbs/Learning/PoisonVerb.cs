@@ -18,19 +18,19 @@ internal static class PoisonVerb
     public static Command Create(Terminal terminal)
     {
         var path = Bundled.TableOption();
-        var thumbs = new Option<int>("--thumbs") { Description = $"Thumbs of each member, 1 to {MostThumbs}; a tenth are wrong.", DefaultValueFactory = _ => 300 };
-        var seeds = new Option<int>("--seeds") { Description = $"Rounds of each kind, 5 to {MostSeeds}.", DefaultValueFactory = _ => 40 };
-        var verb = new Verb("poison", "Simulates rounds of ten members, two of whom poison the pool. It needs no model and no mesh.", "mesh learn poison --thumbs 100")
+        var thumbs = new Option<int>("--ratings", "--thumbs") { Description = $"Ratings per member, 1 to {MostThumbs}.", DefaultValueFactory = _ => 300 };
+        var seeds = new Option<int>("--seeds") { Description = $"Rounds, 5 to {MostSeeds}.", DefaultValueFactory = _ => 40 };
+        var verb = new Verb("poison", "Simulate poisoning of the shared model.", "mesh learn poison --ratings 100")
         { path, thumbs, seeds };
         verb.Does(terminal, (arguments, cancellationToken) =>
         {
             if (arguments.GetValue(thumbs) is < 1 or > MostThumbs || arguments.GetValue(seeds) is < 5 or > MostSeeds)
-                throw ToolException.Usage($"--thumbs must be 1 to {MostThumbs}, and --seeds 5 to {MostSeeds}.");
+                throw ToolException.Usage($"--ratings must be 1 to {MostThumbs}, and --seeds 5 to {MostSeeds}.");
             var table = CompareVerb.Checked(() => AnswerTable.Load(arguments.GetValue(path)!));
             var rounds = CompareVerb.Checked(() => new PoisonedRounds(table, arguments.GetValue(thumbs), arguments.GetValue(seeds), cancellationToken));
             terminal.Out.Write(TableOf(rounds, [.. table.Rows.Select(row => row.Domain).Distinct()], cancellationToken));
             terminal.Print("Per cent of the answers to questions that had no feedback, with 95 % intervals.");
-            terminal.Print("Differences are paired, from the pooled feedback of the eight honest members.");
+            terminal.Print("Differences are paired, from the shared model of the eight honest members.");
             return Task.FromResult(ExitCode.Ok);
         });
         return verb;
@@ -40,7 +40,7 @@ internal static class PoisonVerb
     {
         var honest = rounds.Honest;
         var printed = Consoles.Table("", ["right", "difference", "in the worst domain", "the same without checks and trial", "poisoners left out", "honest left out"]);
-        printed.AddRow("pooled honest feedback", CompareVerb.Cell(honest.Right()));
+        printed.AddRow("honest shared model", CompareVerb.Cell(honest.Right()));
         printed.AddRow(Row("no feedback", rounds.Gate));
         printed.AddRow(Row("one member alone", rounds.Alone));
         foreach (var (attack, noise) in Enum.GetValues<Attack>().Select(attack => (attack, 0.0)).Concat(Noises.Select(noise => (Attack.None, noise))))

@@ -18,15 +18,15 @@ internal static class TableVerb
     public static Command Create(Terminal terminal)
     {
         var models = Bundled.ModelsOption();
-        var questions = new Option<string>("--questions") { Description = "A .jsonl file, {\"domain\", \"question\", \"accept\"} a line.", Required = true };
-        var newDomain = new Option<string>("--new-domain") { Description = "The domain that no gate is trained on.", Required = true };
-        var output = new Option<string>("--out") { Description = "The table to write.", Required = true };
-        var tokens = new Option<int>("--tokens") { Description = "Most tokens of an answer.", DefaultValueFactory = _ => 28 };
-        var cache = new Option<string>("--cache") { Description = "Folder that keeps the answers; empty keeps nothing.", DefaultValueFactory = _ => Path.Combine(".mesh", "eval") };
+        var questions = new Option<string>("--questions") { Description = "JSONL of {\"domain\", \"question\", \"accept\"}.", Required = true };
+        var newDomain = new Option<string>("--new-domain") { Description = "Domain left out of gate training.", Required = true };
+        var output = new Option<string>("--out") { Description = "Table to write.", Required = true };
+        var tokens = new Option<int>("--tokens") { Description = "Maximum tokens per answer.", DefaultValueFactory = _ => 28 };
+        var cache = new Option<string>("--cache") { Description = "Answer cache folder; empty: none.", DefaultValueFactory = _ => Path.Combine(".mesh", "eval") };
         Corpus.AtLeast(tokens, 1);
         var verb = new Verb(
-            "table", "Has every expert answer questions that can be checked, and records who was right and what the gates said.",
-            "mesh learn table --models experts.json --questions bench/learning/questions.jsonl --new-domain capitals --out table.json")
+            "table", "Record which experts answer which questions correctly.",
+            "mesh learn table --questions bench/learning/questions.jsonl --new-domain capitals --out table.json")
         { models, questions, newDomain, output, tokens, cache };
         verb.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -69,8 +69,9 @@ internal static class TableVerb
     {
         var specs = ModelCatalog.Read(models, Environment.CurrentDirectory);
         if (specs.FirstOrDefault(spec => ModelName.IsOfHub(spec.ModelPath)) is { ModelPath: var name })
-            throw ToolException.Usage($"'{name}' is a name. Here give the path that `mesh models pull {name}` prints.");
-        return specs.Count is >= 2 and <= AnswerTable.MostExperts ? specs : throw ToolException.Usage($"--models: give 2 to {AnswerTable.MostExperts} experts, not {specs.Count}.");
+            throw ToolException.Usage($"'{name}' is not a local path. Use the path that `mesh models pull {name}` prints.");
+        return specs.Count is >= 2 and <= AnswerTable.MostExperts ? specs
+            : throw ToolException.Usage($"--models must name 2 to {AnswerTable.MostExperts} experts, not {specs.Count}.");
     }
 
     private static void CheckTokenizer(ExpertSpec spec, ModelTokenizer first)

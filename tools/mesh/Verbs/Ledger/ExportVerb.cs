@@ -11,8 +11,8 @@ internal static class ExportVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var folder = new Argument<string>("folder") { Description = "Where it is written; full tiles that are there already are kept." };
-        var command = new Verb("export", "Copies the committed ledger into a folder: checkpoint, tiles, entries, and the genesis.", "mesh ledger export audit && mesh ledger verify --from audit --genesis genesis.json") { folder };
+        var folder = new Argument<string>("folder") { Description = "Target folder." };
+        var command = new Verb("export", "Copy the committed ledger to a folder.", "mesh ledger export audit && mesh ledger verify --from audit --genesis genesis.json") { folder };
         var ledger = new LedgerOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -41,7 +41,8 @@ internal static class ExportVerb
         if (tile.Level != Tile.EntriesLevel)
             return bytes.AsMemory(0, Math.Min(bytes.Length, tile.Width * Mesh.Ledger.Tree.Hash.Bytes));
         var entries = EntryBundle.Parse(bytes).Entries;
-        return entries.Count >= tile.Width ? EntryBundle.Format([.. entries.Take(tile.Width)]) : throw ToolException.Unverified($"{tile} has {entries.Count} entries in place of {tile.Width}.");
+        return entries.Count >= tile.Width ? EntryBundle.Format([.. entries.Take(tile.Width)])
+            : throw ToolException.Unverified($"{tile} has {entries.Count} entries instead of {tile.Width}.");
     }
 
     private static async Task WriteAsync(string file, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)

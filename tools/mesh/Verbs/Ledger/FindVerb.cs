@@ -10,12 +10,12 @@ internal static class FindVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var type = new Option<string?>("--type") { Description = "genesis, proposal, vote, vote_refused, withdrawal, decision, configuration, report, halt, resume or self." };
-        var text = new Option<string?>("--text") { Description = "Text that the entry's JSON has, whatever its capitals: a name, a hash, a word of a reason." };
-        var after = new Option<long>("--after") { Description = "Entries after this index.", DefaultValueFactory = _ => -1 };
-        var limit = new Option<int>("--limit") { Description = "Most entries.", DefaultValueFactory = _ => 100 };
+        var type = new Option<string?>("--type") { Description = "Entry type, such as proposal, vote or halt." };
+        var text = new Option<string?>("--text") { Description = "Text to find, ignoring case." };
+        var after = new Option<long>("--after") { Description = "Start after this index.", DefaultValueFactory = _ => -1 };
+        var limit = new Option<int>("--limit") { Description = "Maximum entries.", DefaultValueFactory = _ => 100 };
         Corpus.AtLeast(limit, 1);
-        var command = new Verb("find", "Finds entries of the ledger.", "mesh ledger find --type vote --text ada --limit 20") { type, text, after, limit };
+        var command = new Verb("find", "Search the ledger.", "mesh ledger find --type vote --text ada --limit 20") { type, text, after, limit };
         var ledger = new LedgerOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {

@@ -5,7 +5,7 @@ namespace Mesh.Tool.Verbs.Ledger;
 /// <summary><c>mesh ledger</c>: what happened, and that nobody changed it since.</summary>
 internal static class LedgerVerb
 {
-    public static Command Create(Terminal terminal) => new("ledger", "The ledger of everything that people decided.")
+    public static Command Create(Terminal terminal) => new("ledger", "Read and verify the ledger of decisions.")
     {
         VerifyVerb.Create(terminal), ProofVerb.Create(terminal), FindVerb.Create(terminal), TailVerb.Create(terminal), ExportVerb.Create(terminal), RecoverVerb.Create(terminal),
     };

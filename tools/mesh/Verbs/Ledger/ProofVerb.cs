@@ -15,11 +15,11 @@ internal static class ProofVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var what = new Argument<string?>("entry") { Description = "The entry's id or index.", Arity = ArgumentArity.ZeroOrOne };
-        var output = new Option<string?>("--out") { Description = "Where the proof is written. Default: standard output." };
-        var check = new Option<string?>("--check") { Description = "A proof to check, offline." };
-        var file = new Option<string?>("--entry") { Description = "The entry: read with --check, else written here." };
-        var command = new Verb("proof", "The proof that an entry is in the ledger (C2SP tlog-proof), or the check of one.",
+        var what = new Argument<string?>("entry") { Description = "Entry ID or index.", Arity = ArgumentArity.ZeroOrOne };
+        var output = new Option<string?>("--out") { Description = "Proof file. Default: stdout." };
+        var check = new Option<string?>("--check") { Description = "Proof to verify offline." };
+        var file = new Option<string?>("--entry") { Description = "Entry file to write, or to read with --check." };
+        var command = new Verb("proof", "Create or verify an inclusion proof.",
             "mesh ledger proof genesis --out genesis.tlog-proof --entry genesis-entry.json\nmesh ledger proof --check genesis.tlog-proof --entry genesis-entry.json --genesis genesis.json")
         {
             what, output, check, file,
@@ -29,7 +29,7 @@ internal static class ProofVerb
         {
             var (wanted, proof, path) = (arguments.GetValue(what), arguments.GetValue(check), arguments.GetValue(file));
             if (wanted is null == proof is null || (proof is not null && path is null))
-                throw ToolException.Usage("Name an entry, or a proof to check and its entry: --check FILE --entry FILE.");
+                throw ToolException.Usage("Specify an entry, or --check FILE --entry FILE.");
             if (proof is not null)
                 return Check(terminal, ledger, arguments, proof, path!);
             var source = ledger.Open(arguments, out var client);
@@ -52,7 +52,8 @@ internal static class ProofVerb
         var size = head.Checkpoint.Size;
         var isIndex = long.TryParse(wanted, NumberStyles.None, CultureInfo.InvariantCulture, out var index);
         var found = source.EntriesAsync(isIndex ? index : 0, size, cancellationToken).Where(e => isIndex ? e.Index == index : e.Entry.Id == wanted);
-        var (at, entry) = await found.FirstOrDefaultAsync(cancellationToken) ?? throw new ToolException(ExitCode.Refused, $"The committed ledger, {size} entries, has no entry {Plain.Of(wanted)}.");
+        var (at, entry) = await found.FirstOrDefaultAsync(cancellationToken)
+            ?? throw new ToolException(ExitCode.Refused, $"The committed ledger ({size} entries) has no entry {Plain.Of(wanted)}.");
         try
         {
             return (new(at, await new TileTree(source, size).ProveInclusionAsync(at, cancellationToken), head), entry);
@@ -74,7 +75,7 @@ internal static class ProofVerb
             if (!proof.Proves(entry, genesis.LogKey, policy, out var reason))
                 throw ToolException.Unverified(reason);
             var witnesses = policy.Cosigned(proof.Checkpoint).Select(c => $"{c.Witness.Name} at {DateTimeOffset.FromUnixTimeSeconds(c.Time):u}");
-            terminal.Print($"It holds: '{entry.Id}' is entry {proof.Index} of {proof.Checkpoint.Checkpoint.Size} in the ledger of {genesis.LogKey.Name}, cosigned by {string.Join(", ", witnesses)}.");
+            terminal.Print($"Verified: '{entry.Id}' is entry {proof.Index} of {proof.Checkpoint.Checkpoint.Size} in the ledger of {genesis.LogKey.Name}, cosigned by {string.Join(", ", witnesses)}.");
             return ExitCode.Ok;
         }
         catch (FormatException fault)

@@ -13,8 +13,8 @@ internal static class RecoverVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var yes = new Option<bool>("--yes") { Description = "Does it without asking." };
-        var command = new Verb("recover", "Makes the nodes of this machine accept the ledger that is in the store, where an older backup was put back and the newer store is gone for good. Stop the mesh, run it on every machine, start the mesh.",
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
+        var command = new Verb("recover", "Accept a ledger restored from an older backup. Run on every machine while stopped.",
             "mesh ledger recover --data /srv/mesh") { yes };
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
@@ -22,16 +22,17 @@ internal static class RecoverVerb
             var data = mesh.Data(arguments);
             using var nodes = Open(data);
             if (nodes.Known.Count == 0)
-                throw ToolException.Usage($"{data} has no governed node. --data or Mesh__Data names the mesh's data folder.");
+                throw ToolException.Usage($"{data} has no governed node. Set --data or Mesh__Data to the mesh's data folder.");
             var table = ProposalView.Table("node", "mesh", "entries signed", "configuration");
             foreach (var node in nodes.Known)
                 table.AddRow(ProposalView.Cells(node.Node, node.Mesh, Text(node.Signed), Text(node.Configuration)));
             terminal.Error.Write(table);
-            terminal.Say($"What people decided after the ledger in the store ends is lost: votes, members, nodes, settings. An empty store begins again with the genesis. Keys and halts stay.");
+            terminal.Say(
+                $"Votes, members, nodes and settings decided after the stored ledger ends will be lost. An empty store restarts from the genesis. Keys and halts are kept.");
             if (!arguments.GetValue(yes))
             {
                 if (!mesh.IsInteractive(arguments))
-                    throw ToolException.Usage("Nobody can be asked here: --yes does it.");
+                    throw ToolException.Usage("Cannot ask for confirmation here. Use --yes.");
                 if (!await terminal.ConfirmAsync("Forget these entries and accept the ledger in the store?", cancellationToken))
                     throw new ToolException(ExitCode.Refused, "Nothing was changed.");
             }

@@ -11,10 +11,10 @@ internal static class TailVerb
 
     public static Command Create(Terminal terminal)
     {
-        var follow = new Option<bool>("--follow", "-f") { Description = "Goes on with what is appended, until Ctrl-C." };
-        var count = new Option<int>("--lines", "-n") { Description = "How many of the newest.", DefaultValueFactory = _ => 10 };
+        var follow = new Option<bool>("--follow", "-f") { Description = "Keep printing new entries." };
+        var count = new Option<int>("--lines", "-n") { Description = "Number of entries.", DefaultValueFactory = _ => 10 };
         Corpus.AtLeast(count, 0);
-        var command = new Verb("tail", "The newest entries of the ledger; with --json a line of JSON each.", "mesh ledger tail -f") { follow, count };
+        var command = new Verb("tail", "Show the newest entries.", "mesh ledger tail -f") { follow, count };
         var ledger = new LedgerOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {

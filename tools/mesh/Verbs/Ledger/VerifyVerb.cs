@@ -16,7 +16,7 @@ internal static class VerifyVerb
 
     public static Command Create(Terminal terminal)
     {
-        var command = new Verb("verify", "Checks the ledger from its first entry: hashes, tiles, signatures, cosignatures, Lamport times, every rule, and that the configuration in force follows. It names what was done to it.",
+        var command = new Verb("verify", "Verify all hashes, signatures and rules.",
             "mesh ledger verify --genesis genesis.json\nmesh ledger verify --from audit --genesis genesis.json");
         var ledger = new LedgerOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
@@ -25,7 +25,7 @@ internal static class VerifyVerb
             var source = ledger.Open(arguments, out var client);
             using var _ = client;
             if (genesis is null)
-                terminal.Say($"[yellow]No genesis is named, so the ledger's own first entry is believed.[/]");
+                terminal.Say($"[yellow]No genesis was given, so the ledger's own first entry is trusted.[/]");
             var audit = new LedgerAudit(source, genesis);
             var (head, cosigned) = await RunAsync(terminal, source, audit, cancellationToken);
             var inForce = client is null ? null : await client.ConfigurationAsync(cancellationToken);
@@ -63,9 +63,9 @@ internal static class VerifyVerb
     private static void Compare(MeshConfiguration inForce, MeshConfiguration decided)
     {
         if (inForce.Version != decided.Version)
-            throw ToolException.Unverified($"The mesh says that configuration {inForce.Version} is in force; the committed ledger leads to {decided.Version}.");
+            throw ToolException.Unverified($"The mesh reports configuration {inForce.Version} as active, but the committed ledger leads to {decided.Version}.");
         if (inForce != decided)
-            throw ToolException.Unverified($"The configuration {inForce.Version} that the mesh says is in force is not the one that was decided.");
+            throw ToolException.Unverified($"The mesh's active configuration {inForce.Version} differs from the one in the ledger.");
     }
 
     private static void Report(Terminal terminal, bool isJson, LedgerAudit audit, SignedCheckpoint head, IReadOnlyList<Cosignature> cosigned, bool isInForce)
@@ -77,8 +77,8 @@ internal static class VerifyVerb
             terminal.Print($$"""{"verified":true,"origin":"{{System.Text.Json.JsonEncodedText.Encode(checkpoint.Origin)}}","size":{{checkpoint.Size}},"root":"{{checkpoint.Root.Hex}}","lamport":{{audit.Lamport}},"cosigned":[{{names}}],"configuration":{{configuration.Version}},"in_force":{{(isInForce ? "true" : "null")}}}""");
             return;
         }
-        terminal.Print($"It holds: {checkpoint.Size} entries of {Plain.Of(checkpoint.Origin)}, root {checkpoint.Root.Hex}.");
+        terminal.Print($"Verified: {checkpoint.Size} entries of {Plain.Of(checkpoint.Origin)}, root {checkpoint.Root.Hex}.");
         terminal.Print($"Cosigned by {string.Join(", ", cosigned.Select(c => $"{Plain.Of(c.Witness.Name)} at {DateTimeOffset.FromUnixTimeSeconds(c.Time):u}"))}. Lamport times rise to {audit.Lamport}.");
-        terminal.Print($"Every entry follows the rules; they lead to configuration {configuration.Version}{(isInForce ? ", which is the one in force" : "")}.");
+        terminal.Print($"Every entry follows the rules; the result is configuration {configuration.Version}{(isInForce ? ", which is active" : "")}.");
     }
 }

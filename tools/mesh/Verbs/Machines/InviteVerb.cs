@@ -16,10 +16,10 @@ internal static class InviteVerb
 
     public static Command Create(Terminal terminal)
     {
-        var name = new Option<string>("--name") { Description = "What the machine will be called, and its experts after it: a-z, 0-9, '_' and '-'.", Required = true };
-        var expires = new Option<TimeSpan?>("--expires") { Description = "How long the token works, as 15m, 1h or 7d. Default: 1h.", CustomParser = Durations.Parse, HelpName = "time" };
-        var own = new Option<bool>("--own") { Description = "The machine is your own: its experts are believed as those of this mesh. Others begin with little weight, and are checked." };
-        var command = new Verb("invite", "Makes a token by which one machine of somebody else can join.", "mesh invite --name sam") { name, expires, own };
+        var name = new Option<string>("--name") { Description = "Machine name.", Required = true };
+        var expires = new Option<TimeSpan?>("--expires") { Description = "Token lifetime. Default: 1h.", CustomParser = Durations.Parse, HelpName = "time" };
+        var own = new Option<bool>("--own") { Description = "Trust the machine as your own." };
+        var command = new Verb("invite", "Create a token for one machine to join.", "mesh invite --name sam") { name, expires, own };
         var mesh = new MeshOptions(command, terminal);
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>
@@ -29,12 +29,13 @@ internal static class InviteVerb
             using var key = keys.LoadWith(arguments, configuration, Role.Admin);
             var known = client.Read(await client.GetAsync("governance/machines", cancellationToken), AnswerJson.Default.MachinesAnswer);
             if (known.Gateways.Count == 0)
-                throw new ToolException(ExitCode.Refused, "No worker of this mesh takes machines in. Start the mesh with Mesh__Gateway__Address=ADDRESS, an address of this machine that the other one reaches.");
+                throw new ToolException(ExitCode.Refused,
+                    "This mesh has no gateway for machines to join. Start it with Mesh__Gateway__Address set to an address that the other machine can reach.");
             var (machine, seed) = (arguments.GetValue(name)!, RandomNumberGenerator.GetBytes(32));
             // A machine replaces nobody's expert, so it would join and never be asked.
             var experts = client.Read(await client.GetAsync("mesh/experts", cancellationToken), AnswerJson.Default.ExpertsAnswer).Experts;
             if (configuration.FindMachine(machine) is null && experts.Any(e => e.Id == machine))
-                throw new ToolException(ExitCode.Refused, $"The mesh has an expert '{machine}'. Give the machine another name.");
+                throw new ToolException(ExitCode.Refused, $"The mesh already has an expert '{machine}'. Give the machine another name.");
             var until = terminal.Now + (long)(arguments.GetValue(expires) ?? DefaultValidity).TotalSeconds;
             var signed = SignedAct.Sign(new Invitation(configuration.Mesh, key.Name, machine, KeyOf(machine, seed), terminal.Now, until, arguments.GetValue(own)), key);
             try
@@ -47,11 +48,11 @@ internal static class InviteVerb
             }
             var token = new JoinToken(configuration.Mesh, machine, known.Authority, signed.Hash, seed, [.. known.Gateways.Select(g => g.Address)]).ToString();
             terminal.Print(mesh.IsJson(arguments) ? JsonSerializer.Serialize(new(token, machine, until), AnswerJson.Default.InvitationAnswer) : token);
-            terminal.Say($"On the other machine: mesh join TOKEN --models PATH. The token works once, for {Durations.Text(TimeSpan.FromSeconds(until - terminal.Now))}; whoever has it can join.");
+            terminal.Say($"On the other machine: mesh join TOKEN --models PATH. The token works once, for {Durations.Text(TimeSpan.FromSeconds(until - terminal.Now))}. Anyone who has it can join.");
             if (!arguments.GetValue(own))
-                terminal.Say($"Whoever owns that machine can read the prompts that it answers.");
+                terminal.Say($"The owner of that machine can read the prompts that it answers.");
             if (known.Gateways.All(g => IsHere(g.Address)))
-                terminal.Say($"The gateways listen on this machine alone, so no other one can reach them. Mesh__Gateway__Address changes that.");
+                terminal.Say($"The gateways listen only on this machine. Set Mesh__Gateway__Address so that others can reach them.");
             return ExitCode.Ok;
         });
         return command;
@@ -66,7 +67,7 @@ internal static class InviteVerb
         }
         catch (FormatException)
         {
-            throw ToolException.Usage($"'{Plain.Of(machine)}' cannot be a machine's name: {Machine.NameRule}");
+            throw ToolException.Usage($"'{Plain.Of(machine)}' is not a valid machine name: {Machine.NameRule}");
         }
     }
 

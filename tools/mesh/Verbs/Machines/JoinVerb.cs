@@ -14,10 +14,10 @@ internal static class JoinVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var token = new Argument<string?>("token") { Description = "From `mesh invite`. Not needed by a machine that has joined before.", Arity = ArgumentArity.ZeroOrOne };
-        var models = new Option<string>("--models") { Description = "GGUF files, folders, catalogue files or names to download (hf:OWNER/REPO), separated by ';'.", Required = true };
-        var data = new Option<string?>("--data") { Description = $"The folder for what this machine keeps of the mesh. Default: joined in Mesh__Data, else in {MeshOptions.DefaultData}." };
-        var command = new Verb("join", "Joins a mesh with this machine's models. It dials out, and opens no port.", "mesh join mesh-join-AQNkZXY... --models model.gguf") { token, models, data };
+        var token = new Argument<string?>("token") { Description = "From `mesh invite`; only needed once.", Arity = ArgumentArity.ZeroOrOne };
+        var models = new Option<string>("--models") { Description = "Models to serve, as in Mesh__Models.", Required = true };
+        var data = new Option<string?>("--data") { Description = "State folder. Default: joined in the data folder." };
+        var command = new Verb("join", "Join a mesh with this machine's models.", "mesh join mesh-join-AQNkZXY... --models model.gguf") { token, models, data };
         command.TreatUnmatchedTokensAsErrors = true;
         command.Does(terminal, async (arguments, cancellationToken) =>
         {

@@ -10,7 +10,7 @@ internal static class MachinesVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Verb("machines", "Machines that joined, and invitations that are valid.", "mesh machines");
+        var command = new Verb("machines", "List joined machines and open invitations.", "mesh machines");
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -26,9 +26,10 @@ internal static class MachinesVerb
                 terminal.Say($"No machine has joined.");
             else
             {
-                var table = ProposalView.Table("machine", "whose", "experts", "connected to");
+                var table = ProposalView.Table("machine", "trust", "experts", "connected to");
                 foreach (var machine in known.Machines)
-                    table.AddRow(ProposalView.Cells(machine.Name, machine.Own ? "own" : "a stranger's", string.Join(", ", machine.Experts), machine.Gateways.Count > 0 ? string.Join(", ", machine.Gateways) : "nobody"));
+                    table.AddRow(ProposalView.Cells(machine.Name, machine.Own ? "own" : "untrusted", string.Join(", ", machine.Experts), machine.Gateways.Count > 0
+                        ? string.Join(", ", machine.Gateways) : "none"));
                 terminal.Out.Write(table);
             }
             foreach (var invitation in known.Invitations.Where(i => !i.Used))

@@ -11,9 +11,9 @@ internal static class RevokeVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var name = new Argument<string>("name") { Description = "The machine's, as `mesh machines` shows it." };
-        var reason = new Option<string?>("--reason") { Description = "Why, for the ledger." };
-        var command = new Verb("revoke", "Puts a machine out of the mesh. It can come back by another invitation alone.", "mesh revoke sam --reason 'its owner left'") { name, reason };
+        var name = new Argument<string>("name") { Description = "Machine name." };
+        var reason = new Option<string?>("--reason") { Description = "Reason, for the ledger." };
+        var command = new Verb("revoke", "Remove a machine from the mesh.", "mesh revoke sam --reason 'its owner left'") { name, reason };
         var mesh = new MeshOptions(command, terminal);
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>
@@ -26,7 +26,7 @@ internal static class RevokeVerb
             var answer = await client.PostNoteAsync("governance/machines/revocations", SignedAct.Sign(act, key).Note.ToString(), cancellationToken);
             if (mesh.IsJson(arguments))
                 terminal.Print(answer.GetRawText());
-            terminal.Say($"'{act.Machine}' is out. Its certificate is worth nothing any more.");
+            terminal.Say($"Removed '{act.Machine}'. Its certificate is no longer valid.");
             return ExitCode.Ok;
         });
         return command;

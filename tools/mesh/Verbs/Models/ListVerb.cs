@@ -12,8 +12,8 @@ internal static class ListVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var presets = new Option<bool>("--presets") { Description = "The named meshes that can be downloaded, with size, memory and licence." };
-        var verb = new Verb("list", "Lists the models of the hub that are on this machine.", "mesh models list") { presets };
+        var presets = new Option<bool>("--presets") { Description = "List presets instead." };
+        var verb = new Verb("list", "List downloaded models.", "mesh models list") { presets };
         verb.Does(terminal, (arguments, settings, _) =>
         {
             if (arguments.GetValue(presets))
@@ -31,7 +31,7 @@ internal static class ListVerb
     private static void Print(Terminal terminal, IReadOnlyList<CachedModel> models)
     {
         if (models.Count == 0)
-            terminal.Say($"No model of the hub is on this machine. `mesh models pull hf:OWNER/REPO` downloads one.");
+            terminal.Say($"No models have been downloaded. `mesh models pull hf:OWNER/REPO` downloads one.");
         var width = models.Select(m => m.Name.Length).DefaultIfEmpty().Max();
         foreach (var model in models)
             terminal.Print($"{model.Name.PadRight(width)}  {Sizes.Of(model.Bytes),7}  {model.Path}");

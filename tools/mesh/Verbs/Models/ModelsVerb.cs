@@ -6,7 +6,7 @@ namespace Mesh.Tool.Verbs.Models;
 /// <summary><c>mesh models</c>: the models of the hub that are on this machine.</summary>
 internal static class ModelsVerb
 {
-    public static Command Create(Terminal terminal) => new("models", "Downloads, lists and removes models that Mesh__Models can name.")
+    public static Command Create(Terminal terminal) => new("models", "Manage downloaded models.")
     {
         PullVerb.Create(terminal), ListVerb.Create(terminal), RemoveVerb.Create(terminal),
     };

@@ -11,11 +11,11 @@ internal static class PullVerb
     {
         var names = new Argument<string[]>("name")
         {
-            Description = "hf:OWNER/REPO, hf:OWNER/REPO:QUANT, hf:OWNER/REPO/FILE.gguf, an address of the hub, or preset:NAME.",
+            Description = "hf:OWNER/REPO[:QUANT], hf:OWNER/REPO/FILE.gguf, a Hugging Face URL or preset:NAME.",
             Arity = ArgumentArity.OneOrMore,
         };
-        var from = new Option<string?>("--from") { Description = "Copies the model from this GGUF file, and needs no network.", HelpName = "file" };
-        var verb = new Verb("pull", "Downloads models, unless they are there, and says where they lie.", "mesh models pull hf:Qwen/Qwen2.5-1.5B-Instruct-GGUF:Q4_K_M")
+        var from = new Option<string?>("--from") { Description = "Copy this GGUF file instead of downloading.", HelpName = "file" };
+        var verb = new Verb("pull", "Download models and print their paths.", "mesh models pull hf:Qwen/Qwen2.5-1.5B-Instruct-GGUF:Q4_K_M")
         {
             names, from,
         };
@@ -23,7 +23,7 @@ internal static class PullVerb
         {
             if (arguments.GetValue(from) is { } file)
             {
-                var name = arguments.GetValue(names) is [var one] ? one : throw ToolException.Usage("--from goes with one name.");
+                var name = arguments.GetValue(names) is [var one] ? one : throw ToolException.Usage("--from requires exactly one name.");
                 if (!File.Exists(file))
                     throw ToolException.Usage($"The file '{file}' does not exist.");
                 terminal.Print((await ModelCopy.AddAsync(name, file, settings, terminal.Clock, cancellationToken)).Path);

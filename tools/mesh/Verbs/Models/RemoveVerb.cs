@@ -12,8 +12,8 @@ internal static class RemoveVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var name = new Argument<string>("name") { Description = "As `mesh models list` shows it, its address, or preset:NAME." };
-        var verb = new Verb("remove", "Deletes a model of the hub from this machine.", "mesh models remove hf:Qwen/Qwen2.5-1.5B-Instruct-GGUF:Q4_K_M") { name };
+        var name = new Argument<string>("name") { Description = "Model name, URL or preset:NAME." };
+        var verb = new Verb("remove", "Delete a downloaded model.", "mesh models remove hf:Qwen/Qwen2.5-1.5B-Instruct-GGUF:Q4_K_M") { name };
         verb.Does(terminal, (arguments, settings, _) =>
         {
             var given = HubAddress.Is(arguments.GetValue(name)!, settings.Endpoint.AbsoluteUri)
@@ -21,10 +21,10 @@ internal static class RemoveVerb
                 : arguments.GetValue(name)!;
             var freed = Preset.ModelsOf(given).Select(new ModelCache(settings).Remove).OfType<long>().ToArray();
             if (freed.Length == 0)
-                throw new ToolException(ExitCode.Refused, $"{given} is not on this machine. `mesh models list` shows what is.");
+                throw new ToolException(ExitCode.Refused, $"{given} is not on this machine. See `mesh models list`.");
             terminal.Print(freed.Sum() is > 0 and var bytes
-                ? $"Removed {given}: {Sizes.Of(bytes)} are free now."
-                : $"Removed {given}. Another version of it needs the same file: nothing is free now.");
+                ? $"Removed {given}: freed {Sizes.Of(bytes)}."
+                : $"Removed {given}. No space was freed, because another version uses the same file.");
             return Task.FromResult(ExitCode.Ok);
         });
         return verb;

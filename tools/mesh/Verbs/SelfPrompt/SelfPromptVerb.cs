@@ -13,19 +13,20 @@ internal static class SelfPromptVerb
 {
     private static readonly string[] Kinds = ["scheduler_optimization", "config_tuning", "security_log_analysis", "test_generation", "governance_proposal_draft"];
 
-    public static Command Create(Terminal terminal) => new("selfprompt", "The agent that improves the mesh: begin a run, see how runs stand, promised against measured.")
+    public static Command Create(Terminal terminal) => new("selfprompt", "Control the self-improvement agent.")
     {
         Run(terminal), Status(terminal), Report(terminal),
     };
 
     private static Verb Run(Terminal terminal)
     {
-        var kind = new Option<string?>("--kind") { Description = $"One kind of task alone: {string.Join(", ", Kinds)}." };
+        var kind = new Option<string?>("--kind") { Description = "Only this kind of task." };
         kind.AcceptOnlyFromAmong(Kinds);
-        var idea = new Option<string?>("--try") { Description = "A change to try in place of what the analysers find, as JSON: {\"kind\":\"set_ensemble\",\"ensemble\":{\"k\":4}}.", HelpName = "operation" };
-        var wait = new Option<bool>("--wait") { Description = "Follows the run to its end, also while people decide; else until it waits for them." };
-        var detach = new Option<bool>("--detach") { Description = "Begins the run and follows nothing." };
-        var command = new Verb("run", "Begins a run: observe, analyse, propose, validate, review, apply, measure, keep or undo.", "mesh selfprompt run --kind config_tuning") { kind, idea, wait, detach };
+        var idea = new Option<string?>("--try") { Description = "Try this change, given as JSON.", HelpName = "operation" };
+        var wait = new Option<bool>("--wait") { Description = "Also wait for the vote and outcome." };
+        var detach = new Option<bool>("--detach") { Description = "Do not wait." };
+        var command = new Verb("run", "Start a run.", "mesh selfprompt run --kind config_tuning\nmesh selfprompt run --try '{\"kind\":\"set_ensemble\",\"ensemble\":{\"k\":4}}'")
+        { kind, idea, wait, detach };
         var waiting = new WaitOptions(command);
         WrongArguments.RefuseSecrets(command);   // what a run does is recorded for everybody
         var mesh = new MeshOptions(command, terminal);
@@ -54,14 +55,14 @@ internal static class SelfPromptVerb
         }
         catch (JsonException fault)
         {
-            throw ToolException.Usage($"--try is no JSON: {JsonFault.Of(fault, json)}");
+            throw ToolException.Usage($"--try is not valid JSON: {JsonFault.Of(fault, json)}");
         }
     }
 
     private static Verb Status(Terminal terminal)
     {
-        var run = new Argument<string?>("run") { Description = "A run, or its first digits; without it the agent and its newest runs.", Arity = ArgumentArity.ZeroOrOne };
-        var command = new Verb("status", "How the agent and its runs stand.", "mesh selfprompt status") { run };
+        var run = new Argument<string?>("run") { Description = "Run ID or prefix.", Arity = ArgumentArity.ZeroOrOne };
+        var command = new Verb("status", "Show the agent and its runs.", "mesh selfprompt status") { run };
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -72,8 +73,8 @@ internal static class SelfPromptVerb
                 var found = list.Where(r => r.Run.StartsWith(text, StringComparison.Ordinal)).ToArray() switch
                 {
                     [var one] => one,
-                    [] => throw new ToolException(ExitCode.Refused, $"No run begins with '{Plain.Of(text)}'."),
-                    var several => throw ToolException.Usage($"'{Plain.Of(text)}' begins {several.Length} runs."),
+                    [] => throw new ToolException(ExitCode.Refused, $"No run starts with '{Plain.Of(text)}'."),
+                    var several => throw ToolException.Usage($"'{Plain.Of(text)}' matches {several.Length} runs."),
                 };
                 if (mesh.IsJson(arguments))
                     terminal.Print((await client.GetAsync($"selfprompt/runs/{found.Run}", cancellationToken)).GetRawText());
@@ -93,8 +94,8 @@ internal static class SelfPromptVerb
 
     private static Verb Report(Terminal terminal)
     {
-        var limit = new Option<int>("--limit") { Description = "Newest runs, 1 to 200.", DefaultValueFactory = _ => 20 };
-        var command = new Verb("report", "What runs promised against what was measured.", "mesh selfprompt report") { limit };
+        var limit = new Option<int>("--limit") { Description = "Number of runs, 1 to 200.", DefaultValueFactory = _ => 20 };
+        var command = new Verb("report", "Compare predicted and measured gains.", "mesh selfprompt report") { limit };
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {

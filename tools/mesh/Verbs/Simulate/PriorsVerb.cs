@@ -13,24 +13,25 @@ internal static class PriorsVerb
 
     private static readonly (string Name, string Format, Func<PriorResult, double> Of)[] LoadMeasures =
     [
-        ("p50 ms", "0", r => r.P50), ("p99 ms", "0", r => r.P99), ("Jain", "0.00", r => r.Jain), ("tokens/s", "0", r => r.TokensPerSecond), ("nats lost a token", "0.000", r => r.Nats),
+        ("p50 ms", "0", r => r.P50), ("p99 ms", "0", r => r.P99), ("Jain", "0.00", r => r.Jain), ("tokens/s", "0", r => r.TokensPerSecond),
+        ("nats lost per token", "0.000", r => r.Nats),
     ];
 
     private static readonly (string Name, string Format, Func<PriorResult, double> Of)[] ChangeMeasures =
-        [(Until, "0.0", r => r.TokensUntil), ("nats lost a token", "0.000", r => r.NatsAfter)];
+        [(Until, "0.0", r => r.TokensUntil), ("nats lost per token", "0.000", r => r.NatsAfter)];
 
     public static Verb Create(Terminal terminal)
     {
-        var seeds = new Option<int>("--seeds") { Description = "Runs of each kind, 2 to 10.", DefaultValueFactory = _ => 5 };
-        var seconds = new Option<double>("--seconds") { Description = "Of virtual time, 10 to 600; the first fifth is not counted.", DefaultValueFactory = _ => 30 };
-        var command = new Verb("priors", "Fatigue and exploration noise as parts of the gate, against their baselines: the first column, and how far the others are from it, seed by seed, with 95 % intervals.", "mesh simulate priors --seeds 5") { seeds, seconds };
+        var seeds = new Option<int>("--seeds") { Description = "Runs, 2 to 10.", DefaultValueFactory = _ => 5 };
+        var seconds = new Option<double>("--seconds") { Description = "Virtual seconds, 10 to 600.", DefaultValueFactory = _ => 30 };
+        var command = new Verb("priors", "Compare fatigue and exploration noise with baselines.", "mesh simulate priors --seeds 5") { seeds, seconds };
         command.Does(terminal, (arguments, cancellationToken) =>
         {
             var (runs, given) = (arguments.GetValue(seeds), arguments.GetValue(seconds));
             if (runs is < 2 or > 10)
-                throw ToolException.Usage($"{runs} seeds are out of range; give 2 to 10.");
+                throw ToolException.Usage($"--seeds must be 2 to 10, not {runs}.");
             if (!(given is >= 10 and <= 600))
-                throw ToolException.Usage($"{given} seconds are out of range; give 10 to 600.");
+                throw ToolException.Usage($"--seconds must be 10 to 600, not {given}.");
             var length = TimeSpan.FromSeconds(given);
             Table(PriorScenario.Load, PriorMechanism.ForLoad, LoadMeasures);
             Table(PriorScenario.Changes, PriorMechanism.ForChanges, ChangeMeasures);

@@ -14,21 +14,22 @@ internal static class ScenarioVerb
 
     public static Verb Create(Terminal terminal)
     {
-        var list = new Option<bool>("--list") { Description = "The scenarios there are." };
-        var scenario = new Option<string?>("--scenario") { Description = "What goes wrong; with --seeds it may be absent: all of them." };
-        var seed = new Option<int?>("--seed") { Description = "One run, as a timeline; 1 unless given." };
-        var seeds = new Option<string?>("--seeds") { Description = "Many runs of each scenario, such as 1..1000: means with 95 % intervals." };
-        var events = new Option<string?>("--events") { Description = "'all': every event of the timeline, tokens included." };
-        var svg = new Option<string?>("--svg") { Description = "The file to write the timeline to as a picture." };
+        var list = new Option<bool>("--list") { Description = "List the scenarios." };
+        var scenario = new Option<string?>("--scenario") { Description = "Scenario. Default with --seeds: all." };
+        var seed = new Option<int?>("--seed") { Description = "Seed of one run. Default: 1." };
+        var seeds = new Option<string?>("--seeds") { Description = "Seed range, such as 1..1000." };
+        var events = new Option<string?>("--events") { Description = "'all' shows every event." };
+        var svg = new Option<string?>("--svg") { Description = "Draw the timeline to this file." };
         events.AcceptOnlyFromAmong("all");
-        var command = new Verb("simulate", "Simulations of the mesh in virtual time; a seed is one run, the same every time.", "mesh simulate --scenario partition --seed 7\nmesh simulate --seeds 1..1000") { list, scenario, seed, seeds, events, svg };
+        var command = new Verb("simulate", "Simulate failures in virtual time.", "mesh simulate --scenario partition --seed 7\nmesh simulate --seeds 1..1000")
+        { list, scenario, seed, seeds, events, svg };
         command.Does(terminal, (arguments, cancellationToken) =>
         {
             var name = arguments.GetValue(scenario);
             if (arguments.GetValue(seeds) is { } range)
             {
                 if (arguments.GetValue(seed) is not null || arguments.GetValue(svg) is not null || arguments.GetValue(events) is not null)
-                    throw ToolException.Usage("--seeds gives means; --seed, --events and --svg are for one run.");
+                    throw ToolException.Usage("--seeds cannot be used with --seed, --events or --svg.");
                 return Task.FromResult(Many(terminal, name is null ? Scenario.All : [Named(name)], Range(range), cancellationToken));
             }
             if (arguments.GetValue(list))
@@ -38,13 +39,13 @@ internal static class ScenarioVerb
         return command;
     }
 
-    private static string Known => $"There are: {string.Join(", ", Scenario.All.Select(s => s.Name))}.";
+    private static string Known => $"Scenarios: {string.Join(", ", Scenario.All.Select(s => s.Name))}.";
 
-    private static Scenario Named(string name) => Scenario.Find(name) ?? throw ToolException.Usage($"There is no scenario '{name}'. {Known}");
+    private static Scenario Named(string name) => Scenario.Find(name) ?? throw ToolException.Usage($"Unknown scenario '{name}'. {Known}");
 
     private static (int First, int Last) Range(string text) =>
         text.Split("..") is [var from, var to] && int.TryParse(from, out var first) && int.TryParse(to, out var last) && first >= 0 && last >= first && last - first < MostSeeds
-            ? (first, last) : throw ToolException.Usage($"'{text}' is no range of seeds; expected from..to, such as 1..1000, at most {MostSeeds}.");
+            ? (first, last) : throw ToolException.Usage($"'{text}' is not a valid seed range; expected from..to, such as 1..1000, at most {MostSeeds}.");
 
     private static int List(Terminal terminal)
     {

@@ -14,11 +14,11 @@ internal static class SwarmTables
 
     public static void Write(Terminal terminal, IReadOnlyList<SwarmCosts> costs, LifeRun run)
     {
-        Write(terminal, "agents", costs, c => $"{c.Agents:N0}",
+        Write(terminal, "learners", costs, c => $"{c.Agents:N0}",
         [
             .. Rows("question", c => c.Question), ("question: multiply-adds", c => Number(c.QuestionOperations)),
-            .. Rows("lesson", c => c.Lesson), ("lesson: multiply-adds", c => Number(c.LessonOperations)),
-            ("broker in a lesson: written", c => Si(c.Report.BytesWritten, "B")), ("broker in a lesson: CPU", c => Time(c.Report.Time.TotalSeconds)),
+            .. Rows("example", c => c.Lesson), ("example: multiply-adds", c => Number(c.LessonOperations)),
+            ("broker per example: written", c => Si(c.Report.BytesWritten, "B")), ("broker per example: CPU", c => Time(c.Report.Time.TotalSeconds)),
             .. Rows("division", c => c.Division),
             ("changed vote: calls", c => $"{c.ChangedVote.Calls:N0}"), ("forgetting: calls", c => $"{c.Forgetting.Calls:N0}"),
             ("broker's restart: read", c => Si(c.Restart.BytesRead, "B")), ("broker's restart: CPU", c => Time(c.Restart.Time.TotalSeconds)),
@@ -27,21 +27,22 @@ internal static class SwarmTables
         var last = run.Points[^1];
         Write(terminal, "questions", new[] { run.Points[0], run.Full ?? last, last }.Distinct().ToList(), p => $"{p.Questions:N0}",
         [
-            ("living", p => $"{p.Census.Living}"), ("divisions", p => $"{p.Census.Divisions}"), ("died for a child", p => $"{p.Census.Displaced}"),
+            ("living", p => $"{p.Census.Living}"), ("divisions", p => $"{p.Census.Divisions}"), ("displaced by a child", p => $"{p.Census.Displaced}"),
             ("died of disuse", p => $"{p.Census.Disused}"), ("highest generation", p => $"{p.Census.Generation}"), ("CPU", p => Time(p.Time.TotalSeconds)),
         ]);
         if (run.GenerationTime is { } time)
             terminal.Out.WriteLine($"A generation of the full swarm is {run.QuestionsPerGeneration:N0} questions and takes {Time(time.TotalSeconds)} of CPU time.");
-        Write(terminal, "agents of the blueprint", Powers.Select(power => new Blueprint(Math.Pow(10, power), costs[^1])).ToList(), b => Number(b.Agents),
+        Write(terminal, "learners, extrapolated", Powers.Select(power => new Blueprint(Math.Pow(10, power), costs[^1])).ToList(), b => Number(b.Agents),
         [
             ("storage", b => Si(b.Bytes, "B")), ("storage as built", b => Si(b.BuiltBytes, "B")), ("power", b => Si(b.Watts, "W")), ("power at 45 nm", b => Si(b.ChipWatts, "W")),
             ("a question at 1 MHz", _ => Time(Blueprint.SecondsPerQuestion)), ("the same as built", b => Time(b.BuiltSecondsPerQuestion)),
             ("doublings", b => Number(b.Doublings)), ("questions to get there", b => Number(b.QuestionsToGrow)),
             ("questions for a generation", b => Number(b.QuestionsPerGeneration)),
-            ("a generation takes", b => Time(b.SecondsPerGeneration)), ("an agent is asked every", b => Time(b.IdleSeconds)),
+            ("a generation takes", b => Time(b.SecondsPerGeneration)), ("a learner is asked every", b => Time(b.IdleSeconds)),
             ("broker's state", b => Si(b.BrokerBytes, "B")), ("broker's CPU for a generation", b => Time(b.BrokerSecondsPerGeneration)),
         ]);
-        terminal.Out.WriteLine($"The blueprint has {Number(Blueprint.BitsPerParameter)} bits for a parameter and {Si(Blueprint.JoulesPerOperation, "J")} for a multiply-add.");
+        terminal.Out.WriteLine(
+            $"The extrapolation assumes {Number(Blueprint.BitsPerParameter)} bits for a parameter and {Si(Blueprint.JoulesPerOperation, "J")} for a multiply-add.");
         terminal.Out.WriteLine($"Its times assume {Blueprint.QuestionsPerSecond:N0} questions a second.");
     }
 

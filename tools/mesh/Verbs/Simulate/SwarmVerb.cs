@@ -14,25 +14,25 @@ internal static class SwarmVerb
 
     public static Verb Create(Terminal terminal)
     {
-        var agents = new Option<int>("--agents") { Description = "The largest swarm that is measured: 10, 100, 1000, 10000 or 100000.", DefaultValueFactory = _ => Sizes[^1] };
-        var questions = new Option<int>("--questions") { Description = "Measured at each size, 1 to 100.", DefaultValueFactory = _ => 64 };
-        var life = new Option<int>("--life") { Description = "Questions for the swarm that grows from 8 agents to 64, 1 to 100000.", DefaultValueFactory = _ => 6000 };
-        var svg = new Option<string?>("--svg") { Description = "Also draws the figures into this file." };
-        var command = new Verb("swarm", "What a swarm costs with 10 to 100,000 agents, and how it grows by division.", "mesh simulate swarm --svg growth.svg")
+        var agents = new Option<int>("--learners", "--agents") { Description = "Largest swarm: a power of ten.", DefaultValueFactory = _ => Sizes[^1] };
+        var questions = new Option<int>("--questions") { Description = "Questions per size, 1 to 100.", DefaultValueFactory = _ => 64 };
+        var life = new Option<int>("--life") { Description = "Questions for the growing swarm.", DefaultValueFactory = _ => 6000 };
+        var svg = new Option<string?>("--svg") { Description = "Draw charts to this file." };
+        var command = new Verb("swarm", "Measure a swarm's cost and growth.", "mesh simulate swarm --svg growth.svg")
             { agents, questions, life, svg };
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             var (most, asked, lived, file) = (arguments.GetValue(agents), arguments.GetValue(questions), arguments.GetValue(life), arguments.GetValue(svg));
             if (!Sizes.Contains(most))
-                throw ToolException.Usage($"--agents is {most}; give one of {string.Join(", ", Sizes)}.");
+                throw ToolException.Usage($"--learners must be one of {string.Join(", ", Sizes)}, not {most}.");
             if (asked is < 1 or > 100)
-                throw ToolException.Usage($"--questions is {asked}; give 1 to 100.");
+                throw ToolException.Usage($"--questions must be 1 to 100, not {asked}.");
             if (lived is < 1 or > 100_000)
-                throw ToolException.Usage($"--life is {lived}; give 1 to 100000.");
+                throw ToolException.Usage($"--life must be 1 to 100000, not {lived}.");
             if (file is not null && (file.Length == 0 || Directory.Exists(file) || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(file)))))
-                throw ToolException.Usage($"--svg is '{file}'; give a file in a folder that exists.");
+                throw ToolException.Usage($"--svg must name a file in a folder that exists, not '{file}'.");
 
-            terminal.Say($"A swarm lives through {lived:N0} questions.");
+            terminal.Say($"Growing a swarm over {lived:N0} questions.");
             var run = await LifeRun.LiveAsync(new SwarmOptions { MaxLearners = 64 }, lived, ThreadClock.Read, cancellationToken);
             // These runs do not count: the runtime optimises code only after it has run for a while.
             for (var i = 0; i < WarmUps; i++)
@@ -47,7 +47,7 @@ internal static class SwarmVerb
             }
             SwarmTables.Write(terminal, costs, run);
             if (file is not null)
-                ChartPicture.Of("Costs of a swarm by the number of its agents, and its growth by division", Charts(costs, run)).Save(file);
+                ChartPicture.Of("Costs of a swarm by the number of its learners, and its growth by division", Charts(costs, run)).Save(file);
             return ExitCode.Ok;
         });
         return command;
@@ -55,19 +55,19 @@ internal static class SwarmVerb
 
     private static Chart[] Charts(IReadOnlyList<SwarmCosts> costs, LifeRun run)
     {
-        var (agents, questions) = (new Axis("agents (log scale)", IsLogarithmic: true), new Axis("questions, each with a thumb"));
+        var (agents, questions) = (new Axis("learners (log scale)", IsLogarithmic: true), new Axis("questions, each with a rating"));
         return
         [
-            new("CPU time of a question and a lesson", agents, new("milliseconds"),
-                [Cost("question", c => c.Question.Time.TotalMilliseconds), Cost("lesson", c => c.Lesson.Time.TotalMilliseconds)]),
-            new("Bytes of a question and a lesson", agents, new("kilobytes"),
-                [Cost("question, sent", c => c.Question.BytesSent / 1e3), Cost("lesson, written", c => c.Lesson.BytesWritten / 1e3),
+            new("CPU time of a question and a training example", agents, new("milliseconds"),
+                [Cost("question", c => c.Question.Time.TotalMilliseconds), Cost("example", c => c.Lesson.Time.TotalMilliseconds)]),
+            new("Bytes of a question and a training example", agents, new("kilobytes"),
+                [Cost("question, sent", c => c.Question.BytesSent / 1e3), Cost("example, written", c => c.Lesson.BytesWritten / 1e3),
                     Cost("broker's part", c => c.Report.BytesWritten / 1e3)]),
             new("The total is linear", agents, new("megabytes stored (log scale)", IsLogarithmic: true),
                 [Cost("whole swarm", c => c.StoredBytes / 1e6), Cost("broker, read at a restart", c => c.BrokerBytes / 1e6)]),
-            new("A changed vote calls every agent", agents, new("calls (log scale)", IsLogarithmic: true),
-                [Cost("question", c => c.Question.Calls), Cost("lesson", c => c.Lesson.Calls), Cost("changed vote", c => c.ChangedVote.Calls)]),
-            new($"Growth to the bound of {run.Options.MaxLearners}, then turnover", questions, new("agents"),
+            new("A changed vote calls every learner", agents, new("calls (log scale)", IsLogarithmic: true),
+                [Cost("question", c => c.Question.Calls), Cost("example", c => c.Lesson.Calls), Cost("changed vote", c => c.ChangedVote.Calls)]),
+            new($"Growth to the bound of {run.Options.MaxLearners}, then turnover", questions, new("learners"),
                 [Life("living", p => p.Census.Living), Life("born so far", p => p.Census.Births), Life("died so far", p => p.Census.Displaced + p.Census.Disused)]),
             new("Generations", questions, new("generation (founders are 0)"), [Life("highest so far", p => p.Census.Generation)]),
         ];

@@ -16,20 +16,21 @@ internal static class WindowsVerb
 
     public static Verb Create(Terminal terminal)
     {
-        var seeds = new Option<int>("--seeds") { Description = "Runs of each kind, 2 to 10.", DefaultValueFactory = _ => 5 };
-        var seconds = new Option<double?>("--seconds") { Description = "Of virtual time, up to 3600: 300 for figures, of which the first fifth is not counted, and 0.5 for a picture." };
-        var row = new Option<int?>("--row") { Description = $"One row of the table alone, 1 to {WindowRow.All.Count}; 1 for a picture." };
-        var svg = new Option<string?>("--svg") { Description = "Draws phases, windows and batches of one run over time into this file instead." };
-        var command = new Verb("windows", "When an idle expert should begin to decode: tokens a second of each policy, with 95 % intervals.", "mesh simulate windows --seeds 5\nmesh simulate windows --row 1 --svg windows.svg") { seeds, seconds, row, svg };
+        var seeds = new Option<int>("--seeds") { Description = "Runs, 2 to 10.", DefaultValueFactory = _ => 5 };
+        var seconds = new Option<double?>("--seconds") { Description = "Virtual seconds. Default: 300, or 0.5 with --svg." };
+        var row = new Option<int?>("--row") { Description = $"Only this row, 1 to {WindowRow.All.Count}." };
+        var svg = new Option<string?>("--svg") { Description = "Draw one run to this file instead." };
+        var command = new Verb("windows", "Compare policies for when to start decoding.", "mesh simulate windows --seeds 5\nmesh simulate windows --row 1 --svg windows.svg")
+        { seeds, seconds, row, svg };
         command.Does(terminal, (arguments, cancellationToken) =>
         {
             var chosen = arguments.GetValue(row);
             if (chosen is < 1 || chosen > WindowRow.All.Count)
                 throw ToolException.Usage($"There is no row {chosen}; rows are 1 to {WindowRow.All.Count}.");
             if (arguments.GetValue(seconds) is { } given && !(given is > 0 and <= 3600))
-                throw ToolException.Usage($"{given} seconds are out of range; give more than 0, at most 3600.");
+                throw ToolException.Usage($"--seconds must be above 0 and at most 3600, not {given}.");
             if (arguments.GetValue(seeds) is var runs && runs is < 2 or > 10)
-                throw ToolException.Usage($"--seeds is {runs}; give 2 to 10.");
+                throw ToolException.Usage($"--seeds must be 2 to 10, not {runs}.");
             if (arguments.GetValue(svg) is not null && arguments.GetValue(seconds) > 60)
                 throw ToolException.Usage("A picture shows 60 seconds at most.");
             if (arguments.GetValue(svg) is { } file)
@@ -44,7 +45,7 @@ internal static class WindowsVerb
     private static void Figures(Terminal terminal, IReadOnlyList<WindowRow> rows, int runs, double milliseconds, CancellationToken cancellationToken)
     {
         var policies = Enum.GetValues<WindowPolicy>();
-        var table = ProposalView.Table(["row", .. policies.Select(p => p.ToString()), "order of the phases"]);
+        var table = ProposalView.Table(["row", .. policies.Select(p => p.ToString()), "oscillator order"]);
         foreach (var row in rows)
         {
             terminal.Say($"{row}");
