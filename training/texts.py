@@ -89,12 +89,12 @@ class Entry:
     def _find(self, key):
         found = [value for name, value in self._fields if name == key] or [value for name, value in self._fields if name.strip().lower() == key]
         if any(value != found[0] for value in found[1:]):
-            raise self.refusal(f'"{key}" is there twice, with different values.')
+            raise self.refusal(f'"{key}" appears twice, with different values.')
         return found
 
 
 class _Object(tuple):
-    """Its pairs of key and value, so that a key that is there twice shows."""
+    """Its pairs of key and value, so that a key that appears twice shows."""
 
 
 class _Number(str):

@@ -56,7 +56,7 @@ public sealed class EvalTextsTests : IDisposable
     public void A_line_that_is_no_text_is_named(string line)
     {
         var path = _folder.Write("bad.jsonl", "{\"domain\": \"a\", \"text\": \"fine\"}\n\n" + line);
-        Assert.StartsWith($"'{path}', line 3 is no text: ", Assert.Throws<InvalidDataException>(() => EvalTexts.Read(_folder.Path)).Message);
+        Assert.StartsWith($"'{path}', line 3 is not a valid text: ", Assert.Throws<InvalidDataException>(() => EvalTexts.Read(_folder.Path)).Message);
     }
 
     [Fact]

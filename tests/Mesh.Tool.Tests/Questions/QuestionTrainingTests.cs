@@ -50,7 +50,7 @@ public sealed class QuestionTrainingTests : IDisposable
         await RefusedAsync("'arithmetic' has 0", Talk, good);
         await RefusedAsync("'generalist' has 9", [.. Sums, .. Talk[..9], .. Talk[..9]], good);
         foreach (var line in new[] { "{", "null", """{"domain": "general"}""", """{"domain": 3, "question": "Why?"}""", Line("general", " ") })
-            await RefusedAsync("line 2 is no question", [Sums[0], line], good);
+            await RefusedAsync("line 2 is not a valid question", [Sums[0], line], good);
         Assert.False(File.Exists(Gate));
     }
 

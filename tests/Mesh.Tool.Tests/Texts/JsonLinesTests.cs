@@ -30,7 +30,7 @@ public sealed class JsonLinesTests : IDisposable
         { $$"""{"question": "a", "question": "b", {{Rest}}}""", "\"question\" appears twice" },
         { "\"Why?\"", "it is a string; it must be an object." },
         { """{"question": "a" """, "it ends before its closing brace." },
-        { """{"question": "a}""", "a text has no closing quote." },
+        { """{"question": "a}""", "a string has no closing quote." },
         { "{'question': 'a'}", "invalid JSON at `'question': 'a'}`: keys and strings need straight double quotes." },
         { """{"question": "ö" "x": 1}""", "invalid JSON at `\"x\": 1}`: a comma or a closing bracket is missing" },
         { """{"question": "C:\Users"}""", "invalid JSON at `Users\"}`: write a backslash as \\\\." },
@@ -55,7 +55,7 @@ public sealed class JsonLinesTests : IDisposable
     public void A_refusal_names_the_file_the_line_and_the_mistake(string line, string cause)
     {
         var path = _folder.Write("q.jsonl", Around(line));
-        Assert.StartsWith($"'{path}', line 3 is no question: {cause}", Assert.Throws<InvalidDataException>(() => CheckedQuestion.Load(path)).Message);
+        Assert.StartsWith($"'{path}', line 3 is not a valid question: {cause}", Assert.Throws<InvalidDataException>(() => CheckedQuestion.Load(path)).Message);
     }
 
     [Fact]

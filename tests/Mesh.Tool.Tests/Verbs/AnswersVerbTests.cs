@@ -15,7 +15,7 @@ public sealed class AnswersVerbTests : IDisposable
 
     [Theory]
     [InlineData("", "has no question")]
-    [InlineData(Good + "\n{\"question\": \"Why?\"}", "line 2 is no question")]
+    [InlineData(Good + "\n{\"question\": \"Why?\"}", "line 2 is not a valid question")]
     [InlineData(null, "--questions: ")]
     [InlineData(Good, "--parallel must be 1 to 64", "--parallel", "0")]
     [InlineData(Good, "--passes must be 1 to 32", "--passes", "33")]

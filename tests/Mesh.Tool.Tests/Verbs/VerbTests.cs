@@ -78,7 +78,7 @@ public sealed class VerbTests : IDisposable
         foreach (var row in new[] { "arithmetic", "scripture", "uniform mix", "evidence", "learned prior and evidence, best 1", "learned / evidence" })
             Assert.Contains($"| {row}", measured.Output);
         Assert.Contains("switching", measured.Output);
-        Assert.Contains("reads", trained.Error);
+        Assert.Contains("scoring", trained.Error);
         // What an expert has read is kept: only the gate is missing to make the same table.
         Assert.Contains("trained for another tokenizer", (await RunAsync(["eval", "--gate", Foreign(gate), .. corpus])).Error);
     }

@@ -18,7 +18,7 @@ internal static class AgentViews
         var grid = ProposalView.Grid();
         ProposalView.Row(grid, "agent", status.Enabled ? $"on, as {status.Member}" : "off (Mesh__SelfPrompt__Enabled)");
         ProposalView.Row(grid, "mesh", status.Mesh);
-        ProposalView.Row(grid, "model", $"{status.Model} at {status.Endpoint}");
+        ProposalView.Row(grid, "model", $"{status.Model} ({status.Endpoint})");
         ProposalView.Row(grid, "next run", status.NextSeconds is { } next ? $"in {Durations.Text(TimeSpan.FromSeconds(next))}" : "manual only");
         ProposalView.Row(grid, "budget",
             string.Create(CultureInfo.InvariantCulture, $"{status.Budget.Calls} calls, {status.Budget.Tokens} tokens, {status.Budget.Seconds:0} s per run"));

@@ -59,7 +59,7 @@ public sealed class InitVerbTests : IDisposable
         Assert.Equal(new MeshNode("worker-1", status.Key, NodeKind.Worker, node.Url), GenesisFile.Read(Path.Combine(Out, "genesis.json"))!.Configuration.Nodes[^1]);
         Directory.Delete(Out, recursive: true);
         status = status with { Mesh = "other" };
-        Assert.Contains("a node of the mesh 'other' already", (await _cli.RunAsync([.. _arguments, "--node", node.Url])).Error);
+        Assert.Contains("already a node of the mesh 'other'", (await _cli.RunAsync([.. _arguments, "--node", node.Url])).Error);
         await node.DisposeAsync();
         Assert.Equal(ExitCode.Unreachable, (await _cli.RunAsync([.. _arguments, "--node", node.Url])).Code);
         Assert.False(Directory.Exists(Out));

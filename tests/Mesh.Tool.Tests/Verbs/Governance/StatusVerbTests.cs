@@ -62,7 +62,7 @@ public sealed class StatusVerbTests : ServedTests
         Server.Instead = _ => Results.NotFound();
         Assert.Contains("There is no governance", await FaultAsync(ExitCode.Unreachable));
         Server.Instead = _ => Results.Text("<html>");
-        Assert.Contains("is no governance of a mesh", await FaultAsync(ExitCode.Unreachable));
+        Assert.Contains("is not a mesh's governance", await FaultAsync(ExitCode.Unreachable));
         Server.Instead = _ => Results.Json(new { mesh = "lab" });
         await FaultAsync(ExitCode.Unreachable);
         Server.Instead = _ => Results.Json(new { error = new { message = "The governance service does not answer.", code = "governance_unavailable" } }, statusCode: 503);

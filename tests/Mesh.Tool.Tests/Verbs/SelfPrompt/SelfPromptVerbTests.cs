@@ -73,7 +73,7 @@ public sealed class SelfPromptVerbTests : ServedTests
         ServeRuns(() => Run(Id, "review", Hash));
         var ran = await Cli.RunAsync("selfprompt", "status");
         Assert.True(ran.Code == 0, ran.Error);
-        foreach (var shown in new[] { "on, as agent", "running", "mesh of the mesh", "4000 calls, 400000 tokens, 3600 s per run", Id[..12], Other[..12], "config_tuning", "all", Hash[..12] })
+        foreach (var shown in new[] { "on, as agent", "running", "mesh (the mesh)", "4000 calls, 400000 tokens, 3600 s per run", Id[..12], Other[..12], "config_tuning", "all", Hash[..12] })
             Assert.Contains(shown, ran.Output);
         Assert.Equal("agent", JsonElement.Parse((await Cli.RunAsync("selfprompt", "status", "--json")).Output).GetProperty("member").GetString());
     }
@@ -88,7 +88,7 @@ public sealed class SelfPromptVerbTests : ServedTests
             Assert.Contains(shown, ran.Output);
         Assert.DoesNotContain(Other, ran.Output);
         Assert.Equal(Id, JsonElement.Parse((await Cli.RunAsync("selfprompt", "status", Id[..6], "--json")).Output).GetProperty("run").GetString());
-        Assert.Contains("begins 2 runs", await FaultAsync(ExitCode.Usage, "status", "6fbe"));
+        Assert.Contains("matches 2 runs", await FaultAsync(ExitCode.Usage, "status", "6fbe"));
         Assert.Contains("No run starts with 'ffff'", await FaultAsync(ExitCode.Refused, "status", "ffff"));
     }
 
