@@ -9,10 +9,10 @@ namespace Mesh.Bench.Bytes;
 internal static class BytesBench
 {
     public const string Help = """
-        The size of an expert's reply for one token, with and without the floor of 0.04 % under which tokens are left out. It uses the six bundled models on texts of
-        five domains, and 1,000 synthetic rows of 128,256 logits: p(rank) ~ (1 + rank)^-a, with a from 1 to 3 and half a nat of noise.
+        The size of an expert's reply for one token, with and without the floor of 0.04 % under which tokens are left out. It uses the six bundled models on the texts
+        of models/eval, and 1,000 synthetic rows of 128,256 logits: p(rank) ~ (1 + rank)^-a, with a from 1 to 3 and half a nat of noise.
         Then the perplexity of the uniform mix on the same texts: exact, and quantised with and without the floor.
-        texts: 1 to 80 of each domain, default 6; the first 256 tokens of each. Targets: at most 300 bytes on average, and always under 1,100.
+        texts: 1 to 30 of each domain, default 6; the first 256 tokens of each. Targets: at most 300 bytes on average, and always under 1,100.
         """;
 
     private const int MostTokens = 256, SyntheticRows = 1000, SyntheticVocabulary = 128_256;
@@ -20,24 +20,18 @@ internal static class BytesBench
 
     public static Task<int> RunAsync(string[] arguments)
     {
-        var texts = arguments.Number(0, "texts", 1, 80, 6);
-        var folder = Path.Combine(Models.Shared, "eval");
+        var texts = arguments.Number(0, "texts", 1, 30, 6);
         Console.WriteLine("| answers | floor | bytes, mean | p99 | max | entries, mean | tail mass, mean |");
         Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- |");
-        if (Directory.Exists(folder))
-            Bundled(folder, texts);
-        else
-            Console.Error.WriteLine($"No texts: {folder} is absent, so the bundled vocabulary is left out.");
+        var perplexities = Bundled(Path.Combine(Models.Bundled, "eval"), texts);
         Synthetic();
-        if (_perplexities is { } table)
-            Console.Write(table);
+        Console.Write(perplexities);
         Target.Print();
         return Task.FromResult(0);
     }
 
-    private static string? _perplexities;
-
-    private static void Bundled(string folder, int texts)
+    /// <returns>The table of perplexities, which follows that of the sizes.</returns>
+    private static string Bundled(string folder, int texts)
     {
         var files = Directory.GetFiles(Models.Bundled, "*.gguf").Order(StringComparer.Ordinal).ToArray();
         using var tokenizer = ModelTokenizer.Load(files[0]);
@@ -73,7 +67,7 @@ internal static class BytesBench
         Console.WriteLine($"| bundled | none | {without.Columns} |");
         Target.AtMost("bundled vocabulary, mean bytes", 300, with.Mean, "0");
         Target.AtMost("bundled vocabulary, maximum bytes", 1099, with.Most, "0");
-        _perplexities = quality.Table(Domains);
+        return quality.Table(Domains);
     }
 
     private static void Synthetic()
