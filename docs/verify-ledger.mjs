@@ -56,13 +56,13 @@ function base64(text, bytes) {
 }
 
 function number(text) {
-  if (!/^(0|[1-9][0-9]*)$/.test(text) || !Number.isSafeInteger(Number(text))) throw new Error(`'${text}' is no number`);
+  if (!/^(0|[1-9][0-9]*)$/.test(text) || !Number.isSafeInteger(Number(text))) throw new Error(`'${text}' is not a number`);
   return Number(text);
 }
 
 function parseKey(text) {
   const [, name, id, data] = /^([^\s+]+)\+([0-9a-f]{8})\+(.+)$/.exec(text) ?? [];
-  if (!name) throw new Error(`'${text}' is no verifier key`);
+  if (!name) throw new Error(`'${text}' is not a verifier key`);
   const typed = base64(data, 33);
   if (keyId(name, typed[0], typed.subarray(1)) !== id) throw new Error(`the hash in the verifier key of '${name}' is wrong`);
   const spki = Buffer.concat([Buffer.from('302a300506032b6570032100', 'hex'), typed.subarray(1)]);
@@ -73,10 +73,10 @@ const keyId = (name, kind, raw) => sha256(`${name}\n`, Buffer.of(kind), raw).sub
 
 function parseNote(text) {
   const split = text.lastIndexOf('\n\n');
-  if (split < 0 || !text.endsWith('\n')) throw new Error('a checkpoint is a text, an empty line and signatures');
+  if (split < 0 || !text.endsWith('\n')) throw new Error('a checkpoint must be a text, an empty line and signatures');
   const signatures = text.slice(split + 2, -1).split('\n').map((line) => {
     const [, name, data] = /^— (\S+) (\S+)$/.exec(line) ?? [];
-    if (!name) throw new Error(`'${line}' is no line of a signature`);
+    if (!name) throw new Error(`'${line}' is not a signature line`);
     const bytes = base64(data);
     return { name, id: bytes.subarray(0, 4).toString('hex'), signature: bytes.subarray(4) };
   });
@@ -86,7 +86,7 @@ function parseNote(text) {
 function parseCheckpoint(text) {
   const note = parseNote(text);
   const [origin, size, root, end, ...more] = note.text.split('\n');
-  if (end !== '' || more.length > 0) throw new Error('a checkpoint has three lines');
+  if (end !== '' || more.length > 0) throw new Error('a checkpoint must have three lines');
   return { ...note, origin, size: number(size), root: base64(root, 32) };
 }
 
@@ -113,7 +113,7 @@ const canonical = (value) => Array.isArray(value) ? `[${value.map(canonical).joi
 function parseEntry(bytes) {
   const entry = JSON.parse(bytes.toString('utf8'));
   if (!Buffer.from(canonical(entry)).equals(bytes)) throw new Error('it is not in canonical form');
-  if (Object.keys(entry).sort().join() !== 'body,id,lamport,node,time,type' || typeof entry.id !== 'string' || !Number.isSafeInteger(entry.lamport) || !Number.isSafeInteger(entry.time)) throw new Error('it is no entry');
+  if (Object.keys(entry).sort().join() !== 'body,id,lamport,node,time,type' || typeof entry.id !== 'string' || !Number.isSafeInteger(entry.lamport) || !Number.isSafeInteger(entry.time)) throw new Error('it is not a valid entry');
   return entry;
 }
 
@@ -130,7 +130,7 @@ function checkTile(folder, level, index, hashes) {
   if (!existsSync(join(folder, path))) return say(`${path} is missing`);
   const bytes = readFileSync(join(folder, path));
   const at = hashes.findIndex((hash, i) => !hash.equals(bytes.subarray(i * 32, i * 32 + 32)));
-  if (at >= 0) say(`${path}: hash ${at} is not that of ${level === 0 ? `entry ${index * WIDTH + at}` : 'the tile below it'}`);
+  if (at >= 0) say(`${path}: hash ${at} does not match ${level === 0 ? `entry ${index * WIDTH + at}` : 'the tile below it'}`);
   else if (bytes.length !== hashes.length * 32) say(`${path} has ${bytes.length} bytes`);
 }
 
@@ -171,7 +171,7 @@ function checkLog(folder, checkpoint) {
         const entry = parseEntry(bytes);
         if (entry.lamport <= lamport) say(`entry ${first + i}: its Lamport time ${entry.lamport} does not come after ${lamport}`);
         if (entry.time < time) say(`entry ${first + i}: its time ${entry.time} is before ${time}, that of an entry before it`);
-        if (ids.has(entry.id)) say(`entry ${first + i}: the id '${entry.id}' is there already`);
+        if (ids.has(entry.id)) say(`entry ${first + i}: the id '${entry.id}' is a duplicate`);
         lamport = entry.lamport;
         time = Math.max(time, entry.time);
         ids.add(entry.id);
@@ -183,14 +183,14 @@ function checkLog(folder, checkpoint) {
     });
   }
   levels.forEach((tile, level) => { if (tile.hashes.length > 0) checkTile(folder, level, tile.index, tile.hashes); });
-  if (!tree.root().equals(checkpoint.root)) say('the entries are not those of the tree that the checkpoint signs');
+  if (!tree.root().equals(checkpoint.root)) say('the entries do not match the checkpoint');
 }
 
 // --- Receipts (C2SP tlog-proof) ---
 function checkProof(text, entry, trust) {
   const split = text.indexOf('\n\n');
   const [header, ...lines] = text.slice(0, split).split('\n');
-  if (split < 0 || header !== 'c2sp.org/tlog-proof@v1') throw new Error('this is no receipt');
+  if (split < 0 || header !== 'c2sp.org/tlog-proof@v1') throw new Error('this is not a receipt');
   if (lines[0]?.startsWith('extra ')) lines.shift();
   if (!lines[0]?.startsWith('index ')) throw new Error('the receipt has no index');
   const checkpoint = parseCheckpoint(text.slice(split + 2));
@@ -217,7 +217,7 @@ try {
   [folder, options] = [positionals[0], values];
   if (!folder || positionals.length > 1 || !values.log || (values.proof === undefined) !== (values.entry === undefined)) throw new Error('a folder and the key of the log are needed; a receipt with its entry');
   const witnesses = values.witness.map(parseKey);
-  if (new Set(witnesses.map((w) => w.raw.toString('hex'))).size < witnesses.length) throw new Error('a witness is there twice');
+  if (new Set(witnesses.map((w) => w.raw.toString('hex'))).size < witnesses.length) throw new Error('a witness is listed twice');
   trust = { log: parseKey(values.log), witnesses, quorum: values.quorum === undefined ? Math.floor(witnesses.length / 2) + (witnesses.length > 0 ? 1 : 0) : number(values.quorum) };
 } catch (e) {
   console.error(`${e.message}\nnode verify-ledger.mjs <folder> --log <vkey> [--witness <vkey>]... [--quorum <n>] [--proof <file> --entry <file>]`);
@@ -232,5 +232,5 @@ if (folder !== '-') attempt('checkpoint', () => {
 });
 if (options.proof !== undefined) attempt('receipt', () => checkProof(readFileSync(options.proof, 'utf8'), readFileSync(options.entry), trust));
 wrong.forEach((message) => console.log(message));
-if (wrong.length === 0) console.log(folder === '-' ? 'The receipt is right.' : `All ${size} entries are right.`);
+if (wrong.length === 0) console.log(folder === '-' ? 'The receipt is valid.' : `All ${size} entries are valid.`);
 process.exit(wrong.length === 0 ? 0 : 1);

@@ -38,7 +38,7 @@ internal sealed partial class RemindActivity(GovernanceLedger ledger, Announceme
         return true;
     }
 
-    [LoggerMessage(LogLevel.Information, "Proposal {Proposal} ({Tier}, by {Proposer}) waits for {Members}.")]
+    [LoggerMessage(LogLevel.Information, "Proposal {Proposal} ({Tier}, by {Proposer}) is waiting for {Members}.")]
     private partial void LogWaiting(string proposal, Tier tier, string proposer, string members);
 }
 

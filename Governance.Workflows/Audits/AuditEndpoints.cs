@@ -23,9 +23,9 @@ internal static class AuditEndpoints
     public static void MapAudits(this IEndpointRouteBuilder app)
     {
         var group = app.MapGroup("/governance/audits").WithTags("Audits");
-        group.MapPost("", RecordAsync).AcceptsNote().WithSummary("Records a report, signed by a router; answered once it is committed.").Refuses();
-        group.MapGet("", ListAsync).WithSummary("The last report of each router, the experts that were found wrong, and the newest rulings on disputes.").Refuses();
-        group.MapPost("rulings", RuleAsync).AcceptsNote().WithSummary("Records a ruling on a dispute, signed by a member with approver, oncall or admin.").Refuses();
+        group.MapPost("", RecordAsync).AcceptsNote().WithSummary("Records an audit report signed by a router. Returns once it is committed.").Refuses();
+        group.MapGet("", ListAsync).WithSummary("Lists each router's last report, the experts that failed audits, and the latest rulings on disputes.").Refuses();
+        group.MapPost("rulings", RuleAsync).AcceptsNote().WithSummary("Records a ruling on a dispute. Requires the role approver, oncall or admin.").Refuses();
     }
 
     private static async Task<Ok<AuditReport>> RecordAsync(HttpRequest request, AuditRecorder recorder, CancellationToken cancellationToken) =>

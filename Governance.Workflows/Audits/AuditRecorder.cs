@@ -31,7 +31,7 @@ internal sealed partial class AuditRecorder(GovernanceLedger ledger, ProposalOff
 
     private async Task QuarantineAsync(ExpertId expert, string entry, long created, CancellationToken cancellationToken)
     {
-        var why = $"Audits have shown that it answers otherwise than the model that it declares: see the ledger's entry {entry}.";
+        var why = $"Audits show that its answers do not match the model that it declares. See the ledger entry {entry}.";
         var nonce = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(entry)).AsSpan(0, 16));
         var act = new Proposal(ledger.State.Configuration!.Mesh, node.Name, new QuarantineExpert(expert, why), why, created, created + Deadline, nonce);
         if (node.Sign(SignedAct.TextOf(act)) is not { } signed)
@@ -47,6 +47,6 @@ internal sealed partial class AuditRecorder(GovernanceLedger ledger, ProposalOff
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Expert {Expert} was found wrong and is not quarantined yet: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Expert {Expert} failed an audit and is not quarantined yet: {Reason}")]
     private partial void LogNotQuarantined(ExpertId expert, string reason);
 }

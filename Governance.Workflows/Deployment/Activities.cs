@@ -22,7 +22,7 @@ internal sealed class DryRunActivity(GovernanceLedger ledger) : WorkflowActivity
         var state = await ledger.RefreshAsync(CancellationToken.None);
         var (operation, status) = (state.Find(hash).Act.Operation, state.Find(hash).Status);
         if (status is ProposalStatus.Promoted or ProposalStatus.Undone)
-            return new(false, $"It was {status.ToString().ToLowerInvariant()} before its workflow began again.");
+            return new(false, $"It was {status.ToString().ToLowerInvariant()} before its workflow was restarted.");
         try
         {
             _ = Change.Of(operation, state.Configuration!);
@@ -67,7 +67,7 @@ internal sealed class JudgeActivity(GovernanceLedger ledger, MeshNodes nodes, Tr
     {
         var state = ledger.State;
         if (state.Find(input.Proposal) is not { Status: ProposalStatus.Deploying, Tried: { } tried } proposal)
-            return new(Verdict.Fail, "It is not tried any more: a halt took it back.");
+            return new(Verdict.Fail, "The canary was cancelled by a halt.");
         var policy = state.Configuration!.Policy;
         var isOver = time.GetUtcNow().ToUnixTimeMilliseconds() - tried > policy.CanarySeconds * 1000;
         var reports = new RouterReports(await nodes.CanariesAsync(input.Proposal, CancellationToken.None), input.Seen ?? []);

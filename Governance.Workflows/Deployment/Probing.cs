@@ -51,7 +51,7 @@ internal sealed partial class Probing(MeshNodes nodes, GovernanceLedger ledger, 
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "The router refuses the probes of proposal {Proposal} with {Status}. One that asks for API keys needs Mesh:Governance:Service:ApiKeyFile.")]
+    [LoggerMessage(LogLevel.Warning, "The router refused the probes of proposal {Proposal} with {Status}. If it requires API keys, set Mesh:Governance:Service:ApiKeyFile.")]
     private partial void LogRefused(string proposal, int status);
 
     [LoggerMessage(LogLevel.Information, "The probes of proposal {Proposal} ended early: {Fault}")]

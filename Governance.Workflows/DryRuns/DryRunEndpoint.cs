@@ -21,7 +21,7 @@ public sealed record DryRun(Tier Tier, Domain Domain, bool HasCanary, MeshConfig
 internal static class DryRunEndpoint
 {
     public static void MapDryRun(this IEndpointRouteBuilder app) =>
-        app.MapPost("/governance/dry-run", RunAsync).WithTags("Proposals").WithSummary("What an operation would change.").Refuses();
+        app.MapPost("/governance/dry-run", RunAsync).WithTags("Proposals").WithSummary("Shows what an operation would change.").Refuses();
 
     private static async Task<Ok<DryRun>> RunAsync(DryRunRequest request, GovernanceLedger ledger, CancellationToken cancellationToken)
     {
@@ -33,7 +33,7 @@ internal static class DryRunEndpoint
             if (state.IsHalted)
                 throw new ActRefusedException(ActCode.Halted, "The mesh is halted.");
             if (state.Locked.TryGetValue(row.Domain, out var rejected))
-                throw new ActRefusedException(ActCode.DomainReadOnly, $"The domain is read-only since the proposal {rejected} was rejected.");
+                throw new ActRefusedException(ActCode.DomainReadOnly, $"The domain is read-only because the proposal {rejected} was rejected.");
             var change = Change.Of(operation, state.Configuration!);
             return TypedResults.Ok(new DryRun(row.Tier, row.Domain, TierTable.NeedsCanary(change.Operation), change.Before, change.After, change.Diff, change.BlastRadius, null));
         }
@@ -52,7 +52,7 @@ internal static class DryRunEndpoint
         }
         catch (Exception fault) when (fault is JsonException or NotSupportedException or FormatException)
         {
-            throw new ActRefusedException(ActCode.Invalid, $"This is no operation: {JsonFault.Of(fault, json.GetRawText())}");
+            throw new ActRefusedException(ActCode.Invalid, $"Invalid operation: {JsonFault.Of(fault, json.GetRawText())}");
         }
     }
 }

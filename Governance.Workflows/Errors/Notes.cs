@@ -13,10 +13,10 @@ internal static class Notes
         var buffer = new byte[SignedAct.MostBytes + 1];
         var length = await request.Body.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, request.HttpContext.RequestAborted);
         if (length > SignedAct.MostBytes)
-            throw new ActRefusedException(ActCode.TooLarge, $"A signed act has at most {SignedAct.MostBytes} bytes.");
+            throw new ActRefusedException(ActCode.TooLarge, $"A signed request can have at most {SignedAct.MostBytes} bytes.");
         try
         {
-            var note = TextFile.Tidy(TextFile.Decode(buffer.AsSpan(0, length), "This signed act"));
+            var note = TextFile.Tidy(TextFile.Decode(buffer.AsSpan(0, length), "This signed request"));
             Secrecy.Check(note);
             return note;
         }

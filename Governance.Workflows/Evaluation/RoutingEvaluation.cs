@@ -35,7 +35,7 @@ internal sealed class RoutingEvaluation(MeshNodes nodes, IHttpClientFactory clie
         var gain = Interval.OfMean(gains);
         return string.Create(CultureInfo.InvariantCulture,
             $"Perplexity {Math.Exp(-now / tokens):0.##} now, {Math.Exp(-then / tokens):0.##} with it; "
-            + $"{gain.Mean:+0.000;-0.000} nats a token ({gain.Low:+0.000;-0.000} to {gain.High:+0.000;-0.000}, 95 %, {Texts.Length} texts).");
+            + $"{gain.Mean:+0.000;-0.000} nats per token ({gain.Low:+0.000;-0.000} to {gain.High:+0.000;-0.000}, 95 %, {Texts.Length} texts).");
     }
 
     private async Task<(double Sum, int Tokens)> ScoreAsync(Uri router, string text, EnsembleSettings? settings, CancellationToken cancellationToken)

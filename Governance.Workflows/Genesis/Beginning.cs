@@ -84,7 +84,9 @@ internal sealed partial class Beginning(
                 await check.RequireAsync(cancellationToken);
                 opened = await LedgerLog<LedgerView>.OpenAsync(store, new(key, configuration["Mesh:Instance"] ?? "governance"), LedgerView.Empty, LedgerView.Reduce, time, cancellationToken);
                 var first = await opened.AppendAsync(new(EntryTypes.Genesis, EntryIds.Genesis, body), cancellationToken);
-                return JsonElement.DeepEquals(first.Entry.Body, body) ? opened : throw new InvalidDataException("The ledger in the store is another mesh's: its entry 0 is not this genesis.");
+                return JsonElement.DeepEquals(first.Entry.Body, body)
+                    ? opened
+                    : throw new InvalidDataException("The ledger in the store belongs to another mesh: its entry 0 does not match this genesis.");
             }
             catch (Exception fault) when (fault is LedgerAwayException or TimeoutException && !cancellationToken.IsCancellationRequested)
             {
@@ -101,12 +103,12 @@ internal sealed partial class Beginning(
     [LoggerMessage(LogLevel.Information, "The ledger of '{Mesh}' is open: {Size} entries, version {Version} of the configuration.")]
     private partial void LogOpen(string mesh, long size, long version);
 
-    [LoggerMessage(LogLevel.Warning, "There is no genesis: 'mesh init' makes one with its log.key, and it is waited for at {Path}. On a developer's machine Mesh:Governance:Development makes one.")]
+    [LoggerMessage(LogLevel.Warning, "Waiting for a genesis at {Path}. Create it and its log.key with 'mesh init', or set Mesh:Governance:Development=true for development.")]
     private partial void LogWaiting(string path);
 
-    [LoggerMessage(LogLevel.Information, "The store of the ledger is not there yet, it is waited for: {Fault}")]
+    [LoggerMessage(LogLevel.Information, "Waiting for the ledger's state store: {Fault}")]
     private partial void LogNoStore(string fault);
 
-    [LoggerMessage(LogLevel.Critical, "Governance cannot begin: {Fault}")]
+    [LoggerMessage(LogLevel.Critical, "Governance cannot start: {Fault}")]
     private partial void LogCannot(string fault);
 }

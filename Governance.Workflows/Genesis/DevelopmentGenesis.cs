@@ -39,7 +39,7 @@ internal sealed partial class DevelopmentGenesis(MeshNodes nodes, TimeProvider t
         LogMaking(nodes.Named.Count, string.Join(", ", nodes.Named));
         var known = await Task.WhenAll(nodes.Named.Select(name => AskAsync(name, cancellationToken)));
         if (known.FirstOrDefault(n => n.Mesh is not null) is { } governed)
-            throw new InvalidDataException($"The node '{governed.Name}' is governed in '{governed.Mesh}' already, and the genesis of it is not in {folder}. Put it back with its log.key, or remove the nodes' folders for a new mesh.");
+            throw new InvalidDataException($"The node '{governed.Name}' already belongs to the mesh '{governed.Mesh}', whose genesis is not in {folder}. Restore it with its log.key, or remove the nodes' folders to start a new mesh.");
         using var key = KeyOf(Path.Combine(folder, "log.key"), GenesisDocument.OriginOf(Mesh));
         var genesis = new GenesisDocument(Mesh, key.Verifier.Text, new()
         {
@@ -79,9 +79,9 @@ internal sealed partial class DevelopmentGenesis(MeshNodes nodes, TimeProvider t
         return key;
     }
 
-    [LoggerMessage(LogLevel.Information, "There is no genesis yet: one is made for development as soon as {Count} nodes have named their keys ({Nodes}).")]
+    [LoggerMessage(LogLevel.Information, "Waiting for the keys of {Count} nodes ({Nodes}) to create a development genesis.")]
     private partial void LogMaking(int count, string nodes);
 
-    [LoggerMessage(LogLevel.Information, "The mesh '{Mesh}' is made for development: the private keys of its members {Members} lie in {Folder}. For a mesh of other people run 'mesh init'.")]
+    [LoggerMessage(LogLevel.Information, "Created the development mesh '{Mesh}'. The private keys of its members {Members} are in {Folder}. For real members, run 'mesh init'.")]
     private partial void LogMade(string mesh, string members, string folder);
 }

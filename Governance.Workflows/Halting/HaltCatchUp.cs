@@ -40,6 +40,6 @@ internal sealed partial class HaltCatchUp(GovernanceLedger ledger, IMeshNode nod
         await ((Task)node.WaitForChangeAsync(revision, either.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    [LoggerMessage(LogLevel.Warning, "Halts cannot be compared with the ledger, it is tried on: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to compare halts with the ledger; retrying: {Fault}")]
     private partial void LogNotCaughtUp(string fault);
 }

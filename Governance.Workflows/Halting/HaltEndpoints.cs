@@ -29,10 +29,11 @@ internal static class HaltEndpoints
     {
         // Signed, and needed most when the router is away.
         app.MapPost("/governance/halt", async (HttpRequest request, HaltOffice office) => TypedResults.Ok(await office.HaltAsync(await Notes.ReadAsync(request), CancellationToken.None)))
-            .AllowAnonymous().AcceptsNote().WithTags("Halt").WithSummary("Ends every stream, refuses new ones, undoes the last three applied changes. Signed by one member with oncall or admin.").Refuses();
+            .AllowAnonymous().AcceptsNote().WithTags("Halt")
+                .WithSummary("Ends every stream, refuses new ones and undoes the last three changes. Requires the role oncall or admin.").Refuses();
         app.MapPost("/governance/resume", async (HttpRequest request, HaltOffice office, CancellationToken cancellationToken) => TypedResults.Ok(await office.ResumeAsync(await Notes.ReadAsync(request), cancellationToken)))
-            .AllowAnonymous().AcceptsNote().WithTags("Halt").WithSummary("Ends halts. Signed by two members who did not halt.").Refuses();
-        app.MapGet("/governance/halt", Get).WithTags("Halt").WithSummary("The halts in force.");
+            .AllowAnonymous().AcceptsNote().WithTags("Halt").WithSummary("Ends halts. Must be signed by two members who did not halt.").Refuses();
+        app.MapGet("/governance/halt", Get).WithTags("Halt").WithSummary("Lists the active halts.");
     }
 
     private static Ok<HaltsView> Get(GovernanceLedger ledger, IMeshNode node, HaltOffice office) =>

@@ -70,7 +70,8 @@ internal sealed partial class HaltOffice(IMeshNode node, MeshNodes nodes, Govern
         var answer = new HaltAnswer(id, true, reached, [.. told.Unreached.Concat(told.Acknowledged.Select(a => a.Node)).Append(node.Name).Distinct().Except(reached)], acknowledged, recorded?.Index, isCommitted);
         _told[id] = answer;
         return trouble is null ? answer : throw new NodeRefusedException(
-            trouble.Status, trouble.Code, $"{trouble.Message} The others were told of the halt: it is in force and on disk on {Names(answer.Reached)}, and not on {Names(answer.Unreached)}.");
+            trouble.Status, trouble.Code,
+                $"{trouble.Message} The halt was sent to the other nodes: it is active and saved on {Names(answer.Reached)}, but not on {Names(answer.Unreached)}.");
     }
 
     /// <exception cref="ActRefusedException">The rules do not allow it.</exception>
@@ -128,7 +129,7 @@ internal sealed partial class HaltOffice(IMeshNode node, MeshNodes nodes, Govern
     }
 
     private static NodeRefusedException Ended(string id) =>
-        new(StatusCodes.Status409Conflict, "halt_ended", $"The halt {id} ended: people resumed it, and it halts nothing any more. Sign a new one.");
+        new(StatusCodes.Status409Conflict, "halt_ended", $"The halt {id} has already ended: the mesh was resumed. Sign a new one.");
 
     private static string Names(IReadOnlyList<string> names) => names.Count == 0 ? "none" : string.Join(", ", names);
 
@@ -142,9 +143,9 @@ internal sealed partial class HaltOffice(IMeshNode node, MeshNodes nodes, Govern
     [LoggerMessage(LogLevel.Warning, "The mesh is halted ({Id}).")]
     private partial void LogHalted(string id);
 
-    [LoggerMessage(LogLevel.Warning, "Ledger and nodes do not agree on the order {Id} yet, it is tried on: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "The ledger and the nodes do not agree on the order {Id} yet; retrying: {Reason}")]
     private partial void LogNotCaughtUp(string id, string reason);
 
-    [LoggerMessage(LogLevel.Error, "The halt {Id} is in force and not yet in the ledger: {Fault}")]
+    [LoggerMessage(LogLevel.Error, "The halt {Id} is active but not yet in the ledger: {Fault}")]
     private partial void LogNotWritten(string id, string fault);
 }

@@ -33,8 +33,8 @@ internal static class LabelEndpoints
     public static void MapLabels(this IEndpointRouteBuilder app)
     {
         var group = app.MapGroup("/governance").WithTags("Labels");
-        group.MapGet("labels", ListAsync).WithSummary("Values that are promoted now, and the newest overrides.").Refuses();
-        group.MapPost("overrides", AllowAsync).AcceptsNote().WithSummary("Allows one use of a quarantined value, signed by a member with approver, oncall or admin.").Refuses();
+        group.MapGet("labels", ListAsync).WithSummary("Lists the promoted values and the latest overrides.").Refuses();
+        group.MapPost("overrides", AllowAsync).AcceptsNote().WithSummary("Allows one use of a blocked text. Requires the role approver, oncall or admin.").Refuses();
         app.MapPost(UsePath, UseAsync).ExcludeFromDescription();
     }
 

@@ -24,10 +24,10 @@ internal sealed class OverrideOffice(GovernanceLedger ledger)
     {
         var found = (await ledger.RefreshAsync(cancellationToken)).FindOverride(id);
         if (found.Act.Hash != hash)
-            throw new ActRefusedException(ActCode.Invalid, $"This override is of the value {found.Act.Hash}, not of {hash}.");
+            throw new ActRefusedException(ActCode.Invalid, $"This override is for the value {found.Act.Hash}, not for {hash}.");
         if (found.Answer is null)
             await ledger.AppendAsync(EntryTypes.OverrideUsed, EntryIds.OverrideUsed(id), new(id, answer), GovernanceJson.Default.OverrideUseBody, cancellationToken);
         found = ledger.State.FindOverride(id);
-        return found.Answer == answer ? found : throw new ActRefusedException(ActCode.Conflict, "This override was used. Each allows one answer.");
+        return found.Answer == answer ? found : throw new ActRefusedException(ActCode.Conflict, "This override was already used. Each allows one answer.");
     }
 }

@@ -103,7 +103,7 @@ internal sealed class DaprLedgerStore(DaprClient dapr, IOptions<ServiceOptions> 
     private static byte[] ValueOf(JsonElement stored) => (stored.ValueKind == JsonValueKind.Object ? stored.GetProperty("value") : stored).GetBytesFromBase64();
 
     private SidecarDeadline Deadline =>
-        new(options.Value.StoreTimeout, time, fault => new LedgerAwayException($"The state store '{Store}' does not answer: {fault.GetBaseException().Message}", fault));
+        new(options.Value.StoreTimeout, time, fault => new LedgerAwayException($"The state store '{Store}' is not responding: {fault.GetBaseException().Message}", fault));
 }
 
 /// <summary>A head as it is stored.</summary>

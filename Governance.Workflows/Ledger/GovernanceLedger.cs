@@ -18,7 +18,8 @@ namespace Governance.Workflows.Ledger;
 
 /// <summary>An entry is in the ledger, and no majority of witnesses has seen it yet. It commits by itself.</summary>
 /// <param name="fault">Why it does not; null: too few of them are reached.</param>
-internal sealed class QuorumUnavailableException(long index, string? fault) : Exception($"The entry {index} is written; {(fault is null ? "it is committed as soon as a majority of witnesses can be reached." : $"it is not committed. {fault}")}")
+internal sealed class QuorumUnavailableException(long index, string? fault)
+    : Exception($"The entry {index} is written; {(fault is null ? "it will be committed as soon as a majority of witnesses can be reached." : $"it is not committed. {fault}")}")
 {
     public long Index { get; } = index;
 }
@@ -73,7 +74,7 @@ internal sealed class GovernanceLedger(IOptions<ServiceOptions> options, TimePro
     /// <summary>There is a genesis, and the log was read.</summary>
     public Task Opened => _opened.Task;
 
-    public LedgerLog<LedgerView> Log => _log ?? throw new LedgerAwayException("The ledger is not open yet: governance waits for its genesis or its store.");
+    public LedgerLog<LedgerView> Log => _log ?? throw new LedgerAwayException("The ledger is not open yet: governance is waiting for its genesis or its state store.");
 
     public LedgerView View => Log.State;
 

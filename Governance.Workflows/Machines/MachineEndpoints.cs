@@ -35,12 +35,13 @@ internal static class MachineEndpoints
     public static void MapMachines(this IEndpointRouteBuilder app)
     {
         var group = app.MapGroup("/governance").WithTags("Machines");
-        group.MapGet("machines", ListAsync).WithSummary("Machines that joined, invitations that are valid, and gateways.").Refuses();
-        group.MapPost("machines/invitations", InviteAsync).AcceptsNote().WithSummary("Lets one machine join, once; signed by an admin.").Refuses();
-        group.MapPost("machines", JoinAsync).AcceptsNote().WithSummary("A machine joins, or has other experts; signed by it, and the first time with its invitation's key.").Refuses();
-        group.MapPost("machines/revocations", RevokeAsync).AcceptsNote().WithSummary("Puts a machine out; signed by a member with admin or oncall.").Refuses();
-        group.MapPost("certificates", CertifyAsync).AcceptsNote().WithSummary("A certificate for a day, for a node or a machine that signs the request.").Refuses();
-        group.MapPost("gateways", Report).AcceptsNote().WithSummary("A gateway says where it is and which machines it has; it is told where all are.").Refuses();
+        group.MapGet("machines", ListAsync).WithSummary("Lists joined machines, valid invitations and gateways.").Refuses();
+        group.MapPost("machines/invitations", InviteAsync).AcceptsNote().WithSummary("Creates a single-use invitation for a machine. Requires the role admin.").Refuses();
+        group.MapPost("machines", JoinAsync).AcceptsNote()
+            .WithSummary("Adds a machine or updates its experts. Signed by the machine, and the first time also with the invitation's key.").Refuses();
+        group.MapPost("machines/revocations", RevokeAsync).AcceptsNote().WithSummary("Revokes a machine. Requires the role admin or oncall.").Refuses();
+        group.MapPost("certificates", CertifyAsync).AcceptsNote().WithSummary("Issues a one-day certificate to the node or machine that signed the request.").Refuses();
+        group.MapPost("gateways", Report).AcceptsNote().WithSummary("Records a gateway's address and machines. Returns the addresses of all gateways.").Refuses();
     }
 
     private static async Task<Ok<MachineRecords>> ListAsync(GovernanceLedger ledger, MachineOffice office, Gateways gateways, TimeProvider time, CancellationToken cancellationToken)

@@ -69,7 +69,7 @@ internal sealed class MachineOffice(GovernanceLedger ledger, ConfigurationWriter
         }
         catch (Exception fault) when (fault is CryptographicException or FormatException)
         {
-            throw new ActRefusedException(ActCode.Invalid, $"This is no public key: {fault.Message}");
+            throw new ActRefusedException(ActCode.Invalid, $"Invalid public key: {fault.Message}");
         }
     }
 

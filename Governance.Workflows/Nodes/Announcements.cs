@@ -27,6 +27,6 @@ internal sealed partial class Announcements(DaprClient dapr, IOptions<ServiceOpt
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "The broker did not take a message of the topic {Topic}: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to publish to the topic {Topic}: {Fault}")]
     private partial void LogNotPublished(string topic, string fault);
 }

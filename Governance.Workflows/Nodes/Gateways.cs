@@ -29,7 +29,7 @@ internal sealed class Gateways(GovernanceLedger ledger, TimeProvider time)
             throw new ActRefusedException(ActCode.WrongSignature, $"This report is not signed by a worker '{report.Gateway}' of this mesh.");
         var before = _reports.GetValueOrDefault(report.Gateway).Report;
         if (before?.Created >= report.Created)
-            throw new ActRefusedException(ActCode.Conflict, $"The gateway '{report.Gateway}' has reported later than that.");
+            throw new ActRefusedException(ActCode.Conflict, $"The gateway '{report.Gateway}' has already sent a newer report.");
         _reports[report.Gateway] = (report, time.GetTimestamp());
         return [.. report.Machines.Except(before?.Machines ?? [])];
     }

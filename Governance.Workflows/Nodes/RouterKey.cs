@@ -43,9 +43,9 @@ internal sealed partial class RouterKey
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Governance has no API key for routers, those that ask for one refuse it: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Governance has no API key, so routers that require one will refuse it: {Fault}")]
     private partial void LogUnreadable(string fault);
 
-    [LoggerMessage(LogLevel.Information, "Routers ask for API keys: the key {Name} was added to theirs for governance, and lies in {File}.")]
+    [LoggerMessage(LogLevel.Information, "Routers require API keys. Added the key {Name} for governance and saved it in {File}.")]
     private partial void LogMade(string name, string file);
 }

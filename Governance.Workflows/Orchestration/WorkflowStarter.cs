@@ -31,6 +31,6 @@ internal sealed partial class WorkflowStarter(DaprWorkflowClient workflows, IOpt
     public Task StartSoonAsync(DueWorkflow due, CancellationToken cancellationToken) =>
         Task.WhenAny(WithoutFailingAsync(() => StartAsync(due, CancellationToken.None)), Task.Delay(options.Value.NodeTimeout, time, cancellationToken));
 
-    [LoggerMessage(LogLevel.Warning, "The workflow engine was not told, it will be: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to notify the workflow engine; retrying later: {Fault}")]
     private partial void LogNotTold(string fault);
 }

@@ -39,13 +39,13 @@ internal sealed class PreconditionActivity(GovernanceLedger ledger, MeshNodes no
     {
         var state = ledger.State;
         if (state.Find(hash).Act.Operation is not SetPhase change)
-            return "It is no change of phase.";
+            return "This is not a phase change.";
         for (var tries = 1; ; tries++)
         {
             if (await nodes.ExpertsOnlineAsync(CancellationToken.None) is { } online)
                 return PhaseTable.Of(change.Phase, state.Configuration!.Policy.PhaseThresholds, online).Reason;
             if (tries == MostTries)
-                return "No router said how many experts are online.";
+                return "No router reported how many experts are online.";
             await Task.Delay(Pause, time, CancellationToken.None);
         }
     }

@@ -26,7 +26,7 @@ internal sealed class TryPoolActivity(GovernanceLedger ledger, ArtifactStore art
     public override async Task<RoundResult> RunAsync(WorkflowActivityContext context, Collected input)
     {
         if (await artifacts.GetAsync(input.Pool, CancellationToken.None) is not { } bytes)
-            return new(input.Round, null, "Nothing is proposed: the collected sums made room for newer artifacts. Start another round.");
+            return new(input.Round, null, "Nothing is proposed: the collected sums were evicted by newer artifacts. Start another round.");
         var trial = PoolTrial.Run(PoolFormat.Read(bytes));
         var summary = RoundSummary.Of(trial, input.LeftOut);
         return trial.Pool.Members.IsEmpty || !trial.HasPassed
@@ -45,7 +45,7 @@ internal sealed class ProposePoolActivity(GovernanceLedger ledger, ProposalOffic
         var state = await ledger.RefreshAsync(CancellationToken.None);
         var refusal = input.Pool is not null && state.PoolOf(input.Round) is null ? await ProposeAsync(state, input) : null;
         if (ledger.State.PoolOf(input.Round) is { Act.Operation: SetPool set } proposal)
-            return new(input.Round, set.Hash, $"Its pool is the proposal {proposal.Hash}. {proposal.Act.Reason}");
+            return new(input.Round, set.Hash, $"Its shared model is the proposal {proposal.Hash}. {proposal.Act.Reason}");
         return refusal is null ? input : new(input.Round, null, $"Nothing is proposed. {refusal} {input.Summary}");
     }
 
@@ -53,7 +53,7 @@ internal sealed class ProposePoolActivity(GovernanceLedger ledger, ProposalOffic
     private async Task<string?> ProposeAsync(GovernanceState state, RoundResult result)
     {
         if (await artifacts.GetAsync(result.Pool!, CancellationToken.None) is null)
-            return "The pool made room for newer artifacts. Start another round.";
+            return "The shared model was evicted by newer artifacts. Start another round.";
         var created = state.Find(result.Round).Received / 1000;
         var act = new Proposal(state.Configuration!.Mesh, node.Name, new SetPool(result.Pool, result.Round), result.Summary, created, created + DeadlineSeconds, result.Round);
         try

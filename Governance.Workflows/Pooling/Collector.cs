@@ -32,7 +32,7 @@ internal sealed class Collector(MeshNodes nodes, IMeshNode node, IHttpClientFact
             if (pool.With(answer.Member, answer.Sums!) is var larger && PoolFormat.Write(larger).Length <= PoolFormat.MostBytes)
                 pool = larger;
             else
-                leftOut.Add(new(answer.Member, "the pool is full"));
+                leftOut.Add(new(answer.Member, "the round is full"));
         return (pool, leftOut);
     }
 

@@ -51,6 +51,6 @@ internal sealed partial class RoundSchedule(
             }
     }
 
-    [LoggerMessage(LogLevel.Warning, "A round of learning is due and could not be started. It is tried again: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to start a scheduled training round; retrying: {Fault}")]
     private partial void LogNotStarted(string fault);
 }

@@ -15,10 +15,10 @@ internal static class RoundSummary
             .GroupBy(absence => absence.Why, (why, all) => $"{string.Join(", ", all.Select(absence => absence.Member))} ({why})").ToArray();
         var text = string.Join(' ',
             trial.Judges == 0
-                ? "No two members share an expert, so nothing could be tried."
+                ? "No two members share an expert, so nothing could be evaluated."
                 : $"The others' sums help to predict the feedback of {trial.Helped} of {trial.Judges} members.",
             $"Left out: {(leftOut.Length == 0 ? "nobody" : string.Join("; ", leftOut))}." +
-                (trial.HeldBack.Count == 0 ? "" : $" Counted less where too few others could check them: {string.Join(", ", trial.HeldBack)}."),
+                (trial.HeldBack.Count == 0 ? "" : $" Given less weight because too few others could check them: {string.Join(", ", trial.HeldBack)}."),
             $"Took part: {(trial.Pool.Members.IsEmpty ? "nobody" : string.Join(", ", trial.Pool.Members.Keys))}.");
         return text.Length <= MostCharacters ? text : $"{text[..(MostCharacters - 3)]}...";
     }

@@ -12,11 +12,11 @@ internal static class ProposalEndpoints
     public static void MapProposals(this IEndpointRouteBuilder app)
     {
         var group = app.MapGroup("/governance/proposals").WithTags("Proposals");
-        group.MapPost("", ProposeAsync).AcceptsNote().WithSummary("Proposes a change; answered once it is committed.").Refuses();
-        group.MapGet("", ListAsync).WithSummary("Proposals, newest first; those of one status, or those that wait for a member.");
-        group.MapGet("{hash}", GetAsync).WithSummary("One proposal; with wait and after it answers at its next change.").Refuses();
-        group.MapPost("{hash}/votes", VoteAsync).AcceptsNote().WithSummary("A vote, signed by its voter.").Refuses();
-        group.MapPost("{hash}/withdrawal", WithdrawAsync).AcceptsNote().WithSummary("The proposer takes it back.").Refuses();
+        group.MapPost("", ProposeAsync).AcceptsNote().WithSummary("Proposes a change. Returns once it is committed.").Refuses();
+        group.MapGet("", ListAsync).WithSummary("Lists proposals, newest first. Can filter by status, or by the member whose vote is awaited.");
+        group.MapGet("{hash}", GetAsync).WithSummary("Returns a proposal. With wait and after, waits for its next change.").Refuses();
+        group.MapPost("{hash}/votes", VoteAsync).AcceptsNote().WithSummary("Records a signed vote.").Refuses();
+        group.MapPost("{hash}/withdrawal", WithdrawAsync).AcceptsNote().WithSummary("Withdraws a proposal. Must be signed by its proposer.").Refuses();
     }
 
     private static async Task<Accepted<ProposalReceipt>> ProposeAsync(HttpRequest request, ProposalOffice office, CancellationToken cancellationToken)

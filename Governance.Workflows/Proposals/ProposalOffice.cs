@@ -39,13 +39,13 @@ internal sealed class ProposalOffice(
     {
         var vote = SignedAct.Parse<Vote>(note);
         if (vote.Act.Proposal != hash)
-            throw new ActRefusedException(ActCode.Invalid, "The vote is about another proposal.");
+            throw new ActRefusedException(ActCode.Invalid, "The vote is for a different proposal.");
         var id = EntryIds.Vote(hash, vote.Act.Voter);
         try
         {
             // The id is the voter's: an entry that is there and says something else is another vote.
             if (await ledger.FindEntryAsync(id, cancellationToken) is { } earlier && earlier.Body.GetProperty("note").GetString() != note)
-                throw new ActRefusedException(ActCode.DoubleVote, $"'{vote.Act.Voter}' has voted on it.");
+                throw new ActRefusedException(ActCode.DoubleVote, $"'{vote.Act.Voter}' has already voted on this proposal.");
             await ledger.AppendAsync(EntryTypes.Vote, id, new(note), GovernanceJson.Default.NoteBody, cancellationToken);
         }
         catch (ActRefusedException)
@@ -61,7 +61,7 @@ internal sealed class ProposalOffice(
     {
         var act = SignedAct.Parse<Withdrawal>(note);
         if (act.Act.Proposal != hash)
-            throw new ActRefusedException(ActCode.Invalid, "The withdrawal is of another proposal.");
+            throw new ActRefusedException(ActCode.Invalid, "The withdrawal is for a different proposal.");
         await ledger.AppendAsync(EntryTypes.Withdrawal, EntryIds.Withdrawal(hash), new(note), GovernanceJson.Default.NoteBody, cancellationToken);
         await CarryOnAsync(hash, act.Act.Member, cancellationToken);
         return views.Of(ledger.State, hash);
@@ -77,7 +77,7 @@ internal sealed class ProposalOffice(
     private void RequireRunning()
     {
         if (node.IsHalted)
-            throw new ActRefusedException(ActCode.Halted, "The mesh is halted: nothing is proposed until two others resume it.");
+            throw new ActRefusedException(ActCode.Halted, "The mesh is halted: nothing can be proposed until two other members resume it.");
     }
 
     /// <summary>A vote that does not count is written down the first time, so that an attempt leaves a trace; all are counted.</summary>

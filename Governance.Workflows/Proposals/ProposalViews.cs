@@ -41,7 +41,7 @@ internal sealed class ProposalViews(Trials trials, Revisions revisions)
     {
         var wanted = status is null ? (ProposalStatus?)null
             : Enum.TryParse<ProposalStatus>(status, ignoreCase: true, out var parsed) && !int.TryParse(status, out _) ? parsed
-            : throw new ActRefusedException(ActCode.Invalid, $"There is no status '{status}': use {string.Join(", ", Enum.GetNames<ProposalStatus>()).ToLowerInvariant()}.");
+            : throw new ActRefusedException(ActCode.Invalid, $"Unknown status '{status}'. Use {string.Join(", ", Enum.GetNames<ProposalStatus>()).ToLowerInvariant()}.");
         return
         [
             .. state.Proposals.Values.Where(p => (wanted is null || p.Status == wanted) && (waitingFor is null || IsWaiting(state, p, waitingFor)))
@@ -73,7 +73,8 @@ internal sealed class ProposalViews(Trials trials, Revisions revisions)
         if (state.Configuration?.Canary is not { } canary || canary.Proposal != proposal.Hash)
             return null;
         var (report, judgement) = trials.Of(proposal.Hash);
-        return new(canary.Share, state.Configuration.Policy.CanarySessions, report?.Control ?? ArmReport.Empty, report?.Candidate ?? ArmReport.Empty, judgement?.Verdict ?? Verdict.Wait, judgement?.Reason ?? "Nothing is measured yet.");
+        return new(canary.Share, state.Configuration.Policy.CanarySessions, report?.Control ?? ArmReport.Empty, report?.Candidate ?? ArmReport.Empty, judgement?.Verdict
+            ?? Verdict.Wait, judgement?.Reason ?? "No measurements yet.");
     }
 
     private static Change? ChangeOf(GovernanceState state, ProposalState proposal)

@@ -19,8 +19,8 @@ internal static class SelfEndpoints
     public static void MapSelf(this IEndpointRouteBuilder app)
     {
         var group = app.MapGroup("/governance/self").WithTags("Self-improvement");
-        group.MapPost("", RecordAsync).AcceptsNote().WithSummary("Records a step, signed by a member with deployer; answered once it is committed, with the step that stands there.").Refuses();
-        group.MapGet("", ListAsync).WithSummary("Steps of the newest runs, or of those that have not ended, or of one run; newest first.").Refuses();
+        group.MapPost("", RecordAsync).AcceptsNote().WithSummary("Records a step of the agent. Requires the role deployer. Returns the committed step.").Refuses();
+        group.MapGet("", ListAsync).WithSummary("Lists the steps of the latest runs, of unfinished runs or of one run, newest first.").Refuses();
     }
 
     private static async Task<Ok<SelfStepView>> RecordAsync(HttpRequest request, SelfRecorder recorder, CancellationToken cancellationToken) =>
@@ -30,7 +30,7 @@ internal static class SelfEndpoints
     private static async Task<Ok<SelfStepList>> ListAsync(GovernanceLedger ledger, string? run, bool? open, int? runs, CancellationToken cancellationToken)
     {
         if (run is not null && !SelfStep.IsRun(run))
-            throw new ActRefusedException(ActCode.Invalid, "A run is 16 to 64 lower hex digits.");
+            throw new ActRefusedException(ActCode.Invalid, "A run id must be 16 to 64 lowercase hex digits.");
         var known = (await ledger.RefreshAsync(cancellationToken)).SelfRuns;
         var wanted = run is null ? known.Values.Where(r => open is not true || !r.IsEnded) : known.TryGetValue(run, out var one) ? [one] : Enumerable.Empty<SelfRun>();
         var newest = wanted.OrderByDescending(r => r.Steps[^1].Index).Take(Math.Clamp(runs ?? MostListed, 1, GovernanceState.MostSelfRuns));

@@ -16,7 +16,8 @@ internal sealed class SelfRecorder(GovernanceLedger ledger)
         var act = SignedAct.Parse<SelfStep>(note).Act;
         var recorded = await ledger.AppendAsync(EntryTypes.Self, EntryIds.Self(act), new(note), GovernanceJson.Default.NoteBody, cancellationToken);
         var there = recorded.IsNew ? act : await ReadAsync(recorded.Index, cancellationToken);
-        return there.Member == act.Member ? new(recorded.Index, there) : throw new ActRefusedException(ActCode.Conflict, $"The step '{act.Step}' of the run {act.Run} is that of '{there.Member}'.");
+        return there.Member == act.Member ? new(recorded.Index, there) : throw new ActRefusedException(ActCode.Conflict,
+            $"The step '{act.Step}' of the run {act.Run} belongs to '{there.Member}'.");
     }
 
     private async Task<SelfStep> ReadAsync(long index, CancellationToken cancellationToken)

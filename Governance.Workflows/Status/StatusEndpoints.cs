@@ -55,12 +55,14 @@ internal static class StatusEndpoints
     public static void MapGovernanceStatus(this IEndpointRouteBuilder app)
     {
         var group = app.MapGroup("/governance").WithTags("Governance");
-        group.MapGet("status", StatusAsync).WithSummary("Lease, quorum, nodes, halts, and what is under way.").Refuses();
-        group.MapGet("configuration", async (GovernanceLedger ledger, CancellationToken stop) => TypedResults.Ok((await ledger.RefreshAsync(stop)).Configuration)).WithSummary("The newest version.").Refuses();
-        group.MapGet("configuration/{version:long}", VersionAsync).WithSummary("A version.").Refuses();
-        group.MapGet("members", (GovernanceLedger ledger) => TypedResults.Ok(ledger.State.Configuration!.Members.Select(m => new MemberView(m.Name, m.Key, m.Roles)))).WithSummary("The people and their roles.");
-        group.MapGet("history", HistoryEndpoint.GetAsync).WithSummary("Versions of the configuration, newest first, with what was before each.").Refuses();
-        group.MapPost("classify", Classify).WithSummary("The tier of a free text: always the highest. Advice only.").Refuses();
+        group.MapGet("status", StatusAsync).WithSummary("Returns the lease, quorum, nodes, halts and work in progress.").Refuses();
+        group.MapGet("configuration", async (GovernanceLedger ledger, CancellationToken stop) => TypedResults.Ok((await ledger.RefreshAsync(stop)).Configuration))
+            .WithSummary("Returns the latest configuration.").Refuses();
+        group.MapGet("configuration/{version:long}", VersionAsync).WithSummary("Returns one version of the configuration.").Refuses();
+        group.MapGet("members", (GovernanceLedger ledger) => TypedResults.Ok(ledger.State.Configuration!.Members.Select(m => new MemberView(m.Name, m.Key, m.Roles))))
+            .WithSummary("Lists the members and their roles.");
+        group.MapGet("history", HistoryEndpoint.GetAsync).WithSummary("Lists versions of the configuration, newest first, each with its previous values.").Refuses();
+        group.MapPost("classify", Classify).WithSummary("Returns the tier of a free text, which is always the highest. Advisory only.").Refuses();
     }
 
     private static async Task<Ok<GovernanceStatus>> StatusAsync(GovernanceLedger ledger, Cosigning cosigning, MeshNodes nodes, HaltOffice halts, IMeshNode node, CancellationToken cancellationToken)

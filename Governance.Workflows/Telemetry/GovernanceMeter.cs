@@ -10,7 +10,7 @@ internal sealed class GovernanceMeter
     private readonly Histogram<double> _commit = Meter.CreateHistogram<double>("mesh.governance.commit", "s", "From an append to its commit by a majority of witnesses.");
     private readonly Histogram<double> _quorum = Meter.CreateHistogram<double>("mesh.governance.quorum", "s", "One round of asking the witnesses.");
     private readonly Counter<long> _lost = Meter.CreateCounter<long>("mesh.governance.quorum_missed", "{round}", "Rounds without a majority.");
-    private readonly Counter<long> _stuck = Meter.CreateCounter<long>("mesh.governance.workflows_stuck", "{workflow}", "Workflows that could go on and did not.");
+    private readonly Counter<long> _stuck = Meter.CreateCounter<long>("mesh.governance.workflows_stuck", "{workflow}", "Workflows that stalled.");
 
     private readonly Counter<long> _refused = Meter.CreateCounter<long>("mesh.governance.votes_refused", "{vote}", "Votes that did not count, by the reason.");
 

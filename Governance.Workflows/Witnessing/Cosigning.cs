@@ -124,8 +124,8 @@ internal sealed partial class Cosigning(
             return;
         }
         var most = ahead.Values.Max();
-        var fault = $"The ledger in the store has {size} entries, its witnesses have signed {most}{(most <= size ? " others" : "")}: an older backup was put back, or another store is in use. "
-            + "Put the newer store back; where it is gone for good, stop the mesh and run `mesh ledger recover` on each machine.";
+        var fault = $"The ledger in the store has {size} entries, but its witnesses have signed {most}{(most <= size ? " others" : "")}: an older backup was restored, or another store is in use. "
+            + "Restore the newer store. If it is lost, stop the mesh and run `mesh ledger recover` on each machine.";
         if (ledger.Fault is null)
             LogOtherStore(fault);
         ledger.Fault = fault;
@@ -194,12 +194,13 @@ internal sealed partial class Cosigning(
     [LoggerMessage(LogLevel.Error, "{Fault}")]
     private partial void LogOtherStore(string fault);
 
-    [LoggerMessage(LogLevel.Warning, "Witness {Witness} has signed {Size} entries that are not in the store, and cosigns nothing more. Stop it and run `mesh ledger recover` on its machine.")]
+    [LoggerMessage(LogLevel.Warning,
+        "Witness {Witness} has signed {Size} entries that are not in the store, and has stopped cosigning. Stop it and run `mesh ledger recover` on its machine.")]
     private partial void LogAhead(string witness, long size);
 
-    [LoggerMessage(LogLevel.Warning, "Witness {Witness} did not cosign: {Status}, it is at {Size}.")]
+    [LoggerMessage(LogLevel.Warning, "Witness {Witness} did not cosign ({Status}); it has {Size} entries.")]
     private partial void LogRefused(string witness, WitnessStatus status, long size);
 
-    [LoggerMessage(LogLevel.Warning, "A round of cosigning failed, it is tried on: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "A round of cosigning failed; retrying: {Fault}")]
     private partial void LogRoundFailed(string fault);
 }

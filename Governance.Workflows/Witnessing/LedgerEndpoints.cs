@@ -18,14 +18,14 @@ internal static class LedgerEndpoints
     public static void MapLedger(this IEndpointRouteBuilder app)
     {
         var group = app.MapGroup("/ledger").WithTags("Ledger");
-        group.MapGet("checkpoint", Checkpoint).WithSummary("The newest committed checkpoint with its cosignatures.").Refuses();
+        group.MapGet("checkpoint", Checkpoint).WithSummary("Returns the latest committed checkpoint with its cosignatures.").Refuses();
         group.MapGet("tile/{**path}", (string path, GovernanceLedger ledger, HttpResponse response, CancellationToken cancellationToken) => TileAsync($"tile/{path}", ledger, response, cancellationToken))
-            .WithSummary("A tile of hashes, or under tile/entries a bundle of entries.").Refuses();
+            .WithSummary("Returns a tile of hashes, or a bundle of entries under tile/entries.").Refuses();
         group.MapGet("entries/{**path}", (string path, GovernanceLedger ledger, HttpResponse response, CancellationToken cancellationToken) => TileAsync($"tile/entries/{path}", ledger, response, cancellationToken))
-            .WithSummary("A bundle of entries.").Refuses();
-        group.MapGet("entry/{index:long}", EntryAsync).WithSummary("One entry as it is hashed.").Refuses();
-        group.MapGet("proof/{**id}", ProofAsync).WithSummary("The receipt of an entry (tlog-proof), by its id or its index.").Refuses();
-        group.MapGet("find", FindAsync).WithSummary("Entries of a type, oldest first; next is the after to go on with, where there is more to look at.").Refuses();
+            .WithSummary("Returns a bundle of entries.").Refuses();
+        group.MapGet("entry/{index:long}", EntryAsync).WithSummary("Returns an entry, exactly as it is hashed.").Refuses();
+        group.MapGet("proof/{**id}", ProofAsync).WithSummary("Returns an entry's receipt (tlog-proof), by id or index.").Refuses();
+        group.MapGet("find", FindAsync).WithSummary("Lists entries of a type, oldest first. For the next page, pass next as after.").Refuses();
     }
 
     private static IResult Checkpoint(Cosigning cosigning, HttpResponse response)
@@ -37,7 +37,7 @@ internal static class LedgerEndpoints
     private static async Task<IResult> TileAsync(string path, GovernanceLedger ledger, HttpResponse response, CancellationToken cancellationToken)
     {
         if (!Tile.TryParse(path, out var tile))
-            throw new ActRefusedException(ActCode.Invalid, "This is no path of a tile, as tile/0/x001/067 or tile/0/001.p/12.");
+            throw new ActRefusedException(ActCode.Invalid, "Invalid tile path. Examples: tile/0/x001/067 or tile/0/001.p/12.");
         if (await ledger.Log.Tiles.ReadAsync(tile, cancellationToken) is not { } bytes)
             throw new ActRefusedException(ActCode.NotFound, "There is no such tile.");
         response.Headers.CacheControl = Immutable;

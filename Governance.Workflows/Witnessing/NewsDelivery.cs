@@ -76,7 +76,7 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
         var changes = ledger.View.Witnesses.Where(w => w.Index > 0 && w.Index < head.Checkpoint.Size).Select(w => (w.Version, w.Index));
         foreach (var (version, index) in changes.Union(versions.TakeLast(1)).Where(c => c.Version > Math.Max(1, status.Configuration)))
         {
-            var entry = await ledger.Log.ReadEntryAsync(index, cancellationToken) ?? throw new LedgerAwayException($"The entry {index} is not there.");
+            var entry = await ledger.Log.ReadEntryAsync(index, cancellationToken) ?? throw new LedgerAwayException($"The entry {index} is missing.");
             var proof = await ledger.Log.ProveAsync(index, await HeadForAsync(index, head, cancellationToken), cancellationToken);
             if (!await nodes.ConfigureAsync(to.Name, ConfigurationReceipt.Of(entry, proof), cancellationToken))
             {
@@ -117,12 +117,12 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Node {Node} did not take version {Version} of the configuration; it is asked again.")]
+    [LoggerMessage(LogLevel.Warning, "Node {Node} did not accept version {Version} of the configuration; retrying.")]
     private partial void LogNotConfigured(string node, long version);
 
-    [LoggerMessage(LogLevel.Warning, "Node {Node} was not told of the newest head, it is told of the next: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to send the latest checkpoint to node {Node}; it will get the next one: {Fault}")]
     private partial void LogNotHandedOut(string node, string fault);
 
-    [LoggerMessage(LogLevel.Debug, "An order that {Node} has is none here: {Reason}")]
+    [LoggerMessage(LogLevel.Debug, "An order from {Node} is not valid here: {Reason}")]
     private partial void LogNotLearned(string node, string reason);
 }

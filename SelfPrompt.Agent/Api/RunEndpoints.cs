@@ -49,7 +49,7 @@ internal static class RunEndpoints
             idea = IdeaOf(asked, kind.Value, (await mesh.GetAsync("governance/configuration", cancellationToken)).Deserialize(GovernanceJson.Default.MeshConfiguration)!);
         }
         if (request?.Run is { } id && !(id.Length == 32 && SelfStep.IsRun(id)))
-            throw Invalid("invalid_run", "A run is named by 32 lower hex digits.");
+            throw Invalid("invalid_run", "A run id must be 32 lowercase hex digits.");
         var run = await runs.BeginAsync(request?.Run ?? Runs.Runs.NewId(), kind, idea, "by hand", cancellationToken);
         return TypedResults.Accepted($"/selfprompt/runs/{run.Run}", run);
     }
@@ -88,13 +88,14 @@ internal static class RunEndpoints
         {
             var operation = idea.Deserialize(GovernanceJson.Default.Operation);
             if (!(operation is SetEnsemble && kind is TaskKind.ConfigTuning or TaskKind.SchedulerOptimization) && !(operation is SetGate { Hash: not null } && kind == TaskKind.ConfigTuning))
-                throw Invalid("invalid_idea", "An idea is a set_ensemble, or for config_tuning a set_gate with a hash: nothing else can be tried away from traffic. Propose other changes with 'mesh propose'.");
+                throw Invalid("invalid_idea",
+                    "An idea must be a set_ensemble, or for config_tuning a set_gate with a hash: nothing else can be tested offline. Propose other changes with 'mesh propose'.");
             _ = Change.Of(operation, configuration);
             return operation;
         }
         catch (Exception fault) when (fault is JsonException or NotSupportedException or ActRefusedException)
         {
-            throw Invalid("invalid_idea", $"This change cannot be tried: {(fault is ActRefusedException ? fault.Message : JsonFault.Of(fault, idea.GetRawText()))}");
+            throw Invalid("invalid_idea", $"This change cannot be tested: {(fault is ActRefusedException ? fault.Message : JsonFault.Of(fault, idea.GetRawText()))}");
         }
     }
 

@@ -58,9 +58,9 @@ internal sealed partial class AgentKeys
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "The agent has no API key for the router, one that asks for a key refuses it: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "The agent has no API key, so a router that requires one will refuse it: {Fault}")]
     private partial void LogUnreadable(string fault);
 
-    [LoggerMessage(LogLevel.Information, "The router asks for API keys: the key {Name} was added to its own for the agent, and lies in {File}.")]
+    [LoggerMessage(LogLevel.Information, "The router requires API keys. Added the key {Name} for the agent and saved it in {File}.")]
     private partial void LogMade(string name, string file);
 }

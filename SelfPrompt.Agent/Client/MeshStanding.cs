@@ -48,12 +48,12 @@ internal sealed class MeshStanding(MeshClient mesh, TimeProvider time) : IMeshSt
         {
             var governance = (await mesh.GetAsync("mesh/status", CancellationToken.None)).GetProperty("governance");
             if (governance.GetProperty("halted").GetBoolean())
-                return new(PolicyRefusedException.Halted, "The mesh is halted by people.");
-            return governance.GetProperty("lease").GetString() == "held" ? null : new(PolicyRefusedException.NoLease, "The router has no lease: whether the mesh is halted is not known.");
+                return new(PolicyRefusedException.Halted, "The mesh is halted.");
+            return governance.GetProperty("lease").GetString() == "held" ? null : new(PolicyRefusedException.NoLease, "The router has no lease, so the mesh may be halted.");
         }
         catch (Exception fault) when (fault is HttpRequestException or MeshAnswerException or JsonException or KeyNotFoundException or InvalidOperationException)
         {
-            return new(PolicyRefusedException.NoLease, $"Whether the mesh may be worked on is not known: {fault.Message}");
+            return new(PolicyRefusedException.NoLease, $"Failed to check whether the mesh is halted: {fault.Message}");
         }
     }
 }

@@ -31,8 +31,10 @@ internal static class AgentServices
             kestrel.Limits.MaxRequestBodySize = MostBodyBytes;
         });
         services.AddOptions<SelfPromptOptions>().BindConfiguration(SelfPromptOptions.Section).ValidateDataAnnotations()
-            .Validate(o => o.Endpoint.Length == 0 || Uri.TryCreate(o.Endpoint, UriKind.Absolute, out _), $"{SelfPromptOptions.Section}:Endpoint is no address; expected https://host/v1.")
-            .Validate(o => o.Interval == TimeSpan.Zero || o.Interval >= TimeSpan.FromMinutes(1), $"{SelfPromptOptions.Section}:Interval is zero (by hand only), or a minute or more.")
+            .Validate(o => o.Endpoint.Length == 0 || Uri.TryCreate(o.Endpoint, UriKind.Absolute, out _),
+                $"{SelfPromptOptions.Section}:Endpoint must be a URL such as https://host/v1.")
+            .Validate(o => o.Interval == TimeSpan.Zero || o.Interval >= TimeSpan.FromMinutes(1),
+                $"{SelfPromptOptions.Section}:Interval must be zero (manual runs only) or at least one minute.")
             .ValidateOnStart();
         services.AddOptions<GovernanceOptions>().BindConfiguration(GovernanceOptions.Section);
         services.AddSingleton(TimeProvider.System);

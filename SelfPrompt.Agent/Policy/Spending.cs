@@ -11,9 +11,9 @@ public sealed record Budget(long Calls, long Tokens, double Seconds)
 {
     /// <summary>Null, or what is used up.</summary>
     public string? Exceeded(Spent spent) =>
-        spent.Calls > Calls ? $"{Calls} calls of tools"
+        spent.Calls > Calls ? $"{Calls} tool calls"
         : spent.Tokens > Tokens ? $"{Tokens} tokens"
-        : spent.Seconds > Seconds ? $"{Seconds:0} seconds of tools"
+        : spent.Seconds > Seconds ? $"{Seconds:0} seconds of tool time"
         : null;
 }
 

@@ -68,10 +68,10 @@ internal sealed class ToolGate(Budget budget, Spent before, IMeshStanding mesh, 
 
     /// <param name="tier">The tool's own.</param>
     internal static PolicyRefusedException? Refuses(string tool, Tier tier, Label label) =>
-        label == Label.Quarantined ? new(PolicyRefusedException.Quarantined, $"'{tool}' is not called with a quarantined value.")
-        : tier > Tier.SandboxTest ? new(PolicyRefusedException.NeedsPeople, $"'{tool}' changes the mesh: it is noted as a proposal, and people decide.")
+        label == Label.Quarantined ? new(PolicyRefusedException.Quarantined, $"'{tool}' cannot be called with blocked text.")
+        : tier > Tier.SandboxTest ? new(PolicyRefusedException.NeedsPeople, $"'{tool}' changes the mesh, so the call is recorded as a proposal for the approvers.")
         : TierTable.Of(tier, label) > Tier.SandboxTest
-            ? new(PolicyRefusedException.NeedsPeople, $"'{tool}' would do what a text from outside says: it is noted as a proposal, and people decide.")
+            ? new(PolicyRefusedException.NeedsPeople, $"'{tool}' would act on untrusted text, so the call is recorded as a proposal for the approvers.")
         : null;
 
     /// <summary>Notes a call that was not let through.</summary>

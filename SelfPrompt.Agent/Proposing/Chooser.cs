@@ -105,6 +105,6 @@ internal sealed partial class Chooser(IModelKernels kernels, ILogger<Chooser> lo
         return answer;
     }
 
-    [LoggerMessage(LogLevel.Information, "The model chose nothing that can be used, the finding of the highest rank is taken: {Fault}")]
+    [LoggerMessage(LogLevel.Information, "The model made no usable choice; using the highest-ranked finding: {Fault}")]
     private partial void LogNoChoice(string fault);
 }

@@ -38,7 +38,7 @@ internal sealed class Submitting(MeshClient mesh, AgentKeys keys, Observer obser
             // Another run may have come to the same meanwhile: people are asked once.
             var asked = JsonSerializer.Serialize(operation, AgentJson.Options);
             if ((await observer.OwnAsync(cancellationToken)).FirstOrDefault(p => p.IsOpen && p.Hash != proposal.Hash && JsonSerializer.Serialize(p.Operation, AgentJson.Options) == asked) is { } same)
-                return new(null, $"The same is proposed already, as {same.Hash}.");
+                return new(null, $"The same change is already proposed as {same.Hash}.");
             await mesh.PostNoteAsync("governance/proposals", proposal.Note.ToString(), cancellationToken);
             return new(proposal.Hash);
         }

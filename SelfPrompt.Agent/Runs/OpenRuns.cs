@@ -31,7 +31,7 @@ internal sealed class OpenRuns(Runs runs, RunLog log, RunProgress progress, Dapr
     ];
 
     public Task GiveUpAsync(RequiredWorkflow workflow, CancellationToken cancellationToken) => log.WriteAsync(
-        SelfPromptWorkflow.RunOf(workflow.Id), SelfStep.Last, $"{RunOutcome.Failed}: begun again {MostRestarts} times, and never ended.", null, null, cancellationToken);
+        SelfPromptWorkflow.RunOf(workflow.Id), SelfStep.Last, $"{RunOutcome.Failed}: restarted {MostRestarts} times without finishing.", null, null, cancellationToken);
 
     /// <summary>What ended needs no history any more: all of it is in the ledger.</summary>
     public Task OnDoneAsync(string id, CancellationToken cancellationToken) => workflows.PurgeInstanceAsync(id, cancellationToken);

@@ -60,12 +60,12 @@ internal sealed partial class RunScheduler(Runs runs, AgentKeys keys, IOptions<S
         _slot = slot;
     }
 
-    [LoggerMessage(LogLevel.Information, "The run {Run} is due and was begun.")]
+    [LoggerMessage(LogLevel.Information, "Started the scheduled run {Run}.")]
     private partial void LogDue(string run);
 
-    [LoggerMessage(LogLevel.Information, "The run that is due is not begun: {Why}")]
+    [LoggerMessage(LogLevel.Information, "Skipped the scheduled run: {Why}")]
     private partial void LogNotBegun(string why);
 
-    [LoggerMessage(LogLevel.Warning, "The run that is due cannot be begun, it is tried on: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to start the scheduled run; retrying: {Fault}")]
     private partial void LogFailing(string fault);
 }

@@ -68,7 +68,7 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
             var first = await log.WriteAsync(id, First, $"{NameOf(kind)}: begun {who}{(idea is null ? "" : ", to try an idea")}.", artifact, null, cancellationToken);
             meter.OnBegin();
             await TryStartAsync(new(id, first.Act.Artifact, 1));
-            return new(id, kind, idea is null ? Preview(kind) : "Try one change away from traffic; propose it if it holds.");
+            return new(id, kind, idea is null ? Preview(kind) : "Test one change offline, and propose it if it helps.");
         }
         finally
         {
@@ -88,7 +88,7 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
     {
         var bytes = run.Artifact is { } hash ? await mesh.FindArtifactAsync(hash, cancellationToken) : null;
         return bytes is not null && JsonSerializer.Deserialize<RunInput>(bytes, AgentJson.Options) is { } input && input.Run == run.Run
-            ? input : throw new InvalidOperationException($"What the run {run.Run} was begun with is not kept any more.");
+            ? input : throw new InvalidOperationException($"The input of the run {run.Run} is no longer stored.");
     }
 
     public static string NameOf(TaskKind? kind) => kind is { } one ? JsonNamingPolicy.SnakeCaseLower.ConvertName(one.ToString()) : "all";
@@ -108,10 +108,10 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
             return;
         var open = begun.Values.Count(run => run.All(s => s.Act.Step != SelfStep.Last));
         if (open >= MostOpen)
-            throw new RunRefusedException(StatusCodes.Status429TooManyRequests, "too_many_runs", $"{open} runs are under way, at most {MostOpen} are.");
+            throw new RunRefusedException(StatusCodes.Status429TooManyRequests, "too_many_runs", $"{open} runs are in progress; the limit is {MostOpen}.");
         var since = time.GetUtcNow().AddHours(-1).ToUnixTimeSeconds();
         if (begun.Values.Count(run => run[^1].Act.Created > since) >= options.Value.MaxRunsPerHour)
-            throw new RunRefusedException(StatusCodes.Status429TooManyRequests, "too_many_runs", $"{options.Value.MaxRunsPerHour} runs were begun within an hour, more are not.");
+            throw new RunRefusedException(StatusCodes.Status429TooManyRequests, "too_many_runs", $"The limit of {options.Value.MaxRunsPerHour} runs per hour is reached.");
     }
 
     private async Task TryStartAsync(OpenRun run)
@@ -129,12 +129,13 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
 
     private static string Preview(TaskKind? kind) => kind switch
     {
-        TaskKind.SchedulerOptimization => "Look whether other values of K, over-selection and deadlines make tokens faster without making answers worse; try them away from traffic; propose what holds.",
-        TaskKind.ConfigTuning => "Look whether another gate, decay or weight of evidence, or a gate trained anew, lowers perplexity; try it on texts it was not chosen on; propose what holds.",
-        TaskKind.SecurityLogAnalysis => "Look through refused logins, keys and odd experts for attacks; propose keys to revoke, limits, experts to quarantine.",
-        TaskKind.TestGeneration => "Make regression cases of answers that were improbable or disliked; keep those that fail today; propose them.",
-        TaskKind.GovernanceProposalDraft => "Look for what people should decide; draft a text or a major change with its blast radius.",
-        _ => "Look through everything the mesh measured of itself for what could be better, try it away from traffic, and propose what holds.",
+        TaskKind.SchedulerOptimization =>
+            "Test offline whether other values of K, over-selection and deadlines speed up tokens without making answers worse, and propose those that do.",
+        TaskKind.ConfigTuning => "Test on held-out texts whether other gate or evidence settings, or a retrained gate, lower perplexity, and propose those that do.",
+        TaskKind.SecurityLogAnalysis => "Check refused requests, API keys and unusual experts for attacks, and propose revocations, rate limits or quarantines.",
+        TaskKind.TestGeneration => "Turn unlikely or badly rated answers into regression cases, and propose those that fail today.",
+        TaskKind.GovernanceProposalDraft => "Find issues that members should decide, and draft a text or a major change with its blast radius.",
+        _ => "Search the mesh's measurements for improvements, test them offline, and propose those that help.",
     };
 }
 

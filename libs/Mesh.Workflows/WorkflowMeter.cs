@@ -9,7 +9,7 @@ internal static class WorkflowMeter
     public static Counter<long> Joined { get; } =
         Meter.CreateCounter<long>("mesh.workflows.steps_joined", "{step}", "Steps that were handed out again and answered from the ledger.");
     public static Counter<long> Woken { get; } =
-        Meter.CreateCounter<long>("mesh.workflows.woken", "{workflow}", "Workflows that stood still and were woken.");
+        Meter.CreateCounter<long>("mesh.workflows.woken", "{workflow}", "Workflows that stalled and were woken.");
     public static Counter<long> Reopened { get; } =
         Meter.CreateCounter<long>("mesh.workflows.streams_reopened", "{stream}", "Streams of work items that were ended because no work could come through them.");
     public static Counter<long> Ended { get; } =

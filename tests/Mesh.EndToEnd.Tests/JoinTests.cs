@@ -30,7 +30,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
 
             // The token worked once; what it is about is said where it is refused.
             var (code, said) = await MeshTool.RunAsync(mesh.Data, "join", token, "--models", JoinedProcess.Model, "--data", Path.Combine(_folder, "other"));
-            Assert.True(code == 1 && said.Contains("This invitation was used", StringComparison.Ordinal), $"{code}: {said}");
+            Assert.True(code == 1 && said.Contains("This invitation was already used", StringComparison.Ordinal), $"{code}: {said}");
 
             // As when its cable is pulled: nobody waits longer than for any expert.
             machine.Kill();
@@ -80,7 +80,7 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         Assert.Contains(records.GetProperty("invitations").EnumerateArray(), i => i.GetProperty("machine").GetString() == "kim" && i.GetProperty("member").GetString() == "ada");
         Assert.Equal(2, records.GetProperty("gateways").GetArrayLength());
         var (code, said) = await MeshTool.RunAsync(mesh.Data, "invite", "--name", "kim.b", "--url", mesh.Router.BaseAddress!.ToString());
-        Assert.True(code != 0 && said.Contains("a machine's name is", StringComparison.Ordinal), said);
+        Assert.True(code != 0 && said.Contains("a machine's name must be", StringComparison.Ordinal), said);
         (code, said) = await MeshTool.RunAsync(mesh.Data, "invite", "--name", "code", "--url", mesh.Router.BaseAddress.ToString());
         Assert.True(code == 1 && said.Contains("The mesh already has an expert 'code'", StringComparison.Ordinal), said);
 

@@ -27,7 +27,7 @@ internal sealed class SubmitActivity(StepServices steps, Submitting submitting, 
         if (input.Finding.Artifact is { } needed)
             await log.WriteAsync(input.Run.Run, "needs", "What the proposal needs beside itself.", needed, null, CancellationToken.None);
         var submitted = await submitting.SubmitAsync(input.Run, input.Finding.Id, input.Finding.Operation, input.Finding.Label, reason, gate, CancellationToken.None);
-        return (submitted, submitted.Hash is { } hash ? $"Proposed as {hash}, people decide." : $"It was not taken: {submitted.Refusal}", submitted.Hash);
+        return (submitted, submitted.Hash is { } hash ? $"Proposed as {hash}; the approvers decide." : $"The proposal was refused: {submitted.Refusal}", submitted.Hash);
     });
 }
 
@@ -88,8 +88,8 @@ internal sealed class MeasureActivity(StepServices steps, TaskRegistry tasks) : 
         var (task, sandbox, seen) = (tasks.Of(input.Finding.Kind), steps.Sandbox(gate), await steps.SeenAsync(input.Observation));
         var effect = input.Promised is null ? null : await task.MeasureAsync(input.Finding, seen, sandbox, CancellationToken.None);
         var isKept = effect is null || input.Promised is null || effect.Keeps(input.Promised);
-        var reason = input.Promised is null ? "It is in force; nothing was promised in numbers."
-            : effect is null ? $"It is in force; {input.Promised.Metric} cannot be measured against what was before, which no request can name."
+        var reason = input.Promised is null ? "The change is applied; it promised no measurable gain."
+            : effect is null ? $"The change is applied; {input.Promised.Metric} cannot be compared, because a request cannot select the previous settings."
             : string.Create(CultureInfo.InvariantCulture, $"{effect.Metric}: promised {Gain(input.Promised)}, measured {Gain(effect)} {effect.Unit}; the promise is {(isKept ? "kept" : "not kept")}.");
         return (new Measurement(effect, isKept, reason), reason, (string?)null);
 
@@ -106,8 +106,8 @@ internal sealed class ProposeUndoActivity(StepServices steps, Submitting submitt
     {
         var submitted = Reversal.Of(input.Finding.Operation, await steps.SeenAsync(input.Observation)) is { } back
             ? await submitting.SubmitAsync(input.Run, "undo", back, Label.Derived, $"It did not do what was promised. {input.Reason}", gate, CancellationToken.None)
-            : new Submission(null, "There is no way back that could be proposed.");
-        return (submitted, submitted.Hash is { } hash ? $"The way back is proposed as {hash}." : submitted.Refusal!, submitted.Hash);
+            : new Submission(null, "No rollback can be proposed.");
+        return (submitted, submitted.Hash is { } hash ? $"A rollback is proposed as {hash}." : submitted.Refusal!, submitted.Hash);
     });
 }
 

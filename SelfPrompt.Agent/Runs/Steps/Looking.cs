@@ -22,7 +22,7 @@ internal sealed class ObserveActivity(StepServices steps, Observer observer) : W
             var seen = await observer.ObserveAsync(gate, CancellationToken.None);
             var traffic = seen.Router.Traffic;
             return (seen, string.Create(CultureInfo.InvariantCulture,
-                $"Version {seen.Configuration.Version}, {seen.Experts.Count(e => e.State == "ready")} of {seen.Experts.Count} experts ready, {traffic.Completions} completions, {traffic.TokensPerSecond:0.#} tokens/s, p99 of a token {traffic.TokenP99:0.#} ms, {seen.Router.Feedback.Count(f => !f.Up)} thumbs down, {seen.Router.Security.Count} refusals."), (string?)null);
+                $"Version {seen.Configuration.Version}, {seen.Experts.Count(e => e.State == "ready")} of {seen.Experts.Count} experts ready, {traffic.Completions} completions, {traffic.TokensPerSecond:0.#} tokens/s, p99 token latency {traffic.TokenP99:0.#} ms, {seen.Router.Feedback.Count(f => !f.Up)} negative ratings, {seen.Router.Security.Count} refusals."), (string?)null);
         });
         return new(null, step.Spent, step.Stop) { Artifact = step.Artifact, Told = step.Told };
     }
@@ -38,7 +38,7 @@ internal sealed class AnalyseActivity(StepServices steps, TaskRegistry tasks) : 
     public override Task<StepResult<IReadOnlyList<Finding>>> RunAsync(WorkflowActivityContext context, AnalyseInput input) => steps.RunAsync<IReadOnlyList<Finding>>(input.Run.Run, "analyse", input.Spent, async gate =>
     {
         if (input.Run is { Idea: { } idea, Kind: { } kind })
-            return ([new Finding("idea", kind, $"Somebody's idea: {Fence.Line(Text(idea), 600)}.", idea, null, 0, 0)], "Somebody's idea is tried; nothing is looked for.", null);
+            return ([new Finding("idea", kind, $"Submitted idea: {Fence.Line(Text(idea), 600)}.", idea, null, 0, 0)], "Testing the submitted idea instead of searching.", null);
         var seen = await steps.SeenAsync(input.Observation);
         var asked = tasks.All.Where(t => input.Run.Kind is null || t.Kind == input.Run.Kind).ToArray();
         var found = new List<Finding>();
@@ -47,7 +47,7 @@ internal sealed class AnalyseActivity(StepServices steps, TaskRegistry tasks) : 
         // What is asked for already is not asked for twice.
         var open = seen.Proposals.Where(p => p.IsOpen).Select(p => Text(p.Operation)).ToHashSet();
         Finding[] best = [.. found.Where(f => !open.Contains(Text(f.Operation))).OrderByDescending(f => f.Rank).Take(MostFindings)];
-        return (best, best.Length == 0 ? $"Nothing, of {Names(asked)}." : $"{best.Length} of {Names(asked)}: {string.Join(' ', best.Select(f => f.Text))}", null);
+        return (best, best.Length == 0 ? $"No findings from {Names(asked)}." : $"{best.Length} from {Names(asked)}: {string.Join(' ', best.Select(f => f.Text))}", null);
     });
 
     private static string Text(Operation operation) => JsonSerializer.Serialize(operation, AgentJson.Options);
@@ -64,7 +64,8 @@ internal sealed class ChooseActivity(StepServices steps, Chooser chooser) : Work
         WorkflowActivityContext context, ChooseInput input) => steps.RunAsync(input.Run.Run, "propose", input.Spent, async gate =>
     {
         var choice = await chooser.ChooseAsync(input.Findings, gate, CancellationToken.None);
-        return (choice, $"{choice.Order[0]} is tried first; {(choice.IsModels ? $"the model's words: {choice.Words}" : "the model chose nothing that can be used, so it is the one of the highest rank.")}", (string?)null);
+        return (choice, $"{choice.Order[0]} is tried first; {(choice.IsModels ? $"the model's words: {choice.Words}" : "it ranks highest, and the model made no usable choice.")}",
+            (string?)null);
     });
 }
 

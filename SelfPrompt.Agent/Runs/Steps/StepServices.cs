@@ -42,7 +42,8 @@ internal sealed partial class StepServices(
     /// <summary>What the run observed.</summary>
     /// <exception cref="InvalidOperationException">It is not there any more.</exception>
     public async Task<MeshObservation> SeenAsync(string artifact) =>
-        (await runs.ResultAsync<MeshObservation>(artifact, CancellationToken.None))?.Result ?? throw new InvalidOperationException($"The observation {artifact} is not kept any more.");
+        (await runs.ResultAsync<MeshObservation>(artifact, CancellationToken.None))?.Result
+            ?? throw new InvalidOperationException($"The observation {artifact} is no longer stored.");
 
     /// <summary>Whether a fault is of the moment.</summary>
     internal static bool Passes(Exception fault) => fault switch

@@ -59,13 +59,14 @@ internal sealed class ConfigTuningTask(CaseReplay replay) : ISelfTask
         var promise = TextTrial.Compare(now, with);
         var numbers = Numbers(promise);
         if (!promise.IsGain || promise.Gain < LeastGain)
-            return new(false, $"On texts that the analysis did not see it is no gain: {numbers}");
+            return new(false, $"No gain on held-out texts: {numbers}");
         // What only fed-back texts speak for is somebody's wish.
         if (TextTrial.Gain(now[..own], with[..own]) is not { Low: > 0 } alone)
-            return new(false, $"Without the texts that were fed back it is no gain; with them {numbers}");
+            return new(false, $"No gain without the rated texts; with them {numbers}");
         if (await replay.FirstBrokenAsync(sandbox, settings, cancellationToken) is { } broken)
             return new(false, $"It breaks the accepted case {broken.Id}: {broken.InWords}.");
-        return new(true, FormattableString.Invariant($"On other texts: {numbers} Without fed-back texts the gain is {alone.Mean:f3}.{TrialSettings.Afterwards(finding.Operation, seen)}"), promise);
+        return new(true, FormattableString.Invariant(
+            $"On held-out texts: {numbers} Without the rated texts the gain is {alone.Mean:f3}.{TrialSettings.Afterwards(finding.Operation, seen)}"), promise);
     }
 
     public async Task<Estimate?> MeasureAsync(Finding finding, MeshObservation seen, ISandbox sandbox, CancellationToken cancellationToken) =>
@@ -107,7 +108,7 @@ internal sealed class ConfigTuningTask(CaseReplay replay) : ISelfTask
     private static string InWords(EnsembleSettings settings) => settings.ToString();
 
     private static string Numbers(Estimate of) => FormattableString.Invariant(
-        $"perplexity {Math.Exp(of.Now):0.##} now, {Math.Exp(of.With):0.##} with it; {of.Gain:+0.000;-0.000} nats a token ({of.Low:+0.000;-0.000} to {of.High:+0.000;-0.000}, 95 %, {of.Samples} texts).");
+        $"perplexity {Math.Exp(of.Now):0.##} now, {Math.Exp(of.With):0.##} with it; {of.Gain:+0.000;-0.000} nats per token ({of.Low:+0.000;-0.000} to {of.High:+0.000;-0.000}, 95 %, {of.Samples} texts).");
 
     /// <param name="Settings">Null: the trained gate.</param>
     private sealed record Compared(string Id, SetEnsemble? Settings, double[] Now, double[] With)

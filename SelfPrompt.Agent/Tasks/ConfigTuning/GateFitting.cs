@@ -38,7 +38,7 @@ internal sealed record GateFitting(GateModel Model, double[] Losses)
     public byte[] File()
     {
         using var stream = new MemoryStream();
-        Model.Write(stream, FormattableString.Invariant($"{Losses.Length} short texts; on those it had not seen {Losses.Average():f4} nats a token"));
+        Model.Write(stream, FormattableString.Invariant($"{Losses.Length} short texts; on held-out ones {Losses.Average():f4} nats per token"));
         return stream.ToArray();
     }
 }

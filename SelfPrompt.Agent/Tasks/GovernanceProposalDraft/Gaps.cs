@@ -23,7 +23,7 @@ internal static class Gaps
     {
         var (there, needed) = (configuration.Members.Count(m => m.Has(Role.Approver)), configuration.Policy.MinorApprovals + 1);
         if (there < needed)
-            yield return $"{DraftRecord.Prefix}too few approvers: {there} members may vote, and a minor change needs {configuration.Policy.MinorApprovals} who did not propose it. With {needed} one of them can be away. Consider add_member or set_roles.";
+            yield return $"{DraftRecord.Prefix}too few approvers: {there} members may vote, and a minor change needs {configuration.Policy.MinorApprovals} who did not propose it. With {needed}, one can be absent. Consider add_member or set_roles.";
         foreach (var gap in Governability.Gaps(configuration.Members))
             yield return $"{DraftRecord.Prefix}a gap in who governs: {gap}";
     }
@@ -35,7 +35,7 @@ internal static class Gaps
             return [];
         var asked = seen.Router.Experts.Where(e => e.Asked > 0).Select(e => e.Expert).ToHashSet();
         return seen.Experts.Where(e => e.State is "offline" or "unreachable" or "refused" && !asked.Contains(e.Id)).Select(e => FormattableString.Invariant(
-            $"{DraftRecord.Prefix}the expert {Quote.Of(e.Id)} is away: it is {e.State}, and was asked nothing in the {window.TotalHours:0.#} hours that were watched. Bring its worker back, or consider remove_expert."));
+            $"{DraftRecord.Prefix}the expert {Quote.Of(e.Id)} is away: it is {e.State}, and got no requests in the last {window.TotalHours:0.#} hours. Restart its worker, or consider remove_expert."));
     }
 
     /// <summary>The same words of several answers, whatever their case and signs.</summary>
@@ -44,5 +44,5 @@ internal static class Gaps
         .Select(g => (Words: g.Key, First: g.First(), Answers: g.Select(f => f.Completion).Distinct().Count()))
         .Where(c => c.Words.Length >= LeastLetters && c.Answers >= LeastComplaints)
         .OrderByDescending(c => c.Answers).ThenBy(c => c.Words, StringComparer.Ordinal).Take(1)
-        .Select(c => $"{DraftRecord.Prefix}a complaint that repeats: {c.Answers} answers were called bad in the same words, {Quote.Of(c.First.Comment)}.");
+        .Select(c => $"{DraftRecord.Prefix}a complaint that repeats: {c.Answers} answers were rated bad with the same comment, {Quote.Of(c.First.Comment)}.");
 }

@@ -26,7 +26,8 @@ internal sealed class GovernanceProposalDraftTask : ISelfTask
             var without = await UselessExperts.WithoutAsync(sandbox, use.Expert, HeldOutTexts.Of(TextPart.Analysis), seen, cancellationToken);
             if (-without.Low <= UselessExperts.MostLoss)
                 findings.Add(new($"remove-{use.Expert.Replace('.', '-').Replace('_', '-')}", Kind, FormattableString.Invariant(
-                    $"The expert {use.Expert} has {use.Share:P2} of the weight for {cost:P1} of the experts' time. {Loss(without)} What it can break: {removal.BlastRadius.Text}"), removal.Operation, null, quality, cost));
+                    $"The expert {use.Expert} has {use.Share:P2} of the weight for {cost:P1} of the experts' time. {Loss(without)} Blast radius: {removal.BlastRadius.Text}"),
+                        removal.Operation, null, quality, cost));
         }
         return [.. findings.Take(Most)];
     }
@@ -34,19 +35,19 @@ internal sealed class GovernanceProposalDraftTask : ISelfTask
     public async Task<Validation> ValidateAsync(Finding finding, MeshObservation seen, ISandbox sandbox, CancellationToken cancellationToken)
     {
         if (DraftRecord.IsUnwanted(seen, finding.Operation))
-            return new(false, "People rejected it twice, or are asked already.");
+            return new(false, "It was rejected twice or is already proposed.");
         if (finding.Operation is SuggestText(var text))
-            return Gaps.Of(seen).Contains(text) ? new(true, "It follows from what was seen; people judge it.") : new(false, "It does not follow from what was seen.");
+            return Gaps.Of(seen).Contains(text) ? new(true, "The observations support it; the approvers decide.") : new(false, "The observations do not support it.");
         if (finding.Operation is not RemoveExpert(var expert) || !UselessExperts.Of(seen).Any(u => u.Use.Expert == expert.Value))
-            return new(false, "It does not follow from what was seen.");
+            return new(false, "The observations do not support it.");
         if (TextTrial.WhyNot(seen) is { } why)
             return new(false, why);
         var without = await UselessExperts.WithoutAsync(sandbox, expert.Value, HeldOutTexts.Of(TextPart.Validation), seen, cancellationToken);
-        return new(-without.Low <= UselessExperts.MostLoss, $"On texts that the analysis did not see: {Loss(without)}");
+        return new(-without.Low <= UselessExperts.MostLoss, $"On held-out texts: {Loss(without)}");
     }
 
     public Task<Estimate?> MeasureAsync(Finding finding, MeshObservation seen, ISandbox sandbox, CancellationToken cancellationToken) => Task.FromResult<Estimate?>(null);
 
     private static string Loss(Estimate without) => FormattableString.Invariant(
-        $"Without it the mixture loses {-without.Gain:0.000;-0.000} nats a token ({-without.High:0.000;-0.000} to {-without.Low:0.000;-0.000}, 95 %, {without.Samples} texts).");
+        $"Without it the mixture loses {-without.Gain:0.000;-0.000} nats per token ({-without.High:0.000;-0.000} to {-without.Low:0.000;-0.000}, 95 %, {without.Samples} texts).");
 }

@@ -51,13 +51,14 @@ internal sealed class SchedulerOptimizationTask(CaseReplay replay) : ISelfTask
         var promise = compared.By(finding.Promise?.Metric ?? Median);
         var numbers = Numbers(promise);
         if (!promise.IsGain || !compared.IsEnough(promise))
-            return new(false, $"On prompts that the analysis did not see it is no gain: {numbers}");
+            return new(false, $"No gain on held-out prompts: {numbers}");
         var loss = await LossAsync(compared, TextPart.Validation, seen, sandbox, cancellationToken);
         if (loss.High > MostLoss)
-            return new(false, FormattableString.Invariant($"It may cost {loss.High:f3} nats a token; {MostLoss} are allowed."));
+            return new(false, FormattableString.Invariant($"It may cost {loss.High:f3} nats per token; {MostLoss} are allowed."));
         if (await replay.FirstBrokenAsync(sandbox, settings, cancellationToken) is { } broken)
             return new(false, $"It breaks the accepted case {broken.Id}: {broken.InWords}.");
-        return new(true, FormattableString.Invariant($"On other prompts: {numbers} Likelihood lost: {loss.Mean:f3} nats a token, at most {loss.High:f3}.{TrialSettings.Afterwards(finding.Operation, seen)}"), promise);
+        return new(true, FormattableString.Invariant(
+            $"On held-out prompts: {numbers} Likelihood lost: {loss.Mean:f3} nats per token, at most {loss.High:f3}.{TrialSettings.Afterwards(finding.Operation, seen)}"), promise);
     }
 
     public async Task<Estimate?> MeasureAsync(Finding finding, MeshObservation seen, ISandbox sandbox, CancellationToken cancellationToken)
@@ -98,7 +99,7 @@ internal sealed class SchedulerOptimizationTask(CaseReplay replay) : ISelfTask
                 continue;
             var promise = candidate.By(metric);
             return [new("schedule-speed", TaskKind.SchedulerOptimization, FormattableString.Invariant(
-                $"{string.Join(", ", TrialSettings.Of(candidate.Settings).EnumerateObject().Select(p => $"{p.Name} {p.Value}"))}: {Numbers(promise)} Likelihood lost: at most {loss.High:f3} nats a token."),
+                $"{string.Join(", ", TrialSettings.Of(candidate.Settings).EnumerateObject().Select(p => $"{p.Name} {p.Value}"))}: {Numbers(promise)} Likelihood lost: at most {loss.High:f3} nats per token."),
                 new SetEnsemble(candidate.Settings), promise, Confidence(gain, all.Length), candidate.Share(metric))];
         }
         return [];
@@ -119,7 +120,7 @@ internal sealed class SchedulerOptimizationTask(CaseReplay replay) : ISelfTask
 
     private static string Numbers(Estimate of) => of.Unit == "ms"
         ? FormattableString.Invariant($"{of.Metric} {of.Now:0.##} now, {of.With:0.##} with it; {of.Gain:0.##} ms less ({of.Low:0.##} to {of.High:0.##}, 95 %, {of.Samples} prompts).")
-        : FormattableString.Invariant($"answers that come too late {of.Now:P1} now, {of.With:P1} with it ({of.Low:P1} to {of.High:P1} less, 95 %, {of.Samples} prompts).");
+        : FormattableString.Invariant($"late answers {of.Now:P1} now, {of.With:P1} with it ({of.Low:P1} to {of.High:P1} less, 95 %, {of.Samples} prompts).");
 
     private sealed record Compared(EnsembleSettings Settings, SpeedSample Now, SpeedSample With, Paired MedianGain, Paired P99Gain, Paired DroppedGain)
     {

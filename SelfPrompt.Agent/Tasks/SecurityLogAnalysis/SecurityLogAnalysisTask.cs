@@ -33,27 +33,28 @@ internal sealed class SecurityLogAnalysisTask : ISelfTask
         {
             case SuggestText(var text):
                 return Suspicions.Of(seen).Any(s => s.Kind == SuspicionKind.Guessing && Guessed(s) == text)
-                    ? new(true, "The log says so beyond chance; who it is only people can find out.")
-                    : new(false, "The log does not say so.");
+                    ? new(true, "The security log shows this is unlikely to be chance. A person must find out who is behind it.")
+                    : new(false, "The security log does not support this finding.");
             case SetRateLimit(var perMinute, _):
                 var busiest = Busiest(seen);
                 return busiest <= perMinute
-                    ? new(true, FormattableString.Invariant($"The busiest key asks {busiest:0.#} times a minute: nobody that has one is slowed down."))
-                    : new(false, FormattableString.Invariant($"A key asks {busiest:0.#} times a minute, more than {perMinute}: honest callers would be slowed down."));
+                    ? new(true, FormattableString.Invariant($"The busiest key sends {busiest:0.#} requests per minute, so no caller with a key is slowed down."))
+                    : new(false, FormattableString.Invariant($"A key sends {busiest:0.#} requests per minute, more than {perMinute}: legitimate callers would be slowed down."));
             case RevokeApiKey(var key, _):
                 return Suspicions.Of(seen).Any(s => s.Subject == key && s.Kind is SuspicionKind.SharedKey or SuspicionKind.RefusedKey)
-                    ? new(true, "The log says so beyond chance; what a revoked key did for its owner only people know.")
-                    : new(false, "The log does not say so.");
+                    ? new(true, "The security log shows this is unlikely to be chance. Check what the key's owner needs it for.")
+                    : new(false, "The security log does not support this finding.");
             case QuarantineExpert(var expert, _) when NoiseTest.Candidates(seen).Contains(expert) && NoiseTest.Candidates(seen).Count() > 1:
                 var noise = await NoiseTest.OfAsync(sandbox, expert.Value, HeldOutTexts.Of(TextPart.Validation), cancellationToken);
                 if (noise.Low > 0)
-                    return new(true, FormattableString.Invariant($"On texts that the analysis did not see it is {noise.Mean:f2} nats a token worse than uniform noise ({noise.Low:f2} to {noise.High:f2}, 95 %)."));
+                    return new(true,
+                        FormattableString.Invariant($"On held-out texts it is {noise.Mean:f2} nats per token worse than uniform noise ({noise.Low:f2} to {noise.High:f2}, 95 %)."));
                 var late = await WithoutAsync(expert, HeldOutPrompts.Of(TextPart.Validation), seen, sandbox, cancellationToken);
                 return finding.Promise is not null && late.IsGain
                     ? new(true, FormattableString.Invariant($"Without it {late.With:P1} of the answers come too late, with it {late.Now:P1}."), late)
-                    : new(false, "Tried away from traffic it answers in time, and better than noise.");
+                    : new(false, "Tested offline, it answers in time and better than noise.");
             default:
-                return new(false, "It cannot be tried.");
+                return new(false, "It cannot be tested.");
         }
     }
 
@@ -73,17 +74,20 @@ internal sealed class SecurityLogAnalysisTask : ISelfTask
         SuspicionKind.Guessing when Guessed(of) is var text => Found("guessing", of, text, new SuggestText(text)),
         SuspicionKind.SharedKey when ApiKeyFile.IsName(of.Subject) => Found($"key-{Slug(of.Subject)}", of, FormattableString.Invariant($"The key {Quote.Of(of.Subject)} came from {of.Events} addresses, where {of.Expected} are usual: it may have been copied."),
             new RevokeApiKey(of.Subject, FormattableString.Invariant($"It came from {of.Events} addresses, where {of.Expected} are usual."))),
-        SuspicionKind.RefusedKey when ApiKeyFile.IsName(of.Subject) => Found($"key-{Slug(of.Subject)}", of, FormattableString.Invariant($"Of the requests with the key {Quote.Of(of.Subject)} {of.Events} were refused, where {of.Expected:0} would be much."),
-            new RevokeApiKey(of.Subject, FormattableString.Invariant($"{of.Events} of its requests were refused, where {of.Expected:0} would be much."))),
+        SuspicionKind.RefusedKey when ApiKeyFile.IsName(of.Subject) => Found($"key-{Slug(of.Subject)}", of,
+            FormattableString.Invariant($"{of.Events} requests with the key {Quote.Of(of.Subject)} were refused; at most {of.Expected:0} are expected."),
+            new RevokeApiKey(of.Subject, FormattableString.Invariant($"{of.Events} of its requests were refused; at most {of.Expected:0} are expected."))),
         SuspicionKind.LateExpert when NoiseTest.Candidates(seen).FirstOrDefault(e => e.Value == of.Subject) is { Value.Length: > 0 } expert =>
-            Found($"late-{Slug(expert.Value)}", of, FormattableString.Invariant($"Tokens were drawn without {of.Events} answers of the expert {expert}; as late as the others it would be {of.Expected:0}."),
-                new QuarantineExpert(expert, FormattableString.Invariant($"{of.Events} of its answers came too late; as late as the others it would be {of.Expected:0}."))) with { Promise = LateNow(of, seen) },
+            Found($"late-{Slug(expert.Value)}", of,
+                FormattableString.Invariant($"{of.Events} answers of the expert {expert} came too late; the other experts' rate would give {of.Expected:0}."),
+                new QuarantineExpert(expert, FormattableString.Invariant(
+                    $"{of.Events} of its answers came too late; the other experts' rate would give {of.Expected:0}."))) with { Promise = LateNow(of, seen) },
         _ => null,
     };
 
     /// <summary>The router slows who guesses; only people can shut an address out, or give its owner the right key.</summary>
     private static string Guessed(Suspicion of) => FormattableString.Invariant(
-        $"Wrong keys from the address {Quote.Of(of.Subject)}: {of.Events} in five minutes, where {of.Expected} are usual. The router lets no address try more than a few a minute. Shut the address out in front of the router, or give its owner a key that opens.");
+        $"Wrong keys from the address {Quote.Of(of.Subject)}: {of.Events} in five minutes, where {of.Expected} are usual. The router limits wrong keys per address. Block the address in front of the router, or give its owner a valid key.");
 
     private Finding Found(string id, Suspicion of, string text, Operation operation) => new(id, Kind, text, operation, null, 1 - of.Chance, -Math.Log(Math.Max(of.Chance, 1e-300)));
 
@@ -95,7 +99,8 @@ internal sealed class SecurityLogAnalysisTask : ISelfTask
         var passes = Holm.Passes([.. tests.Select(t => t.Chance)], Suspicions.Level);
         return experts.Select((expert, i) => (expert, test: tests[i])).Where((_, i) => passes[i]).Select(f =>
         {
-            var why = FormattableString.Invariant($"It is {f.test.Mean:f2} nats a token worse than uniform noise on {f.test.Samples} texts ({f.test.Low:f2} to {f.test.High:f2}, 95 %).");
+            var why = FormattableString.Invariant(
+                $"It is {f.test.Mean:f2} nats per token worse than uniform noise on {f.test.Samples} texts ({f.test.Low:f2} to {f.test.High:f2}, 95 %).");
             return new Finding($"noise-{Slug(f.expert.Value)}", TaskKind.SecurityLogAnalysis, $"The expert {f.expert}: {why}", new QuarantineExpert(f.expert, why), null, 1 - f.test.Chance, f.test.Mean);
         });
     }

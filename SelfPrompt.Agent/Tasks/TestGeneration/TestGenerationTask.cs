@@ -34,11 +34,11 @@ internal sealed partial class TestGenerationTask(AcceptedCases accepted, ILogger
     {
         var cases = await ReadAsync(finding, sandbox, cancellationToken);
         if (cases is not { Count: > 0 and <= Most } || finding.Operation is not SuggestText(var text) || text != InWords(cases, finding.Artifact!))
-            return new(false, "The cases are not there, or not those that the text names.");
+            return new(false, "The cases are missing or do not match the text.");
         var passed = await PassedAsync(cases, sandbox, null, cancellationToken);
         return passed == 0
             ? new(true, $"All {cases.Count} cases failed again.")
-            : new(false, $"{passed} of {cases.Count} cases pass now: what does not fail each time is no case.");
+            : new(false, $"{passed} of {cases.Count} cases pass now: a regression case must fail every time.");
     }
 
     /// <summary>A case changes nothing of the mesh: it promises nothing.</summary>
@@ -96,9 +96,9 @@ internal sealed partial class TestGenerationTask(AcceptedCases accepted, ILogger
     private static string InWords(IReadOnlyList<RegressionCase> cases, string hash) =>
         $"Regression cases: {cases.Count} prompts that fail now, the same way twice. They check that {string.Join("; that ", cases.GroupBy(c => c.InWords).Select(g => $"{g.Key} ({g.Count()})"))}. Once accepted, no change of settings may break one that passes. Artifact {hash}.";
 
-    [LoggerMessage(LogLevel.Error, "The accepted cases {Artifact} are not there any more, or cannot be read: none is kept")]
+    [LoggerMessage(LogLevel.Error, "The accepted cases {Artifact} are missing or unreadable; none were saved")]
     private partial void LogMissing(string? artifact);
 
-    [LoggerMessage(LogLevel.Error, "The accepted cases {Artifact} cannot be kept")]
+    [LoggerMessage(LogLevel.Error, "The accepted cases {Artifact} cannot be saved")]
     private partial void LogNotKept(Exception fault, string? artifact);
 }

@@ -18,10 +18,10 @@ internal static class TextTrial
     /// <summary>Why no text can be scored with the settings that an operation makes of the mesh's; null where they can be.</summary>
     public static string? WhyNot(MeshObservation seen, Operation? operation = null) =>
         // Perplexity would speak for a gate without the map, and against every branch that was trained on answers alone.
-        seen.GateReader is not null ? "The gate chooses by what a question says, which the scores of texts do not measure: nothing can be scored."
+        seen.GateReader is not null ? "Nothing can be scored: the gate selects by the question, which text scores do not measure."
         : seen.Settings.Mix == MixMode.Arithmetic && (operation is not SetEnsemble set || set.Ensemble.Over(seen.Settings).Mix == MixMode.Arithmetic)
             ? null
-            : "Texts have scores with the arithmetic mix alone: nothing can be scored.";
+            : "Nothing can be scored: scoring texts requires the arithmetic mix.";
 
     public static async Task<Estimate> CompareAsync(ISandbox sandbox, IReadOnlyList<string> texts, JsonElement? now, JsonElement? with, CancellationToken cancellationToken) =>
         Compare(await LossesAsync(sandbox, texts, now, null, cancellationToken), await LossesAsync(sandbox, texts, with, null, cancellationToken));

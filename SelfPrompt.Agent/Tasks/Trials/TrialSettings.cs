@@ -13,7 +13,7 @@ internal static class TrialSettings
     {
         SetEnsemble set => Of(set.Ensemble),
         SetGate { Hash: { } hash } => Of(hash),
-        _ => throw new ArgumentException($"{operation.GetType().Name} is not tried with settings.", nameof(operation)),
+        _ => throw new ArgumentException($"{operation.GetType().Name} cannot be tested through request settings.", nameof(operation)),
     };
 
     public static JsonElement Of(EnsembleSettings settings) => JsonSerializer.SerializeToElement(settings);
@@ -30,7 +30,7 @@ internal static class TrialSettings
 
     /// <summary>For people: that what was promised can not be measured once it is applied; empty where it can.</summary>
     public static string Afterwards(Operation operation, MeshObservation seen) =>
-        Before(operation, seen) is null ? " Once it is applied nobody can measure it: no request can ask for what was before." : "";
+        Before(operation, seen) is null ? " It cannot be measured once applied, because a request cannot select the previous settings." : "";
 
     private static JsonElement Of(string gate) => JsonSerializer.SerializeToElement(new Dictionary<string, string> { ["gate"] = "learned", ["gate_hash"] = gate });
 }

@@ -18,7 +18,7 @@ public sealed class Kuramoto
         (_phases, _frequencies) = (phases.ToArray(), frequencies.ToArray());
         foreach (var number in (ReadOnlySpan<double>)[.. _phases, .. _frequencies])
             if (!double.IsFinite(number))
-                throw new ArgumentException("Phases and frequencies are finite.", nameof(phases));
+                throw new ArgumentException("Phases and frequencies must be finite.", nameof(phases));
     }
 
     public int Count => _phases.Length;

@@ -18,7 +18,8 @@ public sealed class KuramotoSphere
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(dimensions, 2);
         if (points.Length % dimensions != 0 || rotations.Length != points.Length * dimensions)
-            throw new ArgumentException($"{points.Length} numbers of points and {rotations.Length} of rotations are no N x {dimensions} and N x {dimensions} x {dimensions}.", nameof(points));
+            throw new ArgumentException(
+                $"{points.Length} numbers of points and {rotations.Length} of rotations are not N x {dimensions} and N x {dimensions} x {dimensions}.", nameof(points));
         (Dimensions, _points, _rotations) = (dimensions, points.ToArray(), rotations.ToArray());
         (_mean, _tangent) = (new double[dimensions], new double[dimensions]);
         for (var i = 0; i < Count; i++)
@@ -92,7 +93,7 @@ public sealed class KuramotoSphere
     {
         var length = Math.Sqrt(Dot(x, x));
         if (!(length > 0) || !double.IsFinite(length))
-            throw new ArgumentException("A point is no direction: its length is zero or no number.", nameof(x));
+            throw new ArgumentException("A point has no direction: its length is zero or NaN.", nameof(x));
         foreach (ref var part in x)
             part /= length;
     }

@@ -26,7 +26,7 @@ public static class InverseRope
     {
         rope.Check(first.Length);
         if (first.Length != second.Length)
-            throw new ArgumentException($"{first.Length} numbers are no copy of {second.Length}.", nameof(second));
+            throw new ArgumentException($"{first.Length} numbers cannot be a copy of {second.Length}.", nameof(second));
         if (most * rope.Frequency(rope.PairCount - 1) >= Math.PI)
             throw new ArgumentOutOfRangeException(nameof(most), most, $"The slowest pair tells {Math.PI / rope.Frequency(rope.PairCount - 1):0} positions apart at most.");
         var (cross, power) = (new Complex[rope.PairCount], 0.0);

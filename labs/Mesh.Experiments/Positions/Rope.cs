@@ -38,6 +38,6 @@ public sealed record Rope(int Dimensions, double Base = 10_000, RopePairs Pairs 
     internal void Check(int length)
     {
         if (Dimensions <= 0 || Dimensions % 2 != 0 || length == 0 || length % Dimensions != 0)
-            throw new ArgumentException($"{length} numbers are no vectors of {Dimensions}, which has to be even.", nameof(length));
+            throw new ArgumentException($"{length} numbers do not form vectors of {Dimensions}, which must be even.", nameof(length));
     }
 }

@@ -60,7 +60,7 @@ internal sealed record SequenceKeys(int[] Tokens, int[] Positions, float[] Keys,
         return new(named, positions, keys, width);
     }
 
-    private static NotSupportedException Unknown() => new("The keys of this model's cache cannot be read: it is no plain attention cache in half or single precision.");
+    private static NotSupportedException Unknown() => new("The keys of this model's cache cannot be read: it is not a plain attention cache in half or single precision.");
 
     private ref struct Reader(ReadOnlySpan<byte> rest)
     {

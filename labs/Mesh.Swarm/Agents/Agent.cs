@@ -53,7 +53,7 @@ public sealed class Agent(IUnitStore store) : IAgent
         birth.Heritage.Genome.Checked();
         ArgumentOutOfRangeException.ThrowIfGreaterThan(birth.Heritage.Journal.Count, MostLessons);
         if (birth.Heritage.Journal.DistinctBy(entry => entry.Example.Checked().Id).Count() != birth.Heritage.Journal.Count)
-            throw new ArgumentException("A journal holds each lesson once.");
+            throw new ArgumentException("A journal cannot hold a training example twice.");
         await _state.ChangeAsync(state => state.Bear(birth), cancellationToken);
     }
 

@@ -34,7 +34,7 @@ internal sealed class Lifecycle(ISwarmUnits units, Calls calls, Func<Task<IReadO
     /// <exception cref="IOException">A birth is still open.</exception>
     public async Task<Census> BearAllAsync(CancellationToken cancellationToken) =>
         await SettleAsync(Report.Nothing, cancellationToken) is var census && census.Unborn is [var open, ..]
-            ? throw new IOException($"Agent {open.Child} could not be born: its place or its parent's does not answer.")
+            ? throw new IOException($"Failed to create learner {open.Child}: its actor or its parent's is not responding.")
             : census;
 
     /// <summary>Calls every place. A child that is born meanwhile may have inherited what the call was to remove, so then it calls them again.</summary>
@@ -51,7 +51,7 @@ internal sealed class Lifecycle(ISwarmUnits units, Calls calls, Func<Task<IReadO
             await calls.AllAsync(Enumerable.Range(0, census.Places), call, cancellationToken);
             told = census.Births;
         }
-        throw new TimeoutException("Agents were born faster than all could be reached. Try again.");
+        throw new TimeoutException("Learners were created faster than they could be reached. Try again.");
     }
 
     private async Task<AgentId?> TryAsync(AgentId agent, Func<CancellationToken, Task> call, CancellationToken cancellationToken)

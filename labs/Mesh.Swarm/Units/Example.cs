@@ -41,9 +41,9 @@ public sealed record Example(Guid Id, DateTimeOffset At, byte[] Embedding, float
             && Credits.All(c => c is { Share: > 0 and <= 1, Expert.Length: > 0 and <= MostNameLength })
             ? this
             : throw new ArgumentException(
-                $"A lesson needs a reward from -1 to 1, a weight above 0 to 1, and at most {MostCredits} experts with names of 1 to {MostNameLength} characters.");
+                $"A training example needs a reward from -1 to 1, a weight above 0 to 1, and at most {MostCredits} experts with names of 1 to {MostNameLength} characters.");
     }
 
     internal static HashSet<Guid> SetOf(IReadOnlyList<Guid> ids) =>
-        ids.Count <= MostForgotten ? [.. ids] : throw new ArgumentException($"At most {MostForgotten} lessons can be forgotten in one call, not {ids.Count}.");
+        ids.Count <= MostForgotten ? [.. ids] : throw new ArgumentException($"At most {MostForgotten} training examples can be forgotten in one call, not {ids.Count}.");
 }

@@ -18,7 +18,7 @@ public static class SwarmJson
     public static T Read<T>(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Length > MostBytes)
-            throw new InvalidDataException($"A message of the swarm has at most {MostBytes} bytes, not {bytes.Length}.");
+            throw new InvalidDataException($"A message of the swarm can have at most {MostBytes} bytes, not {bytes.Length}.");
         try
         {
             using var document = JsonDocument.Parse(bytes);
@@ -29,7 +29,7 @@ public static class SwarmJson
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            throw new InvalidDataException($"The swarm's data is no {typeof(T).Name}.", e);
+            throw new InvalidDataException($"The swarm's data is not a valid {typeof(T).Name}.", e);
         }
     }
 

@@ -38,7 +38,7 @@ public sealed class MeshAuthority : IDisposable
         }
         catch (CryptographicException fault)
         {
-            throw new InvalidDataException($"{path} is no certificate with its key. Put it back, or remove it: then machines that joined need new invitations. {fault.Message}", fault);
+            throw new InvalidDataException($"{path} is not a certificate with its key. Restore it, or remove it and invite all joined machines again. {fault.Message}", fault);
         }
     }
 

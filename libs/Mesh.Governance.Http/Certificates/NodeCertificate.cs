@@ -110,15 +110,15 @@ public sealed class NodeCertificate : IDisposable
         try
         {
             if (_node.Configuration is not { } configuration || _node.Sign(_identity.Value.OrderOf(configuration.Mesh, _node.Name)) is not SignedNote order)
-                throw new AuthenticationException("People do not govern this mesh yet, so nobody signs certificates.");
+                throw new AuthenticationException("Certificates cannot be issued until this mesh is governed.");
             var (status, body) = await _office(order.ToString(), cancellationToken);
             if (status != HttpStatusCode.OK)
-                throw new AuthenticationException($"Governance does not sign this node's certificate ({(int)status}): {(body.Length > 300 ? body[..300] : body)}");
+                throw new AuthenticationException($"Governance refused to sign this node's certificate ({(int)status}): {(body.Length > 300 ? body[..300] : body)}");
             _identity.Value.Take(JsonElement.Parse(body).GetProperty("certificate").GetBytesFromBase64());
         }
         catch (Exception fault) when (fault is HttpRequestException or TimeoutException or JsonException or KeyNotFoundException or FormatException or CryptographicException)
         {
-            throw new AuthenticationException($"Governance does not sign this node's certificate now: {fault.Message}", fault);
+            throw new AuthenticationException($"Failed to get this node's certificate from governance: {fault.Message}", fault);
         }
         finally
         {

@@ -30,7 +30,7 @@ internal static class Bodies
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
-            throw new NodeRefusedException(StatusCodes.Status408RequestTimeout, "too_slow", $"The body did not come within {Patience}.");
+            throw new NodeRefusedException(StatusCodes.Status408RequestTimeout, "too_slow", $"The body did not arrive within {Patience}.");
         }
         return body.ToArray();
     }
@@ -50,5 +50,5 @@ internal static class Bodies
 
     public static NodeRefusedException Invalid(string why) => new(StatusCodes.Status400BadRequest, ActCode.Invalid, why);
 
-    private static NodeRefusedException TooLarge(int most) => new(StatusCodes.Status413PayloadTooLarge, ActCode.TooLarge, $"The body has at most {most} bytes.");
+    private static NodeRefusedException TooLarge(int most) => new(StatusCodes.Status413PayloadTooLarge, ActCode.TooLarge, $"The body is too large. The limit is {most} bytes.");
 }

@@ -45,8 +45,8 @@ internal static class ChorusEndpoints
         {
             WitnessStatus.Cosigned => TypedResults.Text(Line(answer.Cosignature!)),
             WitnessStatus.Conflict => TypedResults.Text(answer.Size.ToString(CultureInfo.InvariantCulture) + "\n", SizeType, statusCode: (int)answer.Status),
-            WitnessStatus.Inconsistent => TypedResults.Text("The proof does not show that the new tree begins with the old one.\n", statusCode: (int)answer.Status),
-            WitnessStatus.UnknownLog => throw new NodeRefusedException((int)answer.Status, "unknown_log", "This node is no witness of that log."),
+            WitnessStatus.Inconsistent => TypedResults.Text("The proof does not show that the new tree extends the old one.\n", statusCode: (int)answer.Status),
+            WitnessStatus.UnknownLog => throw new NodeRefusedException((int)answer.Status, "unknown_log", "This node is not a witness of that log."),
             WitnessStatus.WrongSignature => throw new NodeRefusedException((int)answer.Status, ActCode.WrongSignature, "The log did not sign the checkpoint."),
             _ => throw new NodeRefusedException((int)answer.Status, ActCode.Invalid, "The old size is greater than the new one."),
         };
@@ -65,7 +65,7 @@ internal static class ChorusEndpoints
         }
         catch (JsonException fault)
         {
-            throw Bodies.Invalid($"The body is no news of a head: {JsonFault.Of(fault)}");
+            throw Bodies.Invalid($"The body is not a valid checkpoint update: {JsonFault.Of(fault)}");
         }
         foreach (var halt in news.Halts.Take(HeadNews.MostNotes))
             await TryAsync(node.HaltAsync, halt);

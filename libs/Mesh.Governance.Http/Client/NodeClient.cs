@@ -43,7 +43,7 @@ public sealed class NodeClient(HttpClient http, TimeSpan deadline, TimeProvider 
         }
         catch (FormatException fault)
         {
-            throw new HttpRequestException($"{node} answers what no witness does: {fault.Message}", fault);
+            throw new HttpRequestException($"{node} returned an invalid witness response: {fault.Message}", fault);
         }
     }
 
@@ -84,7 +84,7 @@ public sealed class NodeClient(HttpClient http, TimeSpan deadline, TimeProvider 
         }
         catch (JsonException fault)
         {
-            throw new HttpRequestException($"{node} answers what no node does: {JsonFault.Of(fault)}", fault);
+            throw new HttpRequestException($"{node} returned an invalid response: {JsonFault.Of(fault)}", fault);
         }
     }
 

@@ -30,7 +30,7 @@ public sealed record ConfigurationReceipt(JsonElement Entry, string Proof)
         }
         catch (JsonException fault)
         {
-            throw new FormatException($"The receipt is no JSON of 'entry' and 'proof': {JsonFault.Of(fault)}", fault);
+            throw new FormatException($"The receipt must be JSON with 'entry' and 'proof': {JsonFault.Of(fault)}", fault);
         }
     }
 
@@ -48,7 +48,7 @@ public sealed record ConfigurationReceipt(JsonElement Entry, string Proof)
     {
         var entry = LedgerEntry.Parse(Encoding.UTF8.GetBytes(CanonicalJson.Of(Entry)));
         if (entry.Type != EntryTypes.Configuration)
-            throw new FormatException($"This is an entry '{entry.Type}', not '{EntryTypes.Configuration}'.");
+            throw new FormatException($"The entry's type is '{entry.Type}', not '{EntryTypes.Configuration}'.");
         var proof = LedgerProof.Parse(Proof);
         if (!proof.Proves(entry, genesis.LogKey, policy, out var reason))
             throw new UnprovenException(reason);
@@ -62,7 +62,7 @@ public sealed record ConfigurationReceipt(JsonElement Entry, string Proof)
             throw new FormatException($"This node does not understand the configuration; is it older than the mesh? {JsonFault.Of(fault)}", fault);
         }
         if (configuration.Mesh != genesis.Mesh)
-            throw new FormatException($"The configuration is of the mesh '{configuration.Mesh}'.");
+            throw new FormatException($"The configuration belongs to the mesh '{configuration.Mesh}'.");
         return GenesisDocument.Faults(configuration) is { } faults ? throw new FormatException(faults) : new(configuration, proof.Checkpoint, entry.Lamport);
     }
 

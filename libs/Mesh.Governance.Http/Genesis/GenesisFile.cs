@@ -38,7 +38,7 @@ public sealed record GenesisDocument(string Mesh, string Log, MeshConfiguration 
     internal static string? Faults(MeshConfiguration configuration)
     {
         var faults = ConfigurationCheck.Faults(configuration);
-        return faults.Count > 0 ? string.Join(' ', faults) : configuration.Nodes.Count == 0 ? "There is no node: nobody could commit anything." : null;
+        return faults.Count > 0 ? string.Join(' ', faults) : configuration.Nodes.Count == 0 ? "There are no nodes, so nothing could be committed." : null;
     }
 }
 
@@ -61,7 +61,7 @@ public static class GenesisFile
         }
         catch (Exception fault) when (fault is JsonException or NotSupportedException or FormatException)
         {
-            throw new InvalidDataException($"{path}: this is no genesis of a mesh: {(fault is FormatException ? fault.Message : JsonFault.Of(fault, text))}", fault);
+            throw new InvalidDataException($"{path}: not a valid genesis: {(fault is FormatException ? fault.Message : JsonFault.Of(fault, text))}", fault);
         }
     }
 

@@ -52,7 +52,7 @@ internal sealed partial class GenesisWatch(GovernedNode node, IOptions<Governanc
     [LoggerMessage(Message = "The node '{Node}' with the key {Key} is not governed until there is a genesis: {Path}")]
     private partial void LogUngoverned(LogLevel level, string node, string key, string path);
 
-    [LoggerMessage(LogLevel.Warning, "{Path} is not there; the node is governed by its own copy of the genesis of '{Mesh}'.")]
+    [LoggerMessage(LogLevel.Warning, "{Path} is missing; the node uses its own copy of the genesis of '{Mesh}'.")]
     private partial void LogFileGone(string path, string mesh);
 
     [LoggerMessage(LogLevel.Error, "{Fault}")]

@@ -42,7 +42,7 @@ internal sealed class HaltRegister
         catch (Exception fault) when (fault is JsonException or ActRefusedException)
         {
             throw new InvalidDataException(
-                $"{path} is damaged, so nobody knows whether this node is halted: {JsonFault.Of(fault, text)} Put it back, or remove it when no halt is in force.", fault);
+                $"{path} is damaged, so it is unknown whether this node is halted: {JsonFault.Of(fault, text)} Restore it, or remove it if no halt is active.", fault);
         }
     }
 
@@ -68,9 +68,10 @@ internal sealed class HaltRegister
             if (IsKnown(halt))
                 return false;
             if (_known.Ended.IsForgotten(halt.Act))
-                throw new ActRefusedException(ActCode.Late, $"Halts that '{halt.Act.Requester}' signed at that time ended long ago. Sign a new one; if this is one, the clock that it was signed by is behind.");
+                throw new ActRefusedException(ActCode.Late,
+                    $"Halts that '{halt.Act.Requester}' signed at that time ended long ago. Sign a new one. If this one is new, the signer's clock is behind.");
             if (_known.Halts.Count(h => h.Act.Requester == halt.Act.Requester) >= Most)
-                throw new ActRefusedException(NodeRefusedException.TooMany, $"{Most} halts of '{halt.Act.Requester}' are in force here already.");
+                throw new ActRefusedException(NodeRefusedException.TooMany, $"This node already has {Most} active halts from '{halt.Act.Requester}'.");
             _known = new(_known.Halts.Add(halt), _known.Resumes, _known.Ended);
             return true;
         }

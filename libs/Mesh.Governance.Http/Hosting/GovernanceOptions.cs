@@ -57,7 +57,7 @@ public sealed class GovernanceOptions
         .Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         .Select(pair => pair.Split('=', 2, StringSplitOptions.TrimEntries))
         .Select(pair => pair is [var name, var url] && VerifierKey.IsName(name) && Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"
-            ? (name, uri) : throw new FormatException($"'{string.Join('=', pair)}' is not a node's name=url."))
+            ? (name, uri) : throw new FormatException($"'{string.Join('=', pair)}' must have the form name=url."))
         .DistinctBy(node => node.name)
         .ToDictionary(node => node.name, node => node.uri);
 }
@@ -76,7 +76,7 @@ internal sealed class ValidateGovernanceOptions : IValidateOptions<GovernanceOpt
         if (options.LeaseTime <= TimeSpan.Zero || options.LeaseTime > Most)
             faults.Add($"{GovernanceOptions.Section}:LeaseTime is {options.LeaseTime}; it must be above zero and at most {Most}.");
         if (options.Skew < TimeSpan.Zero || options.LeaseTime * 2 / 3 - options.Skew < Slack)
-            faults.Add($"{GovernanceOptions.Section}:Skew is {options.Skew}; it must be from zero to two thirds of LeaseTime less {Slack}, as 1 s of 5 s.");
+            faults.Add($"{GovernanceOptions.Section}:Skew is {options.Skew}; it must be from zero to two thirds of LeaseTime minus {Slack}, for example 1 s with a lease of 5 s.");
         if (!Enum.IsDefined(options.OnLeaseLost))
             faults.Add($"{GovernanceOptions.Section}:OnLeaseLost must be readonly or halt.");
         try

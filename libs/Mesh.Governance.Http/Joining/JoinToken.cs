@@ -30,17 +30,17 @@ public sealed record JoinToken(string Mesh, string Machine, string Authority, st
     {
         text = string.Concat(text.Where(c => !char.IsWhiteSpace(c)));   // terminals and mails break long lines
         if (!text.StartsWith(Prefix, StringComparison.Ordinal) || text.Length > MostCharacters)
-            throw new FormatException($"This is no token of `mesh invite`, which begins with '{Prefix}'.");
+            throw new FormatException($"Invalid token. A token from `mesh invite` begins with '{Prefix}'.");
         try
         {
             var bytes = new byte[text.Length];
             var isWhole = Base64Url.DecodeFromChars(text.AsSpan(Prefix.Length), bytes, out _, out var length) == OperationStatus.Done;
             bytes = bytes[..length];
             if (!isWhole || length <= CheckBytes || !bytes.AsSpan(^CheckBytes..).SequenceEqual(SHA256.HashData(bytes.AsSpan(..^CheckBytes)).AsSpan(0, CheckBytes)))
-                throw new FormatException("This token is not whole. Copy all of it.");
+                throw new FormatException("This token is incomplete. Copy all of it.");
             using var reader = new BinaryReader(new MemoryStream(bytes, 0, bytes.Length - CheckBytes), Encoding.UTF8);
             if (reader.ReadByte() is var version && version != Version)
-                throw new FormatException($"This token is of version {version}, which this program does not know. Update it.");
+                throw new FormatException($"This token has version {version}, which is not supported. Update this program.");
             var (mesh, machine) = (reader.ReadString(), reader.ReadString());
             var (authority, invitation, seed) = (reader.ReadBytes(HashBytes), reader.ReadBytes(HashBytes), reader.ReadBytes(HashBytes));
             var gateways = Enumerable.Range(0, Math.Min(reader.ReadByte(), (byte)MostGateways)).Select(_ => reader.ReadString()).ToArray();
@@ -50,7 +50,7 @@ public sealed record JoinToken(string Mesh, string Machine, string Authority, st
         }
         catch (EndOfStreamException)
         {
-            throw new FormatException("This token is not whole. Copy all of it.");
+            throw new FormatException("This token is incomplete. Copy all of it.");
         }
     }
 

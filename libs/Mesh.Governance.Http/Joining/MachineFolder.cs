@@ -52,7 +52,9 @@ public sealed class MachineFolder : IDisposable
         try
         {
             var joined = JsonFile.Parse<JoinedMesh>(text, JoinedJson.Default.Options) ?? throw new JsonException("It is null.");
-            return joined.Version == JoinedMesh.Format ? new(folder, joined) : throw new InvalidDataException($"{PathIn(folder)} is of version {joined.Version}; this build reads version {JoinedMesh.Format}.");
+            return joined.Version == JoinedMesh.Format
+                ? new(folder, joined)
+                : throw new InvalidDataException($"{PathIn(folder)} has version {joined.Version}; this build reads version {JoinedMesh.Format}.");
         }
         catch (JsonException fault)
         {
@@ -68,7 +70,7 @@ public sealed class MachineFolder : IDisposable
         using (var there = Open(folder))
             if (there is { WasAdmitted: true, Joined: var old } && (old.Mesh, old.Machine, old.Authority) != (token.Mesh, token.Machine, token.Authority))
                 throw new InvalidDataException($"{folder} belongs to the machine '{old.Machine}' of the mesh '{old.Mesh}'. "
-                    + "Join with --data and another folder, or remove this one if that is over.");
+                    + "Join with --data and another folder, or remove this one if it is no longer needed.");
         OwnerOnly.MakeFolder(folder);
         var made = new MachineFolder(folder, new(JoinedMesh.Format, token.Mesh, token.Machine, token.Authority, token.Gateways));
         made.Save();
@@ -93,7 +95,7 @@ public sealed class MachineFolder : IDisposable
         var told = GenesisFile.Read(unfinished)!;
         File.Delete(unfinished);
         if (told.Mesh != Joined.Mesh || GenesisFile.Read(GenesisPath) is { } known && !known.IsSame(told))
-            throw new InvalidDataException($"The gateway has another genesis than the mesh '{Joined.Mesh}' that this machine joined. Where people made a new mesh, remove {Folder} and ask for an invitation.");
+            throw new InvalidDataException($"The gateway's genesis differs from that of the mesh '{Joined.Mesh}' that this machine joined. If the mesh was recreated, remove {Folder} and ask for an invitation.");
         GenesisFile.Write(GenesisPath, told);
     }
 

@@ -8,16 +8,16 @@ internal sealed partial class GovernedNode
     [LoggerMessage(LogLevel.Critical, "{Node} is halted by {Halt}.")]
     private partial void LogHalted(string node, string halt);
 
-    [LoggerMessage(LogLevel.Warning, "{Node}: people ended a halt; {Count} are in force.")]
+    [LoggerMessage(LogLevel.Warning, "{Node}: a halt was ended; {Count} are still active.")]
     private partial void LogResumed(string node, int count);
 
-    [LoggerMessage(LogLevel.Critical, "{Node} starts halted: {Count} halts are in force.")]
+    [LoggerMessage(LogLevel.Critical, "{Node} starts halted: {Count} halts are active.")]
     private partial void LogStartsHalted(string node, int count);
 
     [LoggerMessage(LogLevel.Information, "The node '{Node}' is governed in the mesh '{Mesh}', version {Version}; its key is {Key}.")]
     private partial void LogGoverned(string node, string mesh, long version, string key);
 
-    [LoggerMessage(LogLevel.Information, "Version {Version} of the configuration runs.")]
+    [LoggerMessage(LogLevel.Information, "Running version {Version} of the configuration.")]
     private partial void LogConfigured(long version);
 
     [LoggerMessage("The lease is {Lease}; it was {Last}.")]
@@ -26,9 +26,9 @@ internal sealed partial class GovernedNode
     [LoggerMessage(LogLevel.Critical, "{Fault}")]
     private partial void LogWitnessLost(string fault);
 
-    [LoggerMessage(LogLevel.Critical, "Two committed heads of size {Size}: {Root} and, known before, {Known}. More witnesses lie than the quorum allows for.")]
+    [LoggerMessage(LogLevel.Critical, "Two committed checkpoints have size {Size}: {Root} and the earlier {Known}. More witnesses are dishonest than the quorum tolerates.")]
     private partial void LogForked(long size, string root, string known);
 
-    [LoggerMessage(LogLevel.Error, "What was to end with the halt failed; all were told.")]
+    [LoggerMessage(LogLevel.Error, "A halt handler failed; all handlers were still notified.")]
     private partial void LogStreamFault(Exception fault);
 }

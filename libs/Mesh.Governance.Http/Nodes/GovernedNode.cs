@@ -117,7 +117,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     public WitnessAnswer Cosign(AddCheckpoint asked)
     {
         RequireGenesis();
-        var witness = _witness ?? throw new NodeRefusedException(503, "witness_lost", "This node lost what it signed, and signs no more.");
+        var witness = _witness ?? throw new NodeRefusedException(503, "witness_lost", "This node lost its record of what it signed and has stopped signing.");
         try
         {
             return witness.Add(asked);
@@ -143,12 +143,12 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
                 WatchLease();
                 return false;
             case HeadOutcome.WrongSignature:
-                throw new NodeRefusedException(403, ActCode.WrongSignature, "The log of this mesh did not sign the head.");
+                throw new NodeRefusedException(403, ActCode.WrongSignature, "The log of this mesh did not sign the checkpoint.");
             case HeadOutcome.NotCommitted:
-                throw new NodeRefusedException(403, "not_committed", "Too few witnesses of this mesh cosigned the head.");
+                throw new NodeRefusedException(403, "not_committed", "Too few witnesses of this mesh cosigned the checkpoint.");
             case HeadOutcome.Forked:
                 LogForked(head.Checkpoint.Size, head.Checkpoint.Root.Base64, _follower.Head!.Root.Base64);
-                throw new NodeRefusedException(409, "forked", $"This node knows another committed head of size {head.Checkpoint.Size}.");
+                throw new NodeRefusedException(409, "forked", $"This node has a different committed checkpoint of size {head.Checkpoint.Size}.");
             default:
                 return false;   // an older one came late
         }
@@ -208,7 +208,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
 
     /// <exception cref="NodeRefusedException">There is no genesis yet.</exception>
     private MeshConfiguration RequireGenesis() =>
-        _configuration ?? throw new NodeRefusedException(503, "no_genesis", "This node has no genesis yet, so it knows nobody.");
+        _configuration ?? throw new NodeRefusedException(503, "no_genesis", "This node has no genesis yet, so it cannot verify any signature.");
 
     private static NodeRefusedException NotDurable(Exception fault) => new(503, NodeRefusedException.NotDurable, $"This node cannot write to its disk: {fault.Message}");
 
@@ -219,7 +219,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         if (GenesisFile.Read(_files.Genesis) is not { } kept)
             GenesisFile.Write(_files.Genesis, genesis);
         else if (!kept.IsSame(genesis))
-            throw new InvalidDataException($"This node is governed by the genesis of '{kept.Mesh}' in {_files.Genesis}, and was given another one, of '{genesis.Mesh}'. Give it the old one; where people made a new mesh, remove the folder {_files.Folder} first.");
+            throw new InvalidDataException($"This node is governed by the genesis of '{kept.Mesh}' in {_files.Genesis}, but was given that of '{genesis.Mesh}'. Use the old one, or, if the mesh was recreated, remove the folder {_files.Folder} first.");
     }
 
     /// <summary>The version that it ran last. Its receipt was verified by the witnesses of the version before, which are not kept; that the log signed it is checked again.</summary>
@@ -233,7 +233,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         }
         catch (Exception fault) when (fault is FormatException or UnprovenException)
         {
-            throw new InvalidDataException($"{_files.Configuration} is damaged or of another mesh. Put it back, or remove it: then the version of genesis runs until governance sends a newer one. {fault.Message}", fault);
+            throw new InvalidDataException($"{_files.Configuration} is damaged or belongs to another mesh. Restore it, or remove it to run the genesis version until governance sends a newer one. {fault.Message}", fault);
         }
     }
 

@@ -18,7 +18,7 @@ internal sealed class NodeFiles : IDisposable
     {
         Folder = folder;
         if (!IsName(name))
-            throw new InvalidDataException($"Mesh:Instance is '{name}'; a node's name has 1 to 64 letters, digits, '.', '_' and '-', with a letter or digit first.");
+            throw new InvalidDataException($"Mesh:Instance is '{name}'; a node's name must be 1 to 64 letters, digits, '.', '_' or '-', starting with a letter or digit.");
         Directory.CreateDirectory(folder);
         try
         {
@@ -26,7 +26,7 @@ internal sealed class NodeFiles : IDisposable
         }
         catch (IOException fault)
         {
-            throw new IOException($"{folder}: another process is the node '{name}'; two would sign two histories. {fault.Message}", fault);
+            throw new IOException($"{folder}: another process is already running as the node '{name}'; two could sign a fork. {fault.Message}", fault);
         }
         try
         {
@@ -89,8 +89,8 @@ internal sealed class NodeFiles : IDisposable
         var text = Path.Exists(path) ? TextFile.Read(path).Trim() : "0";
         if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var start) || start > LamportClock.Most)
         {
-            var cause = text.Length == 0 ? "it is empty" : text.All(char.IsAsciiDigit) ? "its number is too large" : "it holds something else than digits";
-            throw new InvalidDataException($"{path} is damaged: {cause}. Write a number there that is above every stamp of this node, and at most {LamportClock.Most}.");
+            var cause = text.Length == 0 ? "it is empty" : text.All(char.IsAsciiDigit) ? "its number is too large" : "it contains characters other than digits";
+            throw new InvalidDataException($"{path} is damaged: {cause}. Write a number there that is above every Lamport time of this node, and at most {LamportClock.Most}.");
         }
         return new(start, reserved => Write(path, Encoding.ASCII.GetBytes(reserved.ToString(CultureInfo.InvariantCulture))));
     }

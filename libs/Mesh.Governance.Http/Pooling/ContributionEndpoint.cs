@@ -25,8 +25,9 @@ internal static class ContributionEndpoint
         if (node.IsHalted)
             throw Conflict(ActCode.Halted, "The mesh is halted.");
         if (configuration.Routing.Phase != PhaseTable.Pooling)
-            throw Conflict(SignedContribution.NotInPhase, $"Sums are shared in phase {PhaseTable.Pooling} alone.");
-        var pool = services.GetService<IContributor>()?.Contribute(configuration.Routing.Learning) ?? throw Conflict(SignedContribution.NotSharing, "This node shares no sums.");
+            throw Conflict(SignedContribution.NotInPhase, $"Sums are shared only in phase {PhaseTable.Pooling}.");
+        var pool = services.GetService<IContributor>()?.Contribute(configuration.Routing.Learning)
+            ?? throw Conflict(SignedContribution.NotSharing, "This node does not share its sums.");
         var bytes = PoolFormat.Write(pool);
         var statement = node.Sign(SignedAct.TextOf(new ContributionStatement(configuration.Mesh, node.Name, asked.Round, SignedContribution.HashOf(bytes))))!;
         return TypedResults.Json(new(statement.ToString(), bytes), NodeJson.Default.SignedContribution);

@@ -20,10 +20,10 @@ public sealed record SignedContribution(string Note, byte[] Bytes)
     public Sums Verify(MeshNode router, string round, MeshConfiguration configuration)
     {
         if (!IsSigned(new(configuration.Mesh, router.Name, round, HashOf(Bytes)), configuration))
-            throw new InvalidDataException("no signature of its router for this round");
+            throw new InvalidDataException("its router did not sign for this round");
         return PoolFormat.Read(Bytes).Members is { Count: 1 } members && members.TryGetValue(router.SpeaksFor, out var sums)
             ? sums
-            : throw new InvalidDataException("its router speaks for another member");
+            : throw new InvalidDataException("its router represents another member");
     }
 
     internal static string HashOf(byte[] bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes));

@@ -28,11 +28,11 @@ public sealed record AnswerReceipt(int Version, string Note, LedgerPart? Ledger 
         try
         {
             var receipt = json.Deserialize(ReceiptsJson.Default.AnswerReceipt) ?? throw new FormatException("The receipt is null.");
-            return receipt.Version == Newest ? receipt : throw new FormatException($"The receipt is of version {receipt.Version}; this build reads version {Newest}.");
+            return receipt.Version == Newest ? receipt : throw new FormatException($"The receipt has version {receipt.Version}; this build reads version {Newest}.");
         }
         catch (JsonException fault)
         {
-            throw new FormatException($"This is no receipt of an answer: {JsonFault.Of(fault)}", fault);
+            throw new FormatException($"Not a valid answer receipt: {JsonFault.Of(fault)}", fault);
         }
     }
 
@@ -84,9 +84,9 @@ public sealed record LedgerPart(long Index, IReadOnlyList<string> Path, JsonElem
             throw new FormatException(fault.Message, fault);
         }
         if (entry.Type != EntryTypes.Audits || !AnswerReceipt.IsSigned(report, report.Act.Router, genesis))
-            throw new UnprovenReceiptException("The ledger's entry is no report of a router of this mesh.");
+            throw new UnprovenReceiptException("The ledger entry is not a report from a router of this mesh.");
         if (!MerkleProofs.IsIncluded(MerkleTree.Leaf(Encoding.UTF8.GetBytes(note)), Index, report.Act.Heads, [.. Path.Select(Hash.FromBase64)], Hash.FromHex(report.Act.Root)))
-            throw new UnprovenReceiptException("The ledger has a report of the router, and this answer is not in it.");
+            throw new UnprovenReceiptException("The router's report in the ledger does not include this answer.");
     }
 }
 

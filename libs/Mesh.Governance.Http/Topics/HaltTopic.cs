@@ -48,7 +48,7 @@ internal static partial class HaltTopic
         }
         catch (Exception fault) when (fault is JsonException or InvalidOperationException or FormatException or ArgumentException)
         {
-            throw Bodies.Invalid($"The message is no JSON with a note: {fault.Message}");
+            throw Bodies.Invalid($"The message must be JSON with a note: {fault.Message}");
         }
     }
 
@@ -83,6 +83,6 @@ internal static partial class HaltTopic
 
     private static IResult Answer(string status) => TypedResults.Json(new JsonObject { ["status"] = status }, NodeJson.Default.JsonObject);
 
-    [LoggerMessage(LogLevel.Warning, "A message of the topic of halts is not taken ({Code}): {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Rejected a message on the halt topic ({Code}): {Reason}")]
     private static partial void LogRefused(ILogger log, string code, string reason);
 }

@@ -25,9 +25,9 @@ public sealed record AnswerStatement(
 
     void IAct<AnswerStatement>.Check()
     {
-        SignedAct.Require<AnswerStatement>(Answer.Length is > 0 and <= 128, "the id of an answer has 1 to 128 characters.");
+        SignedAct.Require<AnswerStatement>(Answer.Length is > 0 and <= 128, "the answer's id must have 1 to 128 characters.");
         SignedAct.CheckTime<AnswerStatement>(Created);
-        SignedAct.Require<AnswerStatement>(Texts.Count <= MostTexts && Experts.Count <= MostExperts, $"it has at most {MostTexts} texts and {MostExperts} experts.");
+        SignedAct.Require<AnswerStatement>(Texts.Count <= MostTexts && Experts.Count <= MostExperts, $"it can have at most {MostTexts} texts and {MostExperts} experts.");
         foreach (var text in Texts)
             SignedAct.CheckHash<AnswerStatement>(text);
         foreach (var part in Experts.Where(p => p.Model is not null))

@@ -19,10 +19,10 @@ public sealed record ArtifactStatement(string Mesh, string Hash) : IAct<Artifact
     {
         var statement = SignedAct.Parse<ArtifactStatement>(note).Of(configuration);
         if (statement.Act.Hash != hash)
-            throw new ActRefusedException(ActCode.Invalid, "The signature is of another artifact.");
+            throw new ActRefusedException(ActCode.Invalid, "The signature is for a different artifact.");
         var signers = statement.Signers(configuration);
         return signers.Count == 0
             ? throw new ActRefusedException(ActCode.WrongSignature, "No member signed the artifact.")
-            : signers.FirstOrDefault(m => m.Has(Role.Signer)) ?? throw new ActRefusedException(ActCode.WrongRole, $"'{signers[0].Name}' is no signer of artifacts.");
+            : signers.FirstOrDefault(m => m.Has(Role.Signer)) ?? throw new ActRefusedException(ActCode.WrongRole, $"'{signers[0].Name}' does not have the role signer.");
     }
 }

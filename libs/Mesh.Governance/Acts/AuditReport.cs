@@ -22,13 +22,13 @@ public sealed record AuditReport(string Mesh, string Router, long Created, int H
     void IAct<AuditReport>.Check()
     {
         SignedAct.CheckTime<AuditReport>(Created / 1000);
-        SignedAct.Require<AuditReport>(Heads >= 0, "it is about 0 notes or more.");
+        SignedAct.Require<AuditReport>(Heads >= 0, "the number of notes cannot be negative.");
         SignedAct.CheckHash<AuditReport>(Root);
         SignedAct.CheckHash<AuditReport>(Draw);
         if (Seed is not null)
             SignedAct.CheckHash<AuditReport>(Seed);
-        SignedAct.Require<AuditReport>(Findings.Count <= MostFindings, $"it has at most {MostFindings} findings.");
-        SignedAct.Require<AuditReport>(Findings.All(f => f.Sessions > 0 && f.Positions >= 0), "a finding is about one session or more.");
+        SignedAct.Require<AuditReport>(Findings.Count <= MostFindings, $"it can have at most {MostFindings} findings.");
+        SignedAct.Require<AuditReport>(Findings.All(f => f.Sessions > 0 && f.Positions >= 0), "a finding must cover at least one session.");
     }
 
     public bool Equals(AuditReport? other) => other is not null &&

@@ -32,9 +32,9 @@ public sealed record ResumeOrder(string Mesh, IReadOnlyList<string> Halts, strin
 
     void IAct<ResumeOrder>.Check()
     {
-        SignedAct.Require<ResumeOrder>(Halts.Count is > 0 and <= MostHalts && Halts.Distinct().Count() == Halts.Count, $"it names 1 to {MostHalts} halts, each once.");
+        SignedAct.Require<ResumeOrder>(Halts.Count is > 0 and <= MostHalts && Halts.Distinct().Count() == Halts.Count, $"it must name 1 to {MostHalts} halts, each once.");
         foreach (var halt in Halts)
-            SignedAct.Require<ResumeOrder>(halt is not null && SignedAct.IsHash(halt), "a halt's id is 64 lower hex digits.");
+            SignedAct.Require<ResumeOrder>(halt is not null && SignedAct.IsHash(halt), "a halt's id must be 64 lowercase hex digits.");
         SignedAct.CheckReason<ResumeOrder>(Reason, isNeeded: true);
         SignedAct.CheckTime<ResumeOrder>(Time);
         SignedAct.CheckNonce<ResumeOrder>(Nonce);
@@ -51,7 +51,8 @@ public static class HaltRules
     public static Member Verify(this SignedAct<HaltOrder> halt, MeshConfiguration configuration)
     {
         var member = halt.Of(configuration).SignedBy(halt.Act.Requester, configuration);
-        return member.Has(Role.Oncall) || member.Has(Role.Admin) ? member : throw new ActRefusedException(ActCode.WrongRole, $"'{member.Name}' may not halt: that takes the role oncall or admin.");
+        return member.Has(Role.Oncall) || member.Has(Role.Admin) ? member : throw new ActRefusedException(ActCode.WrongRole,
+            $"'{member.Name}' may not halt: that requires the role oncall or admin.");
     }
 
     /// <param name="requesters">Who halted.</param>
@@ -63,7 +64,7 @@ public static class HaltRules
         var others = able.Where(m => !requesters.Contains(m.Name)).ToArray();
         return others.Length >= Resumers ? others : throw new ActRefusedException(
             able.Length >= Resumers ? ActCode.OwnProposal : signers.Count >= Resumers ? ActCode.WrongRole : ActCode.WrongSignature,
-            $"A resume takes the signatures of {Resumers} members with the role approver, oncall or admin who did not halt; this one has {others.Length}.");
+            $"Resuming requires the signatures of {Resumers} members with the role approver, oncall or admin who did not halt; this one has {others.Length}.");
     }
 
     internal static bool MayResume(Member member) => member.Has(Role.Approver) || member.Has(Role.Oncall) || member.Has(Role.Admin);

@@ -23,7 +23,7 @@ public sealed record Invitation(string Mesh, string Member, string Machine, stri
     {
         MachineNames.Check<Invitation>(Machine, Key);
         SignedAct.CheckTime<Invitation>(Created);
-        SignedAct.Require<Invitation>(Expires > Created && Expires - Created <= MostDays * 86_400L, $"it expires after its time, by at most {MostDays} days.");
+        SignedAct.Require<Invitation>(Expires > Created && Expires - Created <= MostDays * 86_400L, $"it must expire within {MostDays} days after it was created.");
     }
 }
 
@@ -40,8 +40,9 @@ public sealed record MachineRequest(string Mesh, string Machine, string Key, IRe
     void IAct<MachineRequest>.Check()
     {
         MachineNames.Check<MachineRequest>(Machine, Key);
-        SignedAct.Require<MachineRequest>(Experts.Count is > 0 and <= Members.Machine.MostExperts && Experts.Distinct().Count() == Experts.Count, $"it has 1 to {Members.Machine.MostExperts} experts, each once.");
-        SignedAct.Require<MachineRequest>(Experts.All(e => Members.Machine.IsOf(Machine, e)), $"the names of its experts are '{Machine}' or begin with '{Machine}.'.");
+        SignedAct.Require<MachineRequest>(Experts.Count is > 0 and <= Members.Machine.MostExperts && Experts.Distinct().Count() == Experts.Count,
+            $"it must have 1 to {Members.Machine.MostExperts} experts, each once.");
+        SignedAct.Require<MachineRequest>(Experts.All(e => Members.Machine.IsOf(Machine, e)), $"expert names must be '{Machine}' or begin with '{Machine}.'.");
         SignedAct.CheckNonce<MachineRequest>(Nonce);
         if (Invitation is not null)
             SignedAct.CheckHash<MachineRequest>(Invitation);
@@ -75,7 +76,8 @@ public sealed record CertificateOrder(string Mesh, string Name, string TlsKey) :
 
     static JsonTypeInfo<CertificateOrder> IAct<CertificateOrder>.Json => GovernanceJson.Default.CertificateOrder;
 
-    void IAct<CertificateOrder>.Check() => SignedAct.Require<CertificateOrder>(TlsKey.Length is > 0 and <= MostKeyCharacters, $"a public key has 1 to {MostKeyCharacters} characters.");
+    void IAct<CertificateOrder>.Check() => SignedAct.Require<CertificateOrder>(TlsKey.Length is > 0 and <= MostKeyCharacters,
+        $"a public key must have 1 to {MostKeyCharacters} characters.");
 }
 
 /// <summary>A gateway says where it is reached and which machines have dialled it.</summary>
@@ -92,8 +94,9 @@ public sealed record GatewayReport(string Mesh, string Gateway, string Address, 
 
     void IAct<GatewayReport>.Check()
     {
-        SignedAct.Require<GatewayReport>(Address.Length is > 0 and <= MostAddressCharacters, $"an address has 1 to {MostAddressCharacters} characters.");
-        SignedAct.Require<GatewayReport>(Machines.Count <= Configurations.ConfigurationCheck.MostMachines, $"it names at most {Configurations.ConfigurationCheck.MostMachines} machines.");
+        SignedAct.Require<GatewayReport>(Address.Length is > 0 and <= MostAddressCharacters, $"an address must have 1 to {MostAddressCharacters} characters.");
+        SignedAct.Require<GatewayReport>(Machines.Count <= Configurations.ConfigurationCheck.MostMachines,
+            $"it can name at most {Configurations.ConfigurationCheck.MostMachines} machines.");
     }
 }
 
@@ -102,10 +105,10 @@ internal static class MachineNames
     /// <exception cref="ActRefusedException">The name is none, or the key is no verifier key of that name.</exception>
     public static void Check<T>(string machine, string key) where T : IAct<T>
     {
-        SignedAct.Require<T>(Machine.IsName(machine), $"a machine's name is {Machine.NameRule}");
+        SignedAct.Require<T>(Machine.IsName(machine), $"a machine's name must be {Machine.NameRule}");
         try
         {
-            SignedAct.Require<T>(VerifierKey.Parse(key) is { Kind: KeyKind.Note } verifier && verifier.Name == machine, $"the key is a key for notes with the name '{machine}'.");
+            SignedAct.Require<T>(VerifierKey.Parse(key) is { Kind: KeyKind.Note } verifier && verifier.Name == machine, $"the key must be a note key named '{machine}'.");
         }
         catch (FormatException fault)
         {

@@ -24,10 +24,10 @@ public sealed record Proposal(string Mesh, string Proposer, Operation Operation,
     {
         SignedAct.CheckReason<Proposal>(Reason, isNeeded: true);
         SignedAct.CheckTime<Proposal>(Created);
-        SignedAct.Require<Proposal>(Deadline > Created && Deadline - Created <= MostDays * 86_400L, $"its deadline is after its time, by at most {MostDays} days.");
+        SignedAct.Require<Proposal>(Deadline > Created && Deadline - Created <= MostDays * 86_400L, $"its deadline must be within {MostDays} days after it was created.");
         SignedAct.CheckNonce<Proposal>(Nonce);
         SignedAct.Require<Proposal>(
             Operation is not PromoteValue promotion || (promotion.Until > Created && promotion.Until - Created <= MostPromotionDays * 86_400L),
-            $"a promotion ends after the proposal's time, by at most {MostPromotionDays} days.");
+            $"a promotion must expire within {MostPromotionDays} days after the proposal was created.");
     }
 }

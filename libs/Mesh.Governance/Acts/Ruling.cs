@@ -37,12 +37,13 @@ public sealed record Ruling(
 
     void IAct<Ruling>.Check()
     {
-        SignedAct.Require<Ruling>(Session.Length == 16 && SignedAct.IsNonce(Session), "a session is 16 lower hex digits.");
+        SignedAct.Require<Ruling>(Session.Length == 16 && SignedAct.IsNonce(Session), "a session must be 16 lowercase hex digits.");
         SignedAct.CheckHash<Ruling>(Evidence);
         SignedAct.CheckHash<Ruling>(Model);
-        SignedAct.Require<Ruling>(Answers > 0 && Outside >= 0 && Outside <= Answers, "it is about one answer or more, of which none to all lie outside.");
-        SignedAct.Require<Ruling>(Worst is >= 0 and <= Farthest, $"an answer is 0 to {Farthest:0} times as far off as it may be.");
-        SignedAct.Require<Ruling>(Outside == 0 == (Verdict == RulingVerdict.Honest), "an expert is honest where no answer lies outside, and only there.");
-        SignedAct.Require<Ruling>(Worker is null || VerifierKey.IsName(Worker), "the name of a worker is none.");
+        SignedAct.Require<Ruling>(Answers > 0 && Outside >= 0 && Outside <= Answers,
+            "it must cover at least one answer, and the number outside the limits must be between 0 and the total.");
+        SignedAct.Require<Ruling>(Worst is >= 0 and <= Farthest, $"the deviation must be 0 to {Farthest:0} times the limit.");
+        SignedAct.Require<Ruling>(Outside == 0 == (Verdict == RulingVerdict.Honest), "the verdict must be honest if and only if no answer is outside the limits.");
+        SignedAct.Require<Ruling>(Worker is null || VerifierKey.IsName(Worker), "the worker's name is not valid.");
     }
 }

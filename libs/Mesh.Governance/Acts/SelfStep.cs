@@ -21,9 +21,10 @@ public sealed record SelfStep(string Mesh, string Member, string Run, string Ste
 
     void IAct<SelfStep>.Check()
     {
-        SignedAct.Require<SelfStep>(IsRun(Run), "a run is 16 to 64 lower hex digits.");
-        SignedAct.Require<SelfStep>(Step.Length is > 0 and <= MostStepCharacters && Step.All(c => c is >= 'a' and <= 'z' or >= '0' and <= '9' or '-'), $"a step is 1 to {MostStepCharacters} of a-z, 0-9 and '-'.");
-        SignedAct.Require<SelfStep>(Summary.Length is > 0 and <= 2000, "a summary has 1 to 2000 characters; longer ones are artifacts.");
+        SignedAct.Require<SelfStep>(IsRun(Run), "a run id must be 16 to 64 lowercase hex digits.");
+        SignedAct.Require<SelfStep>(Step.Length is > 0 and <= MostStepCharacters && Step.All(c => c is >= 'a' and <= 'z' or >= '0' and <= '9' or '-'),
+            $"a step must be 1 to {MostStepCharacters} of a-z, 0-9 and '-'.");
+        SignedAct.Require<SelfStep>(Summary.Length is > 0 and <= 2000, "a summary must have 1 to 2000 characters; store longer text as an artifact.");
         SignedAct.CheckTime<SelfStep>(Created);
         if (Artifact is not null)
             SignedAct.CheckHash<SelfStep>(Artifact);

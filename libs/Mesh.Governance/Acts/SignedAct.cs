@@ -33,10 +33,10 @@ public sealed record SignedAct<T>(T Act, SignedNote Note, string Hash) where T :
     /// <exception cref="ActRefusedException">They are no member, or did not sign.</exception>
     public Member SignedBy(string name, MeshConfiguration configuration)
     {
-        var member = configuration.Find(name) ?? throw new ActRefusedException(ActCode.UnknownMember, $"'{name}' is no member of this mesh.");
+        var member = configuration.Find(name) ?? throw new ActRefusedException(ActCode.UnknownMember, $"'{name}' is not a member of this mesh.");
         return Note.IsSignedBy(member.Verifier)
             ? member
-            : throw new ActRefusedException(ActCode.WrongSignature, $"This {T.Kind} is not signed with the key that '{name}' has now.");
+            : throw new ActRefusedException(ActCode.WrongSignature, $"This {T.Kind} is not signed with the current key of '{name}'.");
     }
 
     /// <summary>The node of this name and kind, if it signed; otherwise null.</summary>
@@ -89,7 +89,7 @@ public static class SignedAct
                 throw TooLarge<T>();
             var signed = SignedNote.Parse(note);
             if (signed.Text.Split('\n') is not [var header, var json, ""] || header != Header<T>())
-                throw Invalid<T>($"its text is a line '{Header<T>()}' and a line of JSON.");
+                throw Invalid<T>($"its text must be the line '{Header<T>()}' and one line of JSON.");
             var act = JsonSerializer.Deserialize(json, T.Json) ?? throw Invalid<T>("its JSON is null.");
             act.Check();
             // What is signed is exactly what is understood: no field in two spellings, none that takes its default from the version of this code.
@@ -103,16 +103,16 @@ public static class SignedAct
 
     /// <exception cref="ActRefusedException">It is of another mesh.</exception>
     public static SignedAct<T> Of<T>(this SignedAct<T> act, MeshConfiguration configuration) where T : IAct<T> =>
-        act.Act.Mesh == configuration.Mesh ? act : throw Invalid<T>($"it is of the mesh '{act.Act.Mesh}', not of '{configuration.Mesh}'.");
+        act.Act.Mesh == configuration.Mesh ? act : throw Invalid<T>($"it is for the mesh '{act.Act.Mesh}', not for '{configuration.Mesh}'.");
 
     internal static void CheckReason<T>(string? reason, bool isNeeded) where T : IAct<T> =>
-        Require<T>(isNeeded ? reason is { Length: > 0 and <= 2000 } : reason is null or { Length: > 0 and <= 2000 }, "a reason has 1 to 2000 characters.");
+        Require<T>(isNeeded ? reason is { Length: > 0 and <= 2000 } : reason is null or { Length: > 0 and <= 2000 }, "the reason must have 1 to 2000 characters.");
 
-    internal static void CheckNonce<T>(string nonce) where T : IAct<T> => Require<T>(IsNonce(nonce), "a nonce is 16 to 64 lower hex digits.");
+    internal static void CheckNonce<T>(string nonce) where T : IAct<T> => Require<T>(IsNonce(nonce), "the nonce must be 16 to 64 lowercase hex digits.");
 
-    internal static void CheckHash<T>(string hash) where T : IAct<T> => Require<T>(IsHash(hash), "a hash is 64 lower hex digits.");
+    internal static void CheckHash<T>(string hash) where T : IAct<T> => Require<T>(IsHash(hash), "a hash must be 64 lowercase hex digits.");
 
-    internal static void CheckTime<T>(long time) where T : IAct<T> => Require<T>(time is > 0 and <= MostSeconds, "a time is in seconds since 1970.");
+    internal static void CheckTime<T>(long time) where T : IAct<T> => Require<T>(time is > 0 and <= MostSeconds, "a time must be in seconds since 1970.");
 
     /// <exception cref="ActRefusedException">Its time is later than <paramref name="now"/> by more than clocks differ, in seconds.</exception>
     internal static void CheckNotAhead<T>(long time, double now) where T : IAct<T> =>
@@ -138,7 +138,7 @@ public static class SignedAct
         ? new(act, note, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(note.Text))))
         : throw TooLarge<T>();
 
-    private static ActRefusedException TooLarge<T>() where T : IAct<T> => new(ActCode.TooLarge, $"A {T.Kind} has at most {MostBytes} bytes.");
+    private static ActRefusedException TooLarge<T>() where T : IAct<T> => new(ActCode.TooLarge, $"The {T.Kind} is too large. The limit is {MostBytes} bytes.");
 
-    private static ActRefusedException Invalid<T>(string why) where T : IAct<T> => new(ActCode.Invalid, $"This is no {T.Kind}: {why}");
+    private static ActRefusedException Invalid<T>(string why) where T : IAct<T> => new(ActCode.Invalid, $"Invalid {T.Kind}: {why}");
 }

@@ -49,19 +49,19 @@ public static class CanaryJudge
         // Sessions without a token of their own say nothing of the answers, however many they are.
         if (control.Own.Count >= sessions && candidate.Own.Count >= sessions)
             return new(Verdict.Pass, Summary(control, candidate));
-        var seen = Text($"{candidate.Own.Count} sessions of the candidate and {control.Own.Count} of the control have answered, {sessions} of each are needed");
-        return isLast ? new(Verdict.Fail, $"The canary saw too little traffic in its time: {seen}.") : new(Verdict.Wait, seen);
+        var seen = Text($"{candidate.Own.Count} sessions of the candidate and {control.Own.Count} of the control have answered; {sessions} of each are needed");
+        return isLast ? new(Verdict.Fail, $"The canary timed out with too little traffic: {seen}.") : new(Verdict.Wait, seen);
     }
 
     /// <param name="least">Sessions that a mean is judged by.</param>
     private static string? Worse(ArmReport control, ArmReport candidate, int least, bool mayBeSlower)
     {
         if (Rise(control.Errors, control.Sessions, candidate.Errors, candidate.Sessions) is > ErrorMargin and var errors)
-            return Text($"error rate: {candidate.Errors} of {candidate.Sessions} sessions failed, {control.Errors} of {control.Sessions} of the control; at least {100 * errors:0.0} points more");
+            return Text($"error rate: {candidate.Errors} of {candidate.Sessions} sessions failed, against {control.Errors} of {control.Sessions} in the control; at least {100 * errors:0.0} points more");
         if (!mayBeSlower && Slower(control, candidate) is { } latency)
             return latency;
-        return Lower("log-probability of its own tokens", control.Own, candidate.Own, LogMargin, "nats", least)
-            ?? Lower("log-probability of the prompts' tokens", control.Prompt, candidate.Prompt, LogMargin, "nats", least)
+        return Lower("log probability of its own tokens", control.Own, candidate.Own, LogMargin, "nats", least)
+            ?? Lower("log probability of the prompts' tokens", control.Prompt, candidate.Prompt, LogMargin, "nats", least)
             ?? Lower("feedback", control.Feedback, candidate.Feedback, FeedbackMargin, "", least: 2);
     }
 
@@ -82,7 +82,7 @@ public static class CanaryJudge
         // The lower end of the candidate's p99 against the upper end of the control's.
         var (low, high) = (P99(candidate, -1), P99(control, 1));
         return low > high * LatencyMargin
-            ? Text($"p99 of a token: at least {low:0.#} ms, at most {high:0.#} ms of the control")
+            ? Text($"p99 token latency: at least {low:0.#} ms, against at most {high:0.#} ms in the control")
             : null;
     }
 
@@ -110,7 +110,7 @@ public static class CanaryJudge
     }
 
     private static string Summary(ArmReport control, ArmReport candidate) => Text(
-        $"{candidate.Sessions} sessions against {control.Sessions}: errors {candidate.Errors} against {control.Errors}, p99 of a token {P99(candidate, 0):0.#} against {P99(control, 0):0.#} ms, own tokens {candidate.Own.Mean:0.###} against {control.Own.Mean:0.###} nats");
+        $"{candidate.Sessions} sessions against {control.Sessions}: errors {candidate.Errors} against {control.Errors}, p99 token latency {P99(candidate, 0):0.#} against {P99(control, 0):0.#} ms, own tokens {candidate.Own.Mean:0.###} against {control.Own.Mean:0.###} nats");
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -34,8 +34,8 @@ public sealed class RouterReports(IReadOnlyList<RouterReport> routers, IReadOnly
         var judgement = CanaryJudge.Judge(Sum, sessions, isLast && silent.Length == 0, mayBeSlower);
         if (silent.Length == 0 || judgement.Verdict == Verdict.Fail)
             return judgement;
-        var missing = $"{string.Join(", ", silent)} {(silent.Length == 1 ? "does" : "do")} not say what the change did there";
-        return isLast ? new(Verdict.Fail, $"The canary cannot be judged: {missing}.") : new(Verdict.Wait, missing);
+        var missing = $"{string.Join(", ", silent)} did not report results for the change";
+        return isLast ? new(Verdict.Fail, $"The canary cannot be evaluated: {missing}.") : new(Verdict.Wait, missing);
     }
 
     /// <summary>What it counted before is lost, and whatever ended its process may be the change.</summary>
@@ -44,7 +44,7 @@ public sealed class RouterReports(IReadOnlyList<RouterReport> routers, IReadOnly
         if (earlier.FirstOrDefault(e => e.Router == now.Router) is not { } before)
             return null;
         if (now.Run != before.Run)
-            return $"{now.Router} was restarted while it tried the change.";
-        return now.Control < before.Control || now.Candidate < before.Candidate ? $"{now.Router} lost what it had measured while it tried the change." : null;
+            return $"{now.Router} was restarted during the canary.";
+        return now.Control < before.Control || now.Candidate < before.Candidate ? $"{now.Router} lost its measurements during the canary." : null;
     }
 }

@@ -30,7 +30,7 @@ public static class ConfigurationCheck
         if (HasHoles(configuration))
             return ["An element of a list is null, or an expert has no list of adapters."];
         var faults = new Faults();
-        faults.Unless(IsName(configuration.Mesh), $"The mesh's name is {NameRule}");
+        faults.Unless(IsName(configuration.Mesh), $"The mesh's name must be {NameRule}");
         faults.Unless(configuration.Version >= 1, "Versions start at 1.");
         CheckMembers(faults, configuration.Members);
         CheckNodes(faults, configuration.Nodes);
@@ -38,11 +38,11 @@ public static class ConfigurationCheck
         if (faults.Count == 0)
         {
             var keys = configuration.Members.Select(m => m.Verifier).Concat(configuration.Nodes.Select(n => n.Verifier)).Concat((configuration.Machines ?? []).Select(m => m.Verifier)).Select(k => k.PublicKeyBytes).ToArray();
-            faults.Unless(keys.Select(Convert.ToHexString).Distinct().Count() == keys.Length, "Two members, nodes or machines have one key.");
+            faults.Unless(keys.Select(Convert.ToHexString).Distinct().Count() == keys.Length, "Two members, nodes or machines have the same key.");
         }
         CheckPolicy(faults, configuration.Policy);
         faults.Unless(configuration.Policy.WitnessLiars == 0 || (configuration.Policy.WitnessLiars > 0 && configuration.Policy.WitnessLiars <= configuration.Nodes.Count - 2),
-            $"witness_liars is {configuration.Policy.WitnessLiars}; it must be 0 to two less than there are nodes, of which there are {configuration.Nodes.Count}.");
+            $"witness_liars is {configuration.Policy.WitnessLiars}; it must be from 0 to the number of nodes ({configuration.Nodes.Count}) minus 2.");
         if (configuration.Security is { } security)
             CheckSecurity(faults, security);
         configuration.Labels?.Check(faults);
@@ -50,17 +50,17 @@ public static class ConfigurationCheck
         if (configuration.Canary is { } canary)
         {
             CheckRouting(faults, canary.Routing);
-            faults.Unless(canary.Share is > 0 and <= 1 && SignedAct.IsHash(canary.Proposal), "A canary has a share above 0 to 1 and the hash of its proposal.");
+            faults.Unless(canary.Share is > 0 and <= 1 && SignedAct.IsHash(canary.Proposal), "A canary must have a share above 0 and at most 1, and the hash of its proposal.");
         }
         if (faults.Count == 0)
             faults.Unless(Bytes(configuration) + JsonSerializer.SerializeToUtf8Bytes(configuration.Routing, GovernanceJson.Default.RoutingSettings).Length <= MostBytes,
-                $"The configuration has at most {MostBytes} bytes as JSON, its routing counted twice.");
+                $"The configuration is too large. The limit is {MostBytes} bytes of JSON, with the routing counted twice.");
         return faults;
     }
 
     /// <summary>Settings of the token loop: those that people govern, in the ranges that the routers have.</summary>
     public static IReadOnlyList<string> Faults(EnsembleSettings settings) =>
-        [.. settings.Named.Where(s => s.Scope != SettingScope.Governed).Select(s => $"{s.Name} is not governed; a router's own configuration sets it."), .. settings.Faults()];
+        [.. settings.Named.Where(s => s.Scope != SettingScope.Governed).Select(s => $"{s.Name} is not governed; set it in the router's own settings."), .. settings.Faults()];
 
     /// <summary>What a reader of JSON lets through.</summary>
     private static bool HasHoles(MeshConfiguration configuration)
@@ -72,7 +72,7 @@ public static class ConfigurationCheck
             || configuration.Members.Contains(null) || configuration.Nodes.Contains(null) || admitted.Any(e => e?.Adapters is null || e.Adapters.Contains(null));
     }
 
-    private const string NameRule = "1 to 64 of letters, digits, '.', '_', '@', '-', with a letter or digit first.";
+    private const string NameRule = "1 to 64 letters, digits, '.', '_', '@' or '-', starting with a letter or digit.";
 
     /// <summary>Names of members are parts of entries' ids and look like one thing only, so they are plain.</summary>
     private static bool IsName(string name) =>
@@ -80,29 +80,30 @@ public static class ConfigurationCheck
 
     private static void CheckMembers(Faults faults, IReadOnlyList<Member> members)
     {
-        faults.Unless(members.Count > 0, "A mesh has a member.");
-        faults.Unless(members.Select(m => m.Name.ToLowerInvariant()).Distinct().Count() == members.Count, "Two members have one name, but for its capitals.");
+        faults.Unless(members.Count > 0, "A mesh must have at least one member.");
+        faults.Unless(members.Select(m => m.Name.ToLowerInvariant()).Distinct().Count() == members.Count, "Two members have the same name, ignoring case.");
         foreach (var member in members)
         {
-            faults.Unless(IsName(member.Name), $"A member's name is {NameRule}");
-            faults.Unless(IsKey(() => member.Verifier, member.Name, KeyKind.Note), $"The key of '{member.Name}' is no verifier key of that name for notes.");
+            faults.Unless(IsName(member.Name), $"A member's name must be {NameRule}");
+            faults.Unless(IsKey(() => member.Verifier, member.Name, KeyKind.Note), $"The key of '{member.Name}' must be a note verifier key with that name.");
             faults.Unless(member.Roles.Distinct().Count() == member.Roles.Count, $"'{member.Name}' has a role twice.");
             if (Member.Conflict(member.Roles) is { } conflict)
-                faults.Unless(false, $"'{member.Name}' cannot be both {conflict.Item1.ToString().ToLowerInvariant()} and {conflict.Item2.ToString().ToLowerInvariant()}: who vouches for an artifact has no part in its use.");
+                faults.Unless(false, $"'{member.Name}' cannot be both {conflict.Item1.ToString().ToLowerInvariant()} and {conflict.Item2.ToString().ToLowerInvariant()}: a member who signs artifacts cannot also decide on their use.");
         }
     }
 
     private static void CheckNodes(Faults faults, IReadOnlyList<MeshNode> nodes)
     {
-        faults.Unless(nodes.Count <= MostNodes, $"A mesh has at most {MostNodes} nodes, of whom there are {nodes.Count}: each cosigns, and a checkpoint has room for so many beside the log.");
-        faults.Unless(nodes.Select(n => n.Name).Distinct().Count() == nodes.Count, "Two nodes have one name.");
+        faults.Unless(nodes.Count <= MostNodes, $"A mesh can have at most {MostNodes} nodes, not {nodes.Count}: a checkpoint has no room for more cosignatures.");
+        faults.Unless(nodes.Select(n => n.Name).Distinct().Count() == nodes.Count, "Two nodes have the same name.");
         foreach (var node in nodes)
         {
-            faults.Unless(IsName(node.Name), $"A node's name is {NameRule}");
-            faults.Unless(IsKey(() => node.Verifier, node.Name, KeyKind.Cosignature), $"The key of the node '{node.Name}' is no verifier key of that name for cosignatures.");
-            faults.Unless(node.Url is null || (node.Url.Length <= 512 && Uri.TryCreate(node.Url, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"), $"The address of the node '{node.Name}' is no HTTP address.");
+            faults.Unless(IsName(node.Name), $"A node's name must be {NameRule}");
+            faults.Unless(IsKey(() => node.Verifier, node.Name, KeyKind.Cosignature), $"The key of the node '{node.Name}' must be a cosignature verifier key with that name.");
+            faults.Unless(node.Url is null || (node.Url.Length <= 512 && Uri.TryCreate(node.Url, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"),
+                $"The address of the node '{node.Name}' is not an HTTP URL.");
             faults.Unless(node.LearningMember is null || (node.Kind == NodeKind.Router && Pool.IsName(node.LearningMember)),
-                $"Only a router speaks for a member of the pool, and its name is {Pool.NameRule}.");
+                $"Only a router can represent a member in training rounds, and the member's name must be {Pool.NameRule}.");
         }
     }
 
@@ -110,42 +111,46 @@ public static class ConfigurationCheck
     {
         if (configuration.Machines is not { } machines)
             return;
-        faults.Unless(machines.Count is > 0 and <= MostMachines, $"A section 'machines' has 1 to {MostMachines} of them; there are {machines.Count}.");
-        faults.Unless(machines.Select(m => m.Name).Concat(configuration.Nodes.Select(n => n.Name)).Distinct().Count() == machines.Count + configuration.Nodes.Count, "Two machines, or a machine and a node, have one name.");
+        faults.Unless(machines.Count is > 0 and <= MostMachines, $"The section 'machines' must have 1 to {MostMachines} entries, not {machines.Count}.");
+        faults.Unless(machines.Select(m => m.Name).Concat(configuration.Nodes.Select(n => n.Name)).Distinct().Count() == machines.Count + configuration.Nodes.Count,
+            "Two machines, or a machine and a node, have the same name.");
         foreach (var machine in machines)
         {
-            faults.Unless(Machine.IsName(machine.Name), $"A machine's name is {Machine.NameRule}");
-            faults.Unless(IsKey(() => machine.Verifier, machine.Name, KeyKind.Note), $"The key of the machine '{machine.Name}' is no verifier key of that name for notes.");
+            faults.Unless(Machine.IsName(machine.Name), $"A machine's name must be {Machine.NameRule}");
+            faults.Unless(IsKey(() => machine.Verifier, machine.Name, KeyKind.Note), $"The key of the machine '{machine.Name}' must be a note verifier key with that name.");
             faults.Unless(machine.Experts.Count is > 0 and <= Machine.MostExperts && machine.Experts.Distinct().Count() == machine.Experts.Count && machine.Experts.All(e => Machine.IsOf(machine.Name, e)),
-                $"The machine '{machine.Name}' has 1 to {Machine.MostExperts} experts, each once, with names that begin with its own.");
+                $"The machine '{machine.Name}' must have 1 to {Machine.MostExperts} distinct experts whose names begin with its own.");
         }
     }
 
     private static void CheckPolicy(Faults faults, TierPolicy policy)
     {
-        faults.Unless(policy.MinorApprovals is >= 1 and <= 1000, "minor_approvals is 1 or more.");
-        faults.Unless(policy.MajorReviewSeconds is >= 0 and <= MostSeconds, "major_review_seconds is 0 to 90 days.");
-        faults.Unless(policy.CanaryShare is > 0 and <= 1, "canary_share is above 0 to 1.");
-        faults.Unless(policy.CanarySessions is >= 1 and <= 1_000_000, "canary_sessions is 1 to a million.");
-        faults.Unless(policy.CanarySeconds is > 0 and <= MostSeconds, "canary_seconds is above 0 to 90 days.");
+        faults.Unless(policy.MinorApprovals is >= 1 and <= 1000, "minor_approvals must be 1 to 1000.");
+        faults.Unless(policy.MajorReviewSeconds is >= 0 and <= MostSeconds, "major_review_seconds must be 0 to 90 days.");
+        faults.Unless(policy.CanaryShare is > 0 and <= 1, "canary_share must be above 0 and at most 1.");
+        faults.Unless(policy.CanarySessions is >= 1 and <= 1_000_000, "canary_sessions must be 1 to 1000000.");
+        faults.Unless(policy.CanarySeconds is > 0 and <= MostSeconds, "canary_seconds must be above 0 and at most 90 days.");
         faults.Unless(policy.PhaseThresholds.Count == PhaseTable.Last && policy.PhaseThresholds[0] >= 1 && policy.PhaseThresholds.Zip(policy.PhaseThresholds.Skip(1)).All(p => p.First <= p.Second),
-            $"phase_thresholds are {PhaseTable.Last} numbers, 1 or more, none below the one before.");
+            $"phase_thresholds must be {PhaseTable.Last} numbers of at least 1 that do not decrease.");
     }
 
     private static void CheckSecurity(Faults faults, SecuritySettings security)
     {
         var limited = security.RateLimits.Select(l => l.Name).ToArray();
-        faults.Unless(!security.IsEmpty, "A section 'security' revokes or limits somebody; without that there is none.");
-        faults.Unless(security.RevokedKeys.Count <= SecuritySettings.MostKeys && limited.Length <= SecuritySettings.MostKeys, $"At most {SecuritySettings.MostKeys} API keys are revoked, and as many have a rate limit of their own.");
-        faults.Unless(security.RevokedKeys.Distinct().Count() == security.RevokedKeys.Count && limited.Distinct().Count() == limited.Length, "An API key is revoked, or has a rate limit, once.");
-        faults.Unless(security.RevokedKeys.Concat(limited).All(ApiKeyFile.IsName), "The name of an API key is 1 to 64 of letters, digits, '.', '_', '-' and '@'.");
-        faults.Unless(security.RateLimits.Select(l => l.PerMinute).Append(security.RateLimit ?? 1).All(n => n is >= 1 and <= SecuritySettings.MostPerMinute), $"A rate limit is 1 to {SecuritySettings.MostPerMinute} requests a minute.");
+        faults.Unless(!security.IsEmpty, "The section 'security' cannot be empty; leave it out instead.");
+        faults.Unless(security.RevokedKeys.Count <= SecuritySettings.MostKeys && limited.Length <= SecuritySettings.MostKeys,
+            $"At most {SecuritySettings.MostKeys} API keys can be revoked, and as many can have their own rate limit.");
+        faults.Unless(security.RevokedKeys.Distinct().Count() == security.RevokedKeys.Count && limited.Distinct().Count() == limited.Length,
+            "An API key is listed twice as revoked or as rate limited.");
+        faults.Unless(security.RevokedKeys.Concat(limited).All(ApiKeyFile.IsName), "The name of an API key must be 1 to 64 letters, digits, '.', '_', '-' or '@'.");
+        faults.Unless(security.RateLimits.Select(l => l.PerMinute).Append(security.RateLimit
+            ?? 1).All(n => n is >= 1 and <= SecuritySettings.MostPerMinute), $"A rate limit must be 1 to {SecuritySettings.MostPerMinute} requests per minute.");
     }
 
     private static void CheckRouting(Faults faults, RoutingSettings routing)
     {
         faults.AddRange(Faults(routing.Ensemble));
-        faults.Unless(routing.Gate is null || SignedAct.IsHash(routing.Gate), "The gate is named by its SHA-256, 64 lower hex digits.");
+        faults.Unless(routing.Gate is null || SignedAct.IsHash(routing.Gate), "The gate must be given as its SHA-256, 64 lowercase hex digits.");
         faults.Unless(routing.Phase is null or (>= 0 and <= PhaseTable.Last), $"phase is {routing.Phase}; it must be 0 to {PhaseTable.Last}.");
         routing.Learning?.Check(faults);
         foreach (var spec in routing.Experts.Admitted)
@@ -154,14 +159,16 @@ public static class ConfigurationCheck
 
     private static void CheckExpert(Faults faults, ExpertSpec spec)
     {
-        faults.Unless(IsPath(spec.ModelPath) || IsHubFile(spec.ModelPath), $"The model of '{spec.Id}' is an absolute path, or hf:OWNER/REPO/FILE.gguf.");
-        faults.Unless(spec.DraftModelPath is not { } draft || IsPath(draft) || IsHubFile(draft), $"The draft model of '{spec.Id}' is an absolute path, or hf:OWNER/REPO/FILE.gguf.");
-        faults.Unless(spec.Threads is null or (>= 1 and <= 1024), $"The threads of '{spec.Id}' are 1 to 1024.");
-        faults.Unless(spec.GpuLayers is >= -1 and <= 10_000, $"The GPU layers of '{spec.Id}' are -1 (all) or more.");
-        faults.Unless(spec.ContextLength is null or (>= 1 and <= 16_777_216), $"The context length of '{spec.Id}' is 1 or more.");
-        faults.Unless(spec.Description is null or { Length: <= 500 }, $"The description of '{spec.Id}' has at most 500 characters.");
-        faults.Unless(spec.Adapters.Count <= 16 && spec.Adapters.All(a => IsPath(a.Path) && float.IsFinite(a.Scale)), $"The adapters of '{spec.Id}' are at most 16, with absolute paths.");
-        faults.Unless(spec.Adapters.All(a => a.Sha256 is null || SignedAct.IsHash(a.Sha256)), $"The SHA-256 of an adapter of '{spec.Id}' is 64 lower hex digits.");
+        faults.Unless(IsPath(spec.ModelPath) || IsHubFile(spec.ModelPath), $"The model of '{spec.Id}' must be an absolute path or hf:OWNER/REPO/FILE.gguf.");
+        faults.Unless(spec.DraftModelPath is not { } draft || IsPath(draft) || IsHubFile(draft),
+            $"The draft model of '{spec.Id}' must be an absolute path or hf:OWNER/REPO/FILE.gguf.");
+        faults.Unless(spec.Threads is null or (>= 1 and <= 1024), $"The threads of '{spec.Id}' must be 1 to 1024.");
+        faults.Unless(spec.GpuLayers is >= -1 and <= 10_000, $"The GPU layers of '{spec.Id}' must be -1 (all) to 10000.");
+        faults.Unless(spec.ContextLength is null or (>= 1 and <= 16_777_216), $"The context length of '{spec.Id}' must be 1 to 16777216.");
+        faults.Unless(spec.Description is null or { Length: <= 500 }, $"The description of '{spec.Id}' can have at most 500 characters.");
+        faults.Unless(spec.Adapters.Count <= 16 && spec.Adapters.All(a => IsPath(a.Path) && float.IsFinite(a.Scale)),
+            $"'{spec.Id}' can have at most 16 adapters, each with an absolute path and a finite scale.");
+        faults.Unless(spec.Adapters.All(a => a.Sha256 is null || SignedAct.IsHash(a.Sha256)), $"The SHA-256 of an adapter of '{spec.Id}' must be 64 lowercase hex digits.");
     }
 
     /// <summary>A name without its file could mean another one on each machine.</summary>

@@ -12,9 +12,9 @@ public static class Governability
     {
         var gaps = new Faults();
         gaps.Unless(members.Any(a => a.Has(Role.Admin) && members.Any(m => Approvals.MayVote(m, a.Name))),
-            "An admin and an approver beside them have to be there, or nobody could ever change members again.");
+            "The mesh needs an admin and a separate approver, or its members could never be changed again.");
         gaps.Unless(members.Count(HaltRules.MayResume) > HaltRules.Resumers,
-            $"{HaltRules.Resumers + 1} members with the role approver, oncall or admin have to be there, or a halt could never end.");
+            $"The mesh needs {HaltRules.Resumers + 1} members with the role approver, oncall or admin, or a halt could never end.");
         return gaps;
     }
 }

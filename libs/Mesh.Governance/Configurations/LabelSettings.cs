@@ -33,11 +33,11 @@ public sealed record LabelSettings
 
     internal void Check(Faults faults)
     {
-        faults.Unless(!IsEmpty, "A section 'labels' promotes a value; without that there is none.");
-        faults.Unless(Promotions.Count <= MostPromotions, $"At most {MostPromotions} values are promoted.");
-        faults.Unless(Promotions.DistinctBy(p => (p.Hash, p.Purpose)).Count() == Promotions.Count, "A value is promoted once for a purpose.");
-        faults.Unless(Promotions.All(p => SignedAct.IsHash(p.Hash)), "A value is named by its SHA-256, 64 lower hex digits.");
-        faults.Unless(Promotions.All(p => IsPurpose(p.Purpose)), "A purpose is 1 to 64 of a-z, 0-9 and '-'.");
-        faults.Unless(Promotions.All(p => p.Until > 0), "A promotion ends at a time in seconds since 1970.");
+        faults.Unless(!IsEmpty, "The section 'labels' cannot be empty; leave it out instead.");
+        faults.Unless(Promotions.Count <= MostPromotions, $"At most {MostPromotions} values can be promoted.");
+        faults.Unless(Promotions.DistinctBy(p => (p.Hash, p.Purpose)).Count() == Promotions.Count, "A value is promoted twice for the same purpose.");
+        faults.Unless(Promotions.All(p => SignedAct.IsHash(p.Hash)), "A value must be given as its SHA-256, 64 lowercase hex digits.");
+        faults.Unless(Promotions.All(p => IsPurpose(p.Purpose)), "A purpose must be 1 to 64 of a-z, 0-9 and '-'.");
+        faults.Unless(Promotions.All(p => p.Until > 0), "A promotion's expiry must be in seconds since 1970.");
     }
 }

@@ -34,13 +34,13 @@ public sealed record LearningSettings
 
     internal void Check(Faults faults)
     {
-        faults.Unless(Method is null || Enum.IsDefined(Method.Value), "There is no such method of learning.");
-        faults.Unless(Pool is null || SignedAct.IsHash(Pool), "The pool is named by its SHA-256, 64 lower hex digits.");
-        faults.Unless(Expelled is null or { Count: > 0 and <= MostExpelled }, $"A list of expelled members has 1 to {MostExpelled} of them.");
-        faults.Unless(Expelled?.All(Learning.Pooling.Pool.IsName) ?? true, $"The name of a member of the pool is {Learning.Pooling.Pool.NameRule}.");
+        faults.Unless(Method is null || Enum.IsDefined(Method.Value), "Unknown learning method.");
+        faults.Unless(Pool is null || SignedAct.IsHash(Pool), "The shared model must be given as its SHA-256, 64 lowercase hex digits.");
+        faults.Unless(Expelled is null or { Count: > 0 and <= MostExpelled }, $"The list of expelled members must have 1 to {MostExpelled} entries.");
+        faults.Unless(Expelled?.All(Learning.Pooling.Pool.IsName) ?? true, $"The name of a member in training rounds must be {Learning.Pooling.Pool.NameRule}.");
         if (Ignored is null)
             return;
-        faults.Unless(Ignored.Count is > 0 and <= MostPeriods, $"A list of ignored feedback has 1 to {MostPeriods} periods. Join some, or count one again.");
+        faults.Unless(Ignored.Count is > 0 and <= MostPeriods, $"The list of ignored feedback must have 1 to {MostPeriods} periods. Merge some, or stop ignoring one.");
         faults.Unless(Ignored.All(period => period is { IsValid: true }), Period.Rule);
     }
 }
@@ -48,7 +48,7 @@ public sealed record LearningSettings
 /// <summary>Unix times in seconds; both ends are part of it.</summary>
 public sealed record Period(long From, long Until)
 {
-    internal const string Rule = "A period lies between 1970 and 9999, and does not end before it begins.";
+    internal const string Rule = "A period must be between 1970 and 9999, and cannot end before it begins.";
 
     internal bool IsValid => From >= 0 && From <= Until && Until <= DateTimeOffset.MaxValue.ToUnixTimeSeconds();
 

@@ -21,7 +21,7 @@ public sealed record Machine(string Name, string Key, IReadOnlyList<ExpertId> Ex
     /// <summary>Its experts' names begin with its own, and a dot ends that, so the name is a plain one: letters, digits, '_' and '-'.</summary>
     public static bool IsName(string name) => name.Length <= MostNameCharacters && !name.Contains('.') && ExpertId.TryParse(name, out _);
 
-    public static string NameRule => $"1 to {MostNameCharacters} of a-z, 0-9, '_' and '-', with a letter or digit at both ends.";
+    public static string NameRule => $"1 to {MostNameCharacters} of a-z, 0-9, '_' and '-', starting and ending with a letter or digit.";
 
     /// <summary>Whether an expert can be this machine's.</summary>
     public static bool IsOf(string machine, ExpertId expert) => expert.Value == machine || expert.Value.StartsWith(machine + ".", StringComparison.Ordinal);

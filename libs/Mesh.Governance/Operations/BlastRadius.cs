@@ -24,9 +24,9 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
         var nodes = change.IsDeployed ? change.After.Nodes.Count : 0;
         var tried = TierTable.NeedsCanary(change.Operation) ? FormattableString.Invariant($"first {change.Before.Policy.CanaryShare:P1} of the sessions, then all") : "all sessions at once";
         return new(experts, share, nodes,
-            !change.IsDeployed ? "Nothing that answers."
+            !change.IsDeployed ? "No effect on answers."
             : (SecurityChanges.ReachOf(change.Operation) ?? LabelChanges.ReachOf(change.Operation)) is { } reached ? $"{reached}, at all routers at once; {nodes} nodes."
-            : share == 0 ? $"No session; {nodes} nodes take over who decides and by which rules."
+            : share == 0 ? $"No sessions; {nodes} nodes apply the new members or rules."
             : $"{(experts.Length == 0 ? "Every mixture" : $"Mixtures with {string.Join(", ", experts)}")}: {tried}; {nodes} nodes.");
     }
 }

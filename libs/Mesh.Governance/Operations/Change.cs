@@ -25,7 +25,7 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
     {
         var after = Applied(operation, before);
         if (IsDeployable(operation) && operation is not LiftDomain && after == before)
-            throw new ActRefusedException(ActCode.Invalid, "It changes nothing: the configuration says so already.");
+            throw new ActRefusedException(ActCode.Invalid, "It changes nothing: the configuration already has these values.");
         if (ConfigurationCheck.Faults(after) is { Count: > 0 } faults)
             throw new ActRefusedException(ActCode.Invalid, string.Join(' ', faults));
         return new(operation, before, IsDeployable(operation) ? after with { Version = before.Version + 1 } : before);
@@ -36,14 +36,15 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
         switch (operation)
         {
             case SuggestText suggestion:
-                Require(suggestion.Text.Length is > 0 and <= MostText, $"A suggestion has 1 to {MostText} characters.");
+                Require(suggestion.Text.Length is > 0 and <= MostText, $"A suggestion must have 1 to {MostText} characters.");
                 return before;
             case EvaluateRouting evaluation:
                 RoutingChanges.Apply(new SetEnsemble(evaluation.Ensemble), before.Routing);
-                Require(evaluation.IsMeasurable, "Away from traffic only k and gate (uniform, evidence or learned) can be measured. Propose other settings, the mix and gate files themselves: their canary measures them.");
+                Require(evaluation.IsMeasurable,
+                    "Only k and gate (uniform, evidence or learned) can be evaluated offline. Propose other settings and gate files directly: a canary measures them.");
                 return before;
             case SetGate { Hash: { } hash, Signature: var signature } when signature is not null || before.Policy.SignedArtifacts:
-                Require(signature is not null, "The policy asks for a signer's signature over the gate file.");
+                Require(signature is not null, "The policy requires a signer's signature on the gate file.");
                 ArtifactStatement.Verify(signature!, hash, before);
                 return RoutingChanges.Apply(operation, before);
             case SetEnsemble or SetGate or QuarantineExpert or ReleaseExpert or AdmitExpert or RemoveExpert or SetPhase:

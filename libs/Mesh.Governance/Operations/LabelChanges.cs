@@ -13,7 +13,7 @@ internal static class LabelChanges
     public static MeshConfiguration Apply(PromoteValue operation, MeshConfiguration before)
     {
         var (hash, purpose, until, why) = operation;
-        Change.Require(why.Length is > 0 and <= MostWhy, $"Why a value is promoted has 1 to {MostWhy} characters.");
+        Change.Require(why.Length is > 0 and <= MostWhy, $"The reason for promoting a value must have 1 to {MostWhy} characters.");
         var others = (before.Labels ?? new()).Promotions.Where(p => (p.Hash, p.Purpose) != (hash, purpose)).ToList();
         if (others.Count >= LabelSettings.MostPromotions)
             others.Remove(others.MinBy(p => p.Until)!);
@@ -21,5 +21,5 @@ internal static class LabelChanges
     }
 
     /// <summary>Whom an operation is about, in words; null: it is none on values.</summary>
-    public static string? ReachOf(Operation operation) => operation is PromoteValue promotion ? $"Requests for the purpose '{promotion.Purpose}' that hold this value" : null;
+    public static string? ReachOf(Operation operation) => operation is PromoteValue promotion ? $"Requests for the purpose '{promotion.Purpose}' that contain this value" : null;
 }

@@ -20,7 +20,7 @@ internal static class LearningChanges
     }
 
     public static void RequirePooling(RoutingSettings routing) =>
-        Change.Require(routing.Phase == PhaseTable.Pooling, $"Members pool their sums in phase {PhaseTable.Pooling}, and the mesh is not in it.");
+        Change.Require(routing.Phase == PhaseTable.Pooling, $"Training rounds require phase {PhaseTable.Pooling}, and the mesh is not in it.");
 
     /// <summary>An expulsion makes the mesh safer, so it outlasts a halt, as a quarantine does.</summary>
     public static RoutingSettings KeepExpelled(RoutingSettings routing, RoutingSettings now) =>
@@ -31,12 +31,12 @@ internal static class LearningChanges
         switch (operation)
         {
             case SetPool(var hash, not null):
-                Change.Require(hash is not null, "A round has a pool.");
+                Change.Require(hash is not null, "A training round must name its shared model.");
                 RequirePooling(before);
                 break;
             case ExpelFromPool(var member, var why):
-                Change.Require(why.Length is > 0 and <= MostWhy, $"Why a member is expelled has 1 to {MostWhy} characters.");
-                Change.Require(before.Learning?.HasExpelled(member) != true, $"'{member}' is expelled already.");
+                Change.Require(why.Length is > 0 and <= MostWhy, $"The reason for expelling a member must have 1 to {MostWhy} characters.");
+                Change.Require(before.Learning?.HasExpelled(member) != true, $"'{member}' is already expelled.");
                 break;
             case ReadmitToPool(var member):
                 Change.Require(before.Learning?.HasExpelled(member) == true, $"'{member}' is not expelled.");
@@ -59,7 +59,7 @@ internal static class LearningChanges
         SetPool(var hash, _) => before with { Pool = hash },
         ExpelFromPool(var member, _) => before with { Expelled = [.. (before.Expelled ?? []).Union([member])] },
         ReadmitToPool(var member) => before with { Expelled = before.Expelled?.Except([member]).ToArray() is { Length: > 0 } rest ? rest : null },
-        _ => throw new ArgumentException($"{operation.GetType().Name} is no operation on learning.", nameof(operation)),
+        _ => throw new ArgumentException($"{operation.GetType().Name} is not an operation on learning.", nameof(operation)),
     };
 
     private static Period Checked(long from, long until)

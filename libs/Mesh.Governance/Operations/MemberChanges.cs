@@ -40,16 +40,16 @@ internal static class MemberChanges
             case AdmitNode(var node):
                 return before with { Nodes = [.. before.Nodes, node] };
             case RemoveNode(var name):
-                Change.Require(before.Nodes.Any(n => n.Name == name), $"'{name}' is no node of this mesh.");
-                Change.Require(before.Nodes.Count > 1, "The last node cannot be removed: without a witness nothing is committed.");
+                Change.Require(before.Nodes.Any(n => n.Name == name), $"'{name}' is not a node of this mesh.");
+                Change.Require(before.Nodes.Count > 1, "The last node cannot be removed: nothing can be committed without a witness.");
                 return before with { Nodes = [.. before.Nodes.Where(n => n.Name != name)] };
             default:
-                throw new ArgumentException($"{operation.GetType().Name} is no operation on members or nodes.", nameof(operation));
+                throw new ArgumentException($"{operation.GetType().Name} is not an operation on members or nodes.", nameof(operation));
         }
     }
 
     private static Member Known(MeshConfiguration configuration, string name) =>
-        configuration.Find(name) ?? throw new ActRefusedException(ActCode.Invalid, $"'{name}' is no member of this mesh.");
+        configuration.Find(name) ?? throw new ActRefusedException(ActCode.Invalid, $"'{name}' is not a member of this mesh.");
 
     private static MeshConfiguration Changed(MeshConfiguration before, Member member) =>
         before with { Members = [.. before.Members.Select(m => m.Name == member.Name ? member : m)] };

@@ -31,26 +31,26 @@ internal static class RoutingChanges
         switch (operation)
         {
             case QuarantineExpert(var expert, var why):
-                Change.Require(why.Length is > 0 and <= MostWhy, $"Why an expert is quarantined has 1 to {MostWhy} characters.");
-                Change.Require(!before.Quarantined.Contains(expert), $"The expert '{expert}' is in quarantine already.");
+                Change.Require(why.Length is > 0 and <= MostWhy, $"The reason for quarantining an expert must have 1 to {MostWhy} characters.");
+                Change.Require(!before.Quarantined.Contains(expert), $"The expert '{expert}' is already in quarantine.");
                 return before with { Quarantined = [.. before.Quarantined, expert] };
             case ReleaseExpert(var expert):
                 Change.Require(before.Quarantined.Contains(expert), $"The expert '{expert}' is not in quarantine.");
                 return before with { Quarantined = Without(before.Quarantined, expert) };
             case AdmitExpert(var spec):
-                Change.Require(spec.Adapters is not null, "The adapters of an expert are a list.");
+                Change.Require(spec.Adapters is not null, "An expert's adapters must be a list.");
                 return before with { Admitted = [.. before.Admitted.Where(e => e.Id != spec.Id), spec], Removed = Without(before.Removed, spec.Id) };
             case RemoveExpert(var expert):
-                Change.Require(!before.Removed.Contains(expert), $"The expert '{expert}' is removed already.");
+                Change.Require(!before.Removed.Contains(expert), $"The expert '{expert}' is already removed.");
                 return before with { Admitted = [.. before.Admitted.Where(e => e.Id != expert)], Removed = [.. before.Removed, expert] };
             default:
-                throw new ArgumentException($"{operation.GetType().Name} is no operation on routing.", nameof(operation));
+                throw new ArgumentException($"{operation.GetType().Name} is not an operation on routing.", nameof(operation));
         }
     }
 
     private static EnsembleSettings Merged(EnsembleSettings before, EnsembleSettings set)
     {
-        Change.Require(!set.IsEmpty, "It names no setting.");
+        Change.Require(!set.IsEmpty, "No setting was given.");
         return before.With(set);
     }
 

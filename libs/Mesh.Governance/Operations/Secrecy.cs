@@ -14,6 +14,7 @@ public static class Secrecy
     public static void Check(string text)
     {
         if (Secrets.AreIn(text))
-            throw new ActRefusedException(ActCode.Invalid, "It contains an API key or a private key, and everybody could read that for ever. An API key goes by its name, as `keys list` of a router shows it.");
+            throw new ActRefusedException(ActCode.Invalid,
+                "It contains an API key or a private key, which would stay readable in the ledger forever. Refer to an API key by its name, as the router's `keys list` shows it.");
     }
 }

@@ -18,20 +18,21 @@ internal static class SecurityChanges
         switch (operation)
         {
             case RevokeApiKey(var key, var why):
-                Change.Require(why.Length is > 0 and <= MostWhy, $"Why an API key is revoked has 1 to {MostWhy} characters.");
-                Change.Require(!before.IsRevoked(key), $"The API key '{key}' is revoked already.");
+                Change.Require(why.Length is > 0 and <= MostWhy, $"The reason for revoking an API key must have 1 to {MostWhy} characters.");
+                Change.Require(!before.IsRevoked(key), $"The API key '{key}' is already revoked.");
                 return before with { RevokedKeys = [.. before.RevokedKeys, key] };
             case RestoreApiKey(var key):
                 Change.Require(before.IsRevoked(key), $"The API key '{key}' is not revoked by the mesh.");
                 return before with { RevokedKeys = [.. before.RevokedKeys.Where(k => k != key)] };
             case SetRateLimit(var perMinute, var key):
-                Change.Require(perMinute is >= 0 and <= SecuritySettings.MostPerMinute, $"A rate limit is 1 to {SecuritySettings.MostPerMinute} requests a minute; 0 takes it away.");
+                Change.Require(perMinute is >= 0 and <= SecuritySettings.MostPerMinute,
+                    $"A rate limit must be 1 to {SecuritySettings.MostPerMinute} requests per minute, or 0 to remove it.");
                 if (key is null)
                     return before with { RateLimit = perMinute == 0 ? null : perMinute };
                 var others = before.RateLimits.Where(l => l.Name != key);
                 return before with { RateLimits = perMinute == 0 ? [.. others] : [.. others, new(key, perMinute)] };
             default:
-                throw new ArgumentException($"{operation.GetType().Name} is no operation on security.", nameof(operation));
+                throw new ArgumentException($"{operation.GetType().Name} is not an operation on security.", nameof(operation));
         }
     }
 

@@ -10,7 +10,7 @@ public sealed record PhaseStatus(int? Configured, int? Effective, int Needed, in
     public bool IsDegraded => Present < Needed;
 
     /// <summary>For people and for <c>/health</c>.</summary>
-    public string? Reason => IsDegraded ? $"Phase {Configured} needs {Needed} experts online, {Present} are: the best single expert answers." : null;
+    public string? Reason => IsDegraded ? $"Phase {Configured} needs {Needed} experts online but has {Present}, so the best single expert answers." : null;
 }
 
 /// <summary>The phases of a mesh: 0 one expert alone, 1 uniform weights, 2 the learned gate, 3 the learned gate that goes on learning.</summary>

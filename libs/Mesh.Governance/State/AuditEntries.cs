@@ -20,10 +20,10 @@ internal static class AuditEntries
         SignedAct.CheckNotAhead<AuditReport>(act.Created / 1000, entry.Time / 1000.0);
         if (state.Audits.TryGetValue(act.Router, out var last))
         {
-            Require(act.Created > last.Created, ActCode.Conflict, $"The router '{act.Router}' has reported later than that.");
+            Require(act.Created > last.Created, ActCode.Conflict, $"The router '{act.Router}' has already sent a newer report.");
             Require(act.Seed is null || Convert.ToHexStringLower(SHA256.HashData(Convert.FromHexString(act.Seed))) == last.Draw, ActCode.Invalid,
                 "The seed is not the one that the router's last report committed to.");
-            Require(act.Seed is not null || act.Draw == last.Draw, ActCode.Invalid, "Whoever takes another seed tells the one before.");
+            Require(act.Seed is not null || act.Draw == last.Draw, ActCode.Invalid, "A report that commits to a new seed must reveal the previous one.");
         }
         var breaches = act.Findings.Where(f => f.Breach && !state.Breaches.ContainsKey(f.Expert.Value)).Select(f => KeyValuePair.Create(f.Expert.Value, entry.Id));
         return state with { Audits = state.Audits.SetItem(act.Router, act), Breaches = state.Breaches.AddRange(breaches.Take(GovernanceState.MostBreaches - state.Breaches.Count)) };

@@ -22,12 +22,12 @@ internal static class ConfigurationEntries
     {
         var body = entry.Read(GovernanceJson.Default.GenesisBody);
         entry.RequireId(EntryIds.Genesis);
-        Require(state.Size == 0, ActCode.Conflict, "This ledger has a genesis.");
+        Require(state.Size == 0, ActCode.Conflict, "This ledger already has a genesis.");
         var faults = ConfigurationCheck.Faults(body.Configuration).ToList();
         if (body.Configuration.Version != 1 || body.Configuration.Canary is not null)
-            faults.Add("A genesis has version 1 and no canary.");
+            faults.Add("A genesis must have version 1 and no canary.");
         if (!IsLogKey(body.Log, body.Configuration.Mesh))
-            faults.Add($"The log's key has the name 'mesh/{body.Configuration.Mesh}'.");
+            faults.Add($"The log's key must be named 'mesh/{body.Configuration.Mesh}'.");
         Require(faults.Count == 0, ActCode.Invalid, string.Join(' ', faults));
         return (state with { Log = body.Log }).Governing(body.Configuration, entry.Time);
     }
@@ -38,7 +38,7 @@ internal static class ConfigurationEntries
         if (body.Stage is Stage.Joined or Stage.Revoked)
             return MachineEntries.Change(state, entry, body);
         var id = (body.Stage == Stage.HaltUndo ? (body.Halt, body.Proposal) : (body.Proposal, body.Halt)) is ({ } named, null)
-            ? named : throw new ActRefusedException(ActCode.Invalid, "An undo by a halt names the halt, every other version its proposal.");
+            ? named : throw new ActRefusedException(ActCode.Invalid, "A version must name its proposal, or the halt if a halt caused it.");
         entry.RequireId(EntryIds.Configuration(body.Stage, id));
         var (before, after) = (state.Governed, Next(state, body.Stage, id));
         RequireSame(body.Configuration, after);
@@ -75,27 +75,27 @@ internal static class ConfigurationEntries
         var isTried = proposal.Status == ProposalStatus.Deploying && now.Canary?.Proposal == id;
         if (stage == Stage.Undone)
         {
-            Require(isTried, ActCode.Conflict, "It is not being tried.");
+            Require(isTried, ActCode.Conflict, "The proposal has no running canary.");
             return now with { Version = now.Version + 1, Canary = null };
         }
         state.RequireRunning();
         state.RequireWritable(operation);
         state.RequireOwnKey(operation);
-        Require(Change.IsDeployable(operation), ActCode.Invalid, "This operation changes no configuration.");
+        Require(Change.IsDeployable(operation), ActCode.Invalid, "This operation does not change the configuration.");
         if (proposal.Status is ProposalStatus.Approved or ProposalStatus.Deploying)
             RequireApproval(state, proposal);
         if (stage == Stage.Canary)
         {
-            Require(row.HasCanary, ActCode.Invalid, "This operation is not tried on a share of the sessions.");
+            Require(row.HasCanary, ActCode.Invalid, "This operation does not use a canary.");
             Require(proposal.Status == ProposalStatus.Approved, ActCode.NotApproved, $"The proposal is {proposal.Status.ToString().ToLowerInvariant()}.");
-            Require(now.Canary is null, ActCode.Conflict, $"The proposal {now.Canary?.Proposal} is being tried; one at a time.");
+            Require(now.Canary is null, ActCode.Conflict, $"The proposal {now.Canary?.Proposal} has a running canary; only one can run at a time.");
             return now with { Version = now.Version + 1, Canary = new(now.Policy.CanaryShare, id, Change.Of(operation, now).After.Routing) };
         }
-        Require(stage == Stage.Promoted || operation is LiftDomain, ActCode.Invalid, "Only a lift_domain lifts.");
+        Require(stage == Stage.Promoted || operation is LiftDomain, ActCode.Invalid, "Only a lift_domain operation can lift a domain's lock.");
         Require(isTried || (!TierTable.NeedsCanary(operation) && proposal.Status == ProposalStatus.Approved), ActCode.NotApproved,
-            $"The proposal is {proposal.Status.ToString().ToLowerInvariant()}{(TierTable.NeedsCanary(operation) ? "; it is promoted from its canary" : "")}.");
+            $"The proposal is {proposal.Status.ToString().ToLowerInvariant()}{(TierTable.NeedsCanary(operation) ? "; it must pass its canary first" : "")}.");
         if (operation is LiftDomain lift)
-            Require(state.Locked.ContainsKey(lift.Domain), ActCode.Invalid, "That domain is not read-only any more.");
+            Require(state.Locked.ContainsKey(lift.Domain), ActCode.Invalid, "That domain is no longer read-only.");
         return Change.Of(operation, isTried ? now with { Canary = null } : now).After;
     }
 
@@ -104,7 +104,7 @@ internal static class ConfigurationEntries
     {
         var tally = state.Tally(proposal);
         Require(tally.Standing == Standing.Approved, ActCode.NotApproved,
-            $"Its approval does not stand any more: {tally.Approved} of {tally.Needed} approvals are of approvers with the keys of now. Propose it again.");
+            $"The approval is no longer valid: only {tally.Approved} of {tally.Needed} approvals are from current approvers with their current keys. Propose it again.");
     }
 
     /// <summary>
@@ -119,7 +119,7 @@ internal static class ConfigurationEntries
     private static MeshConfiguration AfterHalt(GovernanceState state, string halt)
     {
         var now = state.Governed;
-        Require(state.Halts.ContainsKey(halt), ActCode.NotFound, $"There is no halt {halt} that goes on.");
+        Require(state.Halts.ContainsKey(halt), ActCode.NotFound, $"There is no active halt {halt}.");
         Require(state.IsUndoPending, ActCode.Conflict, "Nothing is left for this halt to undo.");
         var routing = Last(state) is [.., var oldest] ? LearningChanges.KeepExpelled(state.History[oldest].Before.Routing, now.Routing) : now.Routing;
         var quarantined = routing.Experts.Quarantined.Union(now.Routing.Experts.Quarantined).ToArray();
@@ -142,7 +142,7 @@ internal static class ConfigurationEntries
     public static void RequireSame(MeshConfiguration given, MeshConfiguration after)
     {
         Require(given.Version == after.Version, ActCode.Conflict, $"The next version is {after.Version}, not {given.Version}.");
-        Require(Json(given).AsSpan().SequenceEqual(Json(after)), ActCode.Conflict, "This is not the configuration that follows from the newest version and what was decided.");
+        Require(Json(given).AsSpan().SequenceEqual(Json(after)), ActCode.Conflict, "This configuration does not follow from the latest version and the decision.");
     }
 
     private static byte[] Json(MeshConfiguration configuration) => JsonSerializer.SerializeToUtf8Bytes(configuration, GovernanceJson.Default.MeshConfiguration);

@@ -17,11 +17,11 @@ internal static class EntryReading
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
-            throw new ActRefusedException(ActCode.Invalid, $"The body of an entry '{entry.Type}' is wrong: {JsonFault.Of(e)}");
+            throw new ActRefusedException(ActCode.Invalid, $"The body of the '{entry.Type}' entry is invalid: {JsonFault.Of(e)}");
         }
     }
 
-    public static void RequireId(this LedgerEntry entry, string id) => Require(entry.Id == id, ActCode.Invalid, $"The id of this entry is '{id}', not '{entry.Id}'.");
+    public static void RequireId(this LedgerEntry entry, string id) => Require(entry.Id == id, ActCode.Invalid, $"The id of this entry must be '{id}', not '{entry.Id}'.");
 
     public static void Require(bool holds, string code, string otherwise)
     {

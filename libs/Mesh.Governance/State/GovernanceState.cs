@@ -161,7 +161,7 @@ public sealed record GovernanceState
     /// <exception cref="ActRefusedException">The entry breaks a rule.</exception>
     public GovernanceState Reduce(LedgerEntry entry)
     {
-        EntryReading.Require(entry.Time >= Time, ActCode.Invalid, $"The time of this entry, {entry.Time}, is before that of the entry before it, {Time}.");
+        EntryReading.Require(entry.Time >= Time, ActCode.Invalid, $"The time of this entry, {entry.Time}, is earlier than that of the previous entry, {Time}.");
         var next = entry.Type switch
         {
             EntryTypes.Genesis => ConfigurationEntries.Begin(this, entry),
@@ -180,7 +180,7 @@ public sealed record GovernanceState
             EntryTypes.Override => OverrideEntries.Allow(this, entry),
             EntryTypes.OverrideUsed => OverrideEntries.Use(this, entry),
             EntryTypes.Invitation => MachineEntries.Invite(this, entry),
-            _ => throw new ActRefusedException(ActCode.Invalid, $"There are no entries of the type '{entry.Type}'."),
+            _ => throw new ActRefusedException(ActCode.Invalid, $"Unknown entry type '{entry.Type}'."),
         };
         return next with { Size = Size + 1, Time = entry.Time };
     }
@@ -191,14 +191,15 @@ public sealed record GovernanceState
     {
         var domain = TierTable.Of(operation).Domain;
         if (Locked.TryGetValue(domain, out var rejected))
-            throw new ActRefusedException(ActCode.DomainReadOnly, $"The domain '{domain.ToString().ToLowerInvariant()}' is read-only since the proposal {rejected} was rejected, until a lift_domain is promoted.");
+            throw new ActRefusedException(ActCode.DomainReadOnly,
+                $"The domain '{domain.ToString().ToLowerInvariant()}' is read-only because the proposal {rejected} was rejected. Propose lift_domain to unlock it.");
     }
 
     /// <summary>Two members with one key, at once or one after the other, would be two votes of one person.</summary>
     internal void RequireOwnKey(Operation operation)
     {
         if (MemberChanges.KeyOf(operation) is var (name, key) && Keys.TryGetValue(Convert.ToHexStringLower(VerifierKey.Parse(key).PublicKeyBytes), out var owner) && owner != name)
-            throw new ActRefusedException(ActCode.Invalid, $"This key is or was that of '{owner}'; '{name}' needs another one.");
+            throw new ActRefusedException(ActCode.Invalid, $"This key belongs or belonged to '{owner}'; '{name}' needs a different one.");
     }
 
     internal void RequireRunning()

@@ -13,7 +13,7 @@ internal static class HaltEntries
         var signed = SignedAct.Parse<HaltOrder>(note);
         signed.Verify(state.Governed);
         entry.RequireId(EntryIds.Halt(signed.Hash));
-        Require(!state.Halts.ContainsKey(signed.Hash) && !state.EndedHalts.Contains(signed.Hash), ActCode.Conflict, "This halt is there already.");
+        Require(!state.Halts.ContainsKey(signed.Hash) && !state.EndedHalts.Contains(signed.Hash), ActCode.Conflict, "This halt already exists.");
         return state with { Halts = state.Halts.Add(signed.Hash, new(signed.Hash, signed.Act, note, state.Size, entry.Time)) };
     }
 
@@ -22,9 +22,9 @@ internal static class HaltEntries
         var signed = SignedAct.Parse<ResumeOrder>(entry.Read(GovernanceJson.Default.NoteBody).Note);
         entry.RequireId(EntryIds.Resume(signed.Hash));
         foreach (var id in signed.Act.Halts)
-            Require(state.Halts.ContainsKey(id), ActCode.NotFound, $"There is no halt {id} that goes on.");
+            Require(state.Halts.ContainsKey(id), ActCode.NotFound, $"There is no active halt {id}.");
         signed.Verify([.. signed.Act.Halts.Select(id => state.Halts[id].Act.Requester)], state.Governed);
-        Require(!state.IsUndoPending, ActCode.TooEarly, "The last changes are not undone yet.");
+        Require(!state.IsUndoPending, ActCode.TooEarly, "The last changes have not been undone yet.");
         var halts = state.Halts.RemoveRange(signed.Act.Halts);
         return state with { Halts = halts, EndedHalts = state.EndedHalts.Union(signed.Act.Halts), IsUndone = state.IsUndone && !halts.IsEmpty };
     }

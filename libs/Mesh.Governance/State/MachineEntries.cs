@@ -20,20 +20,21 @@ internal static class MachineEntries
         var act = signed.Act;
         entry.RequireId(EntryIds.Invitation(signed.Hash));
         var member = signed.SignedBy(act.Member, state.Governed);
-        Require(member.Has(Role.Admin), ActCode.WrongRole, $"'{member.Name}' may not invite: that takes the role admin.");
+        Require(member.Has(Role.Admin), ActCode.WrongRole, $"'{member.Name}' may not invite: that requires the role admin.");
         SignedAct.CheckNotAhead<Invitation>(act.Created, entry.Time / 1000.0);
-        Require(act.Expires * 1000 > entry.Time, ActCode.Late, "This invitation has expired already.");
+        Require(act.Expires * 1000 > entry.Time, ActCode.Late, "This invitation has already expired.");
         Require(state.Governed.Nodes.All(n => n.Name != act.Machine), ActCode.Conflict, $"'{act.Machine}' is one of the mesh's own nodes. Give the machine another name.");
-        Require(state.Governed.FindMachine(act.Machine) is null, ActCode.Conflict, $"A machine '{act.Machine}' is there. Give this one another name, or revoke that one first.");
+        Require(state.Governed.FindMachine(act.Machine) is null, ActCode.Conflict, $"A machine named '{act.Machine}' already exists. Choose another name, or revoke it first.");
         var valid = state.Invitations.RemoveRange(state.Invitations.Values.Where(i => i.Act.Expires * 1000 <= entry.Time).Select(i => i.Hash));
-        Require(valid.Count < GovernanceState.MostInvitations, ActCode.TooLarge, $"{GovernanceState.MostInvitations} invitations are valid; wait until some have expired.");
+        Require(valid.Count < GovernanceState.MostInvitations, ActCode.TooLarge,
+            $"The limit of {GovernanceState.MostInvitations} valid invitations is reached. Wait until some expire.");
         return state with { Invitations = valid.SetItem(signed.Hash, new(signed.Hash, act)) };
     }
 
     /// <summary>A version of the configuration that a machine's act makes.</summary>
     public static GovernanceState Change(GovernanceState state, LedgerEntry entry, ConfigurationBody body)
     {
-        var note = body.Machine ?? throw new ActRefusedException(ActCode.Invalid, "A version that machines change names the signed act.");
+        var note = body.Machine ?? throw new ActRefusedException(ActCode.Invalid, "A version that changes machines must include the signed request.");
         var (after, id, used) = body.Stage == Stage.Joined ? Join(state, note, entry.Time) : Revoke(state, note, entry.Time);
         entry.RequireId(EntryIds.Configuration(body.Stage, id));
         ConfigurationEntries.RequireSame(body.Configuration, after);
@@ -68,7 +69,7 @@ internal static class MachineEntries
         var (now, signed) = (state.Governed, SignedAct.Parse<MachineRevocation>(note).Of(state.Governed));
         var act = signed.Act;
         var member = signed.SignedBy(act.Member, now);
-        Require(member.Has(Role.Admin) || member.Has(Role.Oncall), ActCode.WrongRole, $"'{member.Name}' may not revoke a machine: that takes the role admin or oncall.");
+        Require(member.Has(Role.Admin) || member.Has(Role.Oncall), ActCode.WrongRole, $"'{member.Name}' may not revoke a machine: that requires the role admin or oncall.");
         SignedAct.CheckNotAhead<MachineRevocation>(act.Created, time / 1000.0);
         Require(now.FindMachine(act.Machine) is not null, ActCode.NotFound, $"There is no machine '{act.Machine}'.");
         var rest = now.Machines!.Where(m => m.Name != act.Machine).ToArray();
@@ -80,9 +81,9 @@ internal static class MachineEntries
         var act = signed.Act;
         Require(act.Invitation is not null, ActCode.NotFound, $"There is no machine '{act.Machine}' in this mesh, or it was revoked. It needs an invitation.");
         Require(state.Invitations.TryGetValue(act.Invitation!, out var invitation), ActCode.NotFound, "This mesh has no such invitation, or it expired long ago. Ask for another one.");
-        Require(invitation!.UsedBy is null, ActCode.Conflict, "This invitation was used. Each lets one machine join, once; ask for another one.");
+        Require(invitation!.UsedBy is null, ActCode.Conflict, "This invitation was already used. Ask for another one.");
         Require(time < invitation.Act.Expires * 1000, ActCode.Late, "This invitation has expired. Ask for another one.");
-        Require(invitation.Act.Machine == act.Machine, ActCode.Invalid, $"This invitation is for a machine '{invitation.Act.Machine}'.");
+        Require(invitation.Act.Machine == act.Machine, ActCode.Invalid, $"This invitation is for the machine '{invitation.Act.Machine}'.");
         Require(signed.Note.IsSignedBy(VerifierKey.Parse(invitation.Act.Key)), ActCode.WrongSignature, "This request is not signed with the invitation's key.");
         return invitation with { UsedBy = act.Key };
     }

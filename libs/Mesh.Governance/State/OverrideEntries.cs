@@ -20,9 +20,9 @@ internal static class OverrideEntries
         var act = signed.Act;
         entry.RequireId(EntryIds.Override(signed.Hash));
         var member = signed.SignedBy(act.Member, state.Governed);
-        Require(HaltRules.MayResume(member), ActCode.WrongRole, $"'{member.Name}' may not override a quarantine: that takes the role approver, oncall or admin.");
+        Require(HaltRules.MayResume(member), ActCode.WrongRole, $"'{member.Name}' may not allow a blocked text: that requires the role approver, oncall or admin.");
         SignedAct.CheckNotAhead<ValueOverride>(act.Created, entry.Time / 1000.0);
-        Require(!state.Overrides.ContainsKey(entry.Id), ActCode.Conflict, "This override is there already.");
+        Require(!state.Overrides.ContainsKey(entry.Id), ActCode.Conflict, "This override already exists.");
         var overrides = state.Overrides.Add(entry.Id, new(entry.Id, act, state.Size));
         return state with { Overrides = overrides.Count > GovernanceState.MostOverrides ? overrides.Remove(Oldest(overrides)) : overrides };
     }
@@ -31,9 +31,9 @@ internal static class OverrideEntries
     {
         var body = entry.Read(GovernanceJson.Default.OverrideUseBody);
         entry.RequireId(EntryIds.OverrideUsed(body.Override));
-        Require(SignedAct.IsHash(body.Answer), ActCode.Invalid, "An answer is named by the SHA-256 of its id, 64 lower hex digits.");
+        Require(SignedAct.IsHash(body.Answer), ActCode.Invalid, "An answer must be given as the SHA-256 of its id, 64 lowercase hex digits.");
         var used = state.FindOverride(body.Override);
-        Require(used.Answer is null, ActCode.Conflict, "This override was used.");
+        Require(used.Answer is null, ActCode.Conflict, "This override was already used.");
         return state with { Overrides = state.Overrides.SetItem(used.Id, used with { Answer = body.Answer }) };
     }
 

@@ -19,18 +19,20 @@ internal static class ProposalEntries
         var signed = SignedAct.Parse<Proposal>(body.Note).Of(configuration);
         var act = signed.Act;
         entry.RequireId(EntryIds.Proposal(signed.Hash));
-        Require(!state.Proposals.ContainsKey(signed.Hash), ActCode.Conflict, "This proposal is there already.");
-        Require(state.Unfinished.Count < GovernanceState.MostUnfinished, ActCode.TooLarge, $"{GovernanceState.MostUnfinished} proposals wait; withdraw some.");
+        Require(!state.Proposals.ContainsKey(signed.Hash), ActCode.Conflict, "This proposal already exists.");
+        Require(state.Unfinished.Count < GovernanceState.MostUnfinished, ActCode.TooLarge,
+            $"The limit of {GovernanceState.MostUnfinished} unfinished proposals is reached. Withdraw some.");
 
         var row = TierTable.Of(act.Operation);
         var proven = AuditEntries.MayQuarantine(state, signed);
         var node = proven ?? RoundEntries.MayPropose(state, signed);
         var proposer = node is null ? signed.SignedBy(act.Proposer, configuration) : new Member(node.Name, node.Key, row.Proposers);
-        Require(row.MayPropose(proposer), ActCode.WrongRole, $"'{proposer.Name}' may not propose this: it takes the role {string.Join(" or ", row.Proposers).ToLowerInvariant()}.");
+        Require(row.MayPropose(proposer), ActCode.WrongRole,
+            $"'{proposer.Name}' may not propose this: it requires the role {string.Join(" or ", row.Proposers).ToLowerInvariant()}.");
         var tier = TierTable.Of(act);
-        Require(body.Hash == signed.Hash && body.Tier == tier, ActCode.Invalid, $"The hash of this proposal is {signed.Hash} and its tier {tier}.");
+        Require(body.Hash == signed.Hash && body.Tier == tier, ActCode.Invalid, $"The entry must have the proposal's hash {signed.Hash} and the tier {tier}.");
         SignedAct.CheckNotAhead<Proposal>(act.Created, entry.Time / 1000.0);
-        Require(entry.Time < act.Deadline * 1000, ActCode.Late, "The deadline of this proposal is over.");
+        Require(entry.Time < act.Deadline * 1000, ActCode.Late, "The proposal's deadline has passed.");
         state.RequireWritable(act.Operation);
         if (row.Tier == Tier.SandboxTest)
             state.RequireRunning();
@@ -49,7 +51,8 @@ internal static class ProposalEntries
             IsProven = proven is not null,
         };
         var tally = state.Tally(proposal);
-        Require(!tally.IsHopeless, ActCode.NotApproved, $"Nobody could approve this: it takes {tally.Needed} approvers who did not propose it and whom it is not about, and there are {tally.Voters}.");
+        Require(!tally.IsHopeless, ActCode.NotApproved,
+            $"Nobody could approve this: it needs {tally.Needed} approvers other than its proposer and the member it concerns, but there are {tally.Voters}.");
         return state.With(tally.Needed == 0 ? proposal with { Status = ProposalStatus.Approved, IsDecided = true } : proposal);
     }
 
@@ -59,10 +62,11 @@ internal static class ProposalEntries
         var proposal = state.Find(signed.Act.Proposal);
         entry.RequireId(EntryIds.Withdrawal(proposal.Hash));
         signed.SignedBy(signed.Act.Member, state.Governed);
-        Require(signed.Act.Member == proposal.Act.Proposer, ActCode.WrongRole, $"Only '{proposal.Act.Proposer}' can withdraw what they proposed.");
+        Require(signed.Act.Member == proposal.Act.Proposer, ActCode.WrongRole, $"Only '{proposal.Act.Proposer}' can withdraw this proposal.");
         // Else a proposer could escape that a rejection makes the domain read-only.
         var isOpen = proposal.Status == ProposalStatus.Open && state.Tally(proposal).Standing != Standing.Rejected;
-        Require(isOpen || proposal is { Status: ProposalStatus.Approved, IsClosed: false }, ActCode.Late, $"It is {proposal.Status.ToString().ToLowerInvariant()}: what is rejected, tried or done is not withdrawn.");
+        Require(isOpen || proposal is { Status: ProposalStatus.Approved, IsClosed: false }, ActCode.Late,
+            $"The proposal is {proposal.Status.ToString().ToLowerInvariant()} and can no longer be withdrawn.");
         return state.With(proposal with { Status = ProposalStatus.Withdrawn });
     }
 
@@ -71,8 +75,8 @@ internal static class ProposalEntries
         var body = entry.Read(GovernanceJson.Default.DecisionBody);
         var proposal = state.Find(body.Proposal);
         entry.RequireId(EntryIds.Decision(proposal.Hash));
-        Require(body.Reason is null or { Length: <= MostSummary }, ActCode.TooLarge, $"A reason has at most {MostSummary} characters.");
-        Require(!proposal.IsDecided, ActCode.Conflict, "It is decided already.");
+        Require(body.Reason is null or { Length: <= MostSummary }, ActCode.TooLarge, $"A reason can have at most {MostSummary} characters.");
+        Require(!proposal.IsDecided, ActCode.Conflict, "The proposal is already decided.");
         if (state.OutcomeAt(proposal, entry.Time) != body.Outcome)
             throw Premature(state, proposal, body.Outcome, entry.Time);
         // By the operation's own tier: text from outside must not close a domain by being rejected.
@@ -84,10 +88,11 @@ internal static class ProposalEntries
     public static GovernanceState Report(GovernanceState state, LedgerEntry entry)
     {
         var body = entry.Read(GovernanceJson.Default.ReportBody);
-        Require(body.Summary.Length <= MostSummary, ActCode.TooLarge, $"A summary has at most {MostSummary} characters; longer ones are artifacts.");
-        Require(body.Artifact is null || SignedAct.IsHash(body.Artifact), ActCode.Invalid, "An artifact is named by its SHA-256, 64 lower hex digits.");
-        Require((body.Proposal is null) != (body.Halt is null), ActCode.Invalid, "A report is about a proposal or a halt.");
-        Require(entry.Id.StartsWith(EntryIds.Report(body.Proposal ?? body.Halt!, ""), StringComparison.Ordinal), ActCode.Invalid, "The id of a report is 'report/', what it is about, and its step.");
+        Require(body.Summary.Length <= MostSummary, ActCode.TooLarge, $"A summary can have at most {MostSummary} characters; store longer text as an artifact.");
+        Require(body.Artifact is null || SignedAct.IsHash(body.Artifact), ActCode.Invalid, "An artifact must be given as its SHA-256, 64 lowercase hex digits.");
+        Require((body.Proposal is null) != (body.Halt is null), ActCode.Invalid, "A report must name either a proposal or a halt.");
+        Require(entry.Id.StartsWith(EntryIds.Report(body.Proposal
+            ?? body.Halt!, ""), StringComparison.Ordinal), ActCode.Invalid, "A report's id must consist of 'report/', its subject and its step.");
         if (body.Halt is not null)
         {
             Require(state.Halts.ContainsKey(body.Halt) || state.EndedHalts.Contains(body.Halt), ActCode.NotFound, $"There is no halt {body.Halt}.");
@@ -96,7 +101,7 @@ internal static class ProposalEntries
         var proposal = state.Find(body.Proposal!);
         if (!body.Failed)
             return state.With(entry.Id == EntryIds.Report(body.Proposal!, EntryIds.EffectStep) ? proposal with { Effect = body.Summary } : proposal with { Reason = body.Summary });
-        Require(proposal.Status == ProposalStatus.Approved, ActCode.Conflict, "Only what is approved, and not being tried or promoted, can have failed.");
+        Require(proposal.Status == ProposalStatus.Approved, ActCode.Conflict, "Only an approved proposal that is not yet in a canary or promoted can be marked as failed.");
         return state.With(proposal with { Status = ProposalStatus.Failed, Reason = body.Summary });
     }
 
@@ -119,7 +124,7 @@ internal static class ProposalEntries
             return new(ActCode.TooEarly, $"Its review ends in {(proposal.ReviewEnds - time) / 1000.0:0.###} s.");
         }
         return outcome == Outcome.Expired && time < proposal.Deadline
-            ? new(ActCode.TooEarly, "Its deadline is not over.")
-            : new(ActCode.NotApproved, $"It is not {outcome.ToString().ToLowerInvariant()}: {tally.Approved} of {tally.Needed} approvals, {tally.Rejected} rejections, {tally.Voters} voters{(time < proposal.Deadline ? "" : "; its deadline is over, and what changed since does not count")}.");
+            ? new(ActCode.TooEarly, "Its deadline has not passed yet.")
+            : new(ActCode.NotApproved, $"It is not {outcome.ToString().ToLowerInvariant()}: {tally.Approved} of {tally.Needed} approvals, {tally.Rejected} rejections, {tally.Voters} voters{(time < proposal.Deadline ? "" : "; its deadline has passed, and later changes do not count")}.");
     }
 }

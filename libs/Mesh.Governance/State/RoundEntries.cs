@@ -20,14 +20,14 @@ internal static class RoundEntries
                 RequireNoneWaiting(state);
                 break;
             case SetPool(_, { } round):
-                Require(isOfGovernance, ActCode.WrongRole, "Only governance proposes the pool of a round.");
-                Require(state.Find(round) is { Act.Operation: StartRound, Status: ProposalStatus.Approved }, ActCode.Invalid, $"{round} is no round.");
-                Require(state.PoolOf(round) is null, ActCode.Conflict, "The pool of this round was proposed already.");
+                Require(isOfGovernance, ActCode.WrongRole, "Only the governance service can propose a training round's shared model.");
+                Require(state.Find(round) is { Act.Operation: StartRound, Status: ProposalStatus.Approved }, ActCode.Invalid, $"{round} is not a training round.");
+                Require(state.PoolOf(round) is null, ActCode.Conflict, "This round's shared model was already proposed.");
                 RequireNoneWaiting(state);
                 break;
             case SetPool({ } hash, null):
                 Require(state.History.Any(change => change.Before.Routing.Learning?.Pool == hash || change.After.Routing.Learning?.Pool == hash), ActCode.Invalid,
-                    "This pool was never in force. A new one comes from a round.");
+                    "This shared model was never in use. A new one must come from a training round.");
                 break;
         }
     }
@@ -36,6 +36,6 @@ internal static class RoundEntries
     private static void RequireNoneWaiting(GovernanceState state)
     {
         var waiting = state.Unfinished.FirstOrDefault(hash => state.Proposals[hash].Act.Operation is SetPool);
-        Require(waiting is null, ActCode.Conflict, $"The proposal {waiting} of a pool has not ended yet. Approve or reject it first.");
+        Require(waiting is null, ActCode.Conflict, $"The proposal {waiting} of a shared model is still pending. Approve or reject it first.");
     }
 }

@@ -16,8 +16,8 @@ internal static class RulingEntries
         var signed = SignedAct.Parse<Ruling>(entry.Read(GovernanceJson.Default.NoteBody).Note).Of(state.Governed);
         entry.RequireId(EntryIds.Ruling(signed.Hash));
         var member = signed.SignedBy(signed.Act.Member, state.Governed);
-        Require(HaltRules.MayResume(member), ActCode.WrongRole, $"'{member.Name}' may not rule on a dispute: that takes a person, with the role approver, oncall or admin.");
-        Require(!state.Rulings.Exists(r => r.Entry == entry.Id), ActCode.Conflict, "This ruling is there already.");
+        Require(HaltRules.MayResume(member), ActCode.WrongRole, $"'{member.Name}' may not rule on a dispute: that requires a person with the role approver, oncall or admin.");
+        Require(!state.Rulings.Exists(r => r.Entry == entry.Id), ActCode.Conflict, "This ruling already exists.");
         var rulings = state.Rulings.Add(new(entry.Id, entry.Time, signed.Act));
         return state with { Rulings = rulings.Count > GovernanceState.MostRulings ? rulings.RemoveAt(0) : rulings };
     }

@@ -27,12 +27,12 @@ internal static class SelfEntries
         var act = signed.Act;
         entry.RequireId(EntryIds.Self(act));
         var member = signed.SignedBy(act.Member, state.Governed);
-        Require(member.Has(Role.Deployer), ActCode.WrongRole, $"'{member.Name}' may not record steps of a self-improvement: that takes the role deployer.");
+        Require(member.Has(Role.Deployer), ActCode.WrongRole, $"'{member.Name}' may not record the agent's steps: that requires the role deployer.");
         SignedAct.CheckNotAhead<SelfStep>(act.Created, entry.Time / 1000.0);
 
         var run = state.SelfRuns.GetValueOrDefault(act.Run) ?? new(member.Name, []);
-        Require(run.Member == member.Name, ActCode.Conflict, $"The run {act.Run} is that of '{run.Member}'.");
-        Require(run.Steps.Count < GovernanceState.MostSelfSteps, ActCode.TooLarge, $"A run has at most {GovernanceState.MostSelfSteps} steps.");
+        Require(run.Member == member.Name, ActCode.Conflict, $"The run {act.Run} belongs to '{run.Member}'.");
+        Require(run.Steps.Count < GovernanceState.MostSelfSteps, ActCode.TooLarge, $"A run can have at most {GovernanceState.MostSelfSteps} steps.");
         var runs = state.SelfRuns.SetItem(act.Run, run with { Steps = run.Steps.Add(new(state.Size, act)) });
         return state with { SelfRuns = runs.Count > GovernanceState.MostSelfRuns ? runs.Remove(Oldest(runs)) : runs };
     }

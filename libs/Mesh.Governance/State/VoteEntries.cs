@@ -25,9 +25,9 @@ internal static class VoteEntries
     public static GovernanceState Refuse(GovernanceState state, LedgerEntry entry)
     {
         var body = entry.Read(GovernanceJson.Default.RefusalBody);
-        Require(body.Reason.Length <= 4000, ActCode.TooLarge, "A reason has at most 4000 characters.");
+        Require(body.Reason.Length <= 4000, ActCode.TooLarge, "A reason can have at most 4000 characters.");
         var signed = SignedAct.Parse<Vote>(body.Note);
-        var refused = Refuses(state, signed, entry.Time) ?? throw new ActRefusedException(ActCode.Conflict, "This vote counts; it cannot be refused.");
+        var refused = Refuses(state, signed, entry.Time) ?? throw new ActRefusedException(ActCode.Conflict, "This vote is valid and cannot be recorded as refused.");
         if (!IsRecorded(refused))
             throw refused;
         entry.RequireId(EntryIds.VoteRefused(signed.Act, refused.Code));
@@ -60,12 +60,12 @@ internal static class VoteEntries
         // Before all else that is said of it: what is refused for another reason was signed by its voter.
         var voter = signed.SignedBy(act.Voter, configuration);
         signed.Of(configuration);
-        Require(!proposal.Parties.Include(voter), ActCode.OwnProposal, "Nobody votes on what they proposed, by whatever name, nor on their own membership, roles or key.");
-        Require(Approvals.MayVote(voter, proposal.Parties), ActCode.WrongRole, $"'{voter.Name}' is no approver.");
-        Require(act.Deadline == proposal.Act.Deadline, ActCode.Invalid, "The vote names another deadline than the proposal.");
-        Require(!proposal.Votes.ContainsKey(voter.Name), ActCode.DoubleVote, $"'{voter.Name}' has voted on it.");
+        Require(!proposal.Parties.Include(voter), ActCode.OwnProposal, "You cannot vote on your own proposal, even under another name, or on your own membership, roles or key.");
+        Require(Approvals.MayVote(voter, proposal.Parties), ActCode.WrongRole, $"'{voter.Name}' is not an approver.");
+        Require(act.Deadline == proposal.Act.Deadline, ActCode.Invalid, "The vote's deadline differs from the proposal's.");
+        Require(!proposal.Votes.ContainsKey(voter.Name), ActCode.DoubleVote, $"'{voter.Name}' has already voted on this proposal.");
         Require(proposal.Status == ProposalStatus.Open, ActCode.Late, $"The proposal is {proposal.Status.ToString().ToLowerInvariant()}.");
-        Require(time < proposal.Deadline, ActCode.Late, "The deadline is over.");
+        Require(time < proposal.Deadline, ActCode.Late, "The deadline has passed.");
         return (proposal, voter.Key);
     }
 }

@@ -22,7 +22,7 @@ public sealed class ArtifactStore(ILedgerStore store)
     public async Task<string> PutAsync(ReadOnlyMemory<byte> content, Func<string, bool> isNamed, CancellationToken stop)
     {
         if (content.Length > MostBytes)
-            throw new ArgumentException($"An artifact has at most {MostBytes} bytes.", nameof(content));
+            throw new ArgumentException($"An artifact can have at most {MostBytes} bytes.", nameof(content));
         var name = Convert.ToHexStringLower(SHA256.HashData(content.Span));
         while (await GetAsync(name, stop) is null)
         {
@@ -57,10 +57,10 @@ public sealed class ArtifactStore(ILedgerStore store)
     public async Task<byte[]?> GetAsync(string name, CancellationToken stop)
     {
         if (!IsName(name))
-            throw new FormatException("The name of an artifact is its SHA-256, 64 lower-case hex digits.");
+            throw new FormatException("The name of an artifact must be its SHA-256, 64 lowercase hex digits.");
         if (await store.ReadAsync(Key(name), stop) is not { Value: var content } || (content.Length == 0 && name != NameOfNothing))
             return null;
-        return Convert.ToHexStringLower(SHA256.HashData(content)) == name ? content : throw new LedgerDamagedException($"{Key(name)}: the content is not that of its name.");
+        return Convert.ToHexStringLower(SHA256.HashData(content)) == name ? content : throw new LedgerDamagedException($"{Key(name)}: the content does not match its hash.");
     }
 
     /// <summary>In place of what went: a store takes no key away.</summary>

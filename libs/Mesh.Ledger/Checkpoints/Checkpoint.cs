@@ -15,11 +15,11 @@ public sealed record Checkpoint(string Origin, long Size, Hash Root)
     public static Checkpoint Parse(string text)
     {
         if (text.Split('\n') is not [var origin, var sizeText, var root, ""] || !VerifierKey.IsName(origin))
-            throw new FormatException("A checkpoint has three lines: origin, size and root.");
+            throw new FormatException("A checkpoint must have three lines: origin, size and root.");
         var size = ParseSize(sizeText);
         var checkpoint = new Checkpoint(origin, size, Hash.FromBase64(root));
         if (size == 0 && checkpoint.Root != MerkleTree.Empty)
-            throw new FormatException("The root of an empty tree is the hash of nothing.");
+            throw new FormatException("The root of an empty tree must be the hash of the empty string.");
         return checkpoint;
     }
 

@@ -30,7 +30,9 @@ public sealed record SignedCheckpoint
     {
         var kept = Note.Signatures.Where(s => !cosignatures.Any(c => c.Name == s.Name && c.KeyHash == s.KeyHash));
         var note = Note with { Signatures = [.. kept, .. cosignatures] };
-        return note.Signatures.Count <= SignedNote.MostSignatures ? new(note, Checkpoint) : throw new FormatException($"A note has at most {SignedNote.MostSignatures} signatures.");
+        return note.Signatures.Count <= SignedNote.MostSignatures
+            ? new(note, Checkpoint)
+            : throw new FormatException($"A note can have at most {SignedNote.MostSignatures} signatures.");
     }
 
     public override string ToString() => Note.ToString();

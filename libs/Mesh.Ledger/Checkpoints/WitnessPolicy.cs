@@ -11,7 +11,7 @@ public sealed class WitnessPolicy
         Witnesses = [.. witnesses.Select(w => w.As(KeyKind.Cosignature))];
         // Two names of one key would be two votes of one witness.
         if (Witnesses.DistinctBy(w => w.Name).Count() != Witnesses.Count || Witnesses.DistinctBy(w => Convert.ToHexString(w.PublicKeyBytes)).Count() != Witnesses.Count)
-            throw new ArgumentException("A witness is there twice.", nameof(witnesses));
+            throw new ArgumentException("A witness is listed twice.", nameof(witnesses));
         if (quorum < 0 || quorum > Witnesses.Count)
             throw new ArgumentException($"A quorum of {quorum} is not possible with {Witnesses.Count} witnesses.", nameof(quorum));
         Quorum = quorum;

@@ -102,7 +102,7 @@ public sealed class LamportClock(long start = 0, Action<long>? reserve = null)
     private void Reserve(long stamp)
     {
         if (stamp > Most)
-            throw new InvalidOperationException("The Lamport clock is used up.");
+            throw new InvalidOperationException("The Lamport clock has reached its maximum.");
         lock (_reserving)
         {
             if (stamp <= _reserved)
@@ -114,5 +114,5 @@ public sealed class LamportClock(long start = 0, Action<long>? reserve = null)
     }
 
     private static long Checked(long value) =>
-        value is >= 0 and <= Most ? value : throw new ArgumentOutOfRangeException(nameof(value), value, $"A stamp is from 0 to {Most}.");
+        value is >= 0 and <= Most ? value : throw new ArgumentOutOfRangeException(nameof(value), value, $"A Lamport time must be from 0 to {Most}.");
 }

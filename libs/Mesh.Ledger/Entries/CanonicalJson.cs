@@ -64,7 +64,7 @@ public static class CanonicalJson
             if (i > 0)
                 text.Append(',');
             if (i > 0 && properties[i].Name == properties[i - 1].Name)
-                throw new FormatException($"The key '{properties[i].Name}' is there twice.");
+                throw new FormatException($"Duplicate key '{properties[i].Name}'.");
             WriteString(text, properties[i].Name);
             text.Append(':');
             Write(text, properties[i].Value);
@@ -80,7 +80,7 @@ public static class CanonicalJson
         }
         catch (InvalidOperationException)
         {
-            throw new FormatException("A string has half of a surrogate pair.");   // as an escape
+            throw new FormatException("A string contains an unpaired surrogate.");   // as an escape
         }
     }
 
@@ -93,7 +93,7 @@ public static class CanonicalJson
             if (char.IsSurrogate(c))
             {
                 if (!char.IsHighSurrogate(c) || i + 1 == value.Length || !char.IsLowSurrogate(value[i + 1]))
-                    throw new FormatException("A string has half of a surrogate pair.");
+                    throw new FormatException("A string contains an unpaired surrogate.");
                 text.Append(c).Append(value[++i]);
                 continue;
             }

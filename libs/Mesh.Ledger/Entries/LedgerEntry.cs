@@ -52,7 +52,7 @@ public sealed class LedgerEntry
     public static LedgerEntry Create(string type, long lamport, string node, long time, string id, JsonElement body)
     {
         if (body.ValueKind == JsonValueKind.Undefined)
-            throw new FormatException("An entry has a body.");
+            throw new FormatException("An entry must have a body.");
         var buffer = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(buffer))
         {
@@ -81,7 +81,7 @@ public sealed class LedgerEntry
     internal static LedgerEntry Read(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Length > MostBytes)
-            throw new FormatException($"An entry has at most {MostBytes} bytes.");
+            throw new FormatException($"An entry can have at most {MostBytes} bytes.");
         JsonElement json;
         try
         {
@@ -89,11 +89,11 @@ public sealed class LedgerEntry
         }
         catch (JsonException e)
         {
-            throw new FormatException($"The entry is no JSON: {JsonFault.Of(e)}");
+            throw new FormatException($"The entry is not valid JSON: {JsonFault.Of(e)}");
         }
         if (json.ValueKind != JsonValueKind.Object || json.GetPropertyCount() != 6 || !json.TryGetProperty("body", out _)
             || !IsText(json, "type", IsType) || !IsText(json, "node", VerifierKey.IsName) || !IsText(json, "id", IsId) || !IsNumber(json, "lamport", 1) || !IsNumber(json, "time", 0))
-            throw new FormatException("An entry is an object of 'type', 'lamport', 'node', 'time', 'id' and 'body', each within its bounds.");
+            throw new FormatException("An entry must be an object with valid 'type', 'lamport', 'node', 'time', 'id' and 'body'.");
         return new(bytes, json);
     }
 
@@ -127,7 +127,7 @@ public sealed class LedgerEntry
         }
         catch (JsonException e)
         {
-            throw new FormatException($"The entry is no JSON: {JsonFault.Of(e)}");
+            throw new FormatException($"The entry is not valid JSON: {JsonFault.Of(e)}");
         }
     }
 }

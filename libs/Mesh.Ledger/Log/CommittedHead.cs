@@ -17,7 +17,7 @@ public sealed class CommittedHead(ILedgerStore store, VerifierKey log)
     public async Task<SignedCheckpoint> AdvanceAsync(SignedCheckpoint head, WitnessPolicy policy, CancellationToken stop)
     {
         if (!head.IsOf(log) || !policy.IsMet(head))
-            throw new ArgumentException("A committed head is signed by its log and cosigned by a quorum.", nameof(head));
+            throw new ArgumentException("A committed checkpoint must be signed by its log and cosigned by a quorum.", nameof(head));
         while (true)
         {
             var stored = await store.ReadAsync(LedgerKeys.Committed, stop);

@@ -20,7 +20,7 @@ public sealed record LedgerHead(long Size, Hash Root, long Lamport)
         {
             var json = JsonElement.Parse(bytes);
             var head = new LedgerHead(json.GetProperty("size").GetInt64(), Hash.FromBase64(json.GetProperty("root").GetString()!), json.GetProperty("lamport").GetInt64());
-            return head is { Size: > 0, Lamport: > 0 } ? head : throw new FormatException("A head that is stored has entries.");
+            return head is { Size: > 0, Lamport: > 0 } ? head : throw new FormatException("A stored head must have entries.");
         }
         catch (Exception e) when (e is JsonException or FormatException or KeyNotFoundException or InvalidOperationException)
         {

@@ -27,5 +27,7 @@ public static class LedgerKeys
 
     /// <exception cref="LedgerDamagedException">It is no index.</exception>
     internal static long ReadIndex(byte[] value, string id) =>
-        long.TryParse(Encoding.ASCII.GetString(value), NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : throw new LedgerDamagedException($"{Id(id)}: this is no index.");
+        long.TryParse(Encoding.ASCII.GetString(value), NumberStyles.None, CultureInfo.InvariantCulture, out var index)
+            ? index
+            : throw new LedgerDamagedException($"{Id(id)}: not a valid index.");
 }

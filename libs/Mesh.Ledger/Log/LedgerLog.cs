@@ -61,7 +61,7 @@ public sealed class LedgerLog<TState> : IAsyncDisposable
     public async Task<Appended> AppendAsync(EntryDraft draft, CancellationToken stop)
     {
         if (!LedgerEntry.IsId(draft.Id))
-            throw new FormatException($"An id has 1 to {LedgerEntry.MostIdCharacters} characters without spaces and control characters.");
+            throw new FormatException($"An id must have 1 to {LedgerEntry.MostIdCharacters} characters without spaces and control characters.");
         var waiting = new Waiting(draft, stop);
         try
         {
@@ -98,7 +98,9 @@ public sealed class LedgerLog<TState> : IAsyncDisposable
         if (!LedgerEntry.IsId(id) || await _store.ReadAsync(LedgerKeys.Id(id), stop) is not { } stored)
             return null;
         var index = LedgerKeys.ReadIndex(stored.Value, id);
-        return new(index, false, await ReadEntryAsync(index, stop) is { } entry && entry.Id == id ? entry : throw new LedgerDamagedException($"{LedgerKeys.Entry(index)}: the entry '{id}' is not here."));
+        return new(index, false, await ReadEntryAsync(index, stop) is { } entry && entry.Id == id
+            ? entry
+            : throw new LedgerDamagedException($"{LedgerKeys.Entry(index)}: the entry '{id}' is not at this index."));
     }
 
     /// <summary>A checkpoint of all entries known here, signed by the log. Each of them is in the store, so no two such checkpoints contradict each other.</summary>
@@ -117,7 +119,7 @@ public sealed class LedgerLog<TState> : IAsyncDisposable
         var entry = await _store.ReadAsync(LedgerKeys.Entry(index), stop);
         return entry is not null && MerkleProofs.IsIncluded(MerkleTree.Leaf(entry.Value), index, size, path, root)
             ? new(index, path, head)
-            : throw new LedgerDamagedException($"{LedgerKeys.Entry(index)}: the entry or a tile above it is not the one of the tree of {size} entries.");
+            : throw new LedgerDamagedException($"{LedgerKeys.Entry(index)}: the entry or a tile above it does not match the tree of {size} entries.");
     }
 
     /// <summary>The proof that the tree of <paramref name="oldSize"/> entries is the beginning of that of <paramref name="size"/>.</summary>
@@ -152,7 +154,7 @@ public sealed class LedgerLog<TState> : IAsyncDisposable
             {
                 var reason = e is not OperationCanceledException ? e
                     : _stop.IsCancellationRequested ? new ObjectDisposedException(nameof(LedgerLog<>))
-                    : new TimeoutException($"The ledger's store did not take an append within {_options.Deadline}. It may be there or not: ask again with the same id.");
+                    : new TimeoutException($"The ledger's store did not confirm an append within {_options.Deadline}. The entry may have been written; retry with the same id.");
                 batch.ForEach(w => w.Outcome.TrySetException(reason));
             }
         }

@@ -22,7 +22,7 @@ internal sealed record LedgerReplica<TState>(LedgerHead Head, string? ETag, Tree
         if (head == Head)
             return this with { ETag = stored?.ETag };
         if (head.Size <= Head.Size)
-            throw new LedgerDamagedException($"{LedgerKeys.Head}: the store has a log of {head.Size} entries that is not the one of {Head.Size} entries seen before. It was put back or forked.");
+            throw new LedgerDamagedException($"{LedgerKeys.Head}: the store has a log of {head.Size} entries that does not extend the {Head.Size} entries seen before. It was restored from a backup or forked.");
         var (edge, state, lamport, time) = (Edge.Copy(), State, Head.Lamport, Time);
         while (edge.Size < head.Size)
         {
@@ -34,14 +34,14 @@ internal sealed record LedgerReplica<TState>(LedgerHead Head, string? ETag, Tree
                 if (entry.Lamport <= lamport)
                     throw new LedgerDamagedException($"{key}: Lamport time {entry.Lamport} does not come after {lamport}.");
                 if (entry.Time < time)
-                    throw new LedgerDamagedException($"{key}: its time {entry.Time} is before {time}, that of the entry before it.");
+                    throw new LedgerDamagedException($"{key}: its time {entry.Time} is before {time}, the time of the previous entry.");
                 edge.Append(entry.LeafHash);
                 (state, lamport, time) = (Reduce(reduce, state, entry, key), entry.Lamport, entry.Time);
             }
         }
         return edge.Root() == head.Root && lamport == head.Lamport
             ? new(head, stored?.ETag, edge, state, time)
-            : throw new LedgerDamagedException($"{LedgerKeys.Head}: its root is not that of the {head.Size} entries. A verification of the tiles names the place.");
+            : throw new LedgerDamagedException($"{LedgerKeys.Head}: its root does not match the {head.Size} entries. Verify the ledger to find the damaged entry.");
     }
 
     private static TState Reduce(Func<TState, LedgerEntry, TState> reduce, TState state, LedgerEntry entry, string key)
@@ -52,7 +52,7 @@ internal sealed record LedgerReplica<TState>(LedgerHead Head, string? ETag, Tree
         }
         catch (EntryRefusedException e)
         {
-            throw new LedgerDamagedException($"{key}: the rules refuse this entry, which was appended by other rules: {e.Message}");
+            throw new LedgerDamagedException($"{key}: this entry is not valid under this version's rules: {e.Message}");
         }
     }
 }

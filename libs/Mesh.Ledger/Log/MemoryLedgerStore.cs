@@ -37,7 +37,7 @@ public sealed class MemoryLedgerStore : ILedgerStore
     {
         stop.ThrowIfCancellationRequested();
         if (!writes.ContainsKey(headKey))
-            throw new ArgumentException("A commit writes its head.", nameof(writes));
+            throw new ArgumentException("A commit must write its head.", nameof(writes));
         lock (_lock)
         {
             if (_values.GetValueOrDefault(headKey)?.ETag != expectedHeadETag)

@@ -21,11 +21,11 @@ public sealed record LedgerProof(long Index, IReadOnlyList<Hash> Path, SignedChe
         var split = text.Length <= SignedNote.MostBytes ? text.IndexOf("\n\n", StringComparison.Ordinal) : -1;
         var lines = split < 0 ? [] : text[..split].Split('\n').ToList();
         if (lines.Count < 2 || lines[0] != Header)
-            throw new FormatException($"A proof begins with the line '{Header}', and an empty line is before its checkpoint.");
+            throw new FormatException($"A proof must begin with the line '{Header}' and have an empty line before its checkpoint.");
         // Extra data has no meaning here and is not signed; it is not kept.
         var at = lines[1].StartsWith(ExtraWord, StringComparison.Ordinal) ? 2 : 1;
         if (at == lines.Count || !lines[at].StartsWith(IndexWord, StringComparison.Ordinal) || lines.Count - at - 1 > MerkleProofs.MostHashes)
-            throw new FormatException($"A proof has a line '{IndexWord}<number>' and at most {MerkleProofs.MostHashes} hashes.");
+            throw new FormatException($"A proof must have a line '{IndexWord}<number>' and at most {MerkleProofs.MostHashes} hashes.");
         return new(Checkpoints.Checkpoint.ParseSize(lines[at][IndexWord.Length..]), [.. lines.Skip(at + 1).Select(Hash.FromBase64)], SignedCheckpoint.Parse(text[(split + 2)..]));
     }
 
@@ -35,7 +35,7 @@ public sealed record LedgerProof(long Index, IReadOnlyList<Hash> Path, SignedChe
     {
         reason = null;
         if (Checkpoint.Checkpoint.Origin != log.Name)
-            reason = $"The checkpoint is of the log '{Checkpoint.Checkpoint.Origin}', not of '{log.Name}'.";
+            reason = $"The checkpoint is from the log '{Checkpoint.Checkpoint.Origin}', not from '{log.Name}'.";
         else if (!Checkpoint.IsOf(log))
             reason = $"The checkpoint is not signed by the key of '{log.Name}'.";
         else if (policy.Cosigned(Checkpoint).Count is var cosigned && cosigned < policy.Quorum)

@@ -35,13 +35,13 @@ public sealed record SignedNote(string Text, IReadOnlyList<NoteSignature> Signat
     public static SignedNote Parse(string text)
     {
         if (text.Length > MostBytes)
-            throw new FormatException($"A note has at most {MostBytes} bytes.");
+            throw new FormatException($"A note can have at most {MostBytes} bytes.");
         var split = text.LastIndexOf("\n\n", StringComparison.Ordinal);
         if (split < 0 || split + 2 >= text.Length || !text.EndsWith('\n'))
-            throw new FormatException("A note is a text, an empty line, and signatures that end with a newline.");
+            throw new FormatException("A note must consist of a text, an empty line, and signatures that end with a newline.");
         var lines = text[(split + 2)..^1].Split('\n');
         if (lines.Length > MostSignatures)
-            throw new FormatException($"A note has at most {MostSignatures} signatures.");
+            throw new FormatException($"A note can have at most {MostSignatures} signatures.");
         return new(Checked(text[..(split + 1)]), [.. lines.Select(NoteSignature.Parse)]);
     }
 
@@ -57,10 +57,10 @@ public sealed record SignedNote(string Text, IReadOnlyList<NoteSignature> Signat
     private static string Checked(string text)
     {
         if (!text.EndsWith('\n') || text == "\n")
-            throw new FormatException("The text of a note ends with a newline.");
+            throw new FormatException("The text of a note must end with a newline.");
         if (text.StartsWith(CosignatureHeader, StringComparison.Ordinal))
-            throw new FormatException("The text of a note does not begin as a cosignature's does.");
-        return text.Any(c => c != '\n' && (c < ' ' || c == '\x7f')) ? throw new FormatException("The text of a note has no control characters.") : text;
+            throw new FormatException("The text of a note cannot begin like a cosignature.");
+        return text.Any(c => c != '\n' && (c < ' ' || c == '\x7f')) ? throw new FormatException("The text of a note cannot contain control characters.") : text;
     }
 }
 
@@ -82,7 +82,7 @@ public sealed record NoteSignature(string Name, byte[] Bytes)
         var parts = line.Split(' ');
         var bytes = new byte[512];
         if (parts is not ["—", var name, var base64] || !VerifierKey.IsName(name) || !Convert.TryFromBase64String(base64, bytes, out var length) || length <= HashBytes)
-            throw new FormatException("A signature is a line '— name base64'.");
+            throw new FormatException("A signature must be a line '— name base64'.");
         return new(name, bytes[..length]);
     }
 }

@@ -36,11 +36,11 @@ public sealed class SigningKey : IDisposable
     {
         var line = TextFile.Read(path).Trim();
         if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & ~(UnixFileMode.UserRead | UnixFileMode.UserWrite)) != 0)
-            throw new InvalidDataException($"{path}: others than its owner may use this private key. Set its mode to 0600.");
+            throw new InvalidDataException($"{path}: this private key is accessible to other users. Set its mode to 0600.");
         var parts = line.StartsWith(Prefix, StringComparison.Ordinal) ? line[Prefix.Length..].Split('+', 3) : [];
         var bytes = new byte[1 + 32];
         if (parts.Length != 3 || !VerifierKey.IsName(parts[0]) || !Convert.TryFromBase64String(parts[2], bytes, out var length) || length != bytes.Length || bytes[0] != (byte)KeyKind.Note)
-            throw new InvalidDataException($"{path}: this is no private key of the mesh.");
+            throw new InvalidDataException($"{path}: not a mesh private key.");
         var key = FromSeed(parts[0], bytes.AsSpan(1));
         return key.Verifier.Hash == parts[1] ? key : throw new InvalidDataException($"{path}: this private key is damaged.");
     }

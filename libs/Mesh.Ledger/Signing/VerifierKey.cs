@@ -29,9 +29,9 @@ public sealed record VerifierKey
     public VerifierKey(string name, KeyKind kind, ReadOnlySpan<byte> publicKey)
     {
         if (!IsName(name))
-            throw new FormatException($"A key's name has 1 to {MostNameCharacters} characters without spaces, '+' and control characters.");
+            throw new FormatException($"A key's name must have 1 to {MostNameCharacters} characters without spaces, '+' and control characters.");
         if (!PublicKey.TryImport(SignatureAlgorithm.Ed25519, publicKey, KeyBlobFormat.RawPublicKey, out var key))
-            throw new FormatException($"The key of '{name}' is no Ed25519 public key.");
+            throw new FormatException($"The key of '{name}' is not an Ed25519 public key.");
         (Name, Kind) = (name, kind);
         _key = key!;
         byte[] typed = [(byte)kind, .. publicKey];
@@ -63,7 +63,7 @@ public sealed record VerifierKey
         if (parts.Length != 3 || !Convert.TryFromBase64String(parts[2], bytes, out var length) || length != bytes.Length || !Enum.IsDefined((KeyKind)bytes[0]))
             throw new FormatException("Expected a verifier key, 'name+hash+base64' with an Ed25519 key.");
         var key = new VerifierKey(parts[0], (KeyKind)bytes[0], bytes.AsSpan(1));
-        return key.Text == text ? key : throw new FormatException($"The hash or the spelling of the verifier key of '{key.Name}' is wrong.");
+        return key.Text == text ? key : throw new FormatException($"The hash or the encoding of the verifier key of '{key.Name}' is wrong.");
     }
 
     public static bool IsName(string name) =>

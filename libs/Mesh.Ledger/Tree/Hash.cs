@@ -12,7 +12,7 @@ public readonly struct Hash : IEquatable<Hash>
 
     /// <exception cref="FormatException">These are not 32 bytes.</exception>
     public Hash(ReadOnlySpan<byte> bytes) =>
-        this = bytes.Length == Bytes ? MemoryMarshal.Read<Hash>(bytes) : throw new FormatException($"A hash has {Bytes} bytes, not {bytes.Length}.");
+        this = bytes.Length == Bytes ? MemoryMarshal.Read<Hash>(bytes) : throw new FormatException($"A hash must have {Bytes} bytes, not {bytes.Length}.");
 
     /// <summary>The bytes, without a copy.</summary>
     [UnscopedRef]
@@ -42,7 +42,9 @@ public readonly struct Hash : IEquatable<Hash>
     /// <summary>The hashes that lie one after the other in <paramref name="bytes"/>.</summary>
     /// <exception cref="FormatException">The last one is cut short.</exception>
     public static Hash[] ManyFrom(ReadOnlySpan<byte> bytes) =>
-        bytes.Length % Bytes == 0 ? MemoryMarshal.Cast<byte, Hash>(bytes).ToArray() : throw new FormatException($"Hashes have {Bytes} bytes each; {bytes.Length} bytes are no whole number of them.");
+        bytes.Length % Bytes == 0
+            ? MemoryMarshal.Cast<byte, Hash>(bytes).ToArray()
+            : throw new FormatException($"Hashes have {Bytes} bytes each; {bytes.Length} is not a multiple of that.");
 
     /// <summary>The other way round.</summary>
     public static byte[] ManyToBytes(ReadOnlySpan<Hash> hashes) => MemoryMarshal.AsBytes(hashes).ToArray();

@@ -37,16 +37,16 @@ internal sealed class EntryDiff
             if (!expectedAt.TryGetValue(hash, out var home))
             {
                 yield return actuals.Contains(expected)
-                    ? new(FindingKind.Added, $"Entry {index} is one that the tree does not have.", index)
-                    : new(FindingKind.Changed, $"Entry {index} was changed: it does not hash to what the tree has there.", index);
+                    ? new(FindingKind.Added, $"Entry {index} is not in the tree.", index)
+                    : new(FindingKind.Changed, $"Entry {index} was changed: its hash does not match the tree.", index);
                 continue;
             }
             if (_differences[home].Actual == expected)
-                yield return new(FindingKind.Swapped, $"Entry {index} stands in the place of entry {home}, and that one in its place.", index);
+                yield return new(FindingKind.Swapped, $"Entry {index} was swapped with entry {home}.", index);
             else if (home > index && !actuals.Contains(expected) && !isShifted)
-                yield return new(FindingKind.Cut, $"Entry {index} was cut out: entry {home} stands in its place.", index);
+                yield return new(FindingKind.Cut, $"Entry {index} was removed: entry {home} is in its position.", index);
             else
-                yield return new(FindingKind.Moved, $"Entry {home} stands in the place of entry {index}.", index);
+                yield return new(FindingKind.Moved, $"Entry {home} was moved to the position of entry {index}.", index);
             isShifted |= home > index && !actuals.Contains(expected);
         }
     }

@@ -33,9 +33,9 @@ internal sealed class EntryRules(Action<long, LedgerEntry>? entries)
             yield return new(FindingKind.Lamport, $"Entry {index}: its Lamport time {entry.Lamport} does not come after {_lamport}.", index);
         _lamport = Math.Max(_lamport, entry.Lamport);
         if (entry.Time < _time)
-            yield return new(FindingKind.Time, $"Entry {index}: its time {entry.Time} is before {_time}, that of an entry before it.", index);
+            yield return new(FindingKind.Time, $"Entry {index}: its time {entry.Time} is before {_time}, the time of an earlier entry.", index);
         _time = Math.Max(_time, entry.Time);
         if (!_ids.Add(BinaryPrimitives.ReadUInt128LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(entry.Id)))))
-            yield return new(FindingKind.DoubleId, $"Entry {index}: the id '{entry.Id}' is there already.", index);
+            yield return new(FindingKind.DoubleId, $"Entry {index}: the id '{entry.Id}' is a duplicate.", index);
     }
 }

@@ -37,7 +37,7 @@ public sealed class LedgerVerifier(ITileSource source, VerifierKey log, WitnessP
         foreach (var checkpoint in checkpoints)
         {
             if (!checkpoint.IsOf(log))
-                yield return new(FindingKind.Signature, $"The checkpoint of {checkpoint.Checkpoint.Size} entries is not one that '{log.Name}' signed with this key.");
+                yield return new(FindingKind.Signature, $"The checkpoint of {checkpoint.Checkpoint.Size} entries is not signed by '{log.Name}' with this key.");
         }
         var cosigned = policy.Cosigned(checkpoints[^1]).Count;
         if (cosigned < policy.Quorum)

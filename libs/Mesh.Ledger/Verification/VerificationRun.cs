@@ -73,7 +73,7 @@ internal sealed class VerificationRun(ITileSource source, Checkpoint head, IRead
         var (entries, hasRest) = EntryBundle.Parse(exact ?? await source.ReadGrownAsync(bundle, stop) ?? []);
         // A bundle that was read for one that has grown since has more entries than this tree, and that is no harm.
         if (hasRest || (exact is not null && entries.Count > bundle.Width))
-            Add(new(FindingKind.Added, $"{bundle}: after entry {bundle.Index * Tile.FullWidth + Math.Min(entries.Count, bundle.Width) - 1} comes more than the tree has.", Tile: bundle));
+            Add(new(FindingKind.Added, $"{bundle}: unexpected data after entry {bundle.Index * Tile.FullWidth + Math.Min(entries.Count, bundle.Width) - 1}.", Tile: bundle));
         return [.. entries.Take(bundle.Width)];
     }
 
@@ -134,7 +134,7 @@ internal sealed class VerificationRun(ITileSource source, Checkpoint head, IRead
             return;
         var entries = 1L << (Tile.Height * tile.Level);
         var first = (tile.Index * Tile.FullWidth + at) * entries;
-        Add(new(FindingKind.Tile, $"{tile}: hash {at} is not that of {(entries == 1 ? $"entry {first}" : $"the entries {first} to {first + entries - 1}")}.", Tile: tile));
+        Add(new(FindingKind.Tile, $"{tile}: hash {at} does not match {(entries == 1 ? $"entry {first}" : $"the entries {first} to {first + entries - 1}")}.", Tile: tile));
     }
 
     /// <summary>Compares the tree so far with every checkpoint of its size.</summary>
@@ -143,11 +143,12 @@ internal sealed class VerificationRun(ITileSource source, Checkpoint head, IRead
         for (; _checkpoint < checkpoints.Count && checkpoints[_checkpoint].Checkpoint is var checkpoint && (checkpoint.Size <= _edge.Size || _edge.Size == head.Size); _checkpoint++)
         {
             if (checkpoint.Size > head.Size)
-                Add(new(FindingKind.Cut, $"A checkpoint of {checkpoint.Size} entries was signed, and this tree ends before entry {head.Size}.", head.Size));
+                Add(new(FindingKind.Cut, $"A checkpoint of {checkpoint.Size} entries was signed, but this tree ends before entry {head.Size}.", head.Size));
             else if (_edge.Root() == checkpoint.Root)
                 _lastGood = checkpoint.Size;
             else
-                Add(new(FindingKind.Forked, $"The log is forked: one of the entries {_lastGood} to {checkpoint.Size - 1} is another one than in the tree of {checkpoint.Size} entries that was signed.", _lastGood));
+                Add(new(FindingKind.Forked,
+                    $"The log is forked: one of the entries {_lastGood} to {checkpoint.Size - 1} differs from the signed tree of {checkpoint.Size} entries.", _lastGood));
         }
     }
 

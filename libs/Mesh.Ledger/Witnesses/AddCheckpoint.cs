@@ -21,7 +21,7 @@ public sealed record AddCheckpoint(long OldSize, IReadOnlyList<Hash> Proof, Sign
             throw new FormatException("Expected a line 'old <size>', the lines of a proof, an empty line and a checkpoint.");
         var lines = body[Old.Length..end].Split('\n');
         if (lines.Length - 1 > MerkleProofs.MostHashes)
-            throw new FormatException($"A proof has at most {MerkleProofs.MostHashes} lines.");
+            throw new FormatException($"A proof can have at most {MerkleProofs.MostHashes} lines.");
         return new(Mesh.Ledger.Checkpoints.Checkpoint.ParseSize(lines[0]), [.. lines.Skip(1).Select(Hash.FromBase64)], SignedCheckpoint.Parse(body[(end + 2)..]));
     }
 

@@ -26,8 +26,8 @@ public sealed class WitnessFile(string path) : IWitnessStore
         catch (Exception fault) when (fault is JsonException or InvalidDataException or FileNotFoundException or DirectoryNotFoundException)
         {
             throw new InvalidDataException(
-                $"{path}: what this witness signed is lost, so it signs no more, for it could sign a second history. "
-                + "Put the file back, or remove the node's key and let people admit the new one. "
+                $"{path}: this witness lost its record of what it signed. It has stopped signing, to avoid signing a fork. "
+                + "Restore the file, or remove the node's key and propose admitting the new one. "
                 + JsonFault.Of(fault), fault);
         }
     }

@@ -41,7 +41,7 @@ internal sealed partial class Completions(ILogger<Completions> logger)
             InstanceId = step.InstanceId,
             TaskId = step.TaskId,
             CompletionToken = step.CompletionToken,
-            FailureDetails = TooLarge($"The result has {step.CalculateSize()} bytes, more than the sidecar takes: pass a reference instead. {reason}"),
+            FailureDetails = TooLarge($"The result has {step.CalculateSize()} bytes, more than the sidecar accepts: pass a reference instead. {reason}"),
         },
         WorkflowResponse episode => new WorkflowResponse
         {
@@ -55,7 +55,7 @@ internal sealed partial class Completions(ILogger<Completions> logger)
                     CompleteWorkflow = new()
                     {
                         WorkflowStatus = OrchestrationStatus.Failed,
-                        FailureDetails = TooLarge($"The answer of a turn has {episode.CalculateSize()} bytes, more than the sidecar takes: pass references instead. {reason}"),
+                        FailureDetails = TooLarge($"The answer of a turn has {episode.CalculateSize()} bytes, more than the sidecar accepts: pass references instead. {reason}"),
                     },
                 },
             },
@@ -65,9 +65,9 @@ internal sealed partial class Completions(ILogger<Completions> logger)
 
     private static TaskFailureDetails TooLarge(string text) => new() { ErrorType = ErrorType, ErrorMessage = text, IsNonRetriable = true };
 
-    [LoggerMessage(LogLevel.Warning, "A report is too large for the sidecar, its step or workflow fails: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "A result is too large for the sidecar, so its step or workflow fails: {Reason}")]
     private partial void LogTooLarge(string reason);
 
-    [LoggerMessage(LogLevel.Information, "The sidecar no longer waits for a report, it is dropped: {Reason}")]
+    [LoggerMessage(LogLevel.Information, "Dropped a result that the sidecar no longer expects: {Reason}")]
     private partial void LogDropped(string reason);
 }

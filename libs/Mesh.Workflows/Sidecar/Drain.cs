@@ -26,6 +26,6 @@ internal sealed partial class Drain(WorkItemStreams streams, TimeProvider time, 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    [LoggerMessage(LogLevel.Warning, "Steps of workflows still run at the stop; they run again elsewhere.")]
+    [LoggerMessage(LogLevel.Warning, "Workflow steps were still running at shutdown; they will run again elsewhere.")]
     private partial void LogLeft();
 }

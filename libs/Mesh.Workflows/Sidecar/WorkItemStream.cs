@@ -40,7 +40,7 @@ internal sealed class WorkItemStream(WorkItemStreams owner, Func<CancellationTok
             _call?.Dispose();
             // The package takes a cancellation that is not its own for a fault of the code.
             if (e is OperationCanceledException && !cancellationToken.IsCancellationRequested)
-                throw new RpcException(new(StatusCode.Cancelled, "The stream was ended here, to be opened anew."), e.Message);
+                throw new RpcException(new(StatusCode.Cancelled, "The stream was closed in order to reconnect."), e.Message);
             throw;
         }
     }

@@ -76,6 +76,6 @@ internal sealed partial class WorkItemStreams(SidecarConnection sidecar, Watched
             _drained.TrySetResult();
     }
 
-    [LoggerMessage(LogLevel.Information, "Taking work items of workflows.")]
+    [LoggerMessage(LogLevel.Information, "Receiving workflow work items.")]
     private partial void LogOpen();
 }

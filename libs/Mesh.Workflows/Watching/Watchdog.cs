@@ -141,12 +141,12 @@ internal sealed partial class Watchdog(
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Watchdog: workflow {InstanceId} stood still ({Status}, last change {LastChange}) and was woken.")]
+    [LoggerMessage(LogLevel.Warning, "Watchdog: workflow {InstanceId} stalled ({Status}, last change {LastChange}) and was woken.")]
     private partial void LogWoken(string instanceId, OrchestrationStatus status, DateTimeOffset? lastChange);
 
-    [LoggerMessage(LogLevel.Warning, "Watchdog: the sidecar knows of no worker though a stream of work items is open; it is opened anew. {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Watchdog: the sidecar reports no worker although a work item stream is open; reconnecting. {Reason}")]
     private partial void LogReopened(string reason);
 
-    [LoggerMessage(LogLevel.Error, "Watchdog: the sidecar hosts no workflows though another stream of work items is open; it is told to end, to be started again. {Reason}")]
+    [LoggerMessage(LogLevel.Error, "Watchdog: the sidecar hosts no workflows even after reconnecting; shutting it down so that it restarts. {Reason}")]
     private partial void LogEnded(string reason);
 }

@@ -39,7 +39,7 @@ internal sealed partial class WorkflowRestarts(
     internal async Task LookAsync(IRequiredWorkflows service, CancellationToken cancellationToken)
     {
         IReadOnlyList<RequiredWorkflow>? all = null;
-        await TryAsync("The list of what must run", async () => all = await service.ListAsync(cancellationToken), cancellationToken);
+        await TryAsync("The list of required workflows", async () => all = await service.ListAsync(cancellationToken), cancellationToken);
         if (all is null)
             return;
         foreach (var workflow in all)
@@ -142,15 +142,15 @@ internal sealed partial class WorkflowRestarts(
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Workflow {Id} could go on and does not: it is woken.")]
+    [LoggerMessage(LogLevel.Warning, "Workflow {Id} stalled; waking it.")]
     private partial void LogWoken(string id);
 
-    [LoggerMessage(LogLevel.Warning, "Workflow {Id} is begun again by the same id ({Why}); no step of it is done twice.")]
+    [LoggerMessage(LogLevel.Warning, "Workflow {Id} is being restarted ({Why}); no step is repeated.")]
     private partial void LogBegunAgain(string id, string why);
 
-    [LoggerMessage(LogLevel.Warning, "Workflow {Id} was begun again {Times} times and never ended: it is given up.")]
+    [LoggerMessage(LogLevel.Warning, "Workflow {Id} was restarted {Times} times without finishing; giving up.")]
     private partial void LogGivenUp(string id, int times);
 
-    [LoggerMessage(LogLevel.Warning, "{What} cannot be looked at, it is tried on: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "{What} could not be checked; retrying: {Fault}")]
     private partial void LogNotSeen(string what, string fault);
 }

@@ -139,7 +139,7 @@ public abstract class FaultFacts<TFixture>(TFixture fixture, ITestOutputHelper o
             router.Begin("again");
             router.IsBlind = false;
             await telling.StatusAsync(hash, "undone");
-            await telling.UntilAsync(hash, shown => shown.GetProperty("outcome").GetString() == "router was restarted while it tried the change.", "says why it was undone");
+            await telling.UntilAsync(hash, shown => shown.GetProperty("outcome").GetString() == "router was restarted during the canary.", "says why it was undone");
             await telling.EndAsync(Stories.All["undone"].Steps);
 
             Task SeenAsync(int sessions) => telling.UntilAsync(

@@ -197,9 +197,9 @@ internal sealed class GovernedMesh : IAsyncDisposable
             _governance = new("dotnet", [Path.Combine(AppContext.BaseDirectory, "Governance.Workflows.dll")], _data.Path, settings, comesBack: true);
             _governance.Wrote += line =>
             {
-                if (line.Contains("is begun again", StringComparison.Ordinal))
+                if (line.Contains("is being restarted", StringComparison.Ordinal))
                     _begunAgain.Enqueue(line);
-                if (line.Contains("it is woken", StringComparison.Ordinal))
+                if (line.Contains("waking it", StringComparison.Ordinal))
                     _woken.Enqueue(line);
             };
         }

@@ -13,7 +13,7 @@ namespace Governance.Workflows.Tests.Ledger;
 [Trait("Tier", "Full")]
 public sealed class OlderStoreTests
 {
-    private const string Cause = "an older backup was put back, or another store is in use";
+    private const string Cause = "an older backup was restored, or another store is in use";
 
     [Theory, InlineData(false), InlineData(true)]
     public async Task A_mesh_goes_on_with_an_older_store_where_people_say_so(bool isEmpty)

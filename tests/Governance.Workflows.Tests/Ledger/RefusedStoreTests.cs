@@ -49,7 +49,8 @@ public sealed class RefusedStoreTests : IDisposable
         }, comesBack: false);
         await Eventually.HoldsAsync(() => governance.ExitCode is not null);
         Assert.Equal(SettingException.ExitCode, governance.ExitCode);
-        Assert.Single(governance.Lines, line => line.Contains("The ledger cannot lie in the state store 'statestore' (state.memcached): it has no ETags") && line.Contains("Use PostgreSQL"));
+        Assert.Single(governance.Lines, line =>
+            line.Contains("The ledger cannot be kept in the state store 'statestore' (state.memcached): it has no ETags") && line.Contains("Use PostgreSQL"));
         await stop.CancelAsync();
         await serving;
     }

@@ -44,7 +44,7 @@ public sealed class CollectorTests : IClassFixture<PoolingMesh>
             _mesh.Configuration with { Nodes = [.. _mesh.Configuration.Nodes, away], Routing = new() { Learning = new() { Expelled = ["a"] } } });
         Assert.Empty(pool.Members);
         Assert.Equal(
-            [new("a", "expelled"), new("b", "its router speaks for another member"), new("c", "it shares nothing"), new("d", "too little feedback"),
+            [new("a", "expelled"), new("b", "its router represents another member"), new("c", "it shares nothing"), new("d", "too little feedback"),
                 new("e", "its router has no address")],
             leftOut);
     }

@@ -184,14 +184,14 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
         var token = await mesh.InviteAsync("guest");
-        await RefusedAsync("cut", token[..^9], 2, "This token is not whole.");
+        await RefusedAsync("cut", token[..^9], 2, "This token is incomplete.");
         await RefusedAsync("foreign", (JoinToken.Parse(token) with { Authority = new('0', 64) }).ToString(), 3, "is no gateway of this mesh");
         // A folder in which a token was refused takes the next one.
         await using (var machine = new JoinedProcess(Path.Combine(_folder, "foreign"), token, mesh.Home.Launcher))
             await mesh.AnswersAsync("guest", machine);
-        await RefusedAsync("copy", token, 1, "This invitation was used.");
+        await RefusedAsync("copy", token, 1, "This invitation was already used.");
         Assert.Equal(0, (await mesh.RevokeAsync("guest")).Code);
-        await RefusedAsync("used", token, 1, "This invitation was used.");
+        await RefusedAsync("used", token, 1, "This invitation was already used.");
 
         token = await mesh.InviteAsync("tardy", "--expires", "10s");
         await Task.Delay(TimeSpan.FromSeconds(11));

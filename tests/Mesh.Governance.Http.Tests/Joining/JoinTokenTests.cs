@@ -26,8 +26,8 @@ public sealed class JoinTokenTests
     {
         var text = Token.ToString();
         foreach (var length in new[] { 11, 40, text.Length - 1 })
-            Assert.Contains("not whole", Assert.Throws<FormatException>(() => JoinToken.Parse(text[..length])).Message);
-        Assert.Contains("not whole", Assert.Throws<FormatException>(() => JoinToken.Parse(text[..30] + (text[30] == 'A' ? 'B' : 'A') + text[31..])).Message);
+            Assert.Contains("incomplete", Assert.Throws<FormatException>(() => JoinToken.Parse(text[..length])).Message);
+        Assert.Contains("incomplete", Assert.Throws<FormatException>(() => JoinToken.Parse(text[..30] + (text[30] == 'A' ? 'B' : 'A') + text[31..])).Message);
         Assert.Contains("mesh invite", Assert.Throws<FormatException>(() => JoinToken.Parse("sk-mesh-abc")).Message);
     }
 

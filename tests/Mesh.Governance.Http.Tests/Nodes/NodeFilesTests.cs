@@ -68,7 +68,7 @@ public sealed class NodeFilesTests : IDisposable
 
     [Theory]
     [InlineData("\n", "it is empty")]
-    [InlineData("100,000", "something else than digits")]
+    [InlineData("100,000", "characters other than digits")]
     [InlineData("9007199254740992", "too large")]
     public void A_wrong_number_of_the_clock_is_refused_with_cause_and_limit(string text, string cause)
     {

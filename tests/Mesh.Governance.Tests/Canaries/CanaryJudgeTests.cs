@@ -26,20 +26,20 @@ public sealed class CanaryJudgeTests
         Assert.Equal(Verdict.Wait, Judge(Arm(60), silent with { Own = Spread(Sessions - 1, -1) }).Verdict);
         var last = CanaryJudge.Judge(new("p", Arm(60), silent), Sessions, isLast: true);
         Assert.Equal(Verdict.Fail, last.Verdict);
-        Assert.StartsWith("The canary saw too little traffic", last.Reason);
+        Assert.StartsWith("The canary timed out with too little traffic", last.Reason);
     }
 
     [Fact]
-    public void Too_little_traffic_in_its_time_fails() => Assert.StartsWith("The canary saw too little traffic", CanaryJudge.Judge(null, Sessions, isLast: true).Reason);
+    public void Too_little_traffic_in_its_time_fails() => Assert.StartsWith("The canary timed out with too little traffic", CanaryJudge.Judge(null, Sessions, isLast: true).Reason);
 
     [Fact]
     public void A_phase_may_be_slower_because_it_asks_more_experts_but_not_worse()
     {
         var slower = Arm(60, 0, 3.0, -1.0, -2.0);
         Assert.Equal(Verdict.Pass, Of(new SetPhase(1), slower).Verdict);
-        Assert.StartsWith("p99 of a token", Of(new SetGate(), slower).Reason);
+        Assert.StartsWith("p99 token latency", Of(new SetGate(), slower).Reason);
         Assert.StartsWith("error rate", Of(new SetPhase(1), Arm(60, 20, 3.0, -1.0, -2.0)).Reason);
-        Assert.StartsWith("log-probability", Of(new SetPhase(1), Arm(60, 0, 3.0, -1.4, -2.0)).Reason);
+        Assert.StartsWith("log probability", Of(new SetPhase(1), Arm(60, 0, 3.0, -1.4, -2.0)).Reason);
 
         static Judgement Of(Operation change, ArmReport candidate) =>
             new RouterReports([new("router-1", new("p", Arm(60), candidate))], []).Judge(Sessions, isLast: false, TierTable.MayBeSlower(change));
@@ -47,9 +47,9 @@ public sealed class CanaryJudgeTests
 
     [Theory]
     [InlineData("error rate", 20, 1.0, -1.0, -2.0)]
-    [InlineData("p99 of a token", 0, 3.0, -1.0, -2.0)]
-    [InlineData("log-probability of its own tokens", 0, 1.0, -1.4, -2.0)]
-    [InlineData("log-probability of the prompts' tokens", 0, 1.0, -1.0, -2.4)]
+    [InlineData("p99 token latency", 0, 3.0, -1.0, -2.0)]
+    [InlineData("log probability of its own tokens", 0, 1.0, -1.4, -2.0)]
+    [InlineData("log probability of the prompts' tokens", 0, 1.0, -1.0, -2.4)]
     public void A_worse_candidate_fails_with_the_name_of_its_gate(string gate, int errors, double milliseconds, double own, double prompt)
     {
         var judgement = Judge(Arm(60), Arm(60, errors, milliseconds, own, prompt));

@@ -23,9 +23,9 @@ public sealed class RouterReportsTests
         Assert.Equal(Verdict.Wait, reports.Judge(Sessions, isLast: false).Verdict);
         var last = reports.Judge(Sessions, isLast: true);
         Assert.Equal(Verdict.Fail, last.Verdict);
-        Assert.Contains("router-2 does not say", last.Reason);
+        Assert.Contains("router-2 did not report", last.Reason);
         Assert.DoesNotContain("router-1", last.Reason);
-        Assert.Contains("router-1, router-2 do not say", new RouterReports([new("router-1", null), new("router-2", null)], []).Judge(Sessions, isLast: true).Reason);
+        Assert.Contains("router-1, router-2 did not report", new RouterReports([new("router-1", null), new("router-2", null)], []).Judge(Sessions, isLast: true).Reason);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class RouterReportsTests
         var silent = new RouterReports([new("router-1", null), Said("router-2", 3)], first.Sightings);
         Assert.Equal(Verdict.Wait, silent.Judge(Sessions, isLast: false).Verdict);
         var back = new RouterReports([Said("router-1", 50, "another"), Said("router-2", 3)], silent.Sightings).Judge(Sessions, isLast: false);
-        Assert.Equal(new(Verdict.Fail, "router-1 was restarted while it tried the change."), back);
+        Assert.Equal(new(Verdict.Fail, "router-1 was restarted during the canary."), back);
     }
 
     [Fact]

@@ -48,17 +48,17 @@ public sealed class ChangeTests
 
     public static TheoryData<string, string> Wrong => new()
     {
-        { """{"kind":"set_ensemble","ensemble":{}}""", "names no setting" },
+        { """{"kind":"set_ensemble","ensemble":{}}""", "No setting was given" },
         { """{"kind":"set_ensemble","ensemble":{"k":17}}""", "k is 17" },
         { """{"kind":"set_ensemble","ensemble":{"gate":"best"}}""", "uniform, evidence or learned" },
         { """{"kind":"set_ensemble","ensemble":{"evidence_decay":1}}""", "below 1" },
-        { """{"kind":"evaluate_routing","ensemble":{}}""", "names no setting" },
-        { """{"kind":"evaluate_routing","ensemble":{"evidence_decay":0.9}}""", "only k and gate" },
-        { """{"kind":"evaluate_routing","ensemble":{"k":2,"hysteresis":0.5}}""", "only k and gate" },
-        { """{"kind":"evaluate_routing","ensemble":{"over_selection":1}}""", "only k and gate" },
-        { """{"kind":"evaluate_routing","ensemble":{"gate":"learned","mix":"geometric"}}""", "only k and gate" },
+        { """{"kind":"evaluate_routing","ensemble":{}}""", "No setting was given" },
+        { """{"kind":"evaluate_routing","ensemble":{"evidence_decay":0.9}}""", "Only k and gate" },
+        { """{"kind":"evaluate_routing","ensemble":{"k":2,"hysteresis":0.5}}""", "Only k and gate" },
+        { """{"kind":"evaluate_routing","ensemble":{"over_selection":1}}""", "Only k and gate" },
+        { """{"kind":"evaluate_routing","ensemble":{"gate":"learned","mix":"geometric"}}""", "Only k and gate" },
         { """{"kind":"set_gate"}""", "changes nothing" },
-        { """{"kind":"set_gate","hash":"ABC"}""", "64 lower hex digits" },
+        { """{"kind":"set_gate","hash":"ABC"}""", "64 lowercase hex digits" },
         { """{"kind":"release_expert","expert":"unix"}""", "not in quarantine" },
         { """{"kind":"quarantine_expert","expert":"unix","why":""}""", "1 to 2000" },
         { """{"kind":"admit_expert","spec":{"id":"unix","model_path":"models/unix.gguf","adapters":[]}}""", "absolute path" },
@@ -67,14 +67,14 @@ public sealed class ChangeTests
         { """{"kind":"admit_expert","spec":{"id":"unix","model_path":"/m.gguf","threads":0,"adapters":[]}}""", "threads" },
         { """{"kind":"admit_expert","spec":{"id":"unix","model_path":"/m.gguf"}}""", "adapters" },
         { """{"kind":"set_phase","phase":4}""", "0 to 3" },
-        { """{"kind":"revoke_member","name":"zoe"}""", "no member" },
+        { """{"kind":"revoke_member","name":"zoe"}""", "not a member" },
         { """{"kind":"set_roles","name":"eve","roles":["signer","approver"]}""", "cannot be both approver and signer" },
         { """{"kind":"set_roles","name":"ben","roles":["signer","deployer"]}""", "cannot be both signer and deployer" },
         { """{"kind":"set_roles","name":"gil","roles":["oncall","oncall"]}""", "twice" },
-        { """{"kind":"set_roles","name":"ada","roles":["approver"]}""", "nobody could ever change members" },
-        { """{"kind":"revoke_member","name":"ada"}""", "nobody could ever change members" },
-        { """{"kind":"rotate_key","name":"ada","key":"ada+00000000+AAAA"}""", "no verifier key" },
-        { """{"kind":"remove_node","name":"worker-9"}""", "no node" },
+        { """{"kind":"set_roles","name":"ada","roles":["approver"]}""", "its members could never be changed" },
+        { """{"kind":"revoke_member","name":"ada"}""", "its members could never be changed" },
+        { """{"kind":"rotate_key","name":"ada","key":"ada+00000000+AAAA"}""", "verifier key with that name" },
+        { """{"kind":"remove_node","name":"worker-9"}""", "not a node" },
         { """{"kind":"revoke_api_key","key":"a b","why":"x"}""", "name of an API key" },
         { """{"kind":"revoke_api_key","key":"ann","why":""}""", "1 to 2000" },
         { """{"kind":"restore_api_key","key":"ann"}""", "not revoked" },
@@ -83,7 +83,7 @@ public sealed class ChangeTests
         { """{"kind":"set_rate_limit","per_minute":0,"key":"ann"}""", "changes nothing" },
         { """{"kind":"lift_domain","domain":"none"}""", "no such domain" },
         { Liars(-1), "witness_liars is -1" },
-        { Liars(Start.Nodes.Count - 1), "two less than there are nodes" },
+        { Liars(Start.Nodes.Count - 1), "the number of nodes" },
         { """{"kind":"suggest_text","text":""}""", "1 to 20000" },
     };
 
@@ -110,14 +110,15 @@ public sealed class ChangeTests
     [Fact]
     public void One_key_is_one_person_and_one_name_is_one_key()
     {
-        Refused(new AddMember(new("hal", People.Ada.Verifier.Text, [])), "no verifier key of that name");
-        Refused(new AddMember(new("hal", new Mesh.Ledger.Signing.VerifierKey("hal", Mesh.Ledger.Signing.KeyKind.Note, People.Ada.Verifier.PublicKeyBytes).Text, [])), "one key");
-        Refused(new AddMember(People.Of(People.Key("Ada"))), "one name");
+        Refused(new AddMember(new("hal", People.Ada.Verifier.Text, [])), "verifier key with that name");
+        Refused(new AddMember(new("hal", new Mesh.Ledger.Signing.VerifierKey("hal", Mesh.Ledger.Signing.KeyKind.Note, People.Ada.Verifier.PublicKeyBytes).Text, [])),
+            "the same key");
+        Refused(new AddMember(People.Of(People.Key("Ada"))), "the same name");
         Refused(new AddMember(People.Of(People.Key("a/b"))), "A member's name");
         Refused(new AddMember(People.Of(People.Key("\u0430da"))), "A member's name");
-        Refused(new AdmitNode(new("worker-2", People.Key("worker-2").Verifier.Text, NodeKind.Worker)), "cosignatures");
-        Refused(new AdmitNode(People.Node("worker-2", NodeKind.Worker) with { Url = "file:///etc/passwd" }), "HTTP address");
-        Refused(new RotateKey("ben", new Mesh.Ledger.Signing.VerifierKey("ben", Mesh.Ledger.Signing.KeyKind.Note, People.Ada.Verifier.PublicKeyBytes).Text), "one key");
+        Refused(new AdmitNode(new("worker-2", People.Key("worker-2").Verifier.Text, NodeKind.Worker)), "cosignature verifier key");
+        Refused(new AdmitNode(People.Node("worker-2", NodeKind.Worker) with { Url = "file:///etc/passwd" }), "HTTP URL");
+        Refused(new RotateKey("ben", new Mesh.Ledger.Signing.VerifierKey("ben", Mesh.Ledger.Signing.KeyKind.Note, People.Ada.Verifier.PublicKeyBytes).Text), "the same key");
 
         static void Refused(Operation operation, string reason) => Assert.Contains(reason, Assert.Throws<ActRefusedException>(() => Change.Of(operation, Start)).Message);
     }

@@ -14,7 +14,7 @@ public sealed class SecurityChangeTests
         Apply(new RevokeApiKey("ann", "It leaked."));
         Assert.True(_now.Security!.IsRevoked("ann"));
         Assert.False(_now.Security.IsRevoked("Ann"));
-        Assert.Contains("revoked already", Assert.Throws<ActRefusedException>(() => Apply(new RevokeApiKey("ann", "Again."))).Message);
+        Assert.Contains("already revoked", Assert.Throws<ActRefusedException>(() => Apply(new RevokeApiKey("ann", "Again."))).Message);
         Apply(new RestoreApiKey("ann"));
         Assert.Null(_now.Security);   // as if there had never been one: the same configuration has one form
     }

@@ -19,6 +19,6 @@ public sealed class PhaseTableTests
         var status = PhaseTable.Of(phase, new TierPolicy().PhaseThresholds, online);
         Assert.Equal((effective, needed, online), (status.Effective, status.Needed, status.Present));
         Assert.Equal(online < needed, status.IsDegraded);
-        Assert.Equal(status.IsDegraded, status.Reason?.Contains($"{needed} experts online, {online} are") ?? false);
+        Assert.Equal(status.IsDegraded, status.Reason?.Contains($"{needed} experts online but has {online}") ?? false);
     }
 }

@@ -35,7 +35,7 @@ public sealed class LedgerProofTests
         Assert.False(good.Proves(first, otherKey.Verifier, LedgerFolder.Policy, out reason));
         Assert.Contains("not signed by the key", reason);
         Assert.False(good.Proves(first, SigningKey.Create("mesh/other").Verifier, LedgerFolder.Policy, out reason));
-        Assert.Contains("of the log 'mesh/test'", reason);
+        Assert.Contains("from the log 'mesh/test'", reason);
         Assert.False((good with { Checkpoint = Cosign(log.SignHead(), 1) }).Proves(first, TestLog.Key.Verifier, LedgerFolder.Policy, out reason));
         Assert.Contains("1 of 3 witnesses; 2 are needed", reason);
     }

@@ -23,7 +23,7 @@ public sealed class OtherVerifierTests(OtherVerifierTests.Node node) : IClassFix
     public async Task A_good_log_is_good(int size)
     {
         using var folder = LedgerFolder.Create(size);
-        await node.RunAsync(0, $"All {size} entries are right.", [folder.Path, .. Keys]);
+        await node.RunAsync(0, $"All {size} entries are valid.", [folder.Path, .. Keys]);
     }
 
     [SkippableTheory]
@@ -60,7 +60,7 @@ public sealed class OtherVerifierTests(OtherVerifierTests.Node node) : IClassFix
             var (proofFile, entryFile) = (Path.Combine(folder.Path, "receipt"), Path.Combine(folder.Path, "entry"));
             await File.WriteAllTextAsync(proofFile, proof);
             await File.WriteAllBytesAsync(entryFile, entry);
-            await node.RunAsync(code, code == 0 ? "The receipt is right." : "", ["-", .. Keys, "--proof", proofFile, "--entry", entryFile]);
+            await node.RunAsync(code, code == 0 ? "The receipt is valid." : "", ["-", .. Keys, "--proof", proofFile, "--entry", entryFile]);
             // We say the same.
             Assert.Equal(code == 0, Proves(proof, entry));
         }

@@ -68,8 +68,8 @@ public sealed class InitVerbTests : IDisposable
     [Theory]
     [InlineData("dan", "approver,signer", "cannot be both approver and signer")]
     [InlineData("dan", "signer,deployer", "cannot be both signer and deployer")]
-    [InlineData("ADA", "oncall", "one name")]
-    [InlineData("-x", "oncall", "A member's name is")]
+    [InlineData("ADA", "oncall", "the same name")]
+    [InlineData("-x", "oncall", "A member's name must be")]
     public async Task Members_that_cannot_be_are_refused(string name, string roles, string fault)
     {
         var ran = await _cli.RunAsync([.. _arguments, .. Member(name, roles)]);
@@ -83,7 +83,7 @@ public sealed class InitVerbTests : IDisposable
     {
         var alone = await _cli.RunAsync(["init", "--mesh", "lab", "--out", Out, .. Member("ada", "admin,approver,oncall,deployer"), .. Node("n", "router")]);
         Assert.Equal(ExitCode.Usage, alone.Code);
-        foreach (var gap in new[] { "An admin and an approver beside them", "a halt could never end", "need 2 other approvers, but there are 0" })
+        foreach (var gap in new[] { "needs an admin and a separate approver", "a halt could never end", "need 2 other approvers, but there are 0" })
             Assert.Contains(gap, alone.Error);
     }
 
@@ -92,12 +92,12 @@ public sealed class InitVerbTests : IDisposable
     {
         var ada = _arguments[_arguments.IndexOf("--member") + 1];
         var twin = ada.Replace("ada=", "zoe=");
-        Assert.Contains("no verifier key of that name", (await _cli.RunAsync([.. _arguments, "--member", twin])).Error);
+        Assert.Contains("verifier key with that name", (await _cli.RunAsync([.. _arguments, "--member", twin])).Error);
         foreach (var wrong in new[] { "dan", "dan=key", "dan=:approver", "dan=x:king", "dan=x:0" })
             Assert.Equal(ExitCode.Usage, (await _cli.RunAsync([.. _arguments, "--member", wrong])).Code);
         foreach (var wrong in new[] { "n", "n=k:0", "n=k:teapot", "n=k:router@ftp://x" })
             Assert.Equal(ExitCode.Usage, (await _cli.RunAsync([.. _arguments, "--node", wrong])).Code);
-        Assert.Contains("no verifier key of that name for cosignatures", (await _cli.RunAsync([.. _arguments, "--node", $"ada={Vkey("ada")}:worker"])).Error);
+        Assert.Contains("must be a cosignature verifier key with that name", (await _cli.RunAsync([.. _arguments, "--node", $"ada={Vkey("ada")}:worker"])).Error);
     }
 
     [Fact]

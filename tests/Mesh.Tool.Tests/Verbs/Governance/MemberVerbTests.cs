@@ -63,7 +63,7 @@ public sealed class MemberVerbTests : ServedTests
         Assert.Equal(0, (await Cli.RunAsync("member", "revoke", "sam", "--reason", "x")).Code);
         File.Copy(Path.Combine(Mesh.Data, "governance", "members", "bob.key"), Path.Combine(folder, "bob.key"));
         Assert.Contains("ada, bob", (await FailsAsync(ExitCode.Usage)).Error);
-        Assert.Contains("it takes the role admin", (await FailsAsync(ExitCode.Refused, "--as", "bob")).Error);
+        Assert.Contains("it requires the role admin", (await FailsAsync(ExitCode.Refused, "--as", "bob")).Error);
         Assert.Equal(0, (await Cli.RunAsync("member", "revoke", "sam", "--reason", "y", "--key-file", Path.Combine(folder, "ada.key"))).Code);
         Assert.Contains("not named with --as", (await FailsAsync(ExitCode.Usage, "--as", "bob", "--key-file", Path.Combine(folder, "ada.key"))).Error);
         await FailsAsync(ExitCode.Usage, "--as", "../members/ada");

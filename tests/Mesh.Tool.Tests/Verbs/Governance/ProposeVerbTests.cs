@@ -113,7 +113,7 @@ public sealed class ProposeVerbTests : ServedTests
         Assert.Empty(Mesh.State.Proposals);
         var role = await Cli.RunAsync("propose", "ensemble", "--k", "3", "--as", "bob", "--reason", "more");
         Assert.Equal(ExitCode.Refused, role.Code);
-        Assert.Contains("it takes the role deployer", role.Error);
+        Assert.Contains("it requires the role deployer", role.Error);
         Assert.Contains("`mesh member list`", role.Error);
     }
 

@@ -48,7 +48,7 @@ public sealed class VoteVerbTests : ServedTests
         Assert.Contains("Another member must", (await RefusedAsync("approve", hash, "--as", "eve")).Error);
         Assert.Equal(0, (await Cli.RunAsync("approve", hash, "--as", "ada")).Code);
         Assert.Contains("The first vote counts", (await RefusedAsync("reject", hash, "--as", "ada", "--reason", "no")).Error);
-        Assert.Contains("is no approver", (await RefusedAsync("approve", hash, "--as", "sam")).Error);
+        Assert.Contains("is not an approver", (await RefusedAsync("approve", hash, "--as", "sam")).Error);
         Assert.Contains("Only 'eve' can withdraw", (await RefusedAsync("withdraw", hash, "--as", "bob")).Error);
         Assert.Equal(0, (await Cli.RunAsync("withdraw", hash, "--as", "eve")).Code);
         Assert.Contains("Propose it again", (await RefusedAsync("approve", hash, "--as", "bob")).Error);

@@ -23,7 +23,7 @@ public sealed class StepServicesTests
         [
             new PolicyRefusedException(PolicyRefusedException.Halted, "halted"), new PolicyRefusedException(PolicyRefusedException.UnknownTool, "no such tool"), new BudgetSpentException("spent"),
             new MeshAnswerException(HttpStatusCode.BadRequest, "context_length_exceeded", "too long"), new MeshAnswerException(HttpStatusCode.RequestEntityTooLarge, null, "too large"),
-            new ActRefusedException(ActCode.Invalid, "no step"), new InvalidOperationException("not kept any more"), new InvalidDataException("no key"), new InvalidCastException(),
+            new ActRefusedException(ActCode.Invalid, "no step"), new InvalidOperationException("no longer stored"), new InvalidDataException("no key"), new InvalidCastException(),
         ];
         Assert.All(passing, fault => Assert.True(StepServices.Passes(fault), fault.ToString()));
         Assert.All(final, fault => Assert.False(StepServices.Passes(fault), fault.ToString()));

@@ -137,7 +137,7 @@ public sealed class ConfigTuningTaskTests : IDisposable
         var seen = Sightings.Of(_mesh) with { GateReader = "base" };
         var idea = new Finding("idea", Task.Kind, "Somebody's.", new SetGate(new string('a', 64)), null, 0, 0);
         Assert.Empty(await AnalyseAsync(seen));
-        Assert.Contains("what a question says", (await Task.ValidateAsync(idea, seen, _mesh, default)).Reason);
+        Assert.Contains("selects by the question", (await Task.ValidateAsync(idea, seen, _mesh, default)).Reason);
         Assert.Equal(0, _mesh.Calls);
     }
 
@@ -147,10 +147,10 @@ public sealed class ConfigTuningTaskTests : IDisposable
         var seen = Sightings.Of(_mesh) with { Settings = Sightings.Of(_mesh).Settings with { Mix = MixMode.Geometric } };
         var idea = new Finding("idea", Task.Kind, "Somebody's.", new SetEnsemble(new() { ["k"] = 2 }), null, 0, 0);
         Assert.Empty(await AnalyseAsync(seen));
-        Assert.Contains("nothing can be scored", (await Task.ValidateAsync(idea, seen, _mesh, default)).Reason);
+        Assert.Contains("Nothing can be scored", (await Task.ValidateAsync(idea, seen, _mesh, default)).Reason);
         Assert.Null(await Task.MeasureAsync(idea, seen, _mesh, default));
         var geometric = idea with { Operation = new SetEnsemble(new() { ["mix"] = "geometric" }) };
-        Assert.Contains("nothing can be scored", (await Task.ValidateAsync(geometric, Sightings.Of(_mesh), _mesh, default)).Reason);
+        Assert.Contains("Nothing can be scored", (await Task.ValidateAsync(geometric, Sightings.Of(_mesh), _mesh, default)).Reason);
         Assert.Equal(0, _mesh.Calls);
     }
 

@@ -45,7 +45,7 @@ public sealed class GovernanceProposalDraftTaskTests : IDisposable
         var calls = _mesh.Calls;
         seen = seen with { Settings = seen.Settings with { Mix = MixMode.Geometric } };
         Assert.Empty(await AnalyseAsync(seen));
-        Assert.Contains("nothing can be scored", (await _task.ValidateAsync(finding, seen, _mesh, default)).Reason);
+        Assert.Contains("Nothing can be scored", (await _task.ValidateAsync(finding, seen, _mesh, default)).Reason);
         Assert.Equal(calls, _mesh.Calls);
     }
 

@@ -102,7 +102,7 @@ public sealed class SchedulerOptimizationTaskTests : IDisposable
         using var mesh = new SyntheticMesh { Own = new(OverSelection: 2), ExpertMs = 2 };
         var seen = Sightings.Of(mesh) with { Settings = Sightings.Of(mesh).Settings with { Mix = MixMode.Geometric } };
         Assert.Empty(await Task.AnalyseAsync(seen, mesh, default));
-        Assert.Contains("nothing can be scored", (await Task.ValidateAsync(Idea(new() { ["over_selection"] = 0 }), seen, mesh, default)).Reason);
+        Assert.Contains("Nothing can be scored", (await Task.ValidateAsync(Idea(new() { ["over_selection"] = 0 }), seen, mesh, default)).Reason);
         Assert.Equal(0, mesh.Calls);
     }
 

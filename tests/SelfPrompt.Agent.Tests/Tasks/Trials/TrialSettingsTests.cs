@@ -35,7 +35,7 @@ public sealed class TrialSettingsTests : IDisposable
     {
         Operation[] operations = [new SetGate(New), new SetEnsemble(new() { ["k"] = 2, ["mix"] = "geometric" }), new SetEnsemble(new() { ["speculation"] = 4 })];
         Assert.All(operations, o => Assert.Null(TrialSettings.Before(o, Sightings.Of(_mesh))));
-        Assert.All(operations, o => Assert.Contains("nobody can measure it", TrialSettings.Afterwards(o, Sightings.Of(_mesh))));
+        Assert.All(operations, o => Assert.Contains("cannot be measured once applied", TrialSettings.Afterwards(o, Sightings.Of(_mesh))));
     }
 
     public void Dispose() => _mesh.Dispose();
