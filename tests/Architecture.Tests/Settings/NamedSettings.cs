@@ -36,7 +36,7 @@ internal static class NamedSettings
         ("DAPR_HTTP_ENDPOINT DAPR_HTTP_PORT DAPR_GRPC_ENDPOINT DAPR_GRPC_PORT DAPR_API_TOKEN APP_API_TOKEN NAMESPACE", "As in Dapr."),
         ("OTEL_*", "As in OpenTelemetry."),
         ("ASPNETCORE_URLS AllowedHosts ASPIRE_*", "As in ASP.NET Core and Aspire. Under AppHost, the URLs are the dashboard's."),
-        ("NO_COLOR", "No colours."),
+        ("NO_COLOR TERM", "`NO_COLOR=1`: no colours. `TERM=dumb`: no redrawn progress lines."),
         ("MESH_PORT MESH_MODELS MESH_EXPERTS MESH_GATE MESH_GATEWAY MESH_GATEWAY_PORT", "For Docker Compose: see [Deployment](deployment.md)."),
     ];
 
