@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Architecture.Tests.Settings;
 using Mesh.Testing;
 using Mesh.Testing.Manual;
 
@@ -40,6 +41,13 @@ public sealed partial class ManualTests
     public void No_example_needs_files_beside_the_clone() =>
         None(Page.All.SelectMany(page => page.Examples.Where(example => example.Command.Contains("../shared")).Select(example => $"{page.Name}: {example.Command}")));
 
+    [Fact]
+    public void Every_setting_that_a_page_names_exists()
+    {
+        var known = SettingsPage.All.SelectMany(row => new[] { row.Setting.Name, row.Prefix.TrimEnd('_') }).ToHashSet();
+        None(Page.All.SelectMany(page => SettingName().Matches(page.Text).Where(name => !known.Contains(name.Value.Replace(":", "__"))).Select(name => $"{page.Name}: {name}")));
+    }
+
     private static bool Exists(Page page, string link)
     {
         var parts = link.Split('#');
@@ -57,4 +65,7 @@ public sealed partial class ManualTests
 
     [GeneratedRegex(@"\b(anchors?|thumbs?|lessons?|fores(ee|aw)\w*|strangers?|thoughts|K/V|(embedded|tiny) experts|the paper|the blueprint)\b", RegexOptions.IgnoreCase)]
     private static partial Regex PrivateTerm();
+
+    [GeneratedRegex(@"\bMesh((__|:)[A-Z][a-z]\w*?(?=__|\b))+")]
+    private static partial Regex SettingName();
 }
