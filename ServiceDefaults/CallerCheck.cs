@@ -23,11 +23,11 @@ public static class CallerCheck
     {
         // Who listens beyond loopback is called by whatever name the network has for it.
         if (!anyName && context.Connection.LocalIpAddress is { } address && IPAddress.IsLoopback(address) && !ForeignPages.IsLocalName(context.Request.Host))
-            return Refuse(StatusCodes.Status403Forbidden, "This service answers to localhost, 127.0.0.1 and [::1] alone. Set 'AllowedHosts' to allow other names.");
+            return Refuse(StatusCodes.Status403Forbidden, "This service only accepts the hosts localhost, 127.0.0.1 and [::1]. Set 'AllowedHosts' to allow other names.");
         if (ForeignPages.AreBehind(context.Request, []))
             return Refuse(StatusCodes.Status403Forbidden, "Pages of another origin may not use this service.");
         return context.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is null && !token.IsShownBy(context.Request)
-            ? Refuse(StatusCodes.Status401Unauthorized, "This service answers its Dapr sidecar, which shows APP_API_TOKEN as 'dapr-api-token'. People reach it through the router.")
+            ? Refuse(StatusCodes.Status401Unauthorized, "This service only answers its Dapr sidecar, which sends APP_API_TOKEN as 'dapr-api-token'. Use the router instead.")
             : null;
     }
 

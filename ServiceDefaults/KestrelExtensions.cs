@@ -19,7 +19,7 @@ public static class KestrelExtensions
     private static void Listen(KestrelServerOptions kestrel, BindingAddress url)
     {
         if (url.Scheme != Uri.UriSchemeHttp)
-            throw new InvalidOperationException($"'{url}': beside a port for HTTP/2 without TLS, the others speak plain HTTP.");
+            throw new InvalidOperationException($"'{url}': when one port serves HTTP/2 without TLS, the others must use plain HTTP.");
         if (IPAddress.TryParse(url.Host.Trim('[', ']'), out var ip))
             kestrel.Listen(ip, url.Port, UseHttp1);
         else if (url.Host != "localhost")

@@ -11,7 +11,7 @@ internal sealed class WrongSettings(ResourceLoggerService logs, IHostApplication
 
     public async Task EndAsync(string resource, string resourceId)
     {
-        if (Interlocked.CompareExchange(ref _fault, $"A setting of {resource} is wrong; the dashboard has its log.", null) is not null)
+        if (Interlocked.CompareExchange(ref _fault, $"A setting of {resource} is invalid. Run with --verbose to see its log.", null) is not null)
             return;
         try
         {

@@ -29,7 +29,7 @@ internal static class BranchPresets
             if (entries.Length == 1 && await hub.WhyNotAsync(name, HubLimit) is { } reason)
             {
                 await screen.WriteLineAsync($"""
-                    The tiny experts answer instead of {entry}, because its base model is not on this machine. {reason}
+                    The bundled models answer instead of {entry}, because its base model is not on this machine. {reason}
                       With a network:          {Tool} models pull {entry}
                       With a copy of the file: {Tool} models pull {entry} --from {name.File}
                     Then start the mesh again.

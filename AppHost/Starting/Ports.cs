@@ -32,8 +32,8 @@ internal static class Ports
         catch (SocketException fault)
         {
             throw new DistributedApplicationException(fault.SocketErrorCode == SocketError.AccessDenied
-                ? $"Port {port} for {user} may not be used by this user. Choose one above 1023."
-                : $"Port {port} for {user} is taken. Stop what listens there or choose another port.");
+                ? $"Port {port} for {user} cannot be used by this user. Choose one above 1023."
+                : $"Port {port} for {user} is taken. Stop the program that uses it or choose another port.");
         }
     }
 }

@@ -26,7 +26,7 @@ internal static class Services
         var folder = Path.GetDirectoryName(project)!;
         var output = Path.Combine(folder, "bin", own.Parent?.Name ?? "Debug", own.Name, program);
         if (!File.Exists(output))
-            throw new DistributedApplicationException($"'{output}' is absent: build AppHost, which builds its services.");
+            throw new DistributedApplicationException($"'{output}' does not exist: build AppHost, which builds its services.");
         return builder.RunProgram(output, folder);
     }
 

@@ -29,7 +29,7 @@ internal sealed partial class ExpertActor(
         var stored = await StateManager.TryGetStateAsync<ExpertSpec>(SpecState);
         // The call that woke the actor loads the expert. It may bring another model: then the stored one is of an earlier start, and must not be fetched or refused.
         _spec = stored.HasValue ? stored.Value : null;
-        LogActivated(Logger, Id.GetId(), _spec?.ModelPath ?? "a model yet to be named");
+        LogActivated(Logger, Id.GetId(), _spec?.ModelPath ?? "none yet");
     }
 
     protected override async Task OnDeactivateAsync()
@@ -126,9 +126,9 @@ internal sealed partial class ExpertActor(
         return expert.Describe(identity.Name, identity.StreamUrlOf(expert.Spec.Id));
     }
 
-    [LoggerMessage(LogLevel.Information, "Actor {Expert} is active here, for {Model}")]
+    [LoggerMessage(LogLevel.Information, "Actor {Expert} is activated; model: {Model}")]
     private static partial void LogActivated(ILogger logger, string expert, string? model);
 
-    [LoggerMessage(LogLevel.Information, "Actor {Expert} leaves this worker")]
+    [LoggerMessage(LogLevel.Information, "Actor {Expert} is deactivated")]
     private static partial void LogDeactivated(ILogger logger, string expert);
 }

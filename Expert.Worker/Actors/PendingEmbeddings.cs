@@ -27,7 +27,7 @@ internal sealed class PendingEmbeddings(TimeSpan turn, TimeProvider time)
         if (!_pending.TryGetValue(key, out var work))
         {
             if (_pending.Count == MostPending)
-                throw new InvalidOperationException("Too many texts wait to be embedded.");
+                throw new InvalidOperationException("Too many texts are waiting to be embedded.");
             _pending[key] = work = (EmbedAsync(expert, EmbeddingCodec.ReadTexts(texts), EmbeddingCodec.AsksLastState(texts)), time.GetTimestamp());
         }
         try

@@ -23,7 +23,7 @@ internal sealed class StepBatch(TimeSpan turn, TimeSpan linger, TimeProvider tim
     {
         // The caller asks until it is answered, so this is what tells a slow expert from a dead one.
         if (!expert.IsAlive)
-            throw new InvalidOperationException($"Expert '{expert.Spec.Id}' does not get on with what it computes.");
+            throw new InvalidOperationException($"Expert '{expert.Spec.Id}' is not making progress.");
         ForgetStale();
         var asked = Start(expert, Read(batch));
         var tasks = asked.Select(step => step.Done).ToArray();

@@ -209,7 +209,7 @@ internal sealed partial class ExpertHost(
     {
         if (model is null || !ModelName.IsOfHub(model))
             return null;
-        expert.Fetches("Its model is being looked for.");
+        expert.Fetches("Looking for its model.");
         var path = await hub.FetchAsync(expert, model);
         expert.Fetched();
         return path;
@@ -258,7 +258,7 @@ internal sealed partial class ExpertHost(
     [LoggerMessage(LogLevel.Information, "Expert {Expert} is ready on the machine {Machine}")]
     private partial void LogReached(ExpertId expert, string machine);
 
-    [LoggerMessage(LogLevel.Warning, "Expert {Expert} is refused: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Expert {Expert} failed to load: {Reason}")]
     private partial void LogRefused(ExpertId expert, string reason, Exception? fault);
 
     [LoggerMessage(LogLevel.Information, "Expert {Expert} is unloaded")]
@@ -267,9 +267,9 @@ internal sealed partial class ExpertHost(
     [LoggerMessage(LogLevel.Error, "Unloading expert {Expert} failed")]
     private partial void LogUnloadFailed(ExpertId expert, Exception fault);
 
-    [LoggerMessage(LogLevel.Information, "Expert {Expert} is not asked for here since {Unused}")]
+    [LoggerMessage(LogLevel.Information, "Expert {Expert} has not been used on this worker for {Unused}")]
     private partial void LogOrphan(ExpertId expert, TimeSpan unused);
 
-    [LoggerMessage(LogLevel.Warning, "Steps still ran after {Timeout}; they are ended")]
+    [LoggerMessage(LogLevel.Warning, "Cancelling the steps that are still running after {Timeout}")]
     private partial void LogDrainTimedOut(TimeSpan timeout);
 }

@@ -37,7 +37,7 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
             catch (HubException fault) when (fault.Fault is HubFault.Unreachable or HubFault.CutOff)
             {
                 LogWaiting(expert.Spec.Id, fault.Message, pause.TotalSeconds);
-                expert.Fetches($"{fault.Message} The next try is in {pause.TotalSeconds:0} s.");
+                expert.Fetches($"{fault.Message} Retrying in {pause.TotalSeconds:0} s.");
                 await Task.Delay(pause, time, expert.Stopping);
             }
             catch (Exception fault) when (fault is HubException or IOException or UnauthorizedAccessException)
@@ -63,12 +63,12 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
         {
             lines.Report(value);
             if (value.Pause is { } pause)
-                expert.Fetches($"The hub or the network failed. The next try is in {pause.TotalSeconds:0} s.");
+                expert.Fetches($"The download failed. Retrying in {pause.TotalSeconds:0} s.");
             else
                 expert.Fetches($"Downloading: {Sizes.Of(value.Done)} of {Sizes.Of(value.Total)}", (float)value.Done / value.Total);
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "The model of {Expert} cannot be had yet: {Reason} The next try is in {Seconds:0} s")]
+    [LoggerMessage(LogLevel.Warning, "Failed to download the model of {Expert}: {Reason} Retrying in {Seconds:0} s")]
     private partial void LogWaiting(ExpertId expert, string reason, double seconds);
 }

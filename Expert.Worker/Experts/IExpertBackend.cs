@@ -31,7 +31,7 @@ public interface IExpertBackend : IAsyncDisposable
 
     /// <summary>The normalised final hidden state at the last of <paramref name="tokens"/>.</summary>
     /// <exception cref="ArgumentException">As for an embedding, or it has no such state.</exception>
-    Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => throw new ArgumentException("This expert shows no state.");
+    Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => throw new ArgumentException("This expert does not expose its hidden state.");
 
     /// <summary>Completes when no step runs.</summary>
     Task DrainAsync(CancellationToken cancellationToken);

@@ -73,7 +73,7 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel) : IExpert
             var changed = tunnels.Changed;
             if (tunnels.Find(machine) is not { } tunnel)
             {
-                expert.Fetches($"The machine '{machine}' has not dialled this gateway.");
+                expert.Fetches($"The machine '{machine}' is not connected to this gateway.");
                 await changed.WaitAsync(expert.Stopping);
                 continue;
             }
@@ -82,8 +82,8 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel) : IExpert
             if (status is { State: ExpertState.Ready, Model: { } card })
                 return new(expert.Spec.Id, tunnel) { Card = card with { ModelPath = MachineModel.Of(machine) } };
             if (status?.State == ExpertState.Refused)
-                throw new ExpertRefusedException(status.Reason ?? $"The machine '{machine}' refuses it.");
-            expert.Fetches(status?.Reason ?? $"The machine '{machine}' loads it.", status?.Progress);
+                throw new ExpertRefusedException(status.Reason ?? $"The machine '{machine}' failed to load it.");
+            expert.Fetches(status?.Reason ?? $"The machine '{machine}' is loading it.", status?.Progress);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(expert.Stopping, tunnel.Ended);
             await tunnel.WaitForNewsAsync(told, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             expert.Stopping.ThrowIfCancellationRequested();

@@ -68,7 +68,7 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
         // Judged before it is looked at: outside the roots nobody learns what exists.
         if (!_files.Contains(real) && !_roots.Any(root => real.StartsWith(root, StringComparison.Ordinal)))
             throw new ExpertRefusedException(
-                $"'{path}' lies under none of the worker's model roots (Mesh:ModelRoots; without it the folders of Mesh:Models, and 'models' in the data folder).");
+                $"'{path}' is outside the worker's model roots (Mesh:ModelRoots; by default the folders of Mesh:Models, and 'models' in the data folder).");
         return File.Exists(real) ? real : throw new ExpertRefusedException($"The file '{path}' does not exist.");
     }
 

@@ -54,7 +54,7 @@ internal static class GatewayEndpoints
     {
         var services = context.RequestServices;
         if (CallerOf(context) is not { } name)
-            return Problem(StatusCodes.Status401Unauthorized, "This takes a machine's certificate of this mesh that is valid now.");
+            return Problem(StatusCodes.Status401Unauthorized, "A valid machine certificate of this mesh is required.");
         return await FindAsync(services.GetRequiredService<IMeshNode>(), name, patience, services.GetRequiredService<TimeProvider>(), context.RequestAborted) is { } machine
             ? await serve(machine)
             : Problem(StatusCodes.Status403Forbidden, $"There is no machine '{name.Name}' in this mesh, or it was revoked.");
@@ -85,7 +85,7 @@ internal static class GatewayEndpoints
     private static async Task<IResult> GovernAsync(string name, string path, HttpContext context, [FromServices] MachineTunnels tunnels)
     {
         if (tunnels.Find(name) is not { } tunnel)
-            return Problem(StatusCodes.Status404NotFound, $"The machine '{name}' has not dialled this gateway.");
+            return Problem(StatusCodes.Status404NotFound, $"The machine '{name}' is not connected to this gateway.");
         try
         {
             await Relay.SendAsync(context, tunnel, $"/chorus/{Uri.EscapeDataString(path)}", context.RequestAborted);

@@ -24,12 +24,12 @@ internal sealed class GatewayListener
         if (options.Address.Length == 0)
             return;
         if (!IPAddress.TryParse(options.Address, out var address))
-            throw new SettingException($"Mesh__Gateway__Address is '{options.Address}'; it must be an address of this machine, as 192.168.1.10, or 0.0.0.0 for all of them.");
+            throw new SettingException($"Mesh__Gateway__Address is '{options.Address}'; it must be an address of this machine, such as 192.168.1.10, or 0.0.0.0 for all of them.");
         Port = options.Port;
         var host = options.Host.Length > 0 ? options.Host : address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any) ? Dns.GetHostName() : new UriBuilder(Uri.UriSchemeHttps, options.Address).Host;
         Advertised = host.LastIndexOf(':') > host.LastIndexOf(']') ? host : $"{host}:{options.Port}";
         if (!Uri.TryCreate($"https://{Advertised}", UriKind.Absolute, out _) || Advertised.Contains('/'))
-            throw new SettingException($"Mesh__Gateway__Host is '{options.Host}'; it must be a name or an address, with a port or without, as mesh.example:8443.");
+            throw new SettingException($"Mesh__Gateway__Host is '{options.Host}'; it must be a name or an address with an optional port, such as mesh.example:8443.");
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(address, options.Port, listen =>
         {
             // A tunnel begins as an upgrade, which HTTP/2 does not have; inside it is HTTP/2.

@@ -58,6 +58,6 @@ internal sealed partial class GatewayReporter(GatewayListener listener, MachineT
     [LoggerMessage(LogLevel.Information, "Machines that were invited can join at {Address}")]
     private partial void LogReady(string address);
 
-    [LoggerMessage(LogLevel.Debug, "Governance does not know this gateway yet, it is told again: {Reason}")]
+    [LoggerMessage(LogLevel.Debug, "Failed to register this gateway with governance; retrying: {Reason}")]
     private partial void LogNotTold(string reason);
 }

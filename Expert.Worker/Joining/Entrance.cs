@@ -139,7 +139,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
                 pause = Pause;
                 await listener.ServeAsync(stream, cancellationToken);
                 cancellationToken.ThrowIfCancellationRequested();
-                say($"The connection to {gateway.Address} has ended; it is dialled again.");
+                say($"The connection to {gateway.Address} was lost. Reconnecting.");
             }
             catch (AuthenticationException)
             {

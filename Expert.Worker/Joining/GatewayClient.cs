@@ -59,7 +59,7 @@ internal sealed class GatewayClient : IDisposable
         {
             var started = _clock.GetTimestamp();
             var facts = await SendAsync(HttpMethod.Get, "mesh", null, cancellationToken);
-            var told = facts.Deserialize(JoiningJson.Default.MeshFacts) ?? throw new JsonException("It says nothing.");
+            var told = facts.Deserialize(JoiningJson.Default.MeshFacts) ?? throw new JsonException("No reason was given.");
             // A clock that was wrong is still so by as long as the answer took, and the first one may take seconds: as long as a lease.
             if (!_clock.Set(DateTimeOffset.FromUnixTimeMilliseconds(told.Time), _clock.GetElapsedTime(started)) || question == MostQuestions)
                 return told;
@@ -135,7 +135,7 @@ internal sealed class GatewayClient : IDisposable
         }
         catch (HttpRequestException fault)
         {
-            throw new HttpRequestException($"{Address} is not reached: {(fault.InnerException ?? fault).Message}", fault);
+            throw new HttpRequestException($"{Address} cannot be reached: {(fault.InnerException ?? fault).Message}", fault);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -148,7 +148,7 @@ internal sealed class GatewayClient : IDisposable
     {
         if (shown is X509Certificate2 certificate && trust.Read(certificate, certificate.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2) is { IsMachine: false })
             return true;
-        _foreign = $"What answers at {Address} is no gateway of this mesh: the mesh's authority did not sign its certificate. Nothing was sent to it.";
+        _foreign = $"The server at {Address} is not a gateway of this mesh: the mesh's authority did not sign its certificate. Nothing was sent to it.";
         return false;
     }
 

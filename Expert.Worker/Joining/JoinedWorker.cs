@@ -33,7 +33,7 @@ public static class JoinedWorker
     public static async Task RunAsync(JoinOptions options, Action<string> say, CancellationToken cancellationToken)
     {
         using var folder = (options.Token is { } token ? MachineFolder.Make(options.Folder, token) : MachineFolder.Open(options.Folder))
-            ?? throw new JoinRefusedException($"This machine has joined no mesh yet: {options.Folder} has none. Somebody of the mesh makes a token with `mesh invite`.");
+            ?? throw new JoinRefusedException($"This machine has not joined a mesh yet (see {options.Folder}). Ask a member to create a token with `mesh invite`.");
         var joined = folder.Joined;
         var specs = JoinedExperts.Name(joined.Machine, options.Models, options.BaseDirectory);
         var clock = new MeshClock(TimeProvider.System);
@@ -90,9 +90,11 @@ public static class JoinedWorker
             [$"{Governance}:LeaseTime"] = TimeSpan.FromSeconds(facts.LeaseSeconds).ToString(),
             [$"{Governance}:Skew"] = TimeSpan.FromSeconds(facts.SkewSeconds).ToString(),
         });
-        builder.Logging.ClearProviders().AddSimpleConsole(console => console.SingleLine = true).SetMinimumLevel(LogLevel.Warning)
-            // A connection that breaks is no news; what matters to people is said.
-            .AddFilter("Microsoft", LogLevel.Critical).AddFilter("Mesh.Governance.Http.Nodes", LogLevel.Error);
+        builder.Logging.ClearProviders().AddSimpleConsole(console => console.SingleLine = true);
+        // A connection that breaks is no news. Halts and experts that fail are said by TellAsync.
+        if (!string.Equals(builder.Configuration["Mesh:Verbose"], "true", StringComparison.OrdinalIgnoreCase))
+            builder.Logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft", LogLevel.Critical)
+                .AddFilter("Mesh.Governance.Http.Nodes", LogLevel.Error).AddFilter(typeof(ExpertHost).FullName, LogLevel.Error);
         builder.Services.AddSingleton<TimeProvider>(clock);
         builder.AddMeshNode(NodeKind.Worker);
         builder.AddExperts();
@@ -136,11 +138,11 @@ public static class JoinedWorker
                 var now = status switch
                 {
                     { State: ExpertState.Refused } => $"{status.Id} cannot run here: {status.Reason}",
-                    { State: ExpertState.Ready } when node.IsHalted => $"People have halted the mesh: {status.Id} answers nobody until they resume it.",
+                    { State: ExpertState.Ready } when node.IsHalted => $"The mesh is halted. {status.Id} will answer again when it is resumed.",
                     { State: ExpertState.Ready } when hadLease && lease == LeaseState.Lost =>
                         $"This machine has lost contact with governance. {status.Id} will answer again when contact is back.",
-                    { State: ExpertState.Ready } when experts.RejectionOf(expert) is { } reason => $"The mesh does not take {status.Id}: {reason}",
-                    { State: ExpertState.Ready } when expert.HasStreams => $"{status.Id} answers in the mesh '{mesh}'. Ctrl+C leaves it.",
+                    { State: ExpertState.Ready } when experts.RejectionOf(expert) is { } reason => $"The mesh rejected {status.Id}: {reason}",
+                    { State: ExpertState.Ready } when expert.HasStreams => $"{status.Id} answers in the mesh '{mesh}'. Press Ctrl+C to leave.",
                     { State: ExpertState.Ready } when asked.Contains(status.Id) => $"{status.Id} is waiting for the mesh.",
                     { State: ExpertState.Ready } => $"{status.Id} is loaded.",
                     _ => null,
@@ -149,7 +151,7 @@ public static class JoinedWorker
                     say(told[status.Id] = now);
             }
             if (isHopeless)
-                throw new JoinRefusedException("No model of this machine can run. Type the same command with other --models.");
+                throw new JoinRefusedException("No model of this machine can run. Run the command again with different --models.");
         }
     }
 }

@@ -20,7 +20,7 @@ internal static partial class StreamEndpoint
         if (!HttpProtocol.IsHttp2(context.Request.Protocol))
             return Results.Problem("A stream needs HTTP/2.", statusCode: StatusCodes.Status505HttpVersionNotsupported);
         if (!ExpertId.TryParse(name, out var id))
-            return Results.Problem($"'{name}' is no expert name.", statusCode: StatusCodes.Status404NotFound);
+            return Results.Problem($"'{name}' is not a valid expert name.", statusCode: StatusCodes.Status404NotFound);
         if (!guard.Check(id, TicketOf(context.Request), out var router))
             return Results.Problem(router, statusCode: StatusCodes.Status401Unauthorized);
         if (experts.Find(id) is not { } expert)
@@ -77,6 +77,6 @@ internal static partial class StreamEndpoint
     [LoggerMessage(LogLevel.Information, "Stream of {Expert} to {Router} has ended")]
     private static partial void LogClosed(ILogger logger, ExpertId expert, string router);
 
-    [LoggerMessage(LogLevel.Warning, "Stream of {Expert} closed, {Router} broke its rules: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Stream of {Expert} closed, {Router} violated the protocol: {Fault}")]
     private static partial void LogBroken(ILogger logger, ExpertId expert, string router, string fault);
 }

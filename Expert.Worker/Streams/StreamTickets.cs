@@ -28,7 +28,7 @@ internal sealed class StreamTickets(IOptions<WorkerOptions> options, TimeProvide
     public (string Ticket, DateTimeOffset Expires) Issue(ExpertId expert, string router)
     {
         if (router.Length is 0 or > 200)
-            throw new ArgumentException("A router's name has 1 to 200 characters.");
+            throw new ArgumentException("A router's name must have 1 to 200 characters.");
         var expires = time.GetUtcNow() + options.Value.TicketLifetime;
         var claims = Encoding.UTF8.GetBytes($"{expires.ToUnixTimeMilliseconds()}|{expert}|{router}");
         return ($"{Base64Url.EncodeToString(claims)}.{Base64Url.EncodeToString(HMACSHA256.HashData(_key, claims))}", expires);

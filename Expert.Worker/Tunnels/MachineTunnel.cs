@@ -114,7 +114,7 @@ internal sealed class MachineTunnel : IDisposable
     {
         var gateways = QueryString.Create(_gateways().Select(address => KeyValuePair.Create("gateway", (string?)address)));
         var answer = await AskAsync($"/experts{gateways}", null, Patience, CancellationToken.None);
-        var told = JsonSerializer.Deserialize<ExpertStatus[]>(answer, JsonSerializerOptions.Web) ?? throw new JsonException("It says nothing of its experts.");
+        var told = JsonSerializer.Deserialize<ExpertStatus[]>(answer, JsonSerializerOptions.Web) ?? throw new JsonException("It did not list its experts.");
         return [.. told.Where(e => Machine.Experts.Contains(e.Id))];
     }
 }

@@ -58,9 +58,9 @@ internal sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, 
 
     private void Tell() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
 
-    [LoggerMessage(LogLevel.Information, "The machine {Machine} has dialled in")]
+    [LoggerMessage(LogLevel.Information, "The machine {Machine} has connected")]
     private partial void LogDialled(string machine);
 
-    [LoggerMessage(LogLevel.Information, "The machine {Machine} is gone: {Reason}")]
+    [LoggerMessage(LogLevel.Information, "The machine {Machine} has disconnected: {Reason}")]
     private partial void LogGone(string machine, string reason);
 }

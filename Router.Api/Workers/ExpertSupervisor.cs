@@ -260,8 +260,8 @@ internal sealed partial class ExpertSupervisor(
     private void Lost(string reason)
     {
         Peer = null;
-        // While everything is still coming up nothing is lost yet; /mesh/experts has the reason.
-        if (!_wasReady)
+        // While everything is still coming up, or the mesh is halted, nothing is lost; /mesh/experts has the reason.
+        if (!_wasReady || transport.IsSuspended)
             LogWaiting(spec.Id, reason);
         else if (_status.State != ExpertState.Unreachable)
             LogLost(spec.Id, reason);

@@ -55,6 +55,8 @@ internal sealed class ChosenTransport(DirectTransport direct, ActorTransport act
 /// <summary>While this node may not speak no connection is opened: workers would refuse it.</summary>
 internal sealed class GovernedTransport(IExpertTransport inner, IMeshNode node) : IExpertTransport
 {
+    public bool IsSuspended => !node.MaySpeak;
+
     public async Task<IExpertConnection> ConnectAsync(ExpertStatus status, CancellationToken cancellationToken)
     {
         for (var revision = node.Revision; !node.MaySpeak;)

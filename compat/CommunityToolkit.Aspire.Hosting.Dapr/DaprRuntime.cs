@@ -31,7 +31,8 @@ internal sealed record DaprRuntime(string? Folder)
         var folders = Folders(configuration, chosen, home).ToArray();
         var found = folders.FirstOrDefault(folder => Names.All(name => Has(folder, name)));
         if (found is null && forced == "daprd")
-            throw new DistributedApplicationException($"Mesh__Sidecar is daprd, but daprd, placement and scheduler are in none of: {string.Join(", ", folders)}. Name the file in DAPRD.");
+            throw new DistributedApplicationException(
+                $"Mesh__Sidecar is daprd, but daprd, placement and scheduler are in none of: {string.Join(", ", folders)}. Set DAPRD to the path of daprd.");
         if (found is null && folders.FirstOrDefault(folder => Has(folder, "daprd")) is { } partial)
             return Embedded(partial, $"it lacks {string.Join(" and ", Names.Where(name => !Has(partial, name)))}, which 'dapr init' installs only with --slim");
         return new(found) { IsForced = forced == "daprd" };
@@ -59,7 +60,7 @@ internal sealed record DaprRuntime(string? Folder)
     }
 
     private static DaprRuntime Embedded(string folder, string why) =>
-        new((string?)null) { Notice = $"The Dapr in '{folder}' is not used: {why}. The mesh goes on with the embedded sidecar." };
+        new((string?)null) { Notice = $"The Dapr in '{folder}' is not used: {why}. Using the embedded sidecar instead." };
 
     private static bool Has(string folder, string name) => File.Exists(Path.Combine(folder, name + Suffix));
 

@@ -62,7 +62,7 @@ internal sealed class FileDownload(HubApi api, RepositoryFolder folder, string r
         {
             target.SetLength(0);
             var wrong = new HubException(HubFault.Corrupt,
-                $"{repository}/{file.Path} came with other bytes than the hub names (SHA-256), and was deleted. Try again, or over another network.");
+                $"{repository}/{file.Path} does not match its SHA-256 on the hub and was deleted. Try again, or use another network.");
             // The first part may be what is wrong: of another process, or of a disk that was full.
             throw from > 0 ? new PassingException(wrong) : wrong;
         }
@@ -93,7 +93,7 @@ internal sealed class FileDownload(HubApi api, RepositoryFolder folder, string r
         }
         return target.Length >= (end ?? file.Bytes)
             ? before
-            : throw new PassingException(new(HubFault.CutOff, $"{repository}/{file.Path} ended too early again and again. Try again: what has come is kept."));
+            : throw new PassingException(new(HubFault.CutOff, $"{repository}/{file.Path} was cut off repeatedly. Try again; the download will resume."));
     }
 
     private static async Task<long> ReadAsync(FileStream target, IncrementalHash hash, CancellationToken cancellationToken)

@@ -28,7 +28,7 @@ public sealed class HubSettings
         var home = Folder("HF_HOME") ?? Path.Combine(Folder("XDG_CACHE_HOME") ?? Path.Combine(User(), ".cache"), "huggingface");
         var token = Given("HF_TOKEN") ?? Given("HUGGING_FACE_HUB_TOKEN") ?? TokenIn(Folder("HF_TOKEN_PATH") ?? Path.Combine(home, "token"));
         if (token?.AsSpan().IndexOfAnyExceptInRange('!', '~') >= 0)
-            throw new HubException(HubFault.Wrong, "The token in HF_TOKEN or HUGGING_FACE_HUB_TOKEN, or in the file HF_TOKEN_PATH, has characters that no token has.");
+            throw new HubException(HubFault.Wrong, "The token in HF_TOKEN or HUGGING_FACE_HUB_TOKEN, or in the file HF_TOKEN_PATH, contains invalid characters.");
         var cache = Folder("HF_HUB_CACHE") ?? Folder("HUGGINGFACE_HUB_CACHE") ?? Path.Combine(home, "hub");
         return new(cache, AddressOf(Given("HF_ENDPOINT") ?? Public), token, IsYes(Given("HF_HUB_OFFLINE")));
 

@@ -182,8 +182,8 @@ public sealed class ModelHub : IDisposable
         var room = RoomOf(Directory.CreateDirectory(_settings.Cache).FullName);
         if (missing > 0 && missing + Reserve > room)
             throw new HubException(HubFault.NoRoom,
-                $"{Sizes.Of(missing)} are to come, and the disk of '{_settings.Cache}' has {Sizes.Of(room)} free. " +
-                "`mesh models list` shows what could go; HF_HOME names another place.");
+                $"The download needs {Sizes.Of(missing)}, but the disk of '{_settings.Cache}' has {Sizes.Of(room)} free. " +
+                "Remove models (see `mesh models list`), or set HF_HOME to another folder.");
     }
 
     /// <summary>A model as the hub has it at one commit.</summary>

@@ -65,7 +65,7 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
             Free();
         var norm = TensorPrimitives.Norm<float>(vector);
         if (!float.IsFinite(norm))
-            throw new InvalidOperationException("The model computed an embedding that is no number.");
+            throw new InvalidOperationException("The model computed an embedding that is not finite.");
         // Scores mean what they are, not where they point.
         if (facts.Pooling != Pooling.Rank)
             TensorPrimitives.Divide(vector, Math.Max(norm, float.Epsilon), vector);
@@ -111,7 +111,7 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
         var result = _context.Decode(_batch.Native);
         threads.End(tokens.Length, Stopwatch.GetElapsedTime(begun), isLate: false);
         if (result != DecodeResult.Ok)
-            throw new InvalidOperationException($"llama_decode answered {result}.");
+            throw new InvalidOperationException($"llama_decode returned {result}.");
     }
 
     private void Create(int tokens)

@@ -114,7 +114,7 @@ public sealed class LlamaModel : IDisposable
         var spec = Spec with { ModelPath = path, DraftModelPath = null, Adapters = [], ChatTemplate = null, ContextLength = Plan.Context.Reserved };
         var options = Options with { Threads = Plan.Lanes > 1 ? 1 : Options.Threads, Neighbours = int.MaxValue };
         var plan = ModelPlan.Make(spec, options);
-        var fault = Tokenizer.TokenizerFingerprint.OfOrdinaryTokens(plan.File) != OrdinaryTokens ? "it has other tokens; name a model of the same family"
+        var fault = Tokenizer.TokenizerFingerprint.OfOrdinaryTokens(plan.File) != OrdinaryTokens ? "it has a different vocabulary; name a model of the same family"
             : plan.File.Length >= Bytes ? "it is no smaller than the model"
             : plan.Embeddings.IsEncoder || Plan.Embeddings.IsEncoder ? "an encoder writes no text"
             : plan.StateBytes > 0 || Plan.StateBytes > 0 ? "a model with recurrent layers cannot take back a draft"

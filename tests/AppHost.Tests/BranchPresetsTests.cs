@@ -79,7 +79,7 @@ public sealed class BranchPresetsTests : IAsyncLifetime, IDisposable
     {
         _variables["HF_HUB_OFFLINE"] = "1";
         Assert.Equal(Tiny, await StartAsync(Entry));
-        Assert.StartsWith("The tiny experts answer instead of preset:smollm2", _screen.ToString());
+        Assert.StartsWith("The bundled models answer instead of preset:smollm2", _screen.ToString());
         Assert.Contains($"models pull preset:smollm2 --from {Base.File}", _screen.ToString());
         Assert.Empty(_hub.Requests);
     }

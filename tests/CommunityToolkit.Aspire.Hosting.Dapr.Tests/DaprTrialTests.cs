@@ -38,7 +38,7 @@ public sealed class DaprTrialTests : IDisposable
         Install(Hang);
         var checking = CheckAsync();
         _time.Advance(DaprTrial.VersionTimeout);
-        AssertEmbedded(await checking, "daprd did not tell its version within 10 s");
+        AssertEmbedded(await checking, "daprd did not print its version within 10 s");
     }
 
     [SkippableFact]
@@ -78,7 +78,7 @@ public sealed class DaprTrialTests : IDisposable
     {
         Assert.Null(runtime.Folder);
         Assert.StartsWith($"The Dapr in '{_folder}' is not used: {why}", runtime.Notice);
-        Assert.EndsWith("The mesh goes on with the embedded sidecar.", runtime.Notice);
+        Assert.EndsWith("Using the embedded sidecar instead.", runtime.Notice);
         Assert.DoesNotContain('\n', runtime.Notice!);
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using Dapr.Actors;
 using Dapr.Actors.Runtime;
 using Expert.Worker.Actors;
@@ -6,7 +7,10 @@ using Expert.Worker.Streams;
 using Expert.Worker.Tests.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Streams;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Expert.Worker.Tests;
 
@@ -59,6 +63,23 @@ public sealed class HaltTests : IAsyncLifetime
         Assert.Equal(ExpertState.Unknown, (await actor.DescribeAsync()).State);
         await _worker.Node.ResumeAsync("resume", default);
         Assert.StartsWith("Expert 'unix' has no specification", (await Assert.ThrowsAsync<InvalidOperationException>(() => actor.StepAsync([]))).Message);
+    }
+
+    [Fact]
+    public async Task A_call_of_the_actor_is_answered_with_the_reason_and_not_by_an_unhandled_exception()
+    {
+        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0"]);
+        builder.Logging.ClearProviders();
+        await using var emptyStore = builder.Build();
+        emptyStore.MapGet("/{**key}", () => Results.NoContent());
+        await emptyStore.StartAsync();
+        await using var worker = await WorkerApp.StartAsync(_loader, $"--DAPR_HTTP_ENDPOINT={emptyStore.Urls.Single()}");
+        await worker.Node.HaltAsync("halt", default);
+        using var client = new HttpClient();
+
+        using var answer = await client.PutAsJsonAsync($"{worker.Url}/actors/{ExpertActorContract.ActorType}/unix/method/{ExpertActorContract.Admit}", "router");
+
+        Assert.Equal((HttpStatusCode.InternalServerError, HaltRule.Reason), (answer.StatusCode, await answer.Content.ReadAsStringAsync()));
     }
 
     [Fact]

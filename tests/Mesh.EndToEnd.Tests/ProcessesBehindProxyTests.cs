@@ -42,7 +42,7 @@ public sealed class ProcessesBehindProxyTests : IDisposable
         Assert.True(code == 0, said);
 
         Assert.Equal(works, host.Lines.Any(line => line.StartsWith("dapr-placement is up", StringComparison.Ordinal)));
-        Assert.Equal(works ? 0 : 1, host.Lines.Count(line => line.Contains("goes on with the embedded sidecar", StringComparison.Ordinal)));
+        Assert.Equal(works ? 0 : 1, host.Lines.Count(line => line.Contains("Using the embedded sidecar instead", StringComparison.Ordinal)));
         Assert.NotEmpty(proxy.Requests);
         Assert.All(proxy.Requests, line => Assert.Contains($" {HubProxy.Hub}/", line));
         await Programs.RunAsync("kill", [$"{host.Process.Id}"], _folder.Path);

@@ -32,7 +32,7 @@ public sealed class ProgressLinesTests
         var lines = new ProgressLines(writer, isTerminal: false, TimeProvider.System);
         lines.Report(new("tiny.gguf", 0, 0) { Pause = TimeSpan.FromSeconds(1) });
         lines.Report(new("tiny.gguf", 0, 0) { Pause = TimeSpan.FromSeconds(90) });
-        Assert.Equal("The hub or the network failed. The next try is in 90 s." + Environment.NewLine, writer.ToString());
+        Assert.Equal("The download failed. Retrying in 90 s." + Environment.NewLine, writer.ToString());
     }
 
     [Fact]

@@ -100,7 +100,7 @@ public sealed class TroubleTests : HubTest
         AddModel();
         for (var i = 0; i < 10; i++)
             Hub.Troubles.Enqueue(new() { Status = 429 });
-        Assert.Contains("too many requests", (await RefusedAsync(_name, HubFault.CutOff)).Message);
+        Assert.Contains("rate limit", (await RefusedAsync(_name, HubFault.CutOff)).Message);
         Assert.Equal(4, Hub.Troubles.Count);
         Hub.Troubles.Clear();
         Hub.Troubles.Enqueue(new() { Status = 429, RetryAfter = 3600 });

@@ -24,7 +24,7 @@ public sealed class HostileTests
     [InlineData("{{ '%999999999d' % 1 }}", "wider than")]
     [InlineData("{{ 'a'|center(999999999999) }}", "more than")]
     [InlineData("{{ 9 ** 99 }}", "too large")]
-    [InlineData("{{ 1 // 0 }}", "divided by 0")]
+    [InlineData("{{ 1 // 0 }}", "Division by zero")]
     [InlineData("{{ [1]|tojson(indent=999999999) }}", "")]
     public void What_would_never_end_ends(string template, string said)
     {

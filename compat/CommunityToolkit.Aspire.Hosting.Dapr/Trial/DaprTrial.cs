@@ -25,11 +25,11 @@ internal sealed partial class DaprTrial(string folder, TimeProvider time)
             var said = await daprd.OutputAsync(deadline.Token);
             return VersionLine().Match(said) is { Success: true } line
                 ? Version.Parse(line.Groups[1].Value)
-                : throw new UnusableDaprException($"daprd gives '{TrialProcess.Shown(said)}' as its version, which is no version number");
+                : throw new UnusableDaprException($"daprd gives '{TrialProcess.Shown(said)}' as its version, which is not a version number");
         }
         catch (OperationCanceledException)
         {
-            throw new UnusableDaprException($"daprd did not tell its version within {VersionTimeout.TotalSeconds} s");
+            throw new UnusableDaprException($"daprd did not print its version within {VersionTimeout.TotalSeconds} s");
         }
     }
 

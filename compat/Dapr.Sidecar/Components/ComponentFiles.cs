@@ -53,7 +53,7 @@ internal static class ComponentFiles
         }
         catch (Exception fault) when (fault is YamlDotNet.Core.YamlException or KeyNotFoundException or InvalidCastException)
         {
-            faults.Add($"'{file}' is no component file: {(fault is InvalidCastException ? "metadata and spec have fields of their own." : fault.Message)}");
+            faults.Add($"'{file}' is not a valid component file: {(fault is InvalidCastException ? "metadata and spec have fields of their own." : fault.Message)}");
         }
         catch (DecoderFallbackException)
         {

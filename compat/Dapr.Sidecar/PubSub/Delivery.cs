@@ -191,7 +191,7 @@ internal sealed partial class Delivery(Broker broker, MessageStore store, AppReg
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "App {AppId} refused a message of topic {Topic} {Tries} times; it is dropped, for there is no dead letter topic")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "App {AppId} refused a message of topic {Topic} {Tries} times; it is dropped because there is no dead letter topic")]
     internal static partial void LogGivenUp(ILogger logger, string topic, string appId, int tries);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "A message of topic {Topic} for app {AppId} waits for the next start")]

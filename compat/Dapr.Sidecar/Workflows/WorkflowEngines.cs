@@ -97,6 +97,6 @@ internal sealed partial class WorkflowEngines(WorkflowStore store, TimeProvider 
         Deliver(reply);
     }
 
-    [LoggerMessage(LogLevel.Information, "Took up {Workflows} workflows with {Activities} activities, {Timers} timers and {Messages} messages on their way.")]
+    [LoggerMessage(LogLevel.Information, "Resumed {Workflows} workflows with {Activities} activities, {Timers} timers and {Messages} pending messages.")]
     private partial void LogRecovered(int workflows, int activities, int timers, int messages);
 }

@@ -5,13 +5,13 @@ namespace Mesh.Governance.Http.Nodes;
 
 internal sealed partial class GovernedNode
 {
-    [LoggerMessage(LogLevel.Critical, "{Node} is halted by {Halt}.")]
+    [LoggerMessage(LogLevel.Warning, "{Node} is halted by {Halt}.")]
     private partial void LogHalted(string node, string halt);
 
     [LoggerMessage(LogLevel.Warning, "{Node}: a halt was ended; {Count} are still active.")]
     private partial void LogResumed(string node, int count);
 
-    [LoggerMessage(LogLevel.Critical, "{Node} starts halted: {Count} halts are active.")]
+    [LoggerMessage(LogLevel.Warning, "{Node} starts halted: {Count} halts are active.")]
     private partial void LogStartsHalted(string node, int count);
 
     [LoggerMessage(LogLevel.Information, "The node '{Node}' is governed in the mesh '{Mesh}', version {Version}; its key is {Key}.")]

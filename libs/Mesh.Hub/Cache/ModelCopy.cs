@@ -17,7 +17,7 @@ public static class ModelCopy
     public static async Task<CachedModel> AddAsync(string entry, string file, HubSettings settings, TimeProvider time, CancellationToken cancellationToken)
     {
         if (Preset.ModelsOf(entry, settings.Endpoint) is not [{ File: { } path } name] || SplitFile.Of(path) is not null)
-            throw new HubException(HubFault.Wrong, $"'{entry}' does not name one whole file. Right is hf:OWNER/REPO/FILE.gguf, or a preset of one model.");
+            throw new HubException(HubFault.Wrong, $"'{entry}' does not name a single file. Use hf:OWNER/REPO/FILE.gguf, or a preset of one model.");
         var hash = await HashAsync(file, cancellationToken);
         if (PresetBase.Of(name)?.Sha256 is { } right && right != hash)
             throw new HubException(HubFault.Corrupt, $"'{file}' is not {name}: its SHA-256 is {hash}, and that model's is {right}.");
@@ -46,7 +46,7 @@ public static class ModelCopy
         var magic = new byte[4];
         await stream.ReadAtLeastAsync(magic, magic.Length, throwOnEndOfStream: false, cancellationToken);
         if (!"GGUF"u8.SequenceEqual(magic))
-            throw new HubException(HubFault.Wrong, $"'{file}' is no GGUF file.");
+            throw new HubException(HubFault.Wrong, $"'{file}' is not a GGUF file.");
         stream.Position = 0;
         return Convert.ToHexStringLower(await SHA256.HashDataAsync(stream, cancellationToken));
     }

@@ -70,7 +70,7 @@ internal sealed partial class HubApi(HubHttp http, HubSettings settings, TimePro
         if (!Tag().IsMatch(tag) || bytes is null)
             throw NoHub();
         if (bytes is <= 0 or > MostFileBytes)
-            throw new HubException(HubFault.Corrupt, $"{repository}/{file} has {bytes:n0} bytes: that is no model.");
+            throw new HubException(HubFault.Corrupt, $"{repository}/{file} has {bytes:n0} bytes, which is not a valid size for a model.");
         return new(file, address, tag, bytes.Value, Sha256().IsMatch(tag) ? tag : null);
     }
 
@@ -104,7 +104,7 @@ internal sealed partial class HubApi(HubHttp http, HubSettings settings, TimePro
     }
 
     private HubException NoHub() =>
-        new(HubFault.Corrupt, $"What answers at {settings.Endpoint} does not speak like the hub. Check HF_ENDPOINT, and whether the network wants you to log in first.");
+        new(HubFault.Corrupt, $"The server at {settings.Endpoint} does not answer like the hub. Check HF_ENDPOINT, and whether your network requires a login.");
 
     private static string? Header(HttpResponseMessage response, string name) =>
         response.Headers.TryGetValues(name, out var values) ? values.First() : null;

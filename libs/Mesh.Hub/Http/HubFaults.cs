@@ -18,17 +18,17 @@ internal static partial class HubFaults
         return response.StatusCode switch
         {
             var status when status == HttpStatusCode.Forbidden || code == Gated => new HubException(HubFault.Denied,
-                $"{repository} is not for everybody. If it has terms, accept them on {page}, then set HF_TOKEN to a token of your account that may read it."),
+                $"{repository} is gated or private. If it has terms, accept them on {page}, then set HF_TOKEN to a token of your account that may read it."),
             // To strangers the hub does not say whether a repository is private or does not exist.
             HttpStatusCode.Unauthorized => new HubException(HubFault.Denied, settings.Token is null
-                ? $"There is no {repository} that everybody may read. Check the name; if it is private or has terms to accept ({page}), set HF_TOKEN."
-                : $"The hub does not take the token in HF_TOKEN, or {repository} does not exist."),
+                ? $"There is no public repository {repository}. Check the name; if it is private or has terms to accept ({page}), set HF_TOKEN."
+                : $"The hub rejected the token in HF_TOKEN, or {repository} does not exist."),
             HttpStatusCode.NotFound or HttpStatusCode.Gone => new HubException(HubFault.Missing, $"The hub has no {asked}. Check the name on {page}."),
             HttpStatusCode.TooManyRequests => new PassingException(
-                new(HubFault.CutOff, "The hub answers no more for now: too many requests came from here. Try again later, or set HF_TOKEN."),
+                new(HubFault.CutOff, "The hub's rate limit was reached. Try again later, or set HF_TOKEN."),
                 PauseOf(response.Headers.RetryAfter, time) ?? UntilReset(response)),
             HttpStatusCode.RequestTimeout or >= HttpStatusCode.InternalServerError => new PassingException(
-                new(HubFault.CutOff, $"The hub has a fault of its own ({(int)response.StatusCode}). Try again later: what has come is kept."),
+                new(HubFault.CutOff, $"The hub reported a server error ({(int)response.StatusCode}). Try again later; the download will resume."),
                 PauseOf(response.Headers.RetryAfter, time)),
             _ => new HubException(HubFault.CutOff, $"The hub answered {(int)response.StatusCode} when it was asked for {asked}."),
         };

@@ -36,7 +36,7 @@ internal sealed class HubHttp(HubSettings settings) : IDisposable
             response.Dispose();
             address = next;
         }
-        throw new HubException(HubFault.CutOff, "The hub sends from one address to the next without an end.");
+        throw new HubException(HubFault.CutOff, "The hub redirected too many times.");
     }
 
     /// <summary>Who has no network should not wait for several tries to hear of it; who had one a moment ago may have it back soon.</summary>
@@ -66,7 +66,7 @@ internal sealed class HubHttp(HubSettings settings) : IDisposable
         var next = new Uri(address, location);
         return next.Scheme == Uri.UriSchemeHttps || next.Scheme == address.Scheme
             ? next
-            : throw new HubException(HubFault.CutOff, "The hub sends to an address that is not safe.");
+            : throw new HubException(HubFault.CutOff, "The hub redirected to an address that is not safe.");
     }
 
     private bool IsHub(Uri address) => Uri.Compare(address, settings.Endpoint, UriComponents.SchemeAndServer, UriFormat.Unescaped, StringComparison.OrdinalIgnoreCase) == 0;

@@ -27,7 +27,7 @@ internal sealed class Patience : IDisposable
         }
         catch (OperationCanceledException fault) when (!_caller.IsCancellationRequested)
         {
-            throw CutOff("nothing came for a while", fault);
+            throw CutOff("no data was received in time", fault);
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException)
         {
@@ -42,5 +42,5 @@ internal sealed class Patience : IDisposable
     }
 
     private static PassingException CutOff(string why, Exception fault) =>
-        new(new(HubFault.CutOff, $"The connection to the hub was cut off again and again ({why}). Try again: what has come is kept.", fault));
+        new(new(HubFault.CutOff, $"The connection to the hub was cut off repeatedly ({why}). Try again; the download will resume.", fault));
 }

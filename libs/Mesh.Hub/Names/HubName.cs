@@ -66,7 +66,7 @@ public sealed partial record HubName
                 Revision = Value(match, "revision") is { } revision and not "main" ? Uri.UnescapeDataString(revision) : null,
             };
         var missing = !text.StartsWith(ModelName.Hub, StringComparison.OrdinalIgnoreCase) && Form().IsMatch(ModelName.Hub + text) ? $" Did you mean '{ModelName.Hub}{text}'?" : "";
-        throw new HubException(HubFault.Wrong, $"'{text}' is no name of a model. Right is {Right}.{missing}");
+        throw new HubException(HubFault.Wrong, $"'{text}' is not a valid model name. Use {Right}.{missing}");
     }
 
     /// <summary>The name of one file in the same version of the repository.</summary>

@@ -28,6 +28,6 @@ internal sealed record PresetBase(string Entry, HubName Name, string Sha256, str
     /// <param name="place">Where the other file is.</param>
     /// <param name="first">What people have to do first, if anything.</param>
     public HubException Differs(string place, string first = "") => new(HubFault.Corrupt,
-        $"{Name} {place} is not the file that the branches of {Entry} were trained on, whose SHA-256 is {Sha256}. {first}" +
+        $"{Name} {place} is not the file that the adapters of {Entry} were trained on, whose SHA-256 is {Sha256}. {first}" +
         $"Get that file from commit {Commit} of the repository, then run `mesh models pull {Entry} --from {Name.File}`.");
 }

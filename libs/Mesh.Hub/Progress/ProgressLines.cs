@@ -19,7 +19,7 @@ public sealed class ProgressLines(TextWriter writer, bool isTerminal, TimeProvid
         if (value.Pause is { } pause)
         {
             if (pause >= LongPause)
-                Say($"The hub or the network failed. The next try is in {pause.TotalSeconds:0} s.");
+                Say($"The download failed. Retrying in {pause.TotalSeconds:0} s.");
             return;
         }
         if (_file is null)

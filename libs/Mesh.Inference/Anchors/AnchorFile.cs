@@ -87,11 +87,11 @@ internal static unsafe class AnchorFile
         from.ReadExactly(start);
         using var reader = new BinaryReader(new MemoryStream(start));
         if (!reader.ReadBytes(Magic.Length).AsSpan().SequenceEqual(Magic))
-            throw new InvalidDataException("it is no anchor");
+            throw new InvalidDataException("it is not a prompt cache file");
         if (reader.ReadInt32() is var version and not Version)
             throw new InvalidDataException($"it has version {version}, not {Version}");
         if (!reader.ReadBytes(IdentityBytes).AsSpan().SequenceEqual(identity))
-            throw new InvalidDataException("it is another model's");
+            throw new InvalidDataException("it belongs to another model");
         var (tokens, next, state) = (reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64());
         if (tokens < 1 || tokens > mostTokens || next is < 1 or > StepLimits.Entries || state < 1)
             throw new InvalidDataException("its sizes are out of range");

@@ -228,15 +228,15 @@ internal sealed partial class AnchorFolder
         }
     }
 
-    [LoggerMessage(EventId = 15, Level = LogLevel.Warning, Message = "No anchors are kept in {Folder}: {Reason}")]
+    [LoggerMessage(EventId = 15, Level = LogLevel.Warning, Message = "Cannot save the prompt cache in {Folder}: {Reason}")]
     private static partial void LogNoFolder(ILogger logger, string folder, string reason);
 
-    [LoggerMessage(EventId = 16, Level = LogLevel.Information, Message = "Prompts share their first {Tokens} tokens: kept on disk, {KiB} KiB.")]
+    [LoggerMessage(EventId = 16, Level = LogLevel.Information, Message = "Saved a shared prefix of {Tokens} tokens to the prompt cache ({KiB} KiB).")]
     private static partial void LogKept(ILogger logger, int tokens, long kiB);
 
-    [LoggerMessage(EventId = 17, Level = LogLevel.Warning, Message = "An anchor of {Tokens} tokens is not kept: {Reason}")]
+    [LoggerMessage(EventId = 17, Level = LogLevel.Warning, Message = "Failed to save {Tokens} tokens to the prompt cache: {Reason}")]
     private static partial void LogNotWritten(ILogger logger, int tokens, string reason);
 
-    [LoggerMessage(EventId = 18, Level = LogLevel.Warning, Message = "The anchor {File} is dropped and computed anew: {Reason}")]
+    [LoggerMessage(EventId = 18, Level = LogLevel.Warning, Message = "Discarding the prompt cache file {File}: {Reason}")]
     private static partial void LogDropped(ILogger logger, string file, string reason);
 }

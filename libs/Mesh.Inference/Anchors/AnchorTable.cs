@@ -131,7 +131,7 @@ internal sealed class AnchorTable(AnchorFolder folder, DecodeContext context, Se
         sequences.Cut(sequence, 0);
         if (isConfirmed is null)
             return true;
-        folder.Drop(anchor, isWhole ? "the model says something else after it" : "the state does not fit the cache");
+        folder.Drop(anchor, isWhole ? "the model's output differs after restoring it" : "the state does not fit the cache");
         return false;
     }
 }

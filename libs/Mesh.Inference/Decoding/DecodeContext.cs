@@ -214,7 +214,7 @@ internal sealed partial class DecodeContext : IDisposable
     {
         using var saved = from.Save(ContextHandle.AllSequences);
         if (!to.Restore(ContextHandle.AllSequences, saved))
-            throw new InvalidOperationException("llama.cpp does not take over what the smaller one held.");
+            throw new InvalidOperationException("llama.cpp failed to copy the contents of the smaller cache.");
     }
 
     private ContextHandle Create(int cells, int sequences)
@@ -249,6 +249,6 @@ internal sealed partial class DecodeContext : IDisposable
         return parameters;
     }
 
-    [LoggerMessage(EventId = 14, Level = LogLevel.Warning, Message = "The K/V cache stays at {Cells} cells: {Reason}")]
+    [LoggerMessage(EventId = 14, Level = LogLevel.Warning, Message = "The KV cache stays at {Cells} cells: {Reason}")]
     private static partial void LogStays(ILogger logger, int cells, string reason);
 }

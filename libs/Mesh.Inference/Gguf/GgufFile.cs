@@ -64,7 +64,7 @@ internal sealed class GgufFile
         (Path, Length) = (path, stream.Length);
         var reader = new GgufReader(stream, Length);
         if (Length < 24 || reader.UInt32() != 0x46554747)
-            throw new ModelLoadException($"'{System.IO.Path.GetFileName(path)}' is no GGUF file.");
+            throw new ModelLoadException($"'{System.IO.Path.GetFileName(path)}' is not a GGUF file.");
         if (reader.UInt32() is var version and not (2 or 3))
             throw new ModelLoadException($"GGUF version {version} is not supported; 2 and 3 are.");
         var tensors = reader.Count(24, "tensors", 1 << 17);
@@ -111,7 +111,7 @@ internal sealed class GgufFile
     {
         var alignment = Number("general.alignment") ?? 32;
         if (alignment is < 1 or > 1 << 20 || (alignment & (alignment - 1)) != 0)
-            throw new ModelLoadException($"The GGUF alignment {alignment} is no power of two.");
+            throw new ModelLoadException($"The GGUF alignment {alignment} is not a power of two.");
         var start = (headerEnd + alignment - 1) / alignment * alignment;
         var names = new HashSet<string>();
         foreach (var tensor in Tensors)

@@ -26,9 +26,9 @@ internal sealed record GgufTensor(string Name, IReadOnlyList<long> Shape, uint T
         var type = reader.UInt32();
         var (block, bytes) = Block(type);
         if (block == 0)
-            throw new ModelLoadException($"The GGUF tensor '{name}' has type {type}, which is none of weights that this build of llama.cpp knows.");
+            throw new ModelLoadException($"The GGUF tensor '{name}' has type {type}, which is not a weight type that this build of llama.cpp supports.");
         if (shape[0] % block != 0)
-            throw new ModelLoadException($"The rows of GGUF tensor '{name}' are no whole blocks of type {type}.");
+            throw new ModelLoadException($"The rows of GGUF tensor '{name}' are not whole blocks of type {type}.");
         var offset = reader.UInt64();
         if (offset > long.MaxValue)
             throw new ModelLoadException($"The GGUF tensor '{name}' has an impossible offset.");

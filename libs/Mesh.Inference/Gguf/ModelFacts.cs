@@ -33,9 +33,9 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
         if (vocabulary is < 2 or > Contracts.Steps.StepLimits.Vocabulary)
             throw new ModelLoadException($"A vocabulary of {vocabulary} tokens is not supported.");
         if (file.Number($"{architecture}.attention.key_length") is null && heads > 0 && embedding % heads != 0)
-            throw new ModelLoadException("The embedding length is no multiple of the number of heads.");
+            throw new ModelLoadException("The embedding length is not a multiple of the number of heads.");
         if (heads > 0 && heads % kvHeads != 0)
-            throw new ModelLoadException("The number of heads is no multiple of the number of K/V heads.");
+            throw new ModelLoadException("The number of heads is not a multiple of the number of KV heads.");
         return new(architecture, file.Text("general.name") ?? Path.GetFileNameWithoutExtension(file.Path), layers, embedding, heads, kvHeads, context, vocabulary);
     }
 

@@ -10,7 +10,7 @@ public static class AdapterFile
     public static void Check(AdapterSpec adapter)
     {
         if (GgufFile.Read(adapter.Path).Text("general.type") is not "adapter")
-            throw new ModelLoadException($"'{Path.GetFileName(adapter.Path)}' is no adapter.");
+            throw new ModelLoadException($"'{Path.GetFileName(adapter.Path)}' is not an adapter.");
         if (!float.IsFinite(adapter.Scale))
             throw new ModelLoadException($"The scale of adapter '{Path.GetFileName(adapter.Path)}' is {adapter.Scale}.");
     }

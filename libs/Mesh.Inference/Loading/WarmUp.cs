@@ -25,7 +25,7 @@ internal static class WarmUp
         var start = Stopwatch.GetTimestamp();
         var result = context.DecodeOnOneThread(batch);
         context.Remove(0, 0);
-        return result == DecodeResult.Ok ? Since(start) : throw new ModelLoadException($"The model loads but does not run: llama_decode answered {result}.");
+        return result == DecodeResult.Ok ? Since(start) : throw new ModelLoadException($"The model loads but does not run: llama_decode returned {result}.");
     }
 
     /// <summary>Of an encoder, which only reads.</summary>

@@ -22,7 +22,7 @@ internal static partial class Adapter
             adapter = llama_adapter_lora_init(model, path);
         return adapter != 0
             ? adapter
-            : throw new ModelLoadException($"'{Path.GetFileName(path)}' is no adapter for this model: {LlamaLog.TakeLastError() ?? "no reason given"}.");
+            : throw new ModelLoadException($"'{Path.GetFileName(path)}' is not an adapter for this model: {LlamaLog.TakeLastError() ?? "no reason given"}.");
     }
 
     [LibraryImport(LlamaLibrary.Name, StringMarshalling = StringMarshalling.Utf8)]

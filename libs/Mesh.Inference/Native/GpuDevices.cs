@@ -44,7 +44,7 @@ internal static unsafe partial class GpuDevices
 
     /// <param name="library">The part of llama.cpp that computes on GPUs; null: this build has none.</param>
     internal static string Explain(string? library, string? fault) => library is null
-        ? "this build of llama.cpp knows no GPU; build with -p:MeshGpu=cuda"
+        ? "this build of llama.cpp has no GPU support; build with -p:MeshGpu=cuda"
         : $"llama.cpp finds no GPU here ({fault ?? LoadFaultOf(library) ?? "it does not say why"}); check the GPU and its driver";
 
     private static string? LibraryIn(string folder) =>

@@ -52,7 +52,8 @@ internal sealed unsafe partial class CoreTable
         return (long*)address;
     }
 
-    [LoggerMessage(EventId = 20, Level = LogLevel.Warning, Message = "The workers of this machine cannot tell each other when they compute, in '{File}': {Reason} Each shares the cores among its own experts only.")]
+    [LoggerMessage(EventId = 20, Level = LogLevel.Warning,
+        Message = "The workers cannot coordinate their use of cores through '{File}': {Reason} Each schedules only its own experts.")]
     private static partial void LogOwn(ILogger logger, string file, string reason);
 
     /// <summary>Of one decode loop, for one thread.</summary>

@@ -45,7 +45,7 @@ internal sealed class ChatMarkup(ChatTemplate template, IReadOnlyList<string> co
         {
             var role = turns[i].Role;
             if (role.Length is 0 or > 32 || role.AsSpan().ContainsAnyExcept(RoleCharacters))
-                throw new ArgumentException($"'{role}' is no role: use 1 to 32 letters, digits, '_' and '-'.", nameof(turns));
+                throw new ArgumentException($"'{role}' is not a valid role: use 1 to 32 letters, digits, '_' and '-'.", nameof(turns));
             var isOpen = end == ChatEnd.Open && i == turns.Count - 1;
             messages.Add(written.Message(turns[i], isOpen ? Ends.ToString() : ""));
         }
@@ -60,7 +60,7 @@ internal sealed class ChatMarkup(ChatTemplate template, IReadOnlyList<string> co
         var text = template.Render(request, time.GetLocalNow());
         // An open turn lacks what the template writes behind it.
         if (end == ChatEnd.Open)
-            text = text.LastIndexOf(Ends) is >= 0 and var at ? text[..at] : throw new TemplateException("It does not show the last message, which is to go on.");
+            text = text.LastIndexOf(Ends) is >= 0 and var at ? text[..at] : throw new TemplateException("It does not render the last message, which must be continued.");
         return Split(text);
     }
 

@@ -66,7 +66,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
     private string Checked(string name, string at) =>
         name.Length is > 0 and <= MaxNameLength && char.IsLetterOrDigit(name[0]) && !char.IsWhiteSpace(name[^1]) && !name.Any(char.IsControl) ? name : throw Wrong(at,
             $"is not a valid name. A name has 1 to {MaxNameLength} characters on one line, such as letters, digits and . _ - : /. " +
-            "It begins with a letter or digit, and does not end with a blank.");
+            "It must begin with a letter or digit, and must not end with a space.");
 
     private string ModelOf(string? given, string at)
     {
@@ -100,7 +100,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
 
     private string PathOf(string? given, string at) =>
         string.IsNullOrWhiteSpace(given) ? throw Wrong(at, $"is {(given is null ? "null or missing" : "empty")}; it must name a file.")
-        : given.Contains('\0') ? throw Wrong(at, "has a zero character, which no path has.")
+        : given.Contains('\0') ? throw Wrong(at, "contains a null character, which is not allowed in a path.")
         : Path.GetFullPath(given, _folder);
 
     private CatalogException Wrong(string at, string why) => new($"The catalogue '{file}' is malformed: '{at}' {why}");

@@ -23,7 +23,7 @@ public static class ModelCatalog
         {
             if (ModelName.IsOfPreset(entry))
             {
-                faults.Add($"'{entry}' is a name that only AppHost knows. Here give the models that `mesh models list --presets` shows under it, or their catalogue.");
+                faults.Add($"'{entry}' is a preset that only AppHost can expand. Name its models (see `mesh models list --presets`) or their catalogue instead.");
                 continue;
             }
             try

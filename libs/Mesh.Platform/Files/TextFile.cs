@@ -52,7 +52,7 @@ public static class TextFile
         {
             throw new InvalidDataException(encoding == Utf8
                 ? NoUtf8(bytes, mark + fault.Index, name)
-                : $"{name} is damaged: it begins as text in {(mark == 4 ? "UTF-32" : "UTF-16")} and is none.");
+                : $"{name} is damaged: it has the byte order mark of {(mark == 4 ? "UTF-32" : "UTF-16")} but is not valid in that encoding.");
         }
     }
 

@@ -42,10 +42,10 @@ public sealed class ApiKeyFile(string path)
     {
         RefuseKey(name);
         if (!IsName(name))
-            throw new ArgumentException($"'{name}' is no name of a key: use 1 to {MostNameCharacters} of letters, digits, '.', '_', '-' and '@'.");
+            throw new ArgumentException($"'{name}' is not a valid key name: use 1 to {MostNameCharacters} of letters, digits, '.', '_', '-' and '@'.");
         using var turn = Lock();
         if (List().Any(k => k.Name == name))
-            throw new ArgumentException($"There is a key named '{name}'. Revoke it first, or choose another name.");
+            throw new ArgumentException($"A key named '{name}' already exists. Revoke it first, or choose another name.");
         var key = Prefix + RandomNumberGenerator.GetString(Alphabet, RandomCharacters);
         Replace([.. Lines(), $"{name} {HashOf(key)} {NameOf(role)}"]);
         return key;

@@ -21,6 +21,9 @@ public interface IExpertConnection : IExpertChannel, IAsyncDisposable
 /// <summary>Opens connections to experts.</summary>
 public interface IExpertTransport
 {
+    /// <summary>The mesh is halted: connections end and none is opened, which is no fault of the experts.</summary>
+    bool IsSuspended => false;
+
     /// <param name="status">What the ready replica has just said of itself, under its own name.</param>
     /// <exception cref="ExpertUnreachableException">It could not be opened; the message says why.</exception>
     Task<IExpertConnection> ConnectAsync(ExpertStatus status, CancellationToken cancellationToken);

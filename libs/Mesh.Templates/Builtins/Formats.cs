@@ -110,7 +110,7 @@ internal static partial class Formats
     {
         's' => runtime.Text(value) is var text && precision is { } most && text.Length > most ? text[..most] : runtime.Text(value),
         'r' => runtime.Text(new ListValue([value]))[1..^1],
-        _ when Truth.Number(value) is null => throw new TemplateException($"{Texts.KindOf(value)} stands where a format wants a number."),
+        _ when Truth.Number(value) is null => throw new TemplateException($"{Texts.KindOf(value)} was given where the format needs a number."),
         'd' or 'i' => Math.Truncate(Truth.Real(value)).ToString("0", CultureInfo.InvariantCulture),
         'x' => ((long)Truth.Real(value)).ToString("x", CultureInfo.InvariantCulture),
         'f' => Truth.Real(value).ToString($"F{Math.Min(precision ?? 6, 99)}", CultureInfo.InvariantCulture),

@@ -67,7 +67,7 @@ internal static class ListFilters
     private static ListValue DictionarySort(Arguments a)
     {
         if (a.Values[0] is not DictionaryValue dictionary)
-            throw new TemplateException("'dictsort' wants a dictionary.");
+            throw new TemplateException("'dictsort' needs a dictionary.");
         var by = a.Text(2, "by", "key") == "value" ? 1 : 0;
         return new(Sorted(a, Methods.Items(a.Runtime, dictionary), pair => Key(((TupleValue)pair!)[by], null, a.Flag(1, "case_sensitive")), a.Flag(3, "reverse")));
     }

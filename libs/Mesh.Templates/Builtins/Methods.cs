@@ -111,7 +111,7 @@ internal static class Methods
     public static string Titled(string text) => string.Concat(
         text.Select((letter, i) => i == 0 || !char.IsLetter(text[i - 1]) ? char.ToUpperInvariant(letter) : char.ToLowerInvariant(letter)));
 
-    private static TemplateException NotFound() => new("What 'index' looks for is not there.");
+    private static TemplateException NotFound() => new("'index' did not find the value.");
 
     private static string Strip(string text, Arguments arguments, bool isLeft, bool isRight)
     {
@@ -130,7 +130,7 @@ internal static class Methods
             return most < 0 || words.Length <= most + 1 ? new(words) : throw new TemplateException("'split' at white space takes no 'maxsplit' here.");
         }
         if (separator is not string { Length: > 0 } between)
-            throw new TemplateException("'split' wants a text that is not empty.");
+            throw new TemplateException("'split' needs a separator that is not empty.");
         if (!fromRight || most < 0)
             return new(text.Split(between, most < 0 ? int.MaxValue : (int)Math.Min(int.MaxValue, most + 1)));
         var parts = text.Split(between);
@@ -142,7 +142,7 @@ internal static class Methods
     {
         string part => holds(part),
         TupleValue parts => parts.OfType<string>().Any(holds),
-        var other => throw new TemplateException($"A text begins and ends with texts, not with {Texts.KindOf(other)}."),
+        var other => throw new TemplateException($"'startswith' and 'endswith' need a text, not {Texts.KindOf(other)}."),
     };
 
     /// <summary>In code points, as templates count.</summary>

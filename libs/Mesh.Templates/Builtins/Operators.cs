@@ -63,11 +63,11 @@ internal static class Operators
         }
         catch (ArithmeticException fault)
         {
-            throw new TemplateException(fault is DivideByZeroException ? "Something is divided by 0." : "A number is too large.");
+            throw new TemplateException(fault is DivideByZeroException ? "Division by zero." : "A number is too large.");
         }
         var (left, right) = (Truth.Real(a), Truth.Real(b));
         if (right == 0 && symbol is "/" or "//" or "%")
-            throw new TemplateException("Something is divided by 0.");
+            throw new TemplateException("Division by zero.");
         return symbol switch
         {
             "+" => left + right,

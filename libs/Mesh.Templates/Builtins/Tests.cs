@@ -26,7 +26,7 @@ internal static class Tests
         ["escaped"] = _ => false,
         ["even"] = a => a.Integer(0, "value") % 2 == 0,
         ["odd"] = a => a.Integer(0, "value") % 2 != 0,
-        ["divisibleby"] = a => a.Integer(1, "num") is not 0 and var by ? a.Integer(0, "value") % by == 0 : throw new TemplateException("Something is divided by 0."),
+        ["divisibleby"] = a => a.Integer(1, "num") is not 0 and var by ? a.Integer(0, "value") % by == 0 : throw new TemplateException("Division by zero."),
         ["upper"] = a => a.Runtime.Text(a.Values[0]) is var text && text.Any(char.IsUpper) && !text.Any(char.IsLower),
         ["lower"] = a => a.Runtime.Text(a.Values[0]) is var text && text.Any(char.IsLower) && !text.Any(char.IsUpper),
         ["in"] = a => Operators.IsIn(a.Runtime, a.Values[0], a[1, "seq"]),

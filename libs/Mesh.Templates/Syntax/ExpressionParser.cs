@@ -211,7 +211,7 @@ internal class ExpressionParser(List<Token> tokens, int depth) : TokenReader(tok
             else if (named.Count == 0)
                 values.Add(Expression());
             else
-                throw new TemplateException("A value without a name follows one with a name.", Line);
+                throw new TemplateException("A positional argument follows a keyword argument.", Line);
             return 0;
         });
         return new(values, named, rest, namedRest);

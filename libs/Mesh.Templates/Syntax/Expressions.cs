@@ -121,7 +121,7 @@ internal sealed class Slice(Expression of, Expression? from, Expression? to, Exp
     {
         null => null,
         var value when Truth.Number(value) is long index => Math.Clamp(index, int.MinValue, int.MaxValue),
-        _ => throw new TemplateException("The edges of a slice are whole numbers."),
+        _ => throw new TemplateException("The bounds of a slice must be whole numbers."),
     };
 }
 

@@ -61,7 +61,7 @@ internal sealed class Parser : ExpressionParser
             "with" => ReadWith(line),
             "generation" => new Block([], Closed("endgeneration"), hasScope: false, line),
             "break" or "continue" when _loops > 0 => ReadJump(name == "break" ? Flow.Break : Flow.Continue, line),
-            "break" or "continue" => throw new TemplateException($"'{name}' stands outside of a loop.", line),
+            "break" or "continue" => throw new TemplateException($"'{name}' is outside a loop.", line),
             "include" or "import" or "from" or "extends" or "block" => throw new TemplateException($"'{name}' needs other templates, and there are none.", line),
             _ => throw new TemplateException($"There is no tag '{name}'.", line),
         };

@@ -191,7 +191,7 @@ internal sealed class CallBlock(Expression of, ArgumentList arguments, Macro cal
     protected override Flow Do(Scope scope, StringBuilder output)
     {
         if (of.In(scope) is not Function function)
-            throw new TemplateException("'call' wants a macro.");
+            throw new TemplateException("'call' needs a macro.");
         var given = arguments.In(scope);
         Write(scope, output, scope.Runtime.Text(function.Call(new(scope.Runtime, given.Values, new Dictionary<string, object?>(given.Named) { ["caller"] = caller.In(scope) }))));
         return Flow.Next;

@@ -41,12 +41,12 @@ internal class TokenReader(List<Token> tokens, int depth)
 
     protected string ExpectName() => Next.Kind == TokenKind.Name ? Take().Text : throw Unexpected("a name");
 
-    protected TemplateException Unexpected(string wanted) => new($"{wanted} is expected, and {Next} comes.", Line);
+    protected TemplateException Unexpected(string wanted) => new($"Expected {wanted}, but found {Next}.", Line);
 
     protected void Enter()
     {
         if (++_depth > depth)
-            throw new TemplateException($"More than {depth} expressions or blocks stand inside one another.", Line);
+            throw new TemplateException($"More than {depth} expressions or blocks are nested.", Line);
     }
 
     protected void Leave() => _depth--;

@@ -18,9 +18,9 @@ internal sealed record LoopValue(IReadOnlyList<object?> Items, int Index, int De
         "depth" => (long)Depth,
         "depth0" => (long)Depth - 1,
         "previtem" => Index > 0 ? Items[Index - 1] : new Undefined("There is no element before the first."),
-        "nextitem" => Index < Items.Count - 1 ? Items[Index + 1] : new Undefined("There is no element behind the last."),
+        "nextitem" => Index < Items.Count - 1 ? Items[Index + 1] : new Undefined("There is no element after the last."),
         "cycle" => new Function("cycle", arguments =>
-            arguments.Values.Count > 0 ? arguments.Values[Index % arguments.Values.Count] : throw new TemplateException("'cycle' wants values.")),
+            arguments.Values.Count > 0 ? arguments.Values[Index % arguments.Values.Count] : throw new TemplateException("'cycle' needs values.")),
         "changed" => new Function("changed", arguments => IsChanged(new TupleValue(arguments.Values))),
         _ => null,
     };

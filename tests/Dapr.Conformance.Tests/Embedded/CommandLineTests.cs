@@ -57,7 +57,7 @@ public sealed class CommandLineTests
         var fault = Assert.Throws<FormatException>(() => ComponentFiles.Read([folder.Path, folder["missing"]])).Message;
         Assert.Contains("'cache' is of type 'state.redis', which the embedded sidecar lacks", fault);
         Assert.Contains("'bus' is of type 'pubsub.kafka'", fault);
-        Assert.Contains("b.yaml' is no component file", fault);
+        Assert.Contains("b.yaml' is not a valid component file", fault);
         Assert.Contains("does not exist", fault);
     }
 

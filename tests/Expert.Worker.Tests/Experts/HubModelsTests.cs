@@ -108,7 +108,7 @@ public sealed class HubModelsTests : IAsyncLifetime
         var hub = new HubModels(configuration, people, time, NullLogger<HubModels>.Instance);
         var expert = new HostedExpert(Unix, time);
         var fetching = hub.FetchAsync(expert);
-        await Eventually.HoldsAsync(() => expert.Describe("w", null).Reason?.EndsWith("The next try is in 5 s.", StringComparison.Ordinal) == true);
+        await Eventually.HoldsAsync(() => expert.Describe("w", null).Reason?.EndsWith("Retrying in 5 s.", StringComparison.Ordinal) == true);
         Assert.Null(hub.Find(Unix));
         Assert.Empty(_hub.Requests);
         configuration["HF_HUB_OFFLINE"] = "";

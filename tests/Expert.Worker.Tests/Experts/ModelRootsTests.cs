@@ -36,7 +36,7 @@ public sealed class ModelRootsTests : IDisposable
     public void A_path_outside_is_refused_whether_it_exists_or_not(string path)
     {
         var refused = Assert.Throws<ExpertRefusedException>(() => new ModelRoots([_root]).Resolve(Spec(Path.Combine(_folder.Path, path))));
-        Assert.Contains("lies under none", refused.Message);
+        Assert.Contains("is outside the worker's model roots", refused.Message);
     }
 
     [Fact]

@@ -86,7 +86,7 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
             mesh.Home.Line.Loss = 1;
             var until = _clock.Elapsed + TimeSpan.FromMinutes(1);
             await GoneAsync("parted");
-            await machine.SaysAsync("has ended; it is dialled again", Limit);
+            await machine.SaysAsync("was lost. Reconnecting", Limit);
             Say("Both ends know it.");
             while (_clock.Elapsed < until)
                 Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?"));
@@ -130,7 +130,7 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
         try
         {
             await people.HaltAsync("ben");
-            await machine.SaysAsync("People have halted the mesh", Limit);
+            await machine.SaysAsync("The mesh is halted", Limit);
         }
         finally
         {
@@ -185,7 +185,7 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
         Skip.If(mesh.Missing is not null, mesh.Missing);
         var token = await mesh.InviteAsync("guest");
         await RefusedAsync("cut", token[..^9], 2, "This token is incomplete.");
-        await RefusedAsync("foreign", (JoinToken.Parse(token) with { Authority = new('0', 64) }).ToString(), 3, "is no gateway of this mesh");
+        await RefusedAsync("foreign", (JoinToken.Parse(token) with { Authority = new('0', 64) }).ToString(), 3, "is not a gateway of this mesh");
         // A folder in which a token was refused takes the next one.
         await using (var machine = new JoinedProcess(Path.Combine(_folder, "foreign"), token, mesh.Home.Launcher))
             await mesh.AnswersAsync("guest", machine);

@@ -42,7 +42,7 @@ public sealed class LoadTests
     public async Task Files_that_are_no_model_are_refused_with_the_reason()
     {
         using var text = new TemporaryFile().Write("This is no model at all, only text."u8);
-        Assert.Contains("no GGUF", (await Assert.ThrowsAsync<ModelLoadException>(() => Session.LoadAsync(text.Path))).Message);
+        Assert.Contains("not a GGUF", (await Assert.ThrowsAsync<ModelLoadException>(() => Session.LoadAsync(text.Path))).Message);
         using var empty = new TemporaryFile().Write([]);
         await Assert.ThrowsAsync<ModelLoadException>(() => Session.LoadAsync(empty.Path));
         using var cut = new TemporaryFile().Write(File.ReadAllBytes(TestModels.Arithmetic).AsSpan(0, 3_000_000));

@@ -4,6 +4,8 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools.Experts;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
+using Mesh.Testing.Governance;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
@@ -60,6 +62,40 @@ public sealed class ExpertSupervisorTests
         var token = await loop.RunAsync(new() { Prompt = new[] { 1 }, EndTokens = new HashSet<int>(), MaxTokens = 1, Only = spec.Id, Trace = true }).SingleAsync();
         Assert.Equal(spec.Id, Assert.Single(token.Trace!.Votes).Expert);
         await supervisor.StopAsync();
+    }
+
+    [Theory, InlineData(true, 0), InlineData(false, 1)]
+    public async Task A_stream_that_ends_is_a_warning_unless_the_mesh_is_halted(bool isHalted, int warnings)
+    {
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader());
+        using var metrics = new ExpertMetrics();
+        var (spec, options, node, log) = (WorkerHost.Spec("unix"), new RegistryOptions(), new FakeNode(), new WarningCount());
+        var direct = new DirectTransport(worker, metrics, Options.Create(options), TimeProvider.System, NullLogger<DirectExpertChannel>.Instance);
+        var supervisor = new ExpertSupervisor(
+            spec, ReplicaId.FirstOf(spec.Id), isOwn: true, worker, new GovernedTransport(direct, node), (_, _, _) => Task.FromResult<string?>(null),
+            card => card.TokenizerFingerprint, options, new(), TimeProvider.System, log, () => { });
+        supervisor.Start();
+        await Eventually.HoldsAsync(() => supervisor.Status.State == ExpertState.Ready);
+        var peer = supervisor.Peer;
+
+        if (isHalted)
+            await node.HaltAsync("halt", default);
+        await worker.Experts.RemoveAsync(spec.Id);
+        await Eventually.HoldsAsync(() => supervisor.Peer != peer);
+        await supervisor.StopAsync();
+
+        Assert.Equal(warnings, log.Count);
+    }
+
+    private sealed class WarningCount : ILogger<ExpertSupervisor>
+    {
+        public int Count { get; private set; }
+
+        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) => Count++;
     }
 
     [Fact]

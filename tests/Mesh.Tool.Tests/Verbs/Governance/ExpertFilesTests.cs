@@ -37,8 +37,8 @@ public sealed class ExpertFilesTests : ServedTests
     {
         (string Model, string Adapter, string Said)[] wrong =
         [
-            (Entry, "absent.gguf", "does not exist"), (Entry, Checkout.Model("unix"), "is no adapter"), (Entry, Path.Combine(Checkout.Root, "README.md"), "GGUF"),
-            ("preset:qwen2.5", "/a.gguf", "a single file"), ("hf:ada/tiny", "/a.gguf", "a single file"), ("hf:tiny", "/a.gguf", "no name of a model"),
+            (Entry, "absent.gguf", "does not exist"), (Entry, Checkout.Model("unix"), "is not an adapter"), (Entry, Path.Combine(Checkout.Root, "README.md"), "GGUF"),
+            ("preset:qwen2.5", "/a.gguf", "a single file"), ("hf:ada/tiny", "/a.gguf", "a single file"), ("hf:tiny", "/a.gguf", "not a valid model name"),
             ("hf.co/ada/tiny", "/a.gguf", "a single file"), ("https://other.example/a.gguf", "/a.gguf", "not an address of the hub"),
         ];
         foreach (var (model, adapter, said) in wrong)

@@ -92,9 +92,9 @@ public sealed class ModelsVerbTests : IAsyncLifetime, IDisposable
     {
         var model = Checkout.Model("unix");
         Assert.Contains("SHA-256", (await RunAsync(ExitCode.Unverified, "pull", "preset:smollm2", "--from", model)).Error);
-        Assert.Contains("no GGUF file", (await RunAsync(ExitCode.Usage, "pull", "preset:smollm2", "--from", Path.Combine(Checkout.Root, "README.md"))).Error);
+        Assert.Contains("not a GGUF file", (await RunAsync(ExitCode.Usage, "pull", "preset:smollm2", "--from", Path.Combine(Checkout.Root, "README.md"))).Error);
         Assert.Contains("does not exist", (await RunAsync(ExitCode.Usage, "pull", "preset:smollm2", "--from", "absent.gguf")).Error);
-        Assert.Contains("one whole file", (await RunAsync(ExitCode.Usage, "pull", Name, "--from", model)).Error);
+        Assert.Contains("a single file", (await RunAsync(ExitCode.Usage, "pull", Name, "--from", model)).Error);
         Assert.Contains("one name", (await RunAsync(ExitCode.Usage, "pull", Name, Name, "--from", model)).Error);
         Assert.Equal("", (await RunAsync(ExitCode.Ok, "list")).Output);
     }
