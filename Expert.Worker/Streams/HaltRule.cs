@@ -21,7 +21,8 @@ internal static class HaltRule
         {
             await next(context);
         }
-        catch (HaltedException) when (!context.Response.HasStarted)
+        // Dapr calls the methods by reflection, which wraps what they throw before their first await.
+        catch (Exception fault) when (fault.GetBaseException() is HaltedException && !context.Response.HasStarted)
         {
             // Dapr's status for an actor's method that failed.
             context.Response.StatusCode = StatusCodes.Status500InternalServerError;

@@ -96,7 +96,7 @@ internal sealed class StepStream
                 Release(frame.ReadSession());
                 break;
             default:
-                throw new StreamProtocolException($"A router must not send a {frame.Kind} frame.");
+                throw new StreamProtocolException($"A router must not send {frame.Kind} frames.");
         }
     }
 

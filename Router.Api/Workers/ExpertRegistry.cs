@@ -15,7 +15,7 @@ internal sealed partial class ExpertRegistry(
     IExpertActors actors, IExpertTransport transport, ISpecStore store, IOptions<RegistryOptions> options, IHostEnvironment environment,
     TimeProvider time, ILoggerFactory loggers, IdlePace? pace = null) : BackgroundService, IExpertDirectory, IExpertFamily
 {
-    private static readonly TimeSpan StoreGrace = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StoreGrace = TimeSpan.FromMinutes(1);
     private readonly ILogger _logger = loggers.CreateLogger<ExpertRegistry>();
     private readonly TokenizerElection _tokenizer = new(options.Value.TokenizerGrace, time);
     private readonly IdlePace _pace = pace ?? new();

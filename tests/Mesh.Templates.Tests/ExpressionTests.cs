@@ -31,7 +31,7 @@ public sealed class ExpressionTests
 
     [Theory]
     [InlineData("a\n{% if x %}", "line 2: 'endif' is missing")]
-    [InlineData("a\n{{ 1 + }}", "line 2: a value is expected, and '}}' comes")]
+    [InlineData("a\n{{ 1 + }}", "line 2: expected a value, but found '}}'")]
     [InlineData("{% include 'x' %}", "needs other templates")]
     [InlineData("\n\n{{ [1].append(2) }}", "line 3: 'append' would change a list")]
     [InlineData("{{ x|shout }}", "line 1: There is no filter 'shout'")]

@@ -41,7 +41,7 @@ internal class TokenReader(List<Token> tokens, int depth)
 
     protected string ExpectName() => Next.Kind == TokenKind.Name ? Take().Text : throw Unexpected("a name");
 
-    protected TemplateException Unexpected(string wanted) => new($"Expected {wanted}, but found {Next}.", Line);
+    protected TemplateException Unexpected(string wanted) => new($"expected {wanted}, but found {Next}.", Line);
 
     protected void Enter()
     {

@@ -143,7 +143,7 @@ public sealed class StreamEndpointTests : IAsyncLifetime
     [InlineData(new byte[] { 0, 0, 0, 0, 1 }, "A frame of 0 bytes")]
     [InlineData(new byte[] { 255, 255, 255, 255, 1 }, "A frame of 4294967295 bytes")]
     [InlineData(new byte[] { 1, 0, 0, 0, 9 }, "9 is not a valid frame kind")]
-    [InlineData(new byte[] { 1, 0, 0, 0, 3 }, "sends no Error frame")]
+    [InlineData(new byte[] { 1, 0, 0, 0, 3 }, "must not send Error frames")]
     [InlineData(new byte[] { 3, 0, 0, 0, 2, 1, 1 }, "A release frame holds 8 bytes")]
     [InlineData(new byte[] { 2, 0, 0, 0, 1, 1 }, "cut short")]
     [InlineData(new byte[] { 50, 0, 0, 0, 1, 1 }, "ends inside a frame")]
