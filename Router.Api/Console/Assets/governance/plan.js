@@ -40,6 +40,7 @@ function describe({ failure, refused, diff = [], blast_radius: blast }, caption)
 function reach({ text, experts, sessions_share: share, nodes }) {
   const size = list => Array.isArray(list) ? list.length : list;
   return ["Affects", [
-    experts !== undefined && count(size(experts), "expert"), nodes !== undefined && count(size(nodes), "node"), share !== undefined && `${+(share * 100).toFixed(1)}% of the sessions`,
+    // A change to the whole mixture names no expert.
+    size(experts) > 0 && count(size(experts), "expert"), nodes !== undefined && count(size(nodes), "node"), share !== undefined && `${+(share * 100).toFixed(1)}% of the sessions`,
   ].filter(Boolean).join(", ") + (text ? `. ${text}` : ".")].join(" ");
 }

@@ -60,7 +60,7 @@ internal sealed class FakeGovernance
     {
         tier = "deploy_minor", domain = "routing", before = new { }, after = new { },
         diff = new[] { new { path = "routing.ensemble.k", before = (int?)null, after = (int?)2 } },
-        blast_radius = new { experts = 3, sessions_share = 1.0, nodes = 3, text = "All sessions." },
+        blast_radius = new { experts = Array.Empty<string>(), sessions_share = 1.0, nodes = 3, text = "All sessions." },
     };
 
     public void Enroll(string key, params Role[] roles) =>

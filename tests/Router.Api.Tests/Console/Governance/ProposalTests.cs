@@ -108,7 +108,7 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
         await page.Locator("#propose-reason").FillAsync("Less work a token.");
         await Button(page, "Dry run").ClickAsync();
         await Expect(page.Locator("#plan")).ToContainTextAsync("routing.ensemble.k");
-        await Expect(page.Locator("#plan")).ToContainTextAsync("Affects 3 experts, 3 nodes, 100% of the sessions. All sessions.");
+        await Expect(page.Locator("#plan")).ToContainTextAsync("Affects 3 nodes, 100% of the sessions. All sessions.");
         await page.Locator("#propose").GetByLabel("Experts per token (K)").FillAsync("3");
         await Expect(sign).ToBeDisabledAsync();
         await Button(page, "Dry run").ClickAsync();
