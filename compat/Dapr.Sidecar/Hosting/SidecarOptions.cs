@@ -56,7 +56,7 @@ internal sealed record SidecarOptions(IReadOnlyList<AppOptions> Apps, IReadOnlyL
             }
             var (flag, value) = args[i].Split('=', 2) is [var name, var text] ? (name, text) : (args[i], null);
             if (!flag.StartsWith("--", StringComparison.Ordinal))
-                throw new FormatException($"'{args[i]}' is no flag.");
+                throw new FormatException($"'{args[i]}' is not a flag.");
             if (value is null)
                 value = i + 1 < args.Count && !args[i + 1].StartsWith("--", StringComparison.Ordinal) ? args[++i] : "true";
             groups[^1].Add((flag, value));

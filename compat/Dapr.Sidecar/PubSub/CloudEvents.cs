@@ -56,7 +56,7 @@ internal static class CloudEvents
     {
         try
         {
-            var envelope = JsonNode.Parse(published.Data, documentOptions: Json.Options) as JsonObject ?? throw new JsonException("it is no object");
+            var envelope = JsonNode.Parse(published.Data, documentOptions: Json.Options) as JsonObject ?? throw new JsonException("it is not an object");
             envelope["source"] ??= "Dapr";
             envelope["specversion"] ??= "1.0";
             envelope["type"] ??= DefaultType;

@@ -46,6 +46,6 @@ internal static class StateJson
             return null;
         return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var seconds)
             ? seconds > 0 ? TimeSpan.FromSeconds(seconds) : null
-            : throw fault($"error parsing TTL: incorrect value for metadata 'ttlInSeconds': '{text}' is no whole number");
+            : throw fault($"error parsing TTL: incorrect value for metadata 'ttlInSeconds': '{text}' is not a whole number");
     }
 }

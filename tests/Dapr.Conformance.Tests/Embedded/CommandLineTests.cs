@@ -40,7 +40,7 @@ public sealed class CommandLineTests
     [InlineData("must be 1 to 65535", "--app-id", "a", "--app-port", "70000")]
     [InlineData("must be 1 to 65535", "--app-id", "a", "--dapr-http-port", "x")]
     [InlineData("--max-body-size is 'big'", "--app-id", "a", "--max-body-size", "big")]
-    [InlineData("'loose' is no flag", "loose")]
+    [InlineData("'loose' is not a flag", "loose")]
     public void What_is_wrong_is_said(string message, params string[] args) => Assert.Contains(message, Assert.Throws<FormatException>(() => Parse(args)).Message);
 
     [Fact]
