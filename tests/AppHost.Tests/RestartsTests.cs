@@ -85,7 +85,7 @@ public sealed partial class RestartsTests : IDisposable
         await app.ResourceNotifications.WaitForResourceAsync("parent", KnownResourceStates.TerminalStates, limit.Token);
         // A crash would have been answered by now; nothing else tells that nobody meant to.
         await Task.Delay(4 * Restarts.BackOff(0), limit.Token);
-        Assert.DoesNotContain(await LinesAsync(app), line => line.Contains("started again"));
+        Assert.DoesNotContain(await LinesAsync(app), line => line.Contains("restarting"));
         Assert.True((await app.ResourceCommands.ExecuteCommandAsync("parent", KnownResourceCommands.StartCommand, limit.Token)).Success);
         var second = await ParentAsync(app, not: first, limit.Token);
         // From here on it is looked after again.

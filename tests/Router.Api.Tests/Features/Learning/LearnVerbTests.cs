@@ -117,7 +117,7 @@ public sealed class LearnVerbTests : IDisposable
         var tool = Tool(router);
         foreach (var (words, arguments) in ((string, string[])[])[
             ("is not a valid time", ["--since", "yesterday"]), ("ends before it begins", ["--since", "1h", "--until", "2h"]),
-            ("one of --person and --all", ["--person", "ann", "--all"]), ("1 to 256 characters", ["--completion", ""])])
+            ("--person and --all cannot be used together", ["--person", "ann", "--all"]), ("1 to 256 characters", ["--completion", ""])])
         {
             var wrong = await tool.RunAsync(["learn", "forget", "--yes", .. arguments]);
             Assert.Equal(ExitCode.Usage, wrong.Code);
