@@ -5,8 +5,8 @@ namespace AppHost.Terminal;
 /// <summary>Picks from the services' output what a quiet terminal shows: each warning or error once, in one line. For one thread at a time.</summary>
 internal sealed partial class Warnings(TimeProvider time)
 {
-    /// <summary>Different messages of one event, such as one for each expert or request.</summary>
-    private const int MaxOfEvent = 3;
+    /// <summary>Different messages of one event, such as one for each expert or request. All four nodes must be able to print their key for a genesis.</summary>
+    private const int MaxOfEvent = 5;
 
     /// <summary>After this a warning is news again.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromHours(1);

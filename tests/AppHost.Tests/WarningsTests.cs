@@ -22,7 +22,11 @@ public sealed class WarningsTests
 
     [Fact]
     public void A_warning_for_every_request_does_not_fill_the_terminal() =>
-        Assert.Equal(3, Enumerable.Range(0, 100).Count(i => _warnings.Pick("router", $"10:00:00.000 warn: Response {i} is lost. [Store.LogLost]", isError: false) is not null));
+        Assert.Equal(5, Enumerable.Range(0, 100).Count(i => _warnings.Pick("router", $"10:00:00.000 warn: Response {i} is lost. [Store.LogLost]", isError: false) is not null));
+
+    [Fact]
+    public void Every_node_can_print_its_key() => Assert.All(["router", "worker-1", "worker-2", "governance"], node =>
+        Assert.EndsWith($"{node}+1", _warnings.Pick(node, $"10:00:00.000 warn: No genesis for {node}+1 [GovernedNode.LogWaiting]", isError: false)));
 
     [Theory]
     [InlineData("--Mesh:Port=1", false, false), InlineData("--verbose", true, true), InlineData("--Logging:LogLevel:Default=Debug", false, true)]
