@@ -37,9 +37,19 @@ internal sealed class ProposalWatch(Terminal terminal, GovernanceClient client, 
 
     private Task<JsonElement> DrawAsync(string hash, CancellationToken cancellationToken)
     {
+        string? said = null;
         if (!terminal.IsInteractive || isJson)
-            return FollowAsync(hash, p => terminal.Say($"{ProposalView.Short(p.Hash)} {p.Status}, {p.Votes.Count(v => v.Choice == "approve")} of {p.Needed} approvals"), cancellationToken);
+            return FollowAsync(hash, SayIfNew, cancellationToken);
         return terminal.Error.Live(new Text("...")).AutoClear(true).StartAsync(live => FollowAsync(hash, p => live.UpdateTarget(ProposalView.Standing(p, terminal.Now)), cancellationToken));
+
+        // A canary changes the proposal with every session that it counts.
+        void SayIfNew(ProposalAnswer proposal)
+        {
+            var line = $"{ProposalView.Short(proposal.Hash)} {proposal.Status}, {proposal.Votes.Count(v => v.Choice == "approve")} of {proposal.Needed} approvals";
+            if (line != said)
+                terminal.Say($"{line}");
+            said = line;
+        }
     }
 
     /// <summary>The last answer; <paramref name="changed"/> gets every one that is new.</summary>

@@ -26,6 +26,7 @@ public sealed class WatchTests : ServedTests
         Assert.Equal(3.0, Mesh.State.Configuration!.Routing.Ensemble["k"]);
         foreach (var seen in new[] { "open, 2 of 2 approvals", "approved", "deploying", "promoted" })
             Assert.Contains(seen, ran.Error);
+        Assert.Distinct(ran.Error.Split('\n').Where(line => line.Contains("of 2 approvals")));
     }
 
     [Fact]
