@@ -23,5 +23,6 @@ internal sealed record Verbosity(bool IsVerbose, bool ShowsLogs)
 
     /// <summary>Those that the user set, as environment variables.</summary>
     public static IEnumerable<(string Name, string Level)> LogLevels(IConfiguration configuration) =>
-        configuration.GetSection("Logging:LogLevel").GetChildren().Where(level => level.Value is { Length: > 0 }).Select(level => ($"Logging__LogLevel__{level.Key}", level.Value!));
+        configuration.GetSection("Logging:LogLevel")
+            .GetChildren().Where(level => level.Value is { Length: > 0 }).Select(level => ($"Logging__LogLevel__{level.Key}", level.Value!));
 }

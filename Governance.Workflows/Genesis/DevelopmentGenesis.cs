@@ -39,7 +39,8 @@ internal sealed partial class DevelopmentGenesis(MeshNodes nodes, TimeProvider t
         LogMaking(nodes.Named.Count, string.Join(", ", nodes.Named));
         var known = await Task.WhenAll(nodes.Named.Select(name => AskAsync(name, cancellationToken)));
         if (known.FirstOrDefault(n => n.Mesh is not null) is { } governed)
-            throw new InvalidDataException($"The node '{governed.Name}' already belongs to the mesh '{governed.Mesh}', whose genesis is not in {folder}. Restore it with its log.key, or remove the nodes' folders to start a new mesh.");
+            throw new InvalidDataException($"The node '{governed.Name}' already belongs to the mesh '{governed.Mesh}', whose genesis is not in {folder}. "
+                + "Restore it with its log.key, or remove the nodes' folders to start a new mesh.");
         using var key = KeyOf(Path.Combine(folder, "log.key"), GenesisDocument.OriginOf(Mesh));
         var genesis = new GenesisDocument(Mesh, key.Verifier.Text, new()
         {

@@ -124,7 +124,8 @@ internal sealed partial class Cosigning(
             return;
         }
         var most = ahead.Values.Max();
-        var fault = $"The ledger in the store has {size} entries, but its witnesses have signed {most}{(most <= size ? " others" : "")}: an older backup was restored, or another store is in use. "
+        var fault = $"The ledger in the store has {size} entries, but its witnesses have signed {most}{(most <= size ? " others" : "")}: "
+            + "an older backup was restored, or another store is in use. "
             + "Restore the newer store. If it is lost, stop the mesh and run `mesh ledger recover` on each machine.";
         if (ledger.Fault is null)
             LogOtherStore(fault);

@@ -60,7 +60,8 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
         try
         {
             await RequireRoomAsync(id, cancellationToken);
-            var input = new RunInput(id, kind, time.GetUtcNow().ToUnixTimeSeconds(), options.Value.MaxTrials, options.Value.PollInterval, (long)options.Value.ReviewTime.TotalSeconds)
+            var input = new RunInput(id, kind, time.GetUtcNow().ToUnixTimeSeconds(), options.Value.MaxTrials, options.Value.PollInterval,
+                (long)options.Value.ReviewTime.TotalSeconds)
             {
                 Idea = idea,
             };

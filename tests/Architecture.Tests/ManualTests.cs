@@ -51,7 +51,8 @@ public sealed partial class ManualTests
     private static bool Exists(Page page, string link)
     {
         var parts = link.Split('#');
-        var target = parts[0].Length == 0 ? page.Name : Path.GetRelativePath(Checkout.Root, Path.Combine(Checkout.Root, Path.GetDirectoryName(page.Name)!, parts[0])).Replace('\\', '/');
+        var folder = Path.Combine(Checkout.Root, Path.GetDirectoryName(page.Name)!);
+        var target = parts[0].Length == 0 ? page.Name : Path.GetRelativePath(Checkout.Root, Path.Combine(folder, parts[0])).Replace('\\', '/');
         return parts is [_, var heading]
             ? Page.All.Any(other => other.Name == target && other.HeadingIds.Contains(heading))
             : !target.StartsWith("..", StringComparison.Ordinal) && Path.Exists(Path.Combine(Checkout.Root, target));

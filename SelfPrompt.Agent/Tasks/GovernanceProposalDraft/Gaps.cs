@@ -23,7 +23,8 @@ internal static class Gaps
     {
         var (there, needed) = (configuration.Members.Count(m => m.Has(Role.Approver)), configuration.Policy.MinorApprovals + 1);
         if (there < needed)
-            yield return $"{DraftRecord.Prefix}too few approvers: {there} members may vote, and a minor change needs {configuration.Policy.MinorApprovals} who did not propose it. With {needed}, one can be absent. Consider add_member or set_roles.";
+            yield return $"{DraftRecord.Prefix}too few approvers: {there} members may vote, and a minor change needs {configuration.Policy.MinorApprovals} who did not propose it. "
+                + $"With {needed}, one can be absent. Consider add_member or set_roles.";
         foreach (var gap in Governability.Gaps(configuration.Members))
             yield return $"{DraftRecord.Prefix}a gap in who governs: {gap}";
     }

@@ -95,7 +95,8 @@ public sealed class MachineFolder : IDisposable
         var told = GenesisFile.Read(unfinished)!;
         File.Delete(unfinished);
         if (told.Mesh != Joined.Mesh || GenesisFile.Read(GenesisPath) is { } known && !known.IsSame(told))
-            throw new InvalidDataException($"The gateway's genesis differs from that of the mesh '{Joined.Mesh}' that this machine joined. If the mesh was recreated, remove {Folder} and ask for an invitation.");
+            throw new InvalidDataException($"The gateway's genesis differs from that of the mesh '{Joined.Mesh}' that this machine joined. "
+                + $"If the mesh was recreated, remove {Folder} and ask for an invitation.");
         GenesisFile.Write(GenesisPath, told);
     }
 

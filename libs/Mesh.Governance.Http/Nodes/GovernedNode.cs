@@ -219,7 +219,8 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         if (GenesisFile.Read(_files.Genesis) is not { } kept)
             GenesisFile.Write(_files.Genesis, genesis);
         else if (!kept.IsSame(genesis))
-            throw new InvalidDataException($"This node is governed by the genesis of '{kept.Mesh}' in {_files.Genesis}, but was given that of '{genesis.Mesh}'. Use the old one, or, if the mesh was recreated, remove the folder {_files.Folder} first.");
+            throw new InvalidDataException($"This node is governed by the genesis of '{kept.Mesh}' in {_files.Genesis}, but was given that of '{genesis.Mesh}'. "
+                + $"Use the old one, or, if the mesh was recreated, remove the folder {_files.Folder} first.");
     }
 
     /// <summary>The version that it ran last. Its receipt was verified by the witnesses of the version before, which are not kept; that the log signed it is checked again.</summary>
@@ -233,7 +234,8 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         }
         catch (Exception fault) when (fault is FormatException or UnprovenException)
         {
-            throw new InvalidDataException($"{_files.Configuration} is damaged or belongs to another mesh. Restore it, or remove it to run the genesis version until governance sends a newer one. {fault.Message}", fault);
+            throw new InvalidDataException($"{_files.Configuration} is damaged or belongs to another mesh. "
+                + $"Restore it, or remove it to run the genesis version until governance sends a newer one. {fault.Message}", fault);
         }
     }
 

@@ -88,7 +88,8 @@ public static class ConfigurationCheck
             faults.Unless(IsKey(() => member.Verifier, member.Name, KeyKind.Note), $"The key of '{member.Name}' must be a note verifier key with that name.");
             faults.Unless(member.Roles.Distinct().Count() == member.Roles.Count, $"'{member.Name}' has a role twice.");
             if (Member.Conflict(member.Roles) is { } conflict)
-                faults.Unless(false, $"'{member.Name}' cannot be both {conflict.Item1.ToString().ToLowerInvariant()} and {conflict.Item2.ToString().ToLowerInvariant()}: a member who signs artifacts cannot also decide on their use.");
+                faults.Unless(false, $"'{member.Name}' cannot be both {conflict.Item1.ToString().ToLowerInvariant()} and {conflict.Item2.ToString().ToLowerInvariant()}: "
+                    + "a member who signs artifacts cannot also decide on their use.");
         }
     }
 

@@ -125,6 +125,7 @@ internal static class ProposalEntries
         }
         return outcome == Outcome.Expired && time < proposal.Deadline
             ? new(ActCode.TooEarly, "Its deadline has not passed yet.")
-            : new(ActCode.NotApproved, $"It is not {outcome.ToString().ToLowerInvariant()}: {tally.Approved} of {tally.Needed} approvals, {tally.Rejected} rejections, {tally.Voters} voters{(time < proposal.Deadline ? "" : "; its deadline has passed, and later changes do not count")}.");
+            : new(ActCode.NotApproved, $"It is not {outcome.ToString().ToLowerInvariant()}: {tally.Approved} of {tally.Needed} approvals, {tally.Rejected} rejections, "
+                + $"{tally.Voters} voters{(time < proposal.Deadline ? "" : "; its deadline has passed, and later changes do not count")}.");
     }
 }

@@ -22,7 +22,8 @@ internal sealed record LedgerReplica<TState>(LedgerHead Head, string? ETag, Tree
         if (head == Head)
             return this with { ETag = stored?.ETag };
         if (head.Size <= Head.Size)
-            throw new LedgerDamagedException($"{LedgerKeys.Head}: the store has a log of {head.Size} entries that does not extend the {Head.Size} entries seen before. It was restored from a backup or forked.");
+            throw new LedgerDamagedException($"{LedgerKeys.Head}: the store has a log of {head.Size} entries that does not extend the {Head.Size} entries seen before. "
+                + "It was restored from a backup or forked.");
         var (edge, state, lamport, time) = (Edge.Copy(), State, Head.Lamport, Time);
         while (edge.Size < head.Size)
         {

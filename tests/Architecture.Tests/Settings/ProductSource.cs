@@ -38,7 +38,8 @@ internal static partial class ProductSource
             .Where(file => Path.GetRelativePath(folder, file).Split(Path.DirectorySeparatorChar)[0] is not ("bin" or "obj"));
     }
 
-    private static IEnumerable<string> Find(IEnumerable<string> texts, Regex name) => texts.SelectMany(text => name.Matches(text)).Select(match => match.Groups[1].Value).Distinct();
+    private static IEnumerable<string> Find(IEnumerable<string> texts, Regex name) =>
+        texts.SelectMany(text => name.Matches(text)).Select(match => match.Groups[1].Value).Distinct();
 
     // Dapr's error codes and the names of quantizations look like variables.
     [GeneratedRegex("\"(Mesh(?:(?::|__)[A-Za-z]+)+|(?!ERR_)[A-Z]{2,}(?:_[A-Z]+)+)\"")]

@@ -72,7 +72,8 @@ public sealed class DraftTests : IDisposable
     public async Task A_draft_model_of_another_family_is_refused()
     {
         var model = TestModels.SmolLm();
-        Assert.Contains("different vocabulary", (await Assert.ThrowsAsync<ModelLoadException>(() => Session.LoadAsync(model, with: spec => spec with { DraftModelPath = Model }))).Message);
+        Assert.Contains("different vocabulary",
+            (await Assert.ThrowsAsync<ModelLoadException>(() => Session.LoadAsync(model, with: spec => spec with { DraftModelPath = Model }))).Message);
     }
 
     private static async Task AssertPlainAsync(LlamaExpert expert, int[] tokens, StepReply reply)

@@ -64,7 +64,8 @@ internal static partial class CliPage
         page.Append("\n## Exit codes\n\n");
         foreach (Match code in ExitCodes().Matches(Source("tools/mesh/ExitCode.cs")))
             page.Append($"- {code.Groups[2]}: {code.Groups[1]}\n");
-        page.Append("\n## API keys\n\nThe router manages its own keys: `dotnet run --project Router.Api -- keys ...`. For the installed tool, `mesh up --help` shows the command.\n\n");
+        page.Append(
+            "\n## API keys\n\nThe router manages its own keys: `dotnet run --project Router.Api -- keys ...`. For the installed tool, `mesh up --help` shows the command.\n\n");
         foreach (Match usage in KeyUsage().Matches(Source("Router.Api/Http/Security/KeyCommand.cs")))
             page.Append($"- `{usage.Groups[1]}`\n");
         page.Append("\n`ROLE` is `user` (default) or `admin`. `FILE` defaults to `Mesh__ApiKeysFile`, else `.mesh/api-keys`. Exit codes are 0 to 2, as above.\n");

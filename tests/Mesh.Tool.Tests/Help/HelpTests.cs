@@ -11,7 +11,8 @@ public sealed partial class HelpTests
     [Fact]
     public void Every_example_parses()
     {
-        var examples = CliPage.Commands("mesh", _root).Select(one => one.Command).OfType<Verb>().SelectMany(verb => Separator().Split(verb.Example.ReplaceLineEndings("\n").Replace("\\\n", ""))).ToArray();
+        var examples = CliPage.Commands("mesh", _root)
+            .Select(one => one.Command).OfType<Verb>().SelectMany(verb => Separator().Split(verb.Example.ReplaceLineEndings("\n").Replace("\\\n", ""))).ToArray();
         Assert.NotEmpty(examples);
         Assert.All(examples, example =>
         {

@@ -69,7 +69,8 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
         Router.Experts.Align("gamma", new("at_once", -0.03, 0, null, null, null));
         var page = await OpenAsync();
         var beta = page.Locator("#experts li").Filter(new() { HasText = "beta" });
-        await Expect(beta.Locator(".alignment")).ToHaveTextAsync("waits for all expected · 3.3\u00a0sessions per batch · waiting gains 12% · oscillator\u00a00.25 · period\u00a041\u00a0ms · order\u00a0r\u00a0=\u00a00.93");
+        await Expect(beta.Locator(".alignment")).ToHaveTextAsync(
+            "waits for all expected · 3.3\u00a0sessions per batch · waiting gains 12% · oscillator\u00a00.25 · period\u00a041\u00a0ms · order\u00a0r\u00a0=\u00a00.93");
         await Expect(beta.Locator(".dial")).ToBeVisibleAsync();
         await Expect(beta.Locator(".dial .hand")).ToHaveAttributeAsync("transform", "rotate(90)");
         var gamma = page.Locator("#experts li").Filter(new() { HasText = "gamma" });

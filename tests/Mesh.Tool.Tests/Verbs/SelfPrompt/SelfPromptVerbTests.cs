@@ -73,7 +73,8 @@ public sealed class SelfPromptVerbTests : ServedTests
         ServeRuns(() => Run(Id, "review", Hash));
         var ran = await Cli.RunAsync("selfprompt", "status");
         Assert.True(ran.Code == 0, ran.Error);
-        foreach (var shown in new[] { "on, as agent", "running", "mesh (the mesh)", "4000 calls, 400000 tokens, 3600 s per run", Id[..12], Other[..12], "config_tuning", "all", Hash[..12] })
+        foreach (var shown in new[] { "on, as agent", "running", "mesh (the mesh)", "4000 calls, 400000 tokens, 3600 s per run", Id[..12], Other[..12], "config_tuning", "all",
+            Hash[..12] })
             Assert.Contains(shown, ran.Output);
         Assert.Equal("agent", JsonElement.Parse((await Cli.RunAsync("selfprompt", "status", "--json")).Output).GetProperty("member").GetString());
     }

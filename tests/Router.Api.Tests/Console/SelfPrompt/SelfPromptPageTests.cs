@@ -81,7 +81,8 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
         await Expect(page.Locator("#selfprompt figcaption")).ToContainTextAsync([new Regex("token p99 ms, ms"), new Regex("perplexity, nats a token")]);
         await Expect(pictures.Last.Locator("text.verdict")).ToHaveTextAsync(["not confirmed", "confirmed"]);
         await Expect(pictures.First.Locator("text.verdict")).ToHaveTextAsync("not measured yet");
-        await Expect(pictures.Last).ToHaveAttributeAsync("aria-label", new Regex(Regex.Escape("predicted +0.24 (+0.2 to +0.28) nats a token, measured +0.26 (+0.19 to +0.33) nats a token, confirmed")));
+        await Expect(pictures.Last)
+            .ToHaveAttributeAsync("aria-label", new Regex(Regex.Escape("predicted +0.24 (+0.2 to +0.28) nats a token, measured +0.26 (+0.19 to +0.33) nats a token, confirmed")));
 
         // The intervals of one picture stand on one axis: what is less is further left, zero between what is worse and what is better.
         var zero = await CentreAsync(pictures.Last.Locator("line.zero"));
@@ -157,7 +158,8 @@ public sealed class SelfPromptPageTests(Browser browser) : ConsoleTest(browser)
         _agent.Begin();
         var page = await VisitAsync();
         _agent.IsAway = true;
-        await Expect(page.Locator("#selfprompt-failure")).ToHaveTextAsync("The agent is unavailable: The self-improvement agent is unavailable. The mesh keeps serving without it.");
+        await Expect(page.Locator("#selfprompt-failure"))
+            .ToHaveTextAsync("The agent is unavailable: The self-improvement agent is unavailable. The mesh keeps serving without it.");
         await Expect(page.Locator("#runs .card")).ToBeVisibleAsync();   // what was seen last stays
         (_agent.IsAway, _agent.Mesh) = (false, "halted");
         await page.ReloadAsync();

@@ -74,7 +74,10 @@ internal static class HaltVerb
         terminal.Print(isJson ? answer.GetRawText() : id);
         reach.SayReached(terminal, "Halted", " Two other members must sign `mesh resume`.");
         if (answer.TryGetProperty("committed", out var committed) && committed.ValueKind == JsonValueKind.False)
-            terminal.Say($"{(answer.TryGetProperty("index", out var index) ? $"Ledger entry {index} is waiting for a majority of witnesses" : "It is not in the ledger yet")}. This completes automatically and does not delay the halt.");
+        {
+            var state = answer.TryGetProperty("index", out var index) ? $"Ledger entry {index} is waiting for a majority of witnesses" : "It is not in the ledger yet";
+            terminal.Say($"{state}. This completes automatically and does not delay the halt.");
+        }
         return reach.SayUnreached(terminal, "Contact them with --direct, or wait for their lease to expire.");
     }
 
