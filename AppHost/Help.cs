@@ -4,7 +4,7 @@ namespace AppHost;
 
 internal static class Help
 {
-    private static readonly string Command = Installation.Folder is null ? "dotnet run --project AppHost [-- [--verbose] [settings]]" : "mesh up [--verbose] [settings]";
+    private static readonly string Command = Installation.Folder is null ? "dotnet run --project AppHost [-- [settings] [--verbose]]" : "mesh up [settings] [--verbose]";
     private static readonly string Keys = Installation.Folder is { } folder ? $"dotnet {Path.Combine(folder, "Router.Api.dll")} keys" : "dotnet run --project Router.Api -- keys";
 
     public static string Text { get; } = $"""
