@@ -113,7 +113,9 @@ const canonical = (value) => Array.isArray(value) ? `[${value.map(canonical).joi
 function parseEntry(bytes) {
   const entry = JSON.parse(bytes.toString('utf8'));
   if (!Buffer.from(canonical(entry)).equals(bytes)) throw new Error('it is not in canonical form');
-  if (Object.keys(entry).sort().join() !== 'body,id,lamport,node,time,type' || typeof entry.id !== 'string' || !Number.isSafeInteger(entry.lamport) || !Number.isSafeInteger(entry.time)) throw new Error('it is not a valid entry');
+  const fields = Object.keys(entry).sort().join();
+  if (fields !== 'body,id,lamport,node,time,type' || typeof entry.id !== 'string' || !Number.isSafeInteger(entry.lamport) || !Number.isSafeInteger(entry.time))
+    throw new Error('it is not a valid entry');
   return entry;
 }
 

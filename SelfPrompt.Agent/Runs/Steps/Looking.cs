@@ -22,7 +22,9 @@ internal sealed class ObserveActivity(StepServices steps, Observer observer) : W
             var seen = await observer.ObserveAsync(gate, CancellationToken.None);
             var traffic = seen.Router.Traffic;
             return (seen, string.Create(CultureInfo.InvariantCulture,
-                $"Version {seen.Configuration.Version}, {seen.Experts.Count(e => e.State == "ready")} of {seen.Experts.Count} experts ready, {traffic.Completions} completions, {traffic.TokensPerSecond:0.#} tokens/s, p99 token latency {traffic.TokenP99:0.#} ms, {seen.Router.Feedback.Count(f => !f.Up)} negative ratings, {seen.Router.Security.Count} refusals."), (string?)null);
+                $"Version {seen.Configuration.Version}, {seen.Experts.Count(e => e.State == "ready")} of {seen.Experts.Count} experts ready, "
+                + $"{traffic.Completions} completions, {traffic.TokensPerSecond:0.#} tokens/s, p99 token latency {traffic.TokenP99:0.#} ms, "
+                + $"{seen.Router.Feedback.Count(f => !f.Up)} negative ratings, {seen.Router.Security.Count} refusals."), (string?)null);
         });
         return new(null, step.Spent, step.Stop) { Artifact = step.Artifact, Told = step.Told };
     }

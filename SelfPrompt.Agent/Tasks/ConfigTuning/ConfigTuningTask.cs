@@ -107,8 +107,9 @@ internal sealed class ConfigTuningTask(CaseReplay replay) : ISelfTask
 
     private static string InWords(EnsembleSettings settings) => settings.ToString();
 
-    private static string Numbers(Estimate of) => FormattableString.Invariant(
-        $"perplexity {Math.Exp(of.Now):0.##} now, {Math.Exp(of.With):0.##} with it; {of.Gain:+0.000;-0.000} nats per token ({of.Low:+0.000;-0.000} to {of.High:+0.000;-0.000}, 95 %, {of.Samples} texts).");
+    private static string Numbers(Estimate of) =>
+        $"perplexity {Math.Exp(of.Now):0.##} now, {Math.Exp(of.With):0.##} with it; "
+        + $"{of.Gain:+0.000;-0.000} nats per token ({of.Low:+0.000;-0.000} to {of.High:+0.000;-0.000}, 95 %, {of.Samples} texts).";
 
     /// <param name="Settings">Null: the trained gate.</param>
     private sealed record Compared(string Id, SetEnsemble? Settings, double[] Now, double[] With)

@@ -98,8 +98,9 @@ internal sealed class SchedulerOptimizationTask(CaseReplay replay) : ISelfTask
             if (loss.High > MostLoss)
                 continue;
             var promise = candidate.By(metric);
+            var changes = string.Join(", ", TrialSettings.Of(candidate.Settings).EnumerateObject().Select(p => $"{p.Name} {p.Value}"));
             return [new("schedule-speed", TaskKind.SchedulerOptimization, FormattableString.Invariant(
-                $"{string.Join(", ", TrialSettings.Of(candidate.Settings).EnumerateObject().Select(p => $"{p.Name} {p.Value}"))}: {Numbers(promise)} Likelihood lost: at most {loss.High:f3} nats per token."),
+                $"{changes}: {Numbers(promise)} Likelihood lost: at most {loss.High:f3} nats per token."),
                 new SetEnsemble(candidate.Settings), promise, Confidence(gain, all.Length), candidate.Share(metric))];
         }
         return [];

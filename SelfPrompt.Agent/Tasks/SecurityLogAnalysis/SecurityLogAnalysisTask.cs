@@ -86,8 +86,9 @@ internal sealed class SecurityLogAnalysisTask : ISelfTask
     };
 
     /// <summary>The router slows who guesses; only people can shut an address out, or give its owner the right key.</summary>
-    private static string Guessed(Suspicion of) => FormattableString.Invariant(
-        $"Wrong keys from the address {Quote.Of(of.Subject)}: {of.Events} in five minutes, where {of.Expected} are usual. The router limits wrong keys per address. Block the address in front of the router, or give its owner a valid key.");
+    private static string Guessed(Suspicion of) =>
+        $"Wrong keys from the address {Quote.Of(of.Subject)}: {of.Events} in five minutes, where {of.Expected} are usual. "
+        + "The router limits wrong keys per address. Block the address in front of the router, or give its owner a valid key.";
 
     private Finding Found(string id, Suspicion of, string text, Operation operation) => new(id, Kind, text, operation, null, 1 - of.Chance, -Math.Log(Math.Max(of.Chance, 1e-300)));
 

@@ -57,7 +57,8 @@ public static class CanaryJudge
     private static string? Worse(ArmReport control, ArmReport candidate, int least, bool mayBeSlower)
     {
         if (Rise(control.Errors, control.Sessions, candidate.Errors, candidate.Sessions) is > ErrorMargin and var errors)
-            return Text($"error rate: {candidate.Errors} of {candidate.Sessions} sessions failed, against {control.Errors} of {control.Sessions} in the control; at least {100 * errors:0.0} points more");
+            return Text($"error rate: {candidate.Errors} of {candidate.Sessions} sessions failed, against {control.Errors} of {control.Sessions} in the control; ")
+                + Text($"at least {100 * errors:0.0} points more");
         if (!mayBeSlower && Slower(control, candidate) is { } latency)
             return latency;
         return Lower("log probability of its own tokens", control.Own, candidate.Own, LogMargin, "nats", least)
@@ -109,8 +110,9 @@ public static class CanaryJudge
         return drop > margin ? Text($"{name}: mean {candidate.Mean:0.###} against {control.Mean:0.###}, at least {drop:0.###} {unit} lower").TrimEnd() : null;
     }
 
-    private static string Summary(ArmReport control, ArmReport candidate) => Text(
-        $"{candidate.Sessions} sessions against {control.Sessions}: errors {candidate.Errors} against {control.Errors}, p99 token latency {P99(candidate, 0):0.#} against {P99(control, 0):0.#} ms, own tokens {candidate.Own.Mean:0.###} against {control.Own.Mean:0.###} nats");
+    private static string Summary(ArmReport control, ArmReport candidate) =>
+        Text($"{candidate.Sessions} sessions against {control.Sessions}: errors {candidate.Errors} against {control.Errors}, ")
+        + Text($"p99 token latency {P99(candidate, 0):0.#} against {P99(control, 0):0.#} ms, own tokens {candidate.Own.Mean:0.###} against {control.Own.Mean:0.###} nats");
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

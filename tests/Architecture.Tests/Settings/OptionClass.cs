@@ -75,9 +75,9 @@ internal static partial class OptionClass
         return Spaces().Replace(text, " ").Trim();
     }
 
-    [GeneratedRegex("""
-        (?:    /// <summary>(?<text>(?:(?!</summary>)[\s\S])*)</summary>\n)?(?:    ///.*\n)*(?:    \[(?!(?:Time)?Range).*\]\n)*(?:    \[(?:Time)?Range\((?<range>.*)\)\]\n)?    public (?<type>[\w<>?]+) (?<name>\w+) \{ get; (?:set|init); \}(?: = (?<default>.*);)?
-        """)]
+    [GeneratedRegex(@"(?:    /// <summary>(?<text>(?:(?!</summary>)[\s\S])*)</summary>\n)?(?:    ///.*\n)*"
+        + @"(?:    \[(?!(?:Time)?Range).*\]\n)*(?:    \[(?:Time)?Range\((?<range>.*)\)\]\n)?"
+        + @"    public (?<type>[\w<>?]+) (?<name>\w+) \{ get; (?:set|init); \}(?: = (?<default>.*);)?")]
     private static partial Regex Property();
 
     [GeneratedRegex(@"^TimeSpan\.From(?<unit>\w+)\((?<count>[\d.]+)\)$")]

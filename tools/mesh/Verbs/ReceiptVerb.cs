@@ -58,11 +58,13 @@ internal static class ReceiptVerb
 
     private static void Print(Terminal terminal, AnswerStatement act, bool hasText, bool isInLedger)
     {
-        terminal.Print($"Verified: '{Plain.Of(act.Answer)}' was answered by {act.Router} of the mesh {act.Mesh} at {DateTimeOffset.FromUnixTimeSeconds(act.Created):u}{(hasText ? ", with this text" : "")}.");
+        terminal.Print($"Verified: '{Plain.Of(act.Answer)}' was answered by {act.Router} of the mesh {act.Mesh} "
+            + $"at {DateTimeOffset.FromUnixTimeSeconds(act.Created):u}{(hasText ? ", with this text" : "")}.");
         foreach (var part in act.Experts)
             terminal.Print(string.Create(CultureInfo.InvariantCulture,
                 $"{part.Share / 100.0,6:0.0} %  {part.Expert}  {(part.Model is { } model ? $"model {model[..16]}" : "unknown model")}"));
-        terminal.Print($"Label: {act.Label.Name()}. {(isInLedger ? "It is in the ledger, cosigned by a quorum of the mesh's nodes." : "It did not reach the ledger in time, so only the router signed it.")}");
+        var signers = isInLedger ? "It is in the ledger, cosigned by a quorum of the mesh's nodes." : "It did not reach the ledger in time, so only the router signed it.";
+        terminal.Print($"Label: {act.Label.Name()}. {signers}");
     }
 }
 

@@ -24,8 +24,10 @@ const wrong = ({ expert, entry }) => element("li", { className: "card" },
   element("p", { className: "bad", textContent: `${expert} failed an audit: its answers do not match its declared model.` }),
   element("p", { className: "meta" }, `Entry ${entry}. To release it: `, typed(command("propose", "release", expert, "--reason", "..."))));
 
-const row = ({ router, created, heads, findings }) =>
-  [router, date(created / 1000), heads.toLocaleString("en"), findings.map(({ expert, sessions, breach }) => `${expert} ${sessions}${breach ? " (failed)" : ""}`).join(", ") || "–"];
+const row = ({ router, created, heads, findings }) => [
+  router, date(created / 1000), heads.toLocaleString("en"),
+  findings.map(({ expert, sessions, breach }) => `${expert} ${sessions}${breach ? " (failed)" : ""}`).join(", ") || "–",
+];
 
 const verdicts = { honest: "matches its model", breach: "does not match its model", undecided: "undecided" };
 

@@ -71,8 +71,11 @@ internal sealed class FakeAgent
 
     public void Map(WebApplication app)
     {
+        const string away = """
+            {"error":{"message":"The self-improvement agent is unavailable. The mesh keeps serving without it.","type":"server_error","param":null,"code":"selfprompt_unavailable"}}
+            """;
         var all = app.MapGroup("/selfprompt").AddEndpointFilter(async (context, next) => IsAway
-            ? Results.Text("""{"error":{"message":"The self-improvement agent is unavailable. The mesh keeps serving without it.","type":"server_error","param":null,"code":"selfprompt_unavailable"}}""", "application/json", Encoding.UTF8, 503)
+            ? Results.Text(away, "application/json", Encoding.UTF8, 503)
             : await next(context)).ExcludeFromDescription();
         all.MapGet("/status", () => Results.Json(new
         {

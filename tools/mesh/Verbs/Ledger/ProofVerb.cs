@@ -75,7 +75,8 @@ internal static class ProofVerb
             if (!proof.Proves(entry, genesis.LogKey, policy, out var reason))
                 throw ToolException.Unverified(reason);
             var witnesses = policy.Cosigned(proof.Checkpoint).Select(c => $"{c.Witness.Name} at {DateTimeOffset.FromUnixTimeSeconds(c.Time):u}");
-            terminal.Print($"Verified: '{entry.Id}' is entry {proof.Index} of {proof.Checkpoint.Checkpoint.Size} in the ledger of {genesis.LogKey.Name}, cosigned by {string.Join(", ", witnesses)}.");
+            terminal.Print($"Verified: '{entry.Id}' is entry {proof.Index} of {proof.Checkpoint.Checkpoint.Size} in the ledger of {genesis.LogKey.Name}, "
+                + $"cosigned by {string.Join(", ", witnesses)}.");
             return ExitCode.Ok;
         }
         catch (FormatException fault)

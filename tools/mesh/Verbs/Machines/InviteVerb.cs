@@ -48,7 +48,8 @@ internal static class InviteVerb
             }
             var token = new JoinToken(configuration.Mesh, machine, known.Authority, signed.Hash, seed, [.. known.Gateways.Select(g => g.Address)]).ToString();
             terminal.Print(mesh.IsJson(arguments) ? JsonSerializer.Serialize(new(token, machine, until), AnswerJson.Default.InvitationAnswer) : token);
-            terminal.Say($"On the other machine: mesh join TOKEN --models PATH. The token works once, for {Durations.Text(TimeSpan.FromSeconds(until - terminal.Now))}. Anyone who has it can join.");
+            var lifetime = Durations.Text(TimeSpan.FromSeconds(until - terminal.Now));
+            terminal.Say($"On the other machine: mesh join TOKEN --models PATH. The token works once, for {lifetime}. Anyone who has it can join.");
             if (!arguments.GetValue(own))
                 terminal.Say($"The owner of that machine can read the prompts that it answers.");
             if (known.Gateways.All(g => IsHere(g.Address)))
