@@ -18,7 +18,16 @@ public static class ExpertActorContract
     /// <summary><c>ExpertSpec -> ExpertStatus</c>. Stores the specification in actor state, starts loading, returns at once.</summary>
     public const string Configure = "ConfigureAsync";
 
-    /// <summary><c>() -> ExpertStatus</c>. Activation loads the stored specification, wherever the actor came up.</summary>
+    /// <summary><c>ExpertSpec -> ExpertStatus</c>. As <see cref="Configure"/>, but it only downloads the model and reads its header. A loaded expert stays loaded.</summary>
+    public const string Inspect = "InspectAsync";
+
+    /// <summary><c>() -> ExpertStatus</c>. Frees the model's memory unless it is answering. It is <see cref="ExpertState.Unloaded"/> only when the memory is free.</summary>
+    public const string Unload = "UnloadAsync";
+
+    /// <summary><c>int offset -> byte[]</c>: a piece of the file that <see cref="ModelCard.TokenizerFile"/> names.</summary>
+    public const string Tokenizer = "TokenizerAsync";
+
+    /// <summary><c>() -> ExpertStatus</c>. It loads nothing: after a move, the expert is <see cref="ExpertState.Unloaded"/> until it is configured again.</summary>
     public const string Describe = "DescribeAsync";
 
     /// <summary><c>string routerName -> StreamAdmission</c>.</summary>

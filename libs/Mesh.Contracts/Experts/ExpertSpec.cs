@@ -11,6 +11,14 @@ public sealed record ExpertSpec
     [JsonIgnore]
     public string? GivenName { get; init; }
 
+    /// <summary>Further names that clients may ask for. As <see cref="GivenName"/>, they are neither sent, stored nor compared.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string> Aliases { get; init; } = [];
+
+    /// <summary>How long it stays loaded without a request; negative: until memory is short; null: as its machine says. Neither sent, stored nor compared.</summary>
+    [JsonIgnore]
+    public TimeSpan? KeepAlive { get; init; }
+
     /// <summary>
     /// Absolute path of the GGUF file, which must lie under one of the worker's model roots; or the name of a hub's model
     /// (<c>hf:OWNER/REPO/FILE.gguf</c>), which the worker downloads unless it is there.

@@ -9,6 +9,12 @@ public interface IExpertActors
     /// <summary>Has the expert loaded there. Every status has the replica's name as its id.</summary>
     Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken);
 
+    /// <inheritdoc cref="ExpertActorContract.Inspect"/>
+    Task<ExpertStatus> InspectAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) => ConfigureAsync(replica, spec, cancellationToken);
+
+    /// <inheritdoc cref="ExpertActorContract.Unload"/>
+    Task<ExpertStatus> UnloadAsync(ReplicaId replica, CancellationToken cancellationToken) => DescribeAsync(replica, cancellationToken);
+
     Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken);
 
     Task<StreamAdmission> AdmitAsync(ReplicaId replica, CancellationToken cancellationToken);

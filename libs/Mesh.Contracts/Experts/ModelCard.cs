@@ -1,0 +1,96 @@
+using System.Text.Json.Serialization;
+
+namespace Mesh.Contracts.Experts;
+
+/// <summary>Facts of a model. All but its speeds come from the header of its file.</summary>
+public sealed record ModelCard
+{
+    public required string Name { get; init; }
+    public required string ModelPath { get; init; }
+
+    /// <summary>SHA-256, lower-case hex, over the ordered vocabulary, its merges and special ids.</summary>
+    public required string TokenizerFingerprint { get; init; }
+
+    /// <summary>SHA-256 over the ordinary tokens and merges alone: models that agree in it can answer together. Null from a worker that does not tell.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? OrdinaryTokens { get; init; }
+
+    /// <summary>As <see cref="OrdinaryTokens"/>, whatever the vocabulary is padded to. Null from a worker of an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Family { get; init; }
+
+    /// <summary>SHA-256 that names the tokenizer file which its worker sends (<see cref="ExpertActorContract.Tokenizer"/>). Null from a worker that sends none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TokenizerFile { get; init; }
+
+    /// <summary>Null from a worker of an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public WeightsFile? Weights { get; init; }
+
+    /// <summary>
+    /// SHA-256 over its chat template and tokenizer: models that agree in it read a conversation as the same tokens. Null where the model brings no template.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PromptFormat { get; init; }
+
+    /// <summary>See <see cref="ExpertSpec.ChatTemplate"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ChatTemplate { get; init; }
+
+    public required int VocabularySize { get; init; }
+
+    /// <summary>Tokens one session may hold.</summary>
+    public required int ContextLength { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ContextLimit ContextLimit { get; init; }
+
+    public required long Parameters { get; init; }
+
+    /// <summary>Bytes that are reserved for weights and KV cache. A long conversation takes more, out of the memory that no expert has reserved.</summary>
+    public required long MemoryBytes { get; init; }
+
+    /// <summary>Tokens of all sessions together whose cache is part of <see cref="MemoryBytes"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int ReservedTokens { get; init; }
+
+    /// <summary>What each further token takes, up to <see cref="ContextLength"/> tokens. 0 where the cache never grows.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long BytesPerToken { get; init; }
+
+    /// <summary>Single-session decode speed in tokens per second, guessed from one decode at load. <see cref="ExpertStatus.Speed"/> has what is measured since.</summary>
+    public required float TokensPerSecond { get; init; }
+
+    /// <summary>Prompt speed in tokens per second, guessed likewise.</summary>
+    public required float PromptTokensPerSecond { get; init; }
+
+    public int Threads { get; init; }
+    public string? Description { get; init; }
+
+    /// <summary>An encoder: it embeds texts and refuses every step, so it is no part of the mixture. Left out where it is not so, as by those who do not know it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool EmbeddingsOnly { get; init; }
+
+    /// <summary>A reranker: its vector of a query and a document together begins with how relevant the document is.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Ranks { get; init; }
+
+    /// <summary>It has recurrent layers and cannot take back a token: a rejected draft would make it read the whole text again.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRecurrent { get; init; }
+
+    /// <summary>It keeps what it computed for a continuation. Sent back as drafts in a step without scores, those tokens cost no second decode.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KeepsContinuation { get; init; }
+
+    /// <summary>What a token of its draft model costs, as a share of one of its own: the ratio of their sizes, below 1. It is 0 without a draft model.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public float DraftCost { get; init; }
+}
+
+/// <summary>The file of a model's weights.</summary>
+/// <param name="Id">Hex digits that change with the file's path, size or date. Experts of one worker that agree in it share one copy of the weights.</param>
+/// <param name="Bytes">Of all its parts.</param>
+/// <param name="Architecture">As llama.cpp names it, such as <c>qwen3</c>.</param>
+/// <param name="Quantization">Such as <c>Q4_K_M</c>; empty where it is not known.</param>
+public sealed record WeightsFile(string Id, long Bytes, DateTimeOffset Modified, string Architecture, string Quantization);
