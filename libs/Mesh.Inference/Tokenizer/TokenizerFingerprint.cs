@@ -38,13 +38,19 @@ internal static class TokenizerFingerprint
     /// As above, over what makes the same ids mean the same text: the ordinary tokens, their places, and the merges. A base model and its instruct version
     /// agree in these, and differ in which tokens end a text or pad it, and in the names of some control tokens.
     /// </summary>
-    public static string OfOrdinaryTokens(GgufFile file)
+    public static string OfOrdinaryTokens(GgufFile file) => OfOrdinaryTokens(file, withCount: true);
+
+    /// <summary>As <see cref="OfOrdinaryTokens(GgufFile)"/>, whatever the vocabulary is padded to: the sizes of Qwen2.5 have 151,936 or 152,064 tokens.</summary>
+    public static string OfFamily(GgufFile file) => OfOrdinaryTokens(file, withCount: false);
+
+    private static string OfOrdinaryTokens(GgufFile file, bool withCount)
     {
         using var hash = new BufferedHash();
         Add(hash, file.Text("tokenizer.ggml.model") ?? "");
         var tokens = file.Strings("tokenizer.ggml.tokens") ?? [];
         var types = file.Array("tokenizer.ggml.token_type") is { Size: 4 } array ? MemoryMarshal.Cast<byte, int>(array.Bytes) : default;
-        hash.Add(tokens.Count);
+        if (withCount)
+            hash.Add(tokens.Count);
         for (var id = 0; id < tokens.Count; id++)
         {
             if (id < types.Length && types[id] is not (Normal or SingleByte))
