@@ -19,7 +19,7 @@ public static partial class KeepAliveTime
     public static TimeSpan? Read(JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.Number when value.TryGetDouble(out var seconds) => OfSeconds(seconds),
-        JsonValueKind.String => Parse(value.GetString()!),
+        JsonValueKind.String => TextOf(value) is { } text ? Parse(text) : null,
         _ => null,
     };
 
@@ -31,6 +31,19 @@ public static partial class KeepAliveTime
         var units = groups["unit"].Captures;
         var seconds = groups["number"].Captures.Select((number, i) => double.Parse(number.ValueSpan, CultureInfo.InvariantCulture) * (units.Count == 0 ? 1 : SecondsOf(units[i].Value)));
         return OfSeconds(text[0] == '-' ? -seconds.Sum() : seconds.Sum());
+    }
+
+    private static string? TextOf(JsonElement value)
+    {
+        try
+        {
+            return value.GetString();
+        }
+        catch (InvalidOperationException)
+        {
+            // Half of a surrogate pair.
+            return null;
+        }
     }
 
     private static TimeSpan OfSeconds(double seconds) => seconds < 0 || seconds > Longest.TotalSeconds ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(seconds);

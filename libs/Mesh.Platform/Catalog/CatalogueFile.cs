@@ -6,7 +6,7 @@ using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Catalog;
 
-/// <summary>A JSON file that lists experts. Null in a field that may be left out means that it is left out.</summary>
+/// <summary>A JSON file that lists experts and ensembles. Null in a field that may be left out means that it is left out.</summary>
 internal sealed class CatalogueFile(string file, string? endpoint)
 {
     private const int MostTemplateBytes = 256 << 10;
@@ -22,15 +22,18 @@ internal sealed class CatalogueFile(string file, string? endpoint)
     private readonly string _folder = Path.GetDirectoryName(file)!;
 
     /// <exception cref="CatalogException">It cannot be read or is malformed; the message names the file and the place.</exception>
-    public IReadOnlyList<ExpertSpec> Read()
+    public void AddTo(List<ListedExpert> experts, List<ListedEnsemble> ensembles)
     {
         var text = "";
         try
         {
             text = TextFile.Read(file);
-            return JsonSerializer.Deserialize<Content>(text, Json)?.Experts is { Count: > 0 } entries
-                ? [.. entries.Select((entry, i) => SpecOf(entry, $"experts[{i}]"))]
-                : throw Wrong("experts", "lists no expert; it must be a list such as [ { \"path\": \"model.gguf\" } ].");
+            var content = JsonSerializer.Deserialize<Content>(text, Json);
+            // A file may only name ensembles, of experts that the rest of the list brings.
+            if (content is not ({ Experts.Count: > 0 } or { Ensembles.Count: > 0 }))
+                throw Wrong("experts", "lists no expert; it must be a list such as [ { \"path\": \"model.gguf\" } ].");
+            experts.AddRange((content.Experts ?? []).Select((entry, i) => new ListedExpert(SpecOf(entry, $"experts[{i}]"), new(file, $"experts[{i}]"))));
+            ensembles.AddRange((content.Ensembles ?? []).Select((entry, i) => EnsembleOf(entry, $"ensembles[{i}]")));
         }
         catch (JsonException fault)
         {
@@ -52,6 +55,8 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         {
             Id = isId ? id : ExpertId.FromText(entry.Name is null ? ModelName.ExpertOf(model) : Checked(entry.Name, $"{at}.name")),
             GivenName = isId ? null : entry.Name,
+            Aliases = NamesOf(entry.Aliases, $"{at}.aliases"),
+            KeepAlive = KeepAliveOf(entry, at),
             ModelPath = model,
             DraftModelPath = entry.Draft is null ? null : ModelOf(entry.Draft, $"{at}.draft"),
             Adapters = [.. (entry.Adapters ?? []).Select((adapter, i) => AdapterOf(adapter, $"{at}.adapters[{i}]"))],
@@ -63,8 +68,34 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         };
     }
 
-    private string Checked(string name, string at) =>
-        name.Length is > 0 and <= MaxNameLength && char.IsLetterOrDigit(name[0]) && !char.IsWhiteSpace(name[^1]) && !name.Any(char.IsControl) ? name : throw Wrong(at,
+    private ListedEnsemble EnsembleOf(Ensemble? entry, string at)
+    {
+        if (entry is null)
+            throw Wrong(at, "is null; it must be an object with a 'name' and 'experts'.");
+        var name = Checked(entry.Name, $"{at}.name");
+        if (name == CatalogueNames.DefaultEnsemble && entry.Experts is not null)
+            throw Wrong($"{at}.experts", $"is not allowed: '{name}' is the default ensemble, which only takes aliases. Give this ensemble another name.");
+        if (name != CatalogueNames.DefaultEnsemble && entry.Experts is not { Count: > 0 })
+            throw Wrong($"{at}.experts", "lists no expert; it must be a list of at least one name.");
+        var spec = new EnsembleSpec(name, []) { Aliases = NamesOf(entry.Aliases, $"{at}.aliases"), Description = entry.Description };
+        string[] members = [.. (entry.Experts ?? []).Select((member, i) => member ?? throw Wrong($"{at}.experts[{i}]", "is null; it must be the name of an expert."))];
+        return new(spec, members, new(file, at));
+    }
+
+    private TimeSpan? KeepAliveOf(Entry entry, string at)
+    {
+        if (entry is { KeepAlive: not null, SnakeKeepAlive: not null })
+            throw Wrong(at, "has both 'keep_alive' and 'keepAlive'. Remove one of them.");
+        return (entry.SnakeKeepAlive ?? entry.KeepAlive) is not { } given ? null
+            : KeepAliveTime.Read(given) ?? throw Wrong($"{at}.{(entry.KeepAlive is null ? "keep_alive" : "keepAlive")}", $"is {Shown(given)}; it must be {KeepAliveTime.Rule}.");
+
+        static string Shown(JsonElement value) => value.GetRawText() is var text && text.Length <= 40 ? text : text[..40] + "...";
+    }
+
+    private string[] NamesOf(IReadOnlyList<string?>? names, string at) => [.. (names ?? []).Select((name, i) => Checked(name, $"{at}[{i}]"))];
+
+    private string Checked(string? name, string at) =>
+        name is { Length: > 0 and <= MaxNameLength } && char.IsLetterOrDigit(name[0]) && !char.IsWhiteSpace(name[^1]) && !name.Any(char.IsControl) ? name : throw Wrong(at,
             $"is not a valid name. A name has 1 to {MaxNameLength} characters on one line, such as letters, digits and . _ - : /. " +
             "It must begin with a letter or digit, and must not end with a space.");
 
@@ -103,11 +134,19 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         : given.Contains('\0') ? throw Wrong(at, "contains a null character, which is not allowed in a path.")
         : Path.GetFullPath(given, _folder);
 
-    private CatalogException Wrong(string at, string why) => new($"The catalogue '{file}' is malformed: '{at}' {why}");
+    private CatalogException Wrong(string at, string why) => new(new CataloguePlace(file, at).Wrong(why));
 
     private static bool IsUnreadable(Exception fault) => fault is InvalidDataException or IOException or UnauthorizedAccessException;
 
-    private sealed record Content(IReadOnlyList<Entry?>? Experts);
+    private sealed record Content(IReadOnlyList<Entry?>? Experts, IReadOnlyList<Ensemble?>? Ensembles);
+
+    private sealed record Ensemble
+    {
+        public required string? Name { get; init; }
+        public IReadOnlyList<string?>? Experts { get; init; }
+        public IReadOnlyList<string?>? Aliases { get; init; }
+        public string? Description { get; init; }
+    }
 
     private sealed record Entry
     {
@@ -119,6 +158,11 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         public int GpuLayers { get; init; }
         public int? ContextLength { get; init; }
         public string? Description { get; init; }
+        public IReadOnlyList<string?>? Aliases { get; init; }
+        public JsonElement? KeepAlive { get; init; }
+
+        [JsonPropertyName("keep_alive")]
+        public JsonElement? SnakeKeepAlive { get; init; }
 
         [JsonPropertyName("chat_template")]
         public string? ChatTemplate { get; init; }

@@ -11,12 +11,16 @@ namespace Mesh.Platform.Catalog;
 /// </summary>
 public static class ModelCatalog
 {
+    /// <inheritdoc cref="ReadAll"/>
+    public static IReadOnlyList<ExpertSpec> Read(string models, string baseDirectory, Func<string, string?>? variable = null) => ReadAll(models, baseDirectory, variable).Experts;
+
     /// <param name="variable">Of the environment; null: of this process.</param>
     /// <exception cref="CatalogException">A path does not exist or a catalogue file is malformed: all faults, one a line.</exception>
-    public static IReadOnlyList<ExpertSpec> Read(string models, string baseDirectory, Func<string, string?>? variable = null)
+    public static Catalogue ReadAll(string models, string baseDirectory, Func<string, string?>? variable = null)
     {
         var endpoint = (variable ?? Environment.GetEnvironmentVariable)(HubAddress.EndpointVariable);
-        var specs = new List<ExpertSpec>();
+        var specs = new List<ListedExpert>();
+        var ensembles = new List<ListedEnsemble>();
         var faults = new List<string>();
         var missing = new List<string>();
         foreach (var entry in models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
@@ -30,15 +34,15 @@ public static class ModelCatalog
             {
                 var path = ModelName.OfEntry(entry, Path.GetFullPath(entry, baseDirectory), endpoint);
                 if (ModelName.IsOfHub(path))
-                    specs.Add(FromFile(SplitFile.First(path)));
+                    specs.Add(new(FromFile(SplitFile.First(path))));
                 else if (Directory.Exists(path))
-                    specs.AddRange(ModelFolder.Read(path));
+                    specs.AddRange(ModelFolder.Read(path).Select(spec => new ListedExpert(spec)));
                 else if (!File.Exists(path))
                     (ModelFiles.IsGguf(path) ? missing : faults).Add(ModelFiles.IsGguf(path) ? path : $"'{path}' does not exist.");
                 else if (string.Equals(Path.GetExtension(path), ".json", StringComparison.OrdinalIgnoreCase))
-                    specs.AddRange(new CatalogueFile(path, endpoint).Read());
+                    new CatalogueFile(path, endpoint).AddTo(specs, ensembles);
                 else
-                    specs.Add(FromFile(SplitFile.First(path)));
+                    specs.Add(new(FromFile(SplitFile.First(path))));
             }
             catch (CatalogException fault)
             {
@@ -47,12 +51,12 @@ public static class ModelCatalog
         }
         if (specs.Count == 0)
             faults.AddRange(missing.Select(path => $"'{path}' does not exist."));
-        specs.AddRange(missing.Select(FromFile));
+        specs.AddRange(missing.Select(path => new ListedExpert(FromFile(path))));
         if (specs.Count == 0 && faults.Count == 0)
             faults.Add("Mesh:Models names no model: give a .gguf file, a folder of them or a catalogue file, several separated by ';'.");
         if (faults.Count > 0)
             throw new CatalogException(string.Join(Environment.NewLine, faults));
-        return Unique(specs);
+        return CatalogueNames.Resolve(specs, ensembles);
     }
 
     /// <summary>A line for each folder of the list that has models of its own, and more in sub-folders, which are then no experts.</summary>
@@ -76,20 +80,6 @@ public static class ModelCatalog
 
     /// <summary>The name of a split model keeps its first part's number: clients and votes may know it by that.</summary>
     internal static ExpertSpec FromFile(string path) => new() { Id = ExpertId.FromText(ModelName.ExpertOf(path)), ModelPath = path };
-
-    /// <summary>An id that was made of a given name yields to the others, so it never takes the name of another expert.</summary>
-    private static List<ExpertSpec> Unique(List<ExpertSpec> specs)
-    {
-        var (taken, names) = (new HashSet<ExpertId>(), new HashSet<string?>());
-        foreach (var (i, spec) in specs.Index().OrderBy(s => s.Item.GivenName is not null).ToArray())
-        {
-            var id = spec.Id;
-            for (var n = 2; !taken.Add(id); n++)
-                id = ExpertId.FromText($"{spec.Id.Value[..Math.Min(spec.Id.Value.Length, 60)]}-{n}");
-            specs[i] = spec with { Id = id, GivenName = names.Add(spec.GivenName) ? spec.GivenName : null };
-        }
-        return specs;
-    }
 }
 
 /// <summary>The catalogue cannot be read; the message lists every fault, one a line.</summary>
