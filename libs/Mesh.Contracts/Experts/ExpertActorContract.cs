@@ -24,7 +24,7 @@ public static class ExpertActorContract
     /// <summary><c>() -> ExpertStatus</c>. Frees the model's memory unless it is answering. It is <see cref="ExpertState.Unloaded"/> only when the memory is free.</summary>
     public const string Unload = "UnloadAsync";
 
-    /// <summary><c>int offset -> byte[]</c>: a piece of the file that <see cref="ModelCard.TokenizerFile"/> names.</summary>
+    /// <summary><c>int offset -> byte[]</c>: a <see cref="FilePiece"/> of the file that <see cref="ModelCard.TokenizerFile"/> names.</summary>
     public const string Tokenizer = "TokenizerAsync";
 
     /// <summary><c>() -> ExpertStatus</c>. It loads nothing: after a move, the expert is <see cref="ExpertState.Unloaded"/> until it is configured again.</summary>

@@ -8,6 +8,7 @@ namespace Mesh.Inference.Gguf;
 internal sealed class GgufFile
 {
     private readonly Dictionary<string, object?> _values = [];
+    private readonly Dictionary<string, (long Start, long Length)> _entries = [];
 
     public string Path { get; }
 
@@ -16,6 +17,9 @@ internal sealed class GgufFile
 
     public IReadOnlyDictionary<string, object?> Values => _values;
     public IReadOnlyList<GgufTensor> Tensors { get; }
+
+    /// <summary>Where each key lies in the file, with its type and value.</summary>
+    public IReadOnlyDictionary<string, (long Start, long Length)> Entries => _entries;
 
     /// <summary>The header, and of a model in several files the tensors of every part: the first need not have any.</summary>
     /// <exception cref="ModelLoadException">Missing, no GGUF, cut short or inconsistent; says which.</exception>
@@ -52,7 +56,7 @@ internal sealed class GgufFile
 
     private GgufFile(GgufFile first, IReadOnlyList<GgufFile> others)
     {
-        (Path, _values) = (first.Path, first._values);
+        (Path, _values, _entries) = (first.Path, first._values, first._entries);
         Length = first.Length + others.Sum(o => o.Length);
         Tensors = [.. first.Tensors, .. others.SelectMany(o => o.Tensors)];
         if (Tensors.GroupBy(t => t.Name).FirstOrDefault(g => g.Count() > 1) is { } twice)
@@ -71,9 +75,10 @@ internal sealed class GgufFile
         var values = reader.Count(12, "values", 1 << 16);
         for (var i = 0L; i < values; i++)
         {
-            var key = reader.String();
+            var (start, key) = (reader.Position, reader.String());
             if (!_values.TryAdd(key, reader.Value(reader.UInt32())))
                 throw new ModelLoadException($"The GGUF header has the key '{key}' twice.");
+            _entries[key] = (start, reader.Position - start);
         }
         var list = new List<GgufTensor>();
         for (var i = 0L; i < tensors; i++)

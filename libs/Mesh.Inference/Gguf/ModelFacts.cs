@@ -71,7 +71,7 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
     }
 
     /// <summary>libllama takes texts up to the first zero byte, names empty ones itself, and ends the process when two are the same.</summary>
-    private static void CheckDistinct(IReadOnlyList<string> tokens)
+    internal static void CheckDistinct(IReadOnlyList<string> tokens)
     {
         var seen = new HashSet<string>(tokens.Count, StringComparer.Ordinal);
         for (var i = 0; i < tokens.Count; i++)

@@ -22,9 +22,9 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
     private readonly Lazy<ChatMarkup> _chat;
     private readonly Lazy<ChatMarkup> _tools;   // the same, unless the file has a template for requests with tools
 
-    private ModelTokenizer(GgufFile file, ModelHandle model, string? chatTemplate, TimeProvider time)
+    private ModelTokenizer(GgufFile file, ModelHandle model, string? chatTemplate, TimeProvider time, string name)
     {
-        (_name, _model, _vocabulary) = (Path.GetFileName(file.Path), model, model.Vocabulary);
+        (_name, _model, _vocabulary) = (name, model, model.Vocabulary);
         Fingerprint = TokenizerFingerprint.Compute(file);
         OrdinaryTokens = TokenizerFingerprint.OfOrdinaryTokens(file);
         PromptFormat = TokenizerFingerprint.OfPrompts(file, Fingerprint, chatTemplate);
@@ -60,13 +60,20 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
 
     public int End => Vocabulary.llama_vocab_eos(_vocabulary) is >= 0 and var end ? end : Vocabulary.llama_vocab_eot(_vocabulary);
 
+    /// <param name="modelPath">A model, or its <see cref="VocabularyFile"/>.</param>
     /// <param name="chatTemplate">In place of the file's own.</param>
+    /// <param name="name">What messages call the model; by default its file's name. A vocabulary file has none that people know.</param>
     /// <exception cref="ModelLoadException">The file is missing, corrupt or has no vocabulary.</exception>
-    public static ModelTokenizer Load(string modelPath, string? chatTemplate = null, TimeProvider? time = null)
+    public static ModelTokenizer Load(string modelPath, string? chatTemplate = null, TimeProvider? time = null, string? name = null)
     {
         var file = GgufFile.Read(modelPath);
-        ModelFacts.Read(file);
-        return new(file, ModelHandle.Load(modelPath, vocabularyOnly: true, gpuLayers: 0, progress: null), chatTemplate, time ?? TimeProvider.System);
+        var isVocabulary = VocabularyFile.Is(file);
+        if (isVocabulary)
+            ModelFacts.CheckDistinct(VocabularyFile.TokensOf(file));
+        else
+            ModelFacts.Read(file);
+        name ??= isVocabulary ? "this model" : Path.GetFileName(modelPath);
+        return new(file, ModelHandle.Load(modelPath, vocabularyOnly: true, gpuLayers: 0, progress: null), chatTemplate, time ?? TimeProvider.System, name);
     }
 
     public int[]? EncodeInfill(string before, string behind, IReadOnlyList<(string Name, string Text)> others) => _infill.Encode(before, behind, others);
@@ -148,19 +155,40 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
 
     public TokenTextDecoder CreateDecoder() => new(this);
 
+    /// <summary>Tokenizes what makes llama.cpp abort on a bad vocabulary, such as a byte without a token. Call it in a process that may end.</summary>
+    public void Exercise()
+    {
+        const int Run = 64, TwoByteEnd = 0x800, LastLead = 0xF4;
+        var tokens = new List<int>();
+        // Alone, a byte is part of no longer token. UTF-8 never has 0xC0 or 0xC1.
+        foreach (var value in Enumerable.Range(0, LastLead + 1).Except([0xC0, 0xC1]))
+            Encode([(byte)value], addSpecial: false, parseSpecial: false, tokens);
+        for (var first = 0; first <= 0x10FFFF; first += first < TwoByteEnd ? Run : first / 16)
+            Encode(string.Concat(Enumerable.Range(first, Run).Where(Rune.IsValid).Select(char.ConvertFromUtf32)), addSpecial: true, parseSpecial: true, tokens);
+        DecodeWhole([.. tokens, .. Enumerable.Range(0, VocabularySize)]);
+    }
+
     public void Dispose() => _model.Dispose();
 
-    private void Encode(string text, bool addSpecial, bool parseSpecial, List<int> into)
+    private void Encode(string text, bool addSpecial, bool parseSpecial, List<int> into) => Encode(Encoding.UTF8.GetBytes(text), addSpecial, parseSpecial, into);
+
+    private void Encode(byte[] bytes, bool addSpecial, bool parseSpecial, List<int> into)
     {
-        var bytes = Encoding.UTF8.GetBytes(text);
         var tokens = new int[bytes.Length + 2];
-        fixed (byte* source = bytes)
-        fixed (int* target = tokens)
+        var count = Tokenize();
+        // A space in front, or a normalizer, can make more tokens than there are bytes.
+        if (count < 0)
         {
-            var count = Vocabulary.llama_tokenize(_vocabulary, source, bytes.Length, target, tokens.Length, addSpecial ? (byte)1 : (byte)0, parseSpecial ? (byte)1 : (byte)0);
-            if (count < 0)
-                throw new InvalidOperationException($"llama.cpp needs {-(long)count} tokens for {bytes.Length} bytes.");
-            into.AddRange(tokens.AsSpan(0, count));
+            tokens = new int[-count];
+            count = Tokenize();
+        }
+        into.AddRange(tokens.AsSpan(0, count));
+
+        int Tokenize()
+        {
+            fixed (byte* source = bytes)
+            fixed (int* target = tokens)
+                return Vocabulary.llama_tokenize(_vocabulary, source, bytes.Length, target, tokens.Length, addSpecial ? (byte)1 : (byte)0, parseSpecial ? (byte)1 : (byte)0);
         }
     }
 

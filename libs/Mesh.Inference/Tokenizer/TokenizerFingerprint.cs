@@ -65,10 +65,11 @@ internal static class TokenizerFingerprint
     /// <summary>Over what makes two models read a conversation as the same tokens; null without a chat template.</summary>
     /// <param name="fingerprint">Of <see cref="Compute"/>.</param>
     /// <param name="template">In place of the file's own.</param>
-    public static string? OfPrompts(GgufFile file, string fingerprint, string? template)
+    public static string? OfPrompts(GgufFile file, string fingerprint, string? template) =>
+        (template ?? file.Text("tokenizer.chat_template")) is { } text ? OfPrompts(fingerprint, text) : null;
+
+    public static string OfPrompts(string fingerprint, string text)
     {
-        if ((template ?? file.Text("tokenizer.chat_template")) is not { } text)
-            return null;
         using var hash = new BufferedHash();
         Add(hash, fingerprint);
         Add(hash, text);
