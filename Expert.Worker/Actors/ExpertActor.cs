@@ -23,11 +23,12 @@ internal sealed partial class ExpertActor(
     private readonly StepBatch _steps = new(options.Value.StepTurn, options.Value.StepLinger, time);
     private readonly PendingEmbeddings _embeddings = new(options.Value.StepTurn, time);
     private ExpertSpec? _spec;
+    private bool _wasUnloaded;
 
     protected override async Task OnActivateAsync()
     {
         var stored = await StateManager.TryGetStateAsync<ExpertSpec>(SpecState);
-        // The call that woke the actor loads the expert. It may bring another model: then the stored one is of an earlier start, and must not be fetched or refused.
+        // The call that woke the actor brings up the expert. It may bring another model: then the stored one is of an earlier start, and must not be fetched or refused.
         _spec = stored.HasValue ? stored.Value : null;
         LogActivated(Logger, Id.GetId(), _spec?.ModelPath ?? "none yet");
     }
@@ -41,21 +42,26 @@ internal sealed partial class ExpertActor(
 
     public async Task<ExpertStatus> ConfigureAsync(ExpertSpec spec)
     {
-        if (spec.Id.Value != Id.GetId())
-            throw new ArgumentException($"Actor '{Id}' was given the specification of '{spec.Id}'.");
-        if (spec != _spec)
-        {
-            node.RequireSpeech();
-            await StateManager.SetStateAsync(SpecState, spec);
-            await SaveStateAsync();
-            _spec = spec;
-        }
+        await StoreAsync(spec);
+        _wasUnloaded = false;
         return await DescribeAsync(experts.Ensure(spec, again: true));
+    }
+
+    public async Task<ExpertStatus> InspectAsync(ExpertSpec spec)
+    {
+        await StoreAsync(spec);
+        return await DescribeAsync(experts.Inspect(spec));
+    }
+
+    public async Task<ExpertStatus> UnloadAsync()
+    {
+        _wasUnloaded = true;
+        return _spec is not null && await experts.UnloadAsync(_spec.Id) is { } expert ? Describe(expert) : await DescribeAsync();
     }
 
     public Task<ExpertStatus> DescribeAsync() => _spec is null
         ? Task.FromResult(new ExpertStatus { Id = ExpertId.Parse(Id.GetId()), State = ExpertState.Unknown, Worker = identity.Name })
-        : DescribeAsync(experts.Ensure(_spec));
+        : DescribeAsync(experts.Inspect(_spec, again: false));
 
     public Task<StreamAdmission> AdmitAsync(string router)
     {
@@ -71,7 +77,7 @@ internal sealed partial class ExpertActor(
 
     public Task ReleaseAsync(byte[] sessions)
     {
-        var expert = Hosted();
+        var expert = Hosted(loads: false);
         for (var rest = sessions.AsSpan(); rest.Length >= 8; rest = rest[8..])
         {
             var session = new SessionId(BinaryPrimitives.ReadUInt64LittleEndian(rest));
@@ -86,7 +92,7 @@ internal sealed partial class ExpertActor(
     public async Task<string> IdentifyAsync()
     {
         // A large file takes longer than a turn may.
-        var found = identities.OfAsync(Hosted());
+        var found = identities.OfAsync(Hosted(loads: false));
         await Task.WhenAny(found, Task.Delay(options.Value.StepTurn, time, CancellationToken.None));
         return found.IsCompleted ? await found : "";
     }
@@ -116,15 +122,30 @@ internal sealed partial class ExpertActor(
         return answer;
     }
 
-    private HostedExpert Hosted() => _spec is null
+    private async Task StoreAsync(ExpertSpec spec)
+    {
+        if (spec.Id.Value != Id.GetId())
+            throw new ArgumentException($"Actor '{Id}' was given the specification of '{spec.Id}'.");
+        if (spec == _spec)
+            return;
+        node.RequireSpeech();
+        await StateManager.SetStateAsync(SpecState, spec);
+        await SaveStateAsync();
+        _spec = spec;
+    }
+
+    /// <param name="loads">An actor that has just moved here loads its expert for an answer that is under way. Otherwise only the router decides that.</param>
+    private HostedExpert Hosted(bool loads = true) => _spec is null
         ? throw new InvalidOperationException($"Expert '{Id}' has no specification: configure it first.")
-        : experts.Ensure(_spec);
+        : loads && !_wasUnloaded && experts.Find(_spec.Id) is null ? experts.Ensure(_spec) : experts.Inspect(_spec, again: false);
 
     private async Task<ExpertStatus> DescribeAsync(HostedExpert expert)
     {
         await expert.SettleAsync(options.Value.StepTurn);
-        return expert.Describe(identity.Name, identity.StreamUrlOf(expert.Spec.Id));
+        return Describe(expert);
     }
+
+    private ExpertStatus Describe(HostedExpert expert) => expert.Describe(identity.Name, identity.StreamUrlOf(expert.Spec.Id));
 
     [LoggerMessage(LogLevel.Information, "Actor {Expert} is activated; model: {Model}")]
     private static partial void LogActivated(ILogger logger, string expert, string? model);

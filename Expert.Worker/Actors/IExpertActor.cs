@@ -9,6 +9,12 @@ public interface IExpertActor : IActor
     /// <inheritdoc cref="ExpertActorContract.Configure"/>
     Task<ExpertStatus> ConfigureAsync(ExpertSpec spec);
 
+    /// <inheritdoc cref="ExpertActorContract.Inspect"/>
+    Task<ExpertStatus> InspectAsync(ExpertSpec spec);
+
+    /// <inheritdoc cref="ExpertActorContract.Unload"/>
+    Task<ExpertStatus> UnloadAsync();
+
     /// <inheritdoc cref="ExpertActorContract.Describe"/>
     Task<ExpertStatus> DescribeAsync();
 

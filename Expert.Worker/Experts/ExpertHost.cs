@@ -1,6 +1,6 @@
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
-using Mesh.Platform.Catalog;
+using Mesh.Inference.Loading;
 using Microsoft.Extensions.Options;
 
 namespace Expert.Worker.Experts;
@@ -15,7 +15,6 @@ internal sealed partial class ExpertHost(
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<ExpertId, HostedExpert> _experts = [];
-    private readonly SemaphoreSlim _loads = new(1);
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _draining;
 
@@ -28,41 +27,94 @@ internal sealed partial class ExpertHost(
             return _experts.GetValueOrDefault(id);
     }
 
-    /// <summary>Has the expert of this specification here: it is loaded in the background unless it is there already. One that was refused is tried anew on request.</summary>
+    /// <summary>Has the expert of this specification loaded, in the background, unless it is already.</summary>
+    /// <param name="again">One that was refused is tried anew.</param>
     public HostedExpert Ensure(ExpertSpec spec, bool again = false)
     {
         lock (_gate)
         {
-            var old = _experts.GetValueOrDefault(spec.Id);
-            if (old is not null && old.Spec == spec && !(again && old.IsRefused))
-            {
-                old.Touch();
-                old.IsLeaving = false;
-                return old;
-            }
-            return Replace(old, spec);
+            if (Keep(spec) is not { } expert || expert is { Machine: null, State: ExpertState.Unloaded } || (again && expert is { Machine: null, IsRefused: true }))
+                return Replace(Find(spec.Id), spec, isWanted: true);
+            expert.IsWanted = true;
+            expert.Machine?.Order(MachineOrder.Load);
+            return expert;
         }
     }
 
-    /// <summary>To be called under the lock.</summary>
-    private HostedExpert Replace(HostedExpert? old, ExpertSpec spec)
+    /// <summary>Has the expert downloaded and its header read, in the background. One that is loaded stays so.</summary>
+    /// <param name="again">One that was refused is tried anew, and one whose file has changed is read anew.</param>
+    public HostedExpert Inspect(ExpertSpec spec, bool again = true)
     {
-        var expert = _experts[spec.Id] = new HostedExpert(spec, time);
-        if (_draining)
-            expert.BeginDrain();
-        else
-            expert.Loading = Task.Run(() => LoadAsync(expert, old));
+        lock (_gate)
+        {
+            if (Keep(spec) is not { } expert || (again && expert.Machine is null && (expert.IsRefused || IsOutdated(expert))))
+                return Replace(Find(spec.Id), spec, isWanted: false);
+            if (again)
+                expert.Machine?.Order(MachineOrder.Inspect);
+            return expert;
+        }
+    }
+
+    /// <summary>
+    /// Frees its memory in the background, or ends its loading, unless it is in use: another router may have asked it. It is <see cref="ExpertState.Draining"/> until
+    /// the memory is free.
+    /// </summary>
+    /// <returns>The expert after a moment, in which most are freed; null: it is not here.</returns>
+    public async Task<HostedExpert?> UnloadAsync(ExpertId id)
+    {
+        HostedExpert? expert;
+        lock (_gate)
+        {
+            expert = Find(id);
+            if (expert?.Machine is { } machine)
+                machine.Order(MachineOrder.Unload);
+            else if (expert is { HoldsMemory: false })
+                expert.IsWanted = false;
+            else if (expert is { IsInUse: false } && !_draining)
+                expert = Replace(expert, expert.Spec, isWanted: false);
+        }
+        if (expert is not null)
+            await expert.SettleAsync(options.Value.StepTurn);
         return expert;
     }
 
-    /// <summary>Unloads it, if it is here.</summary>
+    /// <summary>The expert of this specification, which stays here from now on. To be called under the lock.</summary>
+    private HostedExpert? Keep(ExpertSpec spec)
+    {
+        if (_experts.GetValueOrDefault(spec.Id) is not { } expert || expert.Spec != spec)
+            return null;
+        expert.Touch();
+        expert.IsLeaving = false;
+        return expert;
+    }
+
+    private static bool IsOutdated(HostedExpert expert) =>
+        expert is { State: ExpertState.Unloaded, Card: { Weights: { } weights } card } && FileStamp.Of(card.ModelPath).Id != weights.Id;
+
+    /// <summary>To be called under the lock.</summary>
+    private HostedExpert Replace(HostedExpert? old, ExpertSpec spec, bool isWanted)
+    {
+        var expert = _experts[spec.Id] = new HostedExpert(spec, time, old)
+        {
+            IsWanted = isWanted,
+            Memory = MachineModel.MachineOf(spec.ModelPath) is null ? new(SystemMemory.Here.Id, budget.Bytes) : null,
+            KeepAlive = spec.KeepAlive ?? options.Value.ParseKeepAlive(),
+        };
+        if (_draining)
+            expert.BeginDrain();
+        else
+            expert.Loading = Task.Run(() => BringUpAsync(expert, old));
+        return expert;
+    }
+
+    /// <summary>Unloads and forgets it, if it is here.</summary>
     public async Task RemoveAsync(ExpertId id)
     {
         HostedExpert? expert;
         lock (_gate)
             if (!_experts.Remove(id, out expert))
                 return;
-        await UnloadAsync(expert);
+        await FreeAsync(expert);
     }
 
     /// <summary>Its actor goes elsewhere: it is unloaded once no router has a stream to it, which is when it is ready there, unless the actor comes back before.</summary>
@@ -142,112 +194,7 @@ internal sealed partial class ExpertHost(
         lock (_gate)
             if (expert is not { IsLeaving: true, HasStreams: false } || Find(expert.Spec.Id) != expert || !_experts.Remove(expert.Spec.Id))
                 return;
-        await UnloadAsync(expert);
-    }
-
-    private async Task LoadAsync(HostedExpert expert, HostedExpert? old)
-    {
-        var id = expert.Spec.Id;
-        if (old is not null)
-            await UnloadAsync(old);
-        try
-        {
-            if (MachineModel.MachineOf(expert.Spec.ModelPath) is { } machine)
-            {
-                await ConnectAsync(expert, machine);
-                return;
-            }
-            var (spec, bytes) = roots.Resolve(expert.Spec, await FetchAsync(expert, expert.Spec.ModelPath), await FetchAsync(expert, expert.Spec.DraftModelPath));
-            if (loader.IsPrepared(spec))
-            {
-                await OpenAsync(expert, spec, bytes);
-                return;
-            }
-            await _loads.WaitAsync(expert.Stopping);
-            try
-            {
-                await OpenAsync(expert, spec, bytes);
-            }
-            finally
-            {
-                _loads.Release();
-            }
-        }
-        catch (OperationCanceledException) when (expert.Stopping.IsCancellationRequested)
-        {
-            budget.Free(id);
-        }
-        catch (Exception fault)
-        {
-            budget.Free(id);
-            expert.Refuse(fault.Message);
-            LogRefused(id, fault.Message, fault is ExpertRefusedException ? null : fault);
-        }
-        finally
-        {
-            OnChanged();
-        }
-    }
-
-    /// <summary>Its machine may go and come back: then it is waited for again.</summary>
-    private async Task ConnectAsync(HostedExpert expert, string machine)
-    {
-        var backend = await MachineExpert.OpenAsync(expert, machine, machines);
-        expert.Fetched();
-        expert.Loaded(backend);
-        LogReached(expert.Spec.Id, machine);
-        backend.Ended.UnsafeRegister(_ =>
-        {
-            lock (_gate)
-                if (_experts.GetValueOrDefault(expert.Spec.Id) == expert)
-                    Replace(expert, expert.Spec).IsLeaving = expert.IsLeaving;
-        }, null);
-    }
-
-    /// <returns>Null for what is no name of the hub.</returns>
-    private async Task<string?> FetchAsync(HostedExpert expert, string? model)
-    {
-        if (model is null || !ModelName.IsOfHub(model))
-            return null;
-        expert.Fetches("Looking for its model.");
-        var path = await hub.FetchAsync(expert, model);
-        expert.Fetched();
-        return path;
-    }
-
-    private async Task OpenAsync(HostedExpert expert, ExpertSpec spec, long bytes)
-    {
-        var (id, started) = (spec.Id, time.GetTimestamp());
-        var weights = Weights.Of(spec, bytes);
-        expert.ModelFile = spec.ModelPath;
-        var backend = await loader.LoadAsync(spec, budget.Hold(id, bytes, weights), expert, expert.Stopping);
-        try
-        {
-            budget.Hold(id, backend.Card.MemoryBytes, weights);
-        }
-        catch
-        {
-            await backend.DisposeAsync();
-            throw;
-        }
-        expert.Loaded(backend);
-        LogLoaded(id, backend.Card.MemoryBytes >> 20, time.GetElapsedTime(started).TotalMilliseconds);
-    }
-
-    private async Task UnloadAsync(HostedExpert expert)
-    {
-        try
-        {
-            await expert.UnloadAsync();
-            LogUnloaded(expert.Spec.Id);
-        }
-        catch (Exception fault)
-        {
-            LogUnloadFailed(expert.Spec.Id, fault);
-        }
-        if (Find(expert.Spec.Id) is null)
-            budget.Free(expert.Spec.Id);
-        OnChanged();
+        await FreeAsync(expert);
     }
 
     private void OnChanged() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();

@@ -1,29 +1,39 @@
+using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 
 namespace Expert.Worker.Experts;
 
-/// <summary>One expert in this process, from the moment its loading starts until it is unloaded.</summary>
+/// <summary>One expert in this process, loaded at most once: when it is unloaded, or wanted after that, another takes its place.</summary>
 internal sealed class HostedExpert : IProgress<float>
 {
     /// <summary>On the slowest machine something is computed within this time.</summary>
     private static readonly TimeSpan LongestStall = TimeSpan.FromSeconds(10);
 
+    /// <summary>A session without a step for so long counts as abandoned.</summary>
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly TimeProvider _time;
+    private readonly long _freed;
     private volatile IExpertBackend? _backend;
-    private volatile string? _refusal;
-    private volatile string? _fetching;
-    private volatile bool _draining;
+    private volatile ModelCard? _card;
+    private volatile string? _refusal, _fetching, _shortage, _modelFile;
+    private volatile bool _draining, _unloaded, _freeing;
     private float _progress;
-    private long _touched;
-    private int _streams;
+    private long _touched, _stepped;
+    private int _streams, _embeddings;
 
-    public HostedExpert(ExpertSpec spec, TimeProvider time)
+    /// <param name="before">The one whose place it takes. What is known of the same model stays known.</param>
+    public HostedExpert(ExpertSpec spec, TimeProvider time, HostedExpert? before = null)
     {
         (Spec, _time) = (spec, time);
         Stopping = _stop.Token;
         Touch();
+        if (before is not { Machine: null, IsRefused: false } || before.Spec != spec)
+            return;
+        (_card, Downloads) = (before._card, before.Downloads);
+        (_freeing, _freed) = (before.HoldsMemory || before._freeing, before.UsedBytes);
     }
 
     public ExpertSpec Spec { get; }
@@ -34,13 +44,31 @@ internal sealed class HostedExpert : IProgress<float>
     /// <summary>The loading and what follows from it; never faults.</summary>
     public Task Loading { get; set; } = Task.CompletedTask;
 
-    /// <summary>Where its model lies on this machine; null until that is known.</summary>
-    public string? ModelFile { get; set; }
+    /// <summary>Whether it is to be loaded once it is inspected. Changed under its host's lock.</summary>
+    public bool IsWanted { get; set; }
+
+    /// <inheritdoc cref="ExpertStatus.Memory"/>
+    public MachineMemory? Memory { get; init; }
+
+    /// <inheritdoc cref="ExpertStatus.KeepAlive"/>
+    public TimeSpan? KeepAlive { get; init; }
+
+    /// <summary>The paths of its models from the hub, by their names.</summary>
+    public ConcurrentDictionary<string, string> Downloads { get; } = [];
 
     public bool IsRefused => _refusal is not null;
 
-    /// <summary>Null until it is loaded.</summary>
-    public ModelCard? Card => _backend?.Card;
+    /// <summary>Null until it is inspected.</summary>
+    public ModelCard? Card => _backend?.Card ?? _card;
+
+    /// <summary>Whether it is loaded, or its weights are being read.</summary>
+    public bool HoldsMemory => _modelFile is not null && !_unloaded && !IsRefused;
+
+    /// <summary>Whether unloading it would cut an answer.</summary>
+    public bool IsInUse => _backend is { } backend && (Volatile.Read(ref _embeddings) > 0 || (backend.IsStepping && IsAlive)
+        || (backend.ActiveSessions > 0 && _time.GetElapsedTime(Volatile.Read(ref _stepped)) < LongestPause));
+
+    private long UsedBytes => _backend?.UsedBytes ?? (_freeing && !IsRefused ? _freed : 0);
 
     /// <summary>Where it runs, if that is a machine that has dialled in.</summary>
     public MachineExpert? Machine => _backend as MachineExpert;
@@ -60,8 +88,11 @@ internal sealed class HostedExpert : IProgress<float>
     {
         { _refusal: not null } => ExpertState.Refused,
         { _draining: true } => ExpertState.Draining,
-        { _backend: null } => ExpertState.Loading,
-        _ => ExpertState.Ready,
+        { Machine: { } machine } => machine.Status.State,
+        { _backend: not null } => ExpertState.Ready,
+        { _unloaded: true } => ExpertState.Unloaded,
+        { _freeing: true, IsWanted: false } => ExpertState.Draining,
+        _ => ExpertState.Loading,
     };
 
     /// <summary>How long nobody has asked for it; zero while a stream is open.</summary>
@@ -69,20 +100,30 @@ internal sealed class HostedExpert : IProgress<float>
 
     public void Touch() => Volatile.Write(ref _touched, _time.GetTimestamp());
 
-    public ExpertStatus Describe(string worker, string? streamUrl) => new()
+    public ExpertStatus Describe(string worker, string? streamUrl)
     {
-        Id = Spec.Id,
-        State = State,
-        Reason = _refusal ?? (_draining ? "Its worker is stopping." : _fetching),
-        Progress = _backend is null ? Volatile.Read(ref _progress) : 1f,
-        LoadingPath = State == ExpertState.Loading && _fetching is null && Volatile.Read(ref _progress) > 0 ? ModelFile : null,
-        Model = _backend?.Card,
-        Speed = _backend?.Speed,
-        Worker = worker,
-        StreamUrl = streamUrl,
-        ActiveSessions = _backend?.ActiveSessions ?? 0,
-        Alignment = _backend?.Alignment,
-    };
+        // The state first: whoever sees it ready finds its speeds in the card.
+        var (state, progress) = (State, Volatile.Read(ref _progress));
+        if (Machine is { } machine && !_draining)
+            return machine.Status with { Worker = worker, StreamUrl = streamUrl };
+        return new()
+        {
+            Id = Spec.Id,
+            State = state,
+            Reason = _refusal ?? (_draining ? "Its worker is stopping." : _fetching ?? _shortage),
+            Progress = _backend is null ? progress : 1f,
+            LoadingPath = state == ExpertState.Loading && _fetching is null && progress > 0 ? _modelFile : null,
+            Model = state == ExpertState.Refused || IsFetching ? null : Card,
+            Speed = _backend?.Speed,
+            Worker = worker,
+            StreamUrl = streamUrl,
+            ActiveSessions = _backend?.ActiveSessions ?? 0,
+            Alignment = _backend?.Alignment,
+            Memory = Memory,
+            UsedBytes = UsedBytes,
+            KeepAlive = KeepAlive,
+        };
+    }
 
     /// <summary>Like <see cref="IExpertChannel.StepAsync"/>; an expert that is not ready says so in the reply.</summary>
     public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
@@ -91,16 +132,29 @@ internal sealed class HostedExpert : IProgress<float>
         // A session's first tokens: what a stopping worker no longer begins.
         var refuses = _refusal is not null || Stopping.IsCancellationRequested || (_draining && request.Position == 0);
         if (backend is not null && !refuses)
+        {
+            Volatile.Write(ref _stepped, _time.GetTimestamp());
             return backend.StepAsync(request, reply, cancellationToken);
-        reply.Reset(request.Session, request.Turn, refuses ? StepStatus.Refused : StepStatus.Loading);
+        }
+        reply.Reset(request.Session, request.Turn, refuses || _unloaded || !IsWanted ? StepStatus.Refused : StepStatus.Loading);
         return default;
     }
 
     /// <inheritdoc cref="IExpertBackend.EmbedAsync"/>
     /// <exception cref="InvalidOperationException">It is not loaded.</exception>
-    public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState) =>
-        (isLastState ? _backend?.LastStateAsync(tokens, Stopping) : _backend?.EmbedAsync(tokens, Stopping))
-        ?? throw new InvalidOperationException($"Expert '{Spec.Id}' is {State.ToString().ToLowerInvariant()}.");
+    public async Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState)
+    {
+        var backend = _backend ?? throw new InvalidOperationException($"Expert '{Spec.Id}' is {State.ToString().ToLowerInvariant()}.");
+        Interlocked.Increment(ref _embeddings);
+        try
+        {
+            return await (isLastState ? backend.LastStateAsync(tokens, Stopping) : backend.EmbedAsync(tokens, Stopping));
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _embeddings);
+        }
+    }
 
     public void Release(SessionId session) => _backend?.Release(session);
 
@@ -129,6 +183,12 @@ internal sealed class HostedExpert : IProgress<float>
         _fetching = null;
     }
 
+    /// <summary>By now the one before it has freed its memory. Unless it is wanted, it stays unloaded.</summary>
+    public void Inspected(ModelCard card, string modelFile) => (_card, _modelFile, _unloaded, _freeing) = (card, modelFile, !IsWanted, false);
+
+    /// <param name="shortage">Why it was not loaded although it is wanted.</param>
+    public void StayUnloaded(string shortage) => (_shortage, _unloaded) = (shortage, true);
+
     public void Loaded(IExpertBackend backend) => _backend = backend;
 
     public void Refuse(string reason) => _refusal = reason;
@@ -139,7 +199,7 @@ internal sealed class HostedExpert : IProgress<float>
 
     /// <summary>Waits a moment for the loading to end, so that who asks need not ask again.</summary>
     public Task SettleAsync(TimeSpan atMost) =>
-        Loading.IsCompleted ? Task.CompletedTask : Task.WhenAny(Loading, Task.Delay(atMost, _time, CancellationToken.None));
+        (Machine?.Orders ?? Loading) is { IsCompleted: false } work ? Task.WhenAny(work, Task.Delay(atMost, _time, CancellationToken.None)) : Task.CompletedTask;
 
     /// <summary>Begins nothing new from here on; completes when no step runs.</summary>
     public Task DrainAsync(CancellationToken cancellationToken)
@@ -149,11 +209,14 @@ internal sealed class HostedExpert : IProgress<float>
     }
 
     /// <summary>Ends its streams and steps, and unloads the model. Once only.</summary>
-    public async Task UnloadAsync()
+    /// <returns>Whether it was loaded.</returns>
+    public async Task<bool> UnloadAsync()
     {
         await _stop.CancelAsync();
         await Loading;
-        if (_backend is { } backend)
-            await backend.DisposeAsync();
+        if (_backend is not { } backend)
+            return false;
+        await backend.DisposeAsync();
+        return true;
     }
 }

@@ -13,6 +13,12 @@ public interface IExpertBackend : IAsyncDisposable
 
     int ActiveSessions { get; }
 
+    /// <summary>Whether a step is under way.</summary>
+    bool IsStepping => false;
+
+    /// <inheritdoc cref="ExpertStatus.UsedBytes"/>
+    long UsedBytes => Card.MemoryBytes;
+
     /// <summary>How long a step has been under way without any progress, as seen by those who ask every second or so.</summary>
     TimeSpan Stalled => TimeSpan.Zero;
 
@@ -40,7 +46,10 @@ public interface IExpertBackend : IAsyncDisposable
 /// <summary>Makes backends of specifications whose paths have been checked. Whatever it throws is why the expert is refused.</summary>
 public interface IExpertLoader
 {
-    /// <param name="mostBytes">What it may take, weights and K/V cache.</param>
+    /// <summary>The card that it will have once it is loaded, without speeds. Only headers are read.</summary>
+    /// <param name="mostBytes">The machine's whole budget, here and below.</param>
+    ModelCard Inspect(ExpertSpec spec, long mostBytes);
+
     Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken);
 
     /// <summary>Keeps in memory what makes loading it later a matter of milliseconds, until <see cref="Forget"/>. Throws what loading would.</summary>

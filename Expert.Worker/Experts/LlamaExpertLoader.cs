@@ -2,8 +2,10 @@ using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Inference;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
+using Mesh.Platform.Paths;
 
 namespace Expert.Worker.Experts;
 
@@ -12,7 +14,7 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 {
     private readonly ILoggerFactory _loggers;
     private readonly InferenceOptions _options;
-    private readonly SpareMemory _spare;
+    private readonly LoadMarkers _markers;
     private readonly ConcurrentDictionary<ExpertId, Prepared> _prepared = [];
 
     /// <param name="startPhases">Called where batches may wait. What it gives ends with the loader.</param>
@@ -20,8 +22,8 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     public LlamaExpertLoader(IConfiguration configuration, IHostEnvironment environment, ILoggerFactory loggers, Func<IConfiguration, IPhases>? startPhases = null)
     {
         var catalogue = Catalogue(configuration, environment.ContentRootPath);
-        var budget = configuration.GetValue<long>($"{WorkerOptions.Section}:{nameof(WorkerOptions.MemoryBudget)}");
-        (_loggers, _spare) = (loggers, new(budget > 0 ? budget : MemoryBudget.Default, catalogue));
+        var markers = configuration[PathSettings.Data] is { Length: > 0 } data ? Path.GetFullPath(Path.Combine(data, "loading"), environment.ContentRootPath) : null;
+        (_loggers, _markers) = (loggers, new(markers));
         _options = (configuration.GetSection("Mesh:Inference").Get<InferenceOptions>() ?? new()) with { Neighbours = Math.Max(1, catalogue.Count) };
         if (_options.BatchWindow != WindowPolicy.AtOnce)
             _options = _options with { Phases = startPhases?.Invoke(configuration) };
@@ -29,18 +31,33 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
     private sealed record Prepared(LlamaModel Model, FileStamp File);
 
+    public ModelCard Inspect(ExpertSpec spec, long mostBytes)
+    {
+        _markers.Check(spec);
+        var options = OptionsFor(mostBytes);
+        try
+        {
+            return LlamaModel.Inspect(spec, options);
+        }
+        catch (ModelLoadException fault) when (fault.NeededBytes > 0 && options.MemoryBudget == mostBytes)
+        {
+            throw MemoryBudget.Exceeded(fault.NeededBytes, mostBytes);
+        }
+    }
+
     public async Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken) => new Backend(
         Find(spec) is { } prepared
             ? await prepared.OpenAsync(LoggerOf(spec), cancellationToken: cancellationToken)
-            : await LlamaExpert.LoadAsync(spec, OptionsFor(spec, mostBytes), LoggerOf(spec), progress, cancellationToken));
+            : await _markers.GuardAsync(spec, () => LlamaExpert.LoadAsync(spec, OptionsFor(mostBytes), LoggerOf(spec), progress, cancellationToken)));
 
-    public async Task<long> PrepareAsync(ExpertSpec spec, long mostBytes, CancellationToken cancellationToken)
+    public async Task<long> PrepareAsync(ExpertSpec spec, long mostBytes, CancellationToken cancellationToken) =>
+        spec is { GpuLayers: 0, Adapters.Count: 0, DraftModelPath: null } ? await _markers.GuardAsync(spec, () => KeepAsync(spec, mostBytes, cancellationToken)) : 0;
+
+    private async Task<long> KeepAsync(ExpertSpec spec, long mostBytes, CancellationToken cancellationToken)
     {
-        if (spec.GpuLayers != 0 || spec.Adapters.Count > 0 || spec.DraftModelPath is not null)
-            return 0;
         Forget(spec);
         var stamp = FileStamp.Of(spec.ModelPath);
-        var model = await LlamaModel.LoadAsync(spec, OptionsFor(spec, mostBytes), LoggerOf(spec), null, cancellationToken);
+        var model = await LlamaModel.LoadAsync(spec, OptionsFor(mostBytes), LoggerOf(spec), null, cancellationToken);
         try
         {
             await TryAsync(model, cancellationToken);
@@ -79,15 +96,10 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     private LlamaModel? Find(ExpertSpec spec) =>
         _prepared.TryGetValue(spec.Id, out var prepared) && prepared.Model.Spec == spec && prepared.File == FileStamp.Of(spec.ModelPath) ? prepared.Model : null;
 
-    private InferenceOptions OptionsFor(ExpertSpec spec, long mostBytes) =>
-        _options with { MemoryBudget = _options.MemoryBudget > 0 ? Math.Min(_options.MemoryBudget, mostBytes) : mostBytes, SpareBytes = _spare.ShareOf(spec) };
+    private InferenceOptions OptionsFor(long mostBytes) =>
+        _options with { MemoryBudget = _options.MemoryBudget > 0 ? Math.Min(_options.MemoryBudget, mostBytes) : mostBytes };
 
     private ILogger LoggerOf(ExpertSpec spec) => _loggers.CreateLogger($"Mesh.Inference.{spec.Id}");
-
-    private readonly record struct FileStamp(long Length, DateTime Written)
-    {
-        public static FileStamp Of(string path) => new FileInfo(path) is { Exists: true } file ? new(file.Length, file.LastWriteTimeUtc) : default;
-    }
 
     private static IReadOnlyList<ExpertSpec> Catalogue(IConfiguration configuration, string baseDirectory)
     {
@@ -108,6 +120,10 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
         public ExpertSpeed Speed => expert.Speed;
 
         public int ActiveSessions => expert.ActiveSessions;
+
+        public bool IsStepping => expert.IsStepping;
+
+        public long UsedBytes => expert.UsedBytes;
 
         public TimeSpan Stalled => expert.Stalled;
 

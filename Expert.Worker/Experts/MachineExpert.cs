@@ -6,22 +6,62 @@ using Mesh.Contracts.Steps;
 namespace Expert.Worker.Experts;
 
 /// <summary>An expert whose model runs on a machine that has dialled in. Steps go through as they are, over direct streams alone: the machine signs what it answers.</summary>
-internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel) : IExpertBackend
+/// <param name="first">What the machine said when it was reached, with a card.</param>
+internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertStatus first) : IExpertBackend
 {
     /// <summary>For what the machine has to compute, and for what it only takes note of.</summary>
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(1), Short = TimeSpan.FromSeconds(2);
 
-    private ExpertStatus? Status => tunnel.Experts.FirstOrDefault(e => e.Id == id);
+    private readonly Lock _gate = new();
+    private MachineOrder _last;
 
-    /// <summary>A path on somebody else's machine is nobody's business here.</summary>
-    public required ModelCard Card { get; init; }
+    /// <summary>As the machine says, or as it will once it has got the last order.</summary>
+    public ExpertStatus Status
+    {
+        get
+        {
+            lock (_gate)
+            {
+                var pending = Orders.IsCompleted ? MachineOrder.Inspect : _last;
+                var told = tunnel.Experts.FirstOrDefault(e => e.Id == id) ?? new() { Id = id, State = ExpertState.Loading, Reason = "Its machine no longer lists it." };
+                return (pending, told.State) switch
+                {
+                    (MachineOrder.Load, ExpertState.Unloaded or ExpertState.Draining) => told with { State = ExpertState.Loading, Reason = null, Progress = 0 },
+                    (MachineOrder.Unload, ExpertState.Ready or ExpertState.Loading) => told with { State = ExpertState.Draining },
+                    _ => told,
+                };
+            }
+        }
+    }
 
-    public ExpertSpeed? Speed => Status?.Speed;
+    /// <summary>Completes when the machine has got all orders; never faults.</summary>
+    public Task Orders { get; private set; } = Task.CompletedTask;
 
-    public int ActiveSessions => Status?.ActiveSessions ?? 0;
+    public ModelCard Card => Status.Model ?? first.Model!;
+
+    public ExpertSpeed? Speed => Status.Speed;
+
+    public int ActiveSessions => Status.ActiveSessions;
 
     /// <summary>The tunnel itself ends when the machine is gone.</summary>
     public CancellationToken Ended => tunnel.Ended;
+
+    /// <summary>Passes it on in the background, after the earlier ones. A machine of an earlier release takes none: it keeps its models loaded.</summary>
+    public void Order(MachineOrder order)
+    {
+        lock (_gate)
+        {
+            var isRepeated = !Orders.IsCompleted && (order == _last || order == MachineOrder.Inspect);
+            if (first.Memory is null || isRepeated || (order == MachineOrder.Load && Status.State == ExpertState.Ready))
+                return;
+            var before = Orders;
+            (_last, Orders) = (order, Task.Run(async () =>
+            {
+                await before;
+                await tunnel.OrderAsync(id, order);
+            }));
+        }
+    }
 
     /// <summary>Serves a router's stream.</summary>
     public Task StreamAsync(HttpContext context, CancellationToken cancellationToken) => Relay.SendAsync(context, tunnel, $"/experts/{id}/stream", cancellationToken);
@@ -64,10 +104,11 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel) : IExpert
 
     public ValueTask DisposeAsync() => default;
 
-    /// <summary>Waits for the machine and its model.</summary>
+    /// <summary>Waits until the machine has inspected its model.</summary>
     /// <exception cref="ExpertRefusedException">The machine refuses it.</exception>
     public static async Task<MachineExpert> OpenAsync(HostedExpert expert, string machine, MachineTunnels tunnels)
     {
+        var hasRetried = false;
         while (true)
         {
             var changed = tunnels.Changed;
@@ -79,8 +120,14 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel) : IExpert
             }
             var told = tunnel.Experts;
             var status = told.FirstOrDefault(e => e.Id == expert.Spec.Id);
-            if (status is { State: ExpertState.Ready, Model: { } card })
-                return new(expert.Spec.Id, tunnel) { Card = card with { ModelPath = MachineModel.Of(machine) } };
+            if (status is { State: not ExpertState.Refused, Model: not null })
+                return new(expert.Spec.Id, tunnel, status);
+            if (status is { State: ExpertState.Refused, Memory: not null } && !hasRetried)
+            {
+                hasRetried = true;
+                await tunnel.OrderAsync(expert.Spec.Id, MachineOrder.Inspect);
+                continue;
+            }
             if (status?.State == ExpertState.Refused)
                 throw new ExpertRefusedException(status.Reason ?? $"The machine '{machine}' failed to load it.");
             expert.Fetches(status?.Reason ?? $"The machine '{machine}' is loading it.", status?.Progress);

@@ -1,15 +1,16 @@
 using Mesh.Contracts.Experts;
+using Mesh.Hub.Progress;
 using Mesh.Platform.Catalog;
 
 namespace Expert.Worker.Experts;
 
 /// <summary>
-/// Who holds how many of the bytes that the experts of this process may take together. Weights that several use count once. What is only kept for experts that may come gives way to those that do.
+/// What the experts of this process hold of the machine's budget. It is only a guard: the router decides what is loaded, and counts the other workers too.
+/// Weights that several use count once. What is only kept for experts that may come gives way to those that do.
 /// </summary>
-/// <param name="limit">Bytes; 0 takes <see cref="Default"/>.</param>
+/// <param name="limit">Bytes; 0: three quarters of what the machine or its container has.</param>
 internal sealed class MemoryBudget(long limit)
 {
-    private readonly long _bytes = limit > 0 ? limit : Default;
     private readonly Lock _gate = new();
 
     private readonly record struct Claim(long Bytes, Weights? Weights);
@@ -17,8 +18,7 @@ internal sealed class MemoryBudget(long limit)
     private readonly Dictionary<ExpertId, Claim> _held = [];
     private readonly Dictionary<ExpertId, (Claim Claim, Action Drop)> _kept = [];
 
-    /// <summary>What a process may take when nothing is said: three quarters of what the machine or its container allows.</summary>
-    public static long Default => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4 * 3;
+    public long Bytes { get; } = limit > 0 ? limit : SystemMemory.Here.Bytes / 4 * 3;
 
     /// <summary>Bytes that nobody has.</summary>
     public long Unused
@@ -26,27 +26,30 @@ internal sealed class MemoryBudget(long limit)
         get
         {
             lock (_gate)
-                return Math.Max(0, _bytes - Sum(withKept: true));
+                return Math.Max(0, Bytes - Sum(withKept: true));
         }
     }
 
-    /// <summary>Sets what <paramref name="expert"/> holds, before loading an estimate and then the real number.</summary>
+    /// <summary>For a model that does not fit even alone.</summary>
+    public static ExpertRefusedException Exceeded(long needed, long budget) =>
+        new($"It needs {Sizes.Of(needed)} of memory, but the memory budget is {Sizes.Of(budget)}. Raise Mesh__Worker__MemoryBudget, or use a smaller model.");
+
+    /// <summary>Sets what <paramref name="expert"/> holds.</summary>
     /// <param name="needed">With its weights.</param>
-    /// <exception cref="ExpertRefusedException">It does not fit beside the others; it then holds nothing.</exception>
-    /// <returns>What it may take at most.</returns>
-    public long Hold(ExpertId expert, long needed, Weights? weights = null)
+    /// <returns>Null; or why it does not fit beside the others, and then it holds nothing.</returns>
+    public string? Hold(ExpertId expert, long needed, Weights? weights = null)
     {
         lock (_gate)
         {
             _held.Remove(expert);
-            var free = _bytes - Sum(withKept: false) + (weights is not null && _held.Values.Any(c => c.Weights == weights) ? weights.Bytes : 0);
+            var free = Bytes - Sum(withKept: false) + (weights is not null && _held.Values.Any(c => c.Weights == weights) ? weights.Bytes : 0);
             if (needed > free)
-                throw new ExpertRefusedException($"It needs {Mebibytes(needed)}; {Mebibytes(Math.Max(free, 0))} of the worker's memory budget of {Mebibytes(_bytes)} are free.");
+                return $"It needs {Sizes.Of(needed)} of memory, but only {Sizes.Of(Math.Max(free, 0))} of the memory budget of {Sizes.Of(Bytes)} is free.";
             _held[expert] = new(needed, weights);
             foreach (var other in _kept.Keys.Where(k => !_held.ContainsKey(k)).ToArray())
-                if (Sum(withKept: true) > _bytes && _kept.Remove(other, out var kept))
+                if (Sum(withKept: true) > Bytes && _kept.Remove(other, out var kept))
                     kept.Drop();
-            return free;
+            return null;
         }
     }
 
@@ -56,7 +59,7 @@ internal sealed class MemoryBudget(long limit)
         lock (_gate)
         {
             _kept[expert] = (new(needed, weights), drop);
-            if (_held.ContainsKey(expert) || Sum(withKept: true) <= _bytes)
+            if (_held.ContainsKey(expert) || Sum(withKept: true) <= Bytes)
                 return true;
             _kept.Remove(expert);
             return false;
@@ -75,8 +78,6 @@ internal sealed class MemoryBudget(long limit)
         var claims = withKept ? _held.Values.Concat(_kept.Where(k => !_held.ContainsKey(k.Key)).Select(k => k.Value.Claim)).ToArray() : [.. _held.Values];
         return claims.Sum(c => c.Bytes) - claims.Where(c => c.Weights is not null).GroupBy(c => c.Weights).Sum(users => (users.Count() - 1) * users.Key!.Bytes);
     }
-
-    private static string Mebibytes(long value) => $"{value / 1048576.0:0.0} MiB";
 }
 
 /// <summary>What experts on one file share.</summary>

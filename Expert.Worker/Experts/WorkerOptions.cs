@@ -1,10 +1,12 @@
 using System.ComponentModel.DataAnnotations;
+using System.Globalization;
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
 
 namespace Expert.Worker.Experts;
 
 /// <summary>Section <c>Mesh:Worker</c>.</summary>
-public sealed class WorkerOptions
+public sealed class WorkerOptions : IValidatableObject
 {
     public const string Section = "Mesh:Worker";
 
@@ -12,9 +14,12 @@ public sealed class WorkerOptions
     /// <remarks>Without that, the machine and the process.</remarks>
     public string? Name { get; set; }
 
-    /// <summary>Bytes of weights and KV cache per worker. 0: three quarters of its memory.</summary>
+    /// <summary>Bytes for the models of a machine, shared by its workers. 0: three quarters of its memory.</summary>
     [Range(0, long.MaxValue)]
     public long MemoryBudget { get; set; }
+
+    /// <summary>Unloads a model after this idle time, such as <c>5m</c> or <c>300</c>. Default: only when memory is short.</summary>
+    public string? KeepAlive { get; set; }
 
     /// <summary>Maximum duration of an actor's step call.</summary>
     /// <remarks>A step that arrives during a long one waits this long. Dapr cancels actor calls older than 2 s whenever a host comes or goes.</remarks>
@@ -49,4 +54,13 @@ public sealed class WorkerOptions
 
     /// <summary>Place experts on this worker. AppHost turns it off for <c>worker-2</c> when experts share a large file.</summary>
     public bool HostsExperts { get; set; } = true;
+
+    /// <summary>Null: none is set, or it is not valid.</summary>
+    internal TimeSpan? ParseKeepAlive() => KeepAlive?.Trim() is not { } text ? null
+        : text.Contains(':') && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time
+        : KeepAliveTime.Parse(text);
+
+    IEnumerable<ValidationResult> IValidatableObject.Validate(ValidationContext validationContext) => string.IsNullOrWhiteSpace(KeepAlive) || ParseKeepAlive() is not null
+        ? []
+        : [new($"Mesh__Worker__KeepAlive is '{KeepAlive}'; it must be {KeepAliveTime.Rule}.", [nameof(KeepAlive)])];
 }

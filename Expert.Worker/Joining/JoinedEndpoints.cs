@@ -1,6 +1,7 @@
 using System.Text;
 using Expert.Worker.Experts;
 using Expert.Worker.Streams;
+using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http.Hosting;
 using Microsoft.AspNetCore.Mvc;
@@ -19,6 +20,8 @@ internal static class JoinedEndpoints
             entrance.OnGateways([.. request.Query["gateway"].OfType<string>()]);
             return experts.Describe();
         });
+        app.MapPost("/experts/{name}/orders/{order}", async (string name, MachineOrder order, [FromServices] JoinedExperts experts) =>
+            await experts.ObeyAsync(name, order) ? Results.NoContent() : Results.NotFound());
         app.MapPost("/experts/{name}/embedding", EmbedAsync);
         app.MapGet("/experts/{name}/identity", async (string name, [FromServices] ExpertHost host, [FromServices] ModelIdentities identities) =>
             Find(host, name) is { } expert ? Results.Text(await identities.OfAsync(expert)) : Results.NotFound());
@@ -29,7 +32,7 @@ internal static class JoinedEndpoints
 
     private static async Task<IResult> EmbedAsync(string name, HttpRequest request, [FromServices] ExpertHost host)
     {
-        if (Find(host, name) is not { Card: not null } expert || request.ContentLength is null or > MostTextBytes)
+        if (Find(host, name) is not { State: ExpertState.Ready or ExpertState.Draining } expert || request.ContentLength is null or > MostTextBytes)
             return Results.BadRequest();
         var bytes = new byte[(int)request.ContentLength];
         await request.Body.ReadExactlyAsync(bytes, request.HttpContext.RequestAborted);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Expert.Worker.Experts;
+using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Members;
 using Mesh.Platform.Catalog;
@@ -10,6 +11,7 @@ namespace Expert.Worker.Joining;
 internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> specs, ExpertHost host)
 {
     private readonly ConcurrentDictionary<ExpertId, string> _rejected = [];
+    private volatile bool _isOrdered;
 
     /// <summary>The mesh does not take an expert; it looks again later.</summary>
     public void OnRejected(ExpertId expert, string reason) => _rejected[expert] = reason;
@@ -17,14 +19,33 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
     /// <summary>Why the mesh did not take it last; null: it did.</summary>
     public string? RejectionOf(HostedExpert expert) => expert.HasStreams ? null : _rejected.GetValueOrDefault(expert.Spec.Id);
 
-    public void Load()
+    /// <summary>Loads the models in their order, as far as they fit, until the mesh unloads one. A download keeps no other model waiting.</summary>
+    public async Task LoadAsync()
     {
-        foreach (var spec in specs)
+        foreach (var spec in specs.Where(HubModels.IsNamed))
             host.Ensure(spec);
+        foreach (var spec in specs.Where(spec => !HubModels.IsNamed(spec)))
+            if (!_isOrdered)
+                await host.Ensure(spec).Loading;
+    }
+
+    /// <returns>False: it has no such expert.</returns>
+    public async Task<bool> ObeyAsync(string name, MachineOrder order)
+    {
+        if (specs.FirstOrDefault(s => s.Id.Value == name) is not { } spec)
+            return false;
+        _isOrdered |= order == MachineOrder.Unload;
+        if (order == MachineOrder.Unload)
+            await host.UnloadAsync(spec.Id);
+        else if (order == MachineOrder.Load)
+            host.Ensure(spec, again: true);
+        else
+            host.Inspect(spec);
+        return true;
     }
 
     /// <summary>Asked for all the time, they never count as forgotten.</summary>
-    public IReadOnlyList<HostedExpert> All => [.. specs.Select(spec => host.Ensure(spec))];
+    public IReadOnlyList<HostedExpert> All => [.. specs.Select(spec => host.Inspect(spec, again: false))];
 
     public IReadOnlyList<ExpertStatus> Describe() => [.. All.Select(e => e.Describe(machine, null))];
 

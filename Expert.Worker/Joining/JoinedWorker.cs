@@ -44,7 +44,7 @@ public static class JoinedWorker
         await using var app = Build(options, joined, specs, facts, clock, listener);
         app.MapJoined(entrance);
         var experts = app.Services.GetRequiredService<JoinedExperts>();
-        experts.Load();   // while the mesh lets the machine in
+        _ = experts.LoadAsync();   // while the mesh lets the machine in
         // Not the caller's token: the connections have to outlast the steps that still run when it leaves.
         using var end = new CancellationTokenSource();
         Task[] running = [TellAsync(experts, app.Services.GetRequiredService<IMeshNode>(), joined.Mesh, say, clock, end.Token), EnterAsync(end.Token)];
@@ -133,7 +133,9 @@ public static class JoinedWorker
             foreach (var expert in experts.All)
             {
                 var status = expert.Describe("", null);
-                if (expert.HasStreams)
+                if (status.State == ExpertState.Unloaded)
+                    asked.Remove(status.Id);
+                else if (expert.HasStreams)
                     asked.Add(status.Id);
                 var now = status switch
                 {
@@ -141,10 +143,12 @@ public static class JoinedWorker
                     { State: ExpertState.Ready } when node.IsHalted => $"The mesh is halted. {status.Id} will answer again when it is resumed.",
                     { State: ExpertState.Ready } when hadLease && lease == LeaseState.Lost =>
                         $"This machine has lost contact with governance. {status.Id} will answer again when contact is back.",
-                    { State: ExpertState.Ready } when experts.RejectionOf(expert) is { } reason => $"The mesh rejected {status.Id}: {reason}",
+                    { State: ExpertState.Ready or ExpertState.Unloaded } when experts.RejectionOf(expert) is { } reason => $"The mesh rejected {status.Id}: {reason}",
                     { State: ExpertState.Ready } when expert.HasStreams => $"{status.Id} answers in the mesh '{mesh}'. Press Ctrl+C to leave.",
                     { State: ExpertState.Ready } when asked.Contains(status.Id) => $"{status.Id} is waiting for the mesh.",
                     { State: ExpertState.Ready } => $"{status.Id} is loaded.",
+                    { State: ExpertState.Unloaded } when hadLease => $"{status.Id} is available in the mesh '{mesh}' and is loaded on demand. Press Ctrl+C to leave.",
+                    { State: ExpertState.Loading, Model: not null } when told.ContainsKey(status.Id) => $"{status.Id} is loading.",
                     _ => null,
                 };
                 if (now is not null && told.GetValueOrDefault(status.Id) != now)

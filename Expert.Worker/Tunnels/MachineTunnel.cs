@@ -23,6 +23,9 @@ internal sealed class MachineTunnel : IDisposable
     private TaskCompletionSource _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile IReadOnlyList<ExpertStatus> _experts = [];
 
+    /// <summary>One question at a time, so that an older answer never replaces a newer one.</summary>
+    private readonly SemaphoreSlim _asking = new(1);
+
     /// <param name="gateways">What the machine shall dial; it is told with every beat.</param>
     public MachineTunnel(Machine machine, Stream stream, Func<IReadOnlyList<string>> gateways, TimeProvider time)
     {
@@ -71,6 +74,20 @@ internal sealed class MachineTunnel : IDisposable
         return await response.Content.ReadAsByteArrayAsync(any.Token);
     }
 
+    /// <summary>When it completes, <see cref="Experts"/> shows what came of the order. A machine that does not take it is cut off, and dials again.</summary>
+    public async Task OrderAsync(ExpertId expert, MachineOrder order)
+    {
+        try
+        {
+            await AskAsync($"/experts/{expert}/orders/{order}", [], Patience, CancellationToken.None);
+            await RefreshAsync();
+        }
+        catch (Exception)
+        {
+            Close();
+        }
+    }
+
     /// <summary>Completes when its experts have said something new.</summary>
     public Task WaitForNewsAsync(IReadOnlyList<ExpertStatus> seen, CancellationToken cancellationToken)
     {
@@ -86,9 +103,11 @@ internal sealed class MachineTunnel : IDisposable
         {
             while (true)
             {
-                _experts = await AskHowItIsAsync();
-                Interlocked.Exchange(ref _told, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
-                await Task.Delay(_experts.Any(e => e.State == ExpertState.Loading) ? WhileLoading : Beat, _time, Ended);
+                await RefreshAsync();
+                var told = _experts;
+                var pause = told.Any(e => e.State is ExpertState.Loading or ExpertState.Draining) ? WhileLoading : Beat;
+                // An order ends the pause, since it may have begun a load.
+                await WaitForNewsAsync(told, CancellationToken.None).WaitAsync(pause, _time, Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
         catch (Exception fault)
@@ -110,11 +129,33 @@ internal sealed class MachineTunnel : IDisposable
         Client.Dispose();
     }
 
+    private async Task RefreshAsync()
+    {
+        await _asking.WaitAsync(Ended);
+        try
+        {
+            _experts = await AskHowItIsAsync();
+        }
+        finally
+        {
+            _asking.Release();
+        }
+        Interlocked.Exchange(ref _told, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    }
+
     private async Task<IReadOnlyList<ExpertStatus>> AskHowItIsAsync()
     {
         var gateways = QueryString.Create(_gateways().Select(address => KeyValuePair.Create("gateway", (string?)address)));
         var answer = await AskAsync($"/experts{gateways}", null, Patience, CancellationToken.None);
         var told = JsonSerializer.Deserialize<ExpertStatus[]>(answer, JsonSerializerOptions.Web) ?? throw new JsonException("It did not list its experts.");
-        return [.. told.Where(e => Machine.Experts.Contains(e.Id))];
+        return [.. told.Where(e => Machine.Experts.Contains(e.Id)).Select(e => MachineStatus.Clean(e, Machine.Name))];
     }
+}
+
+/// <summary>What a gateway passes on to a machine. The names are the wire format.</summary>
+internal enum MachineOrder
+{
+    Inspect,
+    Load,
+    Unload,
 }

@@ -23,9 +23,6 @@ public sealed record InferenceOptions
     /// <remarks>A value that is set is reserved where it fits. Encoders, rerankers and deterministic experts get at most 8,192 by default.</remarks>
     public int? MaxContext { get; init; }
 
-    /// <summary>This expert's share of the memory that no weights take; null: all of it. No setting: the host gives it.</summary>
-    public long? SpareBytes { get; init; }
-
     /// <summary>Sessions in an expert's KV cache. 1 to 255.</summary>
     /// <remarks>Active or finished; fewer where recurrent states take too much memory.</remarks>
     public int MaxSequences { get; init; } = 64;
@@ -42,7 +39,7 @@ public sealed record InferenceOptions
     /// <remarks>The least recently used entries go first.</remarks>
     public long PromptCacheBytes { get; init; } = 1L << 30;
 
-    /// <summary>Bytes of weights and KV cache per expert. 0: no limit.</summary>
+    /// <summary>Maximum bytes of memory per expert. 0: the machine's budget.</summary>
     public long MemoryBudget { get; init; }
 
     /// <summary>Maximum tokens per decode. 32 to 8192.</summary>
@@ -68,6 +65,9 @@ public sealed record InferenceOptions
 
     /// <summary>In place of one by <see cref="BatchWindow"/>, for a single lane.</summary>
     internal BatchWindow? Window { get; init; }
+
+    /// <summary>This expert's share of the GPU's memory, without its weights; null: it has no layers there.</summary>
+    internal long? GpuBytes { get; init; }
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 

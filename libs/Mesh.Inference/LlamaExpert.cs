@@ -36,34 +36,17 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         _table = new(plan.Lanes);
         try
         {
-            var vocabulary = Vocabulary.llama_vocab_n_tokens(model.Weights.Vocabulary);
             for (var i = 0; i < _lanes.Length; i++)
                 _lanes[i] = new(model.Weights, spec, plan, options, plan.Lanes == 1 ? spec.Id.Value : $"{spec.Id}/{i}", logger, model.Draft);
             _embedder = new(
                 model.Weights, plan.Embeddings, plan.ContextLength, plan.Threads, new(plan.Threads, !plan.SharesCores, CoreTable.Open(options.CoresFile, logger).Join()));
             var speed = model.Speed ??= plan.Embeddings.IsEncoder ? WarmUp.Run(_embedder) : WarmUp.Run(_lanes[0].Context);
-            Card = new()
+            Card = model.Card with
             {
-                Name = plan.Facts.Name,
-                ModelPath = spec.ModelPath,
-                TokenizerFingerprint = model.TokenizerFingerprint,
-                OrdinaryTokens = model.OrdinaryTokens,
-                PromptFormat = model.PromptFormat,
-                ChatTemplate = spec.ChatTemplate,
-                VocabularySize = vocabulary,
-                ContextLength = plan.ContextLength,
-                ContextLimit = plan.Context.Limit,
-                Parameters = model.Weights.Parameters,
-                MemoryBytes = plan.MemoryBytes + (model.Draft?.Plan.MemoryBytes ?? 0),
                 TokensPerSecond = speed.Generated,
                 PromptTokensPerSecond = speed.Prompt,
-                Threads = Math.Max(plan.Lanes, plan.Threads),
-                Description = spec.Description,
-                EmbeddingsOnly = plan.Embeddings.IsEncoder,
-                Ranks = plan.Embeddings.Pooling == Gguf.Pooling.Rank,
-                KeepsContinuation = model.Draft is null,
-                IsRecurrent = model.Weights.IsRecurrent,
-                DraftCost = model.Draft is { } draft ? (float)draft.Bytes / model.Bytes : 0,
+                // An architecture that is newer than this code may have a state that its header does not show.
+                IsRecurrent = model.Card.IsRecurrent || model.Weights.IsRecurrent,
             };
             var anchors = AnchorFolder.Open(model, logger);
             foreach (var lane in _lanes)
@@ -91,6 +74,12 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
 
     /// <summary>Sessions that have not ended.</summary>
     public int ActiveSessions => _lanes.Sum(lane => lane.Loop.ActiveSessions);
+
+    /// <summary>Whether a step is under way.</summary>
+    public bool IsStepping => _lanes.Any(lane => !lane.Loop.IsIdle);
+
+    /// <summary>What it reserves, and what its cache and finished sessions have taken beyond that.</summary>
+    public long UsedBytes => Card.MemoryBytes + Math.Max(0, _lanes.Sum(lane => lane.CacheBytes) - _model.Plan.ReservedCells * _model.Plan.CellBytes);
 
     /// <summary>Tokens computed since it was loaded; one read from the cache is none.</summary>
     public long DecodedTokens => _lanes.Sum(lane => lane.Loop.DecodedTokens);
@@ -170,7 +159,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     {
         foreach (var lane in _lanes)
             lane.Loop.BeginDrain();
-        while (_lanes.Any(lane => !lane.Loop.IsIdle))
+        while (IsStepping)
             await Task.Delay(TimeSpan.FromMilliseconds(10), cancellationToken);
     }
 
@@ -204,5 +193,6 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         _embedder?.Dispose();
         if (_ownsModel)
             _model.Dispose();
+        ResidentMemory.Trim();
     }
 }

@@ -16,20 +16,19 @@ public sealed class LlamaModel : IDisposable
     private readonly SharedWeights _weights;
     private int _disposed;
 
-    private LlamaModel(ExpertSpec spec, ModelPlan plan, InferenceOptions options, ILogger logger, Func<float, bool> progress)
+    private LlamaModel(ExpertPlan plan, ILogger logger, Func<float, bool> progress)
     {
-        (Spec, Plan, Options) = (spec, plan, options);
+        (Spec, Plan, Options, Card) = (plan.Spec, plan.Model, plan.Options, plan.Card);
         LlamaLibrary.EnsureLoaded();
         LlamaLog.Logger = logger;
-        _weights = SharedWeights.Take(spec.ModelPath, spec.GpuLayers, progress);
+        _weights = SharedWeights.Take(Spec.ModelPath, Spec.GpuLayers, progress);
         try
         {
             if (!Weights.HasDecoder)
-                throw new ModelLoadException($"A model of architecture '{plan.Facts.Architecture}' does not generate text.");
-            TokenizerFingerprint = Tokenizer.TokenizerFingerprint.Compute(plan.File);
-            OrdinaryTokens = Tokenizer.TokenizerFingerprint.OfOrdinaryTokens(plan.File);
-            PromptFormat = Tokenizer.TokenizerFingerprint.OfPrompts(plan.File, TokenizerFingerprint, spec.ChatTemplate);
-            Draft = LoadDraft(logger, progress);
+                throw new ModelLoadException($"A model of architecture '{Plan.Facts.Architecture}' does not generate text.");
+            if (FileStamp.Of(Spec.ModelPath).Id != Plan.Header.Weights.Id)
+                throw new ModelLoadException($"'{Path.GetFileName(Spec.ModelPath)}' changed while it was being loaded.");
+            Draft = plan.Draft is { } draft ? new(draft, logger, _ => progress(1)) : null;
         }
         catch
         {
@@ -49,17 +48,18 @@ public sealed class LlamaModel : IDisposable
 
     internal ModelHandle Weights => _weights.Model;
 
-    internal string TokenizerFingerprint { get; }
-
-    internal string OrdinaryTokens { get; }
-
-    internal string? PromptFormat { get; }
+    /// <summary>Without speeds.</summary>
+    internal ModelCard Card { get; }
 
     /// <summary>See <see cref="ExpertSpec.DraftModelPath"/>.</summary>
     internal LlamaModel? Draft { get; }
 
     /// <summary>Null until an expert has been opened.</summary>
     internal Speed? Speed { get; set; }
+
+    /// <summary>The card that the expert will have, without speeds. Only headers are read.</summary>
+    /// <exception cref="ModelLoadException">It cannot run here; the message says why.</exception>
+    public static ModelCard Inspect(ExpertSpec spec, InferenceOptions options) => ExpertPlan.Make(spec, options).Card;
 
     /// <param name="progress">Share of the file loaded, 0 to 1; called on another thread.</param>
     /// <exception cref="ModelLoadException">It cannot run here; the message says why.</exception>
@@ -84,14 +84,11 @@ public sealed class LlamaModel : IDisposable
 
     internal static LlamaModel Load(ExpertSpec spec, InferenceOptions options, ILogger logger, IProgress<float>? progress, CancellationToken cancellationToken)
     {
-        var plan = ModelPlan.Make(spec, options);
-        // The cache lies where the layers do.
-        if (spec.GpuLayers != 0 && plan.Context.Length > plan.Context.Reserved && GpuDevices.UsableBytes() is { } gpu)
-            plan = ModelPlan.Make(spec, options with { SpareBytes = Math.Min(options.SpareBytes ?? long.MaxValue, gpu / options.Neighbours - plan.File.Length) });
+        var plan = ExpertPlan.Make(spec, options);
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            return new(spec, plan, options, logger, share =>
+            return new(plan, logger, share =>
             {
                 progress?.Report(share);
                 return !cancellationToken.IsCancellationRequested;
@@ -105,22 +102,4 @@ public sealed class LlamaModel : IDisposable
 
     internal static Task<T> OnThreadOfItsOwn<T>(Func<T> work, CancellationToken cancellationToken) =>
         Task.Factory.StartNew(work, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-
-    /// <exception cref="ModelLoadException">It cannot draft for this model; the message says why.</exception>
-    private LlamaModel? LoadDraft(ILogger logger, Func<float, bool> progress)
-    {
-        if (Spec.DraftModelPath is not { } path)
-            return null;
-        var spec = Spec with { ModelPath = path, DraftModelPath = null, Adapters = [], ChatTemplate = null, ContextLength = Plan.Context.Reserved };
-        var options = Options with { Threads = Plan.Lanes > 1 ? 1 : Options.Threads, Neighbours = int.MaxValue };
-        var plan = ModelPlan.Make(spec, options);
-        var fault = Tokenizer.TokenizerFingerprint.OfOrdinaryTokens(plan.File) != OrdinaryTokens ? "it has a different vocabulary; name a model of the same family"
-            : plan.File.Length >= Bytes ? "it is no smaller than the model"
-            : plan.Embeddings.IsEncoder || Plan.Embeddings.IsEncoder ? "an encoder writes no text"
-            : plan.StateBytes > 0 || Plan.StateBytes > 0 ? "a model with recurrent layers cannot take back a draft"
-            : null;
-        return fault is null
-            ? new(spec, plan, options, logger, _ => progress(1))
-            : throw new ModelLoadException($"'{Path.GetFileName(path)}' cannot be the draft model of '{Path.GetFileName(Spec.ModelPath)}': {fault}.");
-    }
 }

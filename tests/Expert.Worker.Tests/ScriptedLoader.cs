@@ -33,6 +33,19 @@ internal sealed class ScriptedLoader : IExpertLoader
         distribution.Tail = 0.3f;
     }
 
+    public ModelCard Inspect(ExpertSpec spec, long mostBytes) => new()
+    {
+        Name = spec.Id.Value,
+        ModelPath = spec.ModelPath,
+        TokenizerFingerprint = "f",
+        VocabularySize = 100,
+        ContextLength = 100,
+        Parameters = 1,
+        MemoryBytes = MemoryBytes,
+        TokensPerSecond = 0,
+        PromptTokensPerSecond = 0,
+    };
+
     public async Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref Loads);
@@ -45,18 +58,7 @@ internal sealed class ScriptedLoader : IExpertLoader
     {
         private int _running;
 
-        public ModelCard Card { get; } = new()
-        {
-            Name = spec.Id.Value,
-            ModelPath = spec.ModelPath,
-            TokenizerFingerprint = "f",
-            VocabularySize = 100,
-            ContextLength = 100,
-            Parameters = 1,
-            MemoryBytes = loader.MemoryBytes,
-            TokensPerSecond = 1,
-            PromptTokensPerSecond = 1,
-        };
+        public ModelCard Card { get; } = loader.Inspect(spec, 0) with { TokensPerSecond = 1, PromptTokensPerSecond = 1 };
 
         public int ActiveSessions => _running;
 

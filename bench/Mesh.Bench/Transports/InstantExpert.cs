@@ -67,6 +67,8 @@ internal sealed class InstantExpert : IExpertBackend, IExpertChannel
 
 internal sealed class InstantLoader : IExpertLoader
 {
+    public ModelCard Inspect(ExpertSpec spec, long mostBytes) => new InstantExpert(spec.Id, 0).Card;
+
     public Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken) =>
         Task.FromResult<IExpertBackend>(new InstantExpert(spec.Id, spec.Id.Value.GetHashCode(StringComparison.Ordinal) & 0xffff));
 }

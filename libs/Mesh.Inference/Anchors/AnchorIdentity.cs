@@ -19,8 +19,8 @@ internal static class AnchorIdentity
     public static byte[] Of(ExpertSpec spec, ModelPlan plan)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        // The whole length changes with the catalogue, and a state does not depend on it.
-        hash.AppendData(BitConverter.GetBytes(plan.Context.Reserved));
+        // The whole length changes with the budget, and a state does not depend on it.
+        hash.AppendData(BitConverter.GetBytes(plan.Context.UsualLength));
         hash.AppendData(BitConverter.GetBytes(plan.CellBytes));
         // What computes on a GPU may lay out keys and values in another way.
         hash.AppendData(BitConverter.GetBytes(spec.GpuLayers));

@@ -13,6 +13,9 @@ internal sealed class KeptPrefixes(bool canCut) : IDisposable
     private readonly List<Kept> _entries = [];   // the most recently used last
     private long _bytes;
 
+    /// <summary>Of all that is kept. May be read from any thread.</summary>
+    public long Bytes => Volatile.Read(ref _bytes);
+
     /// <param name="most">Bytes that all may take together.</param>
     public void Keep(DecodeContext context, Sequence sequence, long most)
     {

@@ -38,6 +38,9 @@ internal sealed class SequenceTable : IDisposable
     /// <summary>Sessions that have not ended. May be read from any thread.</summary>
     public int Active => Volatile.Read(ref _active);
 
+    /// <inheritdoc cref="KeptPrefixes.Bytes"/>
+    public long KeptBytes => _kept?.Bytes ?? 0;
+
     /// <summary>Whether a session may use a part of what another one has computed.</summary>
     public bool SharesPrefixes => _kept is not null && _canCut;
 

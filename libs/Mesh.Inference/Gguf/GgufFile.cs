@@ -7,6 +7,8 @@ namespace Mesh.Inference.Gguf;
 /// </summary>
 internal sealed class GgufFile
 {
+    public const string VocabularyKeys = "tokenizer.ggml.";
+
     private readonly Dictionary<string, object?> _values = [];
     private readonly Dictionary<string, (long Start, long Length)> _entries = [];
 
@@ -87,6 +89,15 @@ internal sealed class GgufFile
         CheckData(reader.Position);
     }
 
+    private GgufFile(GgufFile whole)
+    {
+        (Path, Length, Tensors) = (whole.Path, whole.Length, whole.Tensors);
+        _values = whole._values.Where(entry => !entry.Key.StartsWith(VocabularyKeys, StringComparison.Ordinal) && entry.Key != "tokenizer.huggingface.json").ToDictionary();
+    }
+
+    /// <summary>A copy that is small enough to keep.</summary>
+    public GgufFile WithoutVocabulary() => new(this);
+
     public string? Text(string key) => _values.GetValueOrDefault(key) as string;
 
     /// <summary>A whole number of any width; null when absent or no number.</summary>
@@ -104,7 +115,7 @@ internal sealed class GgufFile
         _ => null,
     };
 
-    public IReadOnlyList<string>? Strings(string key) => _values.GetValueOrDefault(key) as List<string>;
+    public IReadOnlyList<string>? Strings(string key) => _values.GetValueOrDefault(key) as GgufStrings;
 
     public GgufArray? Array(string key) => _values.GetValueOrDefault(key) as GgufArray;
 

@@ -1,6 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
-using System.Text.Unicode;
 
 namespace Mesh.Inference.Gguf;
 
@@ -9,6 +7,7 @@ internal sealed class GgufReader(Stream stream, long length)
 {
     private const long MostStringBytes = 16 << 20;
     private const long MostElements = 1 << 24;
+    private const int MostArrayBytes = 1 << 28;
     private readonly byte[] _eight = new byte[8];
 
     public long Position { get; private set; }
@@ -28,12 +27,12 @@ internal sealed class GgufReader(Stream stream, long length)
             : throw new ModelLoadException($"The GGUF header claims {count} {what}, more than the file holds or any model has.");
     }
 
-    /// <summary>A text; bytes that are no UTF-8 come out marked, so that different ones stay different.</summary>
+    /// <inheritdoc cref="GgufStrings.Decode"/>
     public string String()
     {
         var bytes = new byte[Count(1, "bytes of a string", MostStringBytes)];
         Read(bytes);
-        return Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : '\uffff' + Encoding.Latin1.GetString(bytes);
+        return GgufStrings.Decode(bytes);
     }
 
     public void Skip(long bytes)
@@ -44,7 +43,7 @@ internal sealed class GgufReader(Stream stream, long length)
         Position += bytes;
     }
 
-    /// <summary>A value of the GGUF type: boxed number, bool, string, or an array of such (string[] for strings, else null for long ones).</summary>
+    /// <summary>A value of the GGUF type: boxed number, bool, string, or an array of such (<see cref="GgufStrings"/> or <see cref="GgufArray"/>).</summary>
     public object? Value(uint type) => type switch
     {
         0 => Fill(1)[0],
@@ -71,15 +70,39 @@ internal sealed class GgufReader(Stream stream, long length)
             throw new ModelLoadException($"The GGUF header has an array of unsupported type {type}.");
         var count = Count(size, "array elements", MostElements);
         if (type == 8)
-        {
-            var strings = new List<string>();
-            for (var i = 0L; i < count; i++)
-                strings.Add(String());
-            return strings;
-        }
+            return Strings((int)count);
         var bytes = new byte[count * size];
         Read(bytes);
         return new GgufArray(type, size, bytes);
+    }
+
+    /// <summary>Reads ahead in large pieces, and goes back to where the array ends.</summary>
+    private GgufStrings Strings(int count)
+    {
+        var most = (int)Math.Min(Remaining, MostArrayBytes);
+        var (bytes, ends, end) = (System.Array.Empty<byte>(), new int[count], 0);
+        for (var i = 0; i < count; i++)
+        {
+            Have(end + sizeof(long));
+            var size = BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(end));
+            end += sizeof(long);
+            if (size > (ulong)Math.Min(MostStringBytes, most - end))
+                throw new ModelLoadException($"The GGUF header claims {size} bytes of a string, more than the file holds or any model has.");
+            Have(ends[i] = end += (int)size);
+        }
+        Skip(end - bytes.Length);
+        return new(bytes.AsMemory(0, end), ends);
+
+        void Have(int needed)
+        {
+            var had = bytes.Length;
+            if (needed <= had)
+                return;
+            if (needed > most)
+                throw Truncated();
+            System.Array.Resize(ref bytes, (int)Math.Min(most, Math.Max(needed, Math.Max(20L * count, 3L * had / 2))));
+            Read(bytes.AsSpan(had));
+        }
     }
 
     private byte[] Fill(int count)

@@ -7,6 +7,8 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
     /// <summary>libllama's own bound; more end the process.</summary>
     private const int MostLayers = 512, MostExperts = 512;
 
+    private static readonly Memo<int> Checked = new();
+
     /// <exception cref="ModelLoadException">A number is missing or impossible.</exception>
     public static ModelFacts Read(GgufFile file)
     {
@@ -51,6 +53,15 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
         return 2L * RecurrentState.AttentionLayers(file, this) * KvHeads * (Math.Clamp(HeadLength(file), 1, 4096) + Math.Clamp(value, 1, 4096));
     }
 
+    /// <summary>An estimate of what llama.cpp holds beside weights and cache: the vocabulary, the activations of a batch and its logits.</summary>
+    public long ComputeBytes(GgufFile file, int batchTokens, int outputs)
+    {
+        const int VocabularyEntry = 300;
+        var routed = Math.Clamp(file.Number($"{Architecture}.expert_feed_forward_length") ?? 0, 0, 1 << 22) * (file.Number($"{Architecture}.expert_used_count") ?? 0);
+        var feedForward = Math.Max(file.Number($"{Architecture}.feed_forward_length") ?? 0, routed);
+        return (long)VocabularyEntry * Vocabulary + sizeof(float) * (batchTokens * (3 * feedForward + 6L * Embedding) + (long)outputs * Vocabulary);
+    }
+
     /// <summary>libllama ends the process when more experts are used than there are, or none of them.</summary>
     private static void CheckExperts(GgufFile file, string architecture)
     {
@@ -71,16 +82,20 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
     }
 
     /// <summary>libllama takes texts up to the first zero byte, names empty ones itself, and ends the process when two are the same.</summary>
-    internal static void CheckDistinct(IReadOnlyList<string> tokens)
+    internal static void CheckDistinct(IReadOnlyList<string> tokens) =>
+        _ = tokens is GgufStrings { Digest: var digest } ? Checked.Get(digest, () => CountDistinct(tokens)) : CountDistinct(tokens);
+
+    private static int CountDistinct(IReadOnlyList<string> tokens)
     {
         var seen = new HashSet<string>(tokens.Count, StringComparer.Ordinal);
         for (var i = 0; i < tokens.Count; i++)
         {
-            var end = tokens[i].IndexOf('\0');
-            var text = end < 0 ? tokens[i] : tokens[i][..end];
+            var token = tokens[i];
+            var text = token.IndexOf('\0') is >= 0 and var end ? token[..end] : token;
             if (!seen.Add(text.Length > 0 ? text : $"[EMPTY_{i}]"))
                 throw new ModelLoadException($"The vocabulary has the token '{text}' twice.");
         }
+        return seen.Count;
     }
 
     internal static int Need(GgufFile file, string key, long least, long most) => file.Number(key) switch

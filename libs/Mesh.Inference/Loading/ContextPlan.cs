@@ -4,20 +4,26 @@ using Mesh.Contracts.Steps;
 namespace Mesh.Inference.Loading;
 
 /// <summary>
-/// How long a session may be. Only a part of that is reserved in the worker's budget, so that a long context never keeps another expert from loading. The rest comes out
-/// of spare memory when a conversation needs it.
+/// How long a session may be: as long as the model allows, if that fits the budget with no other model loaded. Only a part of it is reserved, so that a long context
+/// never keeps another expert from loading. The router makes room for the rest when a conversation needs it.
 /// </summary>
 /// <param name="Reserved">Tokens of <paramref name="Length"/> whose cache counts in the budget.</param>
 internal readonly record struct ContextPlan(int Length, int Reserved, ContextLimit Limit)
 {
-    /// <summary>Tokens that are reserved where nobody names a number.</summary>
+    /// <summary>The most tokens that are reserved where nobody names a number.</summary>
     public const int Usual = 8192;
 
     /// <summary>A model that has no memory for so many tokens is refused.</summary>
-    private const int Least = 2048;
+    public const int Least = 2048;
 
     /// <summary>Lengths that memory sets are multiples of this.</summary>
     private const int Step = 1024;
+
+    /// <summary>Tokens that most conversations stay within. It does not change with the budget unless memory is short.</summary>
+    public int UsualLength => Math.Max(Reserved, Math.Min(Length, Usual));
+
+    /// <summary>Twice the cache: it is copied when it grows, and finished conversations are kept beside it. Each token also has a column in the mask of a batch.</summary>
+    public static long BytesPerFurtherToken(long perToken, InferenceOptions options) => 2 * perToken + (long)sizeof(float) * options.BatchTokens;
 
     /// <param name="perToken">Bytes of KV cache.</param>
     /// <param name="fixedBytes">What the expert takes whatever its context is.</param>
@@ -33,9 +39,10 @@ internal readonly record struct ContextPlan(int Length, int Reserved, ContextLim
 
         var free = (options.MemoryBudget > 0 ? options.MemoryBudget : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4 * 3) - fixedBytes;
         var fitting = TokensIn(free, perToken);
-        var reserved = isNamed && length <= fitting ? length : Math.Min(length, Math.Clamp(fitting, Least, Usual));
-        // Twice the cache: it is copied when it grows, and finished conversations are kept beside it. Each token also has a column in the mask of a batch.
-        var spare = grows ? TokensIn(Math.Min(free, options.SpareBytes ?? free), 2 * perToken + (long)sizeof(float) * options.BatchTokens) : 0;
+        var wanted = grows && !isNamed ? Math.Min(fitting, TokensIn(options.CacheBytes, perToken)) : fitting;
+        var reserved = isNamed && length <= fitting ? length : Math.Min(length, Math.Clamp(wanted, Least, Usual));
+        var further = BytesPerFurtherToken(perToken, options);
+        var spare = grows ? Math.Min(TokensIn(free, further), Math.Max(Usual, TokensIn(options.GpuBytes ?? free, further))) : 0;
         Cap(Math.Max(reserved, spare), ContextLimit.Memory);
         return new(length, reserved, limit);
 

@@ -1,4 +1,5 @@
 using Mesh.Inference.Native;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Inference.Loading;
 
@@ -19,9 +20,8 @@ internal sealed class SharedWeights : IDisposable
     /// <exception cref="ModelLoadException">llama.cpp refused the file, or loading was cancelled.</exception>
     public static SharedWeights Take(string path, int gpuLayers, Func<float, bool> progress)
     {
-        var file = new FileInfo(path);
         // A file that was replaced is another one.
-        var key = new Key(file.FullName, file.Length, file.LastWriteTimeUtc, gpuLayers);
+        var key = new Key(FileStamp.Of(path).Id, gpuLayers);
         SharedWeights? weights;
         lock (All)
         {
@@ -32,7 +32,7 @@ internal sealed class SharedWeights : IDisposable
         try
         {
             lock (weights._key)
-                weights._model ??= ModelHandle.Load(path, vocabularyOnly: false, gpuLayers, progress);
+                weights._model ??= ModelHandle.Load(path, vocabularyOnly: false, gpuLayers, Releasing(path, progress));
             return weights;
         }
         catch
@@ -54,5 +54,22 @@ internal sealed class SharedWeights : IDisposable
         _model?.Dispose();
     }
 
-    private sealed record Key(string Path, long Length, DateTime Written, int GpuLayers);
+    /// <summary>Releases the file's pages at every sixteenth of the load, so that the weights are never in memory twice.</summary>
+    private static Func<float, bool> Releasing(string path, Func<float, bool> progress)
+    {
+        if (SplitFile.Of(path) is null && new FileInfo(path) is { Exists: true, LinkTarget: null, Length: < ModelPlan.SmallModel })
+            return progress;
+        var released = -1;
+        return share =>
+        {
+            if ((int)(share * 16) is var part && part > released)
+            {
+                released = part;
+                ResidentMemory.ReleasePagesOf(path);
+            }
+            return progress(share);
+        };
+    }
+
+    private sealed record Key(string File, int GpuLayers);
 }

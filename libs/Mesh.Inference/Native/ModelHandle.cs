@@ -42,6 +42,7 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
             }
             var kernels = vocabularyOnly ? null : CpuKernels.For(path);
             using var use = CpuKernels.Enter(kernels);
+            using var change = ResidentMemory.BeginChange();
             LlamaLog.TakeLastError();
             var model = llama_model_load_from_file(path, LlamaLibrary.Layout.Write(parameters));
             model.Kernels = kernels;
@@ -83,6 +84,7 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
 
     protected override bool ReleaseHandle()
     {
+        using var change = ResidentMemory.BeginChange();
         llama_model_free(handle);
         return true;
     }

@@ -14,7 +14,7 @@ public sealed class ActivationTests
 
     /// <summary>After a change of <c>Mesh:Models</c> the stored model is no longer wanted: it was fetched, or refused with a warning, all the same.</summary>
     [Fact]
-    public async Task A_stored_expert_is_loaded_when_it_is_asked_for_and_not_before()
+    public async Task A_stored_expert_is_inspected_when_it_is_asked_for_and_not_before()
     {
         await using var worker = await WorkerApp.StartAsync(new ScriptedLoader());
         var host = ActorHost.CreateForTest<ExpertActor>(new ActorTestOptions { ActorId = new ActorId("unix") });
@@ -24,7 +24,14 @@ public sealed class ActivationTests
         await (Task)typeof(ExpertActor).GetMethod("OnActivateAsync", BindingFlags.Instance | BindingFlags.NonPublic)!.Invoke(actor, null)!;
         Assert.Null(worker.Experts.Find(Stored.Id));
         await actor.DescribeAsync();
-        Assert.Equal(Stored, worker.Experts.Find(Stored.Id)?.Spec);
+        await worker.Experts.Find(Stored.Id)!.Loading;
+        Assert.Equal(ExpertState.Unloaded, (await actor.DescribeAsync()).State);
+
+        await actor.UnloadAsync();
+        await worker.Experts.RemoveAsync(Stored.Id);
+        await actor.AdmitAsync("router");
+        await worker.Experts.Find(Stored.Id)!.Loading;
+        Assert.Equal(ExpertState.Unloaded, (await actor.DescribeAsync()).State);
     }
 
     public class StoredState : DispatchProxy

@@ -43,15 +43,15 @@ public sealed class ExpertHostTests
     }
 
     [Fact]
-    public async Task An_expert_over_the_memory_budget_is_refused_with_the_numbers_until_another_leaves()
+    public async Task An_expert_without_free_memory_stays_unloaded_with_the_numbers_until_another_leaves()
     {
-        var loader = new ScriptedLoader { MemoryBytes = 30 << 20 };
-        await using var worker = await WorkerApp.StartAsync(loader, $"--Mesh:Worker:MemoryBudget={50 << 20}");
+        var loader = new ScriptedLoader { MemoryBytes = 30_000_000 };
+        await using var worker = await WorkerApp.StartAsync(loader, "--Mesh:Worker:MemoryBudget=50000000");
         var first = await worker.LoadAsync(Checkout.Spec("unix"));
         var second = await worker.LoadAsync(Checkout.Spec("code"));
-        Assert.Equal((ExpertState.Ready, ExpertState.Refused), (first.State, second.State));
-        Assert.Contains("20.0 MiB of the worker's memory budget of 50.0 MiB are free", second.Describe("w", null).Reason);
-        Assert.Equal(1, loader.Disposed);
+        Assert.Equal((ExpertState.Ready, ExpertState.Unloaded), (first.State, second.State));
+        Assert.Contains("only 20 MB of the memory budget of 50 MB is free", second.Describe("w", null).Reason);
+        Assert.Equal(1, loader.Loads);
 
         await worker.Experts.RemoveAsync(first.Spec.Id);
         var again = worker.Experts.Ensure(second.Spec, again: true);

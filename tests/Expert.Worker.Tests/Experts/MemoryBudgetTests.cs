@@ -11,11 +11,11 @@ public sealed class MemoryBudgetTests
     [Fact]
     public void Experts_on_one_file_hold_its_weights_once()
     {
-        Assert.Equal(100, _budget.Hold(Id("a"), 60, _base));
-        Assert.Equal(90, _budget.Hold(Id("b"), 65, _base));
+        Assert.Null(_budget.Hold(Id("a"), 60, _base));
+        Assert.Null(_budget.Hold(Id("b"), 65, _base));
         Assert.Equal(25, _budget.Unused);
-        Assert.Throws<ExpertRefusedException>(() => _budget.Hold(Id("c"), 60, _base with { GpuLayers = 1 }));
-        Assert.Throws<ExpertRefusedException>(() => _budget.Hold(Id("c"), 76, _base));
+        Assert.NotNull(_budget.Hold(Id("c"), 60, _base with { GpuLayers = 1 }));
+        Assert.NotNull(_budget.Hold(Id("c"), 76, _base));
         _budget.Hold(Id("c"), 75, _base);
         Assert.Equal(0, _budget.Unused);
         _budget.Free(Id("a"));

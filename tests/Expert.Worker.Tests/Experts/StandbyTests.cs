@@ -83,11 +83,11 @@ public sealed class StandbyTests
         Assert.False(budget.TryKeep(ExpertId.Parse("scripture"), 50, () => { }));
         Assert.Equal(40, budget.Unused);
         // Its own weights are part of what it takes.
-        Assert.Equal(100, budget.Hold(Unix.Id, 65));
+        Assert.Null(budget.Hold(Unix.Id, 65));
         Assert.Equal((0, 5L), (dropped.Count, budget.Unused));
         budget.Hold(ExpertId.Parse("arithmetic"), 20);
         Assert.Equal([Code.Id], dropped);
         Assert.Equal(15, budget.Unused);
-        Assert.Throws<ExpertRefusedException>(() => budget.Hold(ExpertId.Parse("lexicon"), 16));
+        Assert.NotNull(budget.Hold(ExpertId.Parse("lexicon"), 16));
     }
 }

@@ -13,22 +13,22 @@ public sealed class ContextPlanTests
     [Theory]
     [InlineData(131_072, 48, 131_072, ContextLimit.Model)]
     [InlineData(131_072, 12, 27_648, ContextLimit.Memory)]
-    [InlineData(131_072, 6, 8192, ContextLimit.Memory)]
+    [InlineData(131_072, 6, 3072, ContextLimit.Memory)]
     [InlineData(1_048_576, 1000, 262_144, ContextLimit.Protocol)]
     public void The_context_is_the_models_own_as_far_as_memory_allows(int trained, long budget, int length, ContextLimit limit) =>
-        Assert.Equal(new(length, 8192, limit), Plan(new() { MemoryBudget = budget * GiB }, trained));
+        Assert.Equal(new(length, 2048, limit), Plan(new() { MemoryBudget = budget * GiB }, trained));
 
     [Fact]
-    public void A_model_that_barely_fits_gets_a_short_context() => Assert.Equal(new(4096, 4096, ContextLimit.Memory), Plan(new() { MemoryBudget = 5 * GiB + GiB / 2 }));
+    public void A_model_that_barely_fits_gets_a_short_context() => Assert.Equal(new(2048, 2048, ContextLimit.Memory), Plan(new() { MemoryBudget = 5 * GiB + GiB / 2 }));
 
     [Fact]
-    public void An_expert_takes_only_its_share_of_the_spare_memory() =>
-        Assert.Equal(new(15_360, 8192, ContextLimit.Memory), Plan(new() { MemoryBudget = 48 * GiB, SpareBytes = 4 * GiB }));
+    public void An_expert_takes_only_its_share_of_the_gpu() =>
+        Assert.Equal(new(15_360, 2048, ContextLimit.Memory), Plan(new() { MemoryBudget = 48 * GiB, GpuBytes = 4 * GiB }));
 
     [Fact]
     public void A_context_that_somebody_names_is_reserved_where_it_fits()
     {
-        var options = new InferenceOptions { MemoryBudget = 12 * GiB, SpareBytes = 0 };
+        var options = new InferenceOptions { MemoryBudget = 12 * GiB, GpuBytes = 0 };
         Assert.Equal(new(32_768, 32_768, ContextLimit.Setting), Plan(options with { MaxContext = 32_768 }));
         Assert.Equal(new(20_000, 20_000, ContextLimit.Entry), Plan(options with { MaxContext = 32_768 }, spec: Spec with { ContextLength = 20_000 }));
         Assert.Equal(new(8192, 8192, ContextLimit.Memory), Plan(options with { MaxContext = 100_000 }));

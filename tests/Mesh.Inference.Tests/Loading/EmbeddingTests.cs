@@ -16,7 +16,7 @@ public sealed class EmbeddingTests
     {
         await using var expert = await Session.LoadAsync(TestModels.Family("bert"));
         Assert.True(expert.Card.EmbeddingsOnly);
-        Assert.Equal(new FileInfo(expert.Card.ModelPath).Length, expert.Card.MemoryBytes);
+        Assert.Equal((0, 0L, expert.Card.MemoryBytes), (expert.Card.ReservedTokens, expert.Card.BytesPerToken, expert.UsedBytes));
         Assert.InRange(expert.Card.PromptTokensPerSecond, 1, 1e7);
         Assert.Equal(StepStatus.Refused, (await new Session(expert).StepAsync(0, Text)).Status);
         new Session(expert).Release();

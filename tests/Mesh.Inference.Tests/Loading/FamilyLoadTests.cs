@@ -64,17 +64,18 @@ public sealed class FamilyLoadTests
         var file = GgufFile.Read(path);
         var state = RecurrentState.BytesPerSequence(file, ModelFacts.Read(file));
         var spec = new Contracts.Experts.ExpertSpec { Id = Contracts.Experts.ExpertId.Parse("m"), ModelPath = path };
-        Assert.Equal((64, file.Length + 64 * state), Planned(new()));
-        Assert.Equal((10, file.Length + 10 * state), Planned(new() { CacheBytes = 10 * state }));
-        Assert.Equal((4, file.Length + 4 * state), Planned(new() { CacheBytes = 0 }));
-        Assert.Equal((2, file.Length + 2 * state), Planned(new() { CacheBytes = 0, MemoryBudget = file.Length + 2 * state }));
-        Assert.Throws<ModelLoadException>(() => Planned(new() { MemoryBudget = file.Length + state - 1 }));
+        var fixedBytes = Planned(new() { MaxSequences = 1 }).Bytes - state;
+        Assert.Equal((64, fixedBytes + 64 * state), Planned(new()));
+        Assert.Equal((10, fixedBytes + 10 * state), Planned(new() { CacheBytes = 10 * state }));
+        Assert.Equal((4, fixedBytes + 4 * state), Planned(new() { CacheBytes = 0 }));
+        Assert.Equal((2, fixedBytes + 2 * state), Planned(new() { CacheBytes = 0, MemoryBudget = fixedBytes + 2 * state }));
+        Assert.Throws<ModelLoadException>(() => Planned(new() { MemoryBudget = fixedBytes + state - 1 }));
 
-        await using var expert = await Session.LoadAsync(path, new() { CacheBytes = 0, MemoryBudget = file.Length + 2 * state });
-        Assert.Equal(file.Length + 2 * state, expert.Card.MemoryBytes);
+        await using var expert = await Session.LoadAsync(path, new() { CacheBytes = 0, MemoryBudget = fixedBytes + 2 * state });
+        Assert.Equal(fixedBytes + 2 * state, expert.Card.MemoryBytes);
         Assert.Equal(StepStatus.Ok, (await new Session(expert).StepAsync(0, [1, 2])).Status);
 
-        (int, long) Planned(InferenceOptions options)
+        (int Sequences, long Bytes) Planned(InferenceOptions options)
         {
             var plan = ModelPlan.Make(spec, options);
             return (plan.MostSequences, plan.MemoryBytes);

@@ -14,6 +14,8 @@ internal sealed class InstantLoader : IExpertLoader
 
     public Func<ExpertId, bool> IsEncoder { get; set; } = _ => false;
 
+    public Func<ExpertId, long> MemoryBytes { get; set; } = _ => 1;
+
     /// <summary>Awaited by every step and every load.</summary>
     public Task StepGate { get; set; } = Task.CompletedTask;
 
@@ -25,6 +27,21 @@ internal sealed class InstantLoader : IExpertLoader
 
     public Func<ExpertId, Task> LoadGate { get; set; } = _ => Task.CompletedTask;
 
+    public ModelCard Inspect(ExpertSpec spec, long mostBytes) => new()
+    {
+        Name = spec.Id.Value,
+        ModelPath = spec.ModelPath,
+        TokenizerFingerprint = Tokenizer(spec.Id),
+        OrdinaryTokens = OrdinaryTokens,
+        VocabularySize = 100,
+        ContextLength = 100,
+        Parameters = 1,
+        MemoryBytes = MemoryBytes(spec.Id),
+        TokensPerSecond = 0,
+        PromptTokensPerSecond = 0,
+        EmbeddingsOnly = IsEncoder(spec.Id),
+    };
+
     public async Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken)
     {
         progress.Report(Progress);
@@ -34,20 +51,7 @@ internal sealed class InstantLoader : IExpertLoader
 
     private sealed class Backend(InstantLoader loader, ExpertSpec spec) : IExpertBackend
     {
-        public ModelCard Card { get; } = new()
-        {
-            Name = spec.Id.Value,
-            ModelPath = spec.ModelPath,
-            TokenizerFingerprint = loader.Tokenizer(spec.Id),
-            OrdinaryTokens = loader.OrdinaryTokens,
-            VocabularySize = 100,
-            ContextLength = 100,
-            Parameters = 1,
-            MemoryBytes = 1,
-            TokensPerSecond = 1,
-            PromptTokensPerSecond = 1,
-            EmbeddingsOnly = loader.IsEncoder(spec.Id),
-        };
+        public ModelCard Card { get; } = loader.Inspect(spec, 0) with { TokensPerSecond = 1, PromptTokensPerSecond = 1 };
 
         public ExpertSpeed? Speed => loader.Speed;
 

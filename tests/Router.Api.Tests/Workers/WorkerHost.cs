@@ -77,6 +77,16 @@ internal sealed class WorkerHost : IExpertActors, IAsyncDisposable
     public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
         TurnAsync(replica.Name, () => Describe(Experts.Ensure(spec with { Id = replica.Name }, again: true)));
 
+    public Task<ExpertStatus> InspectAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
+        TurnAsync(replica.Name, () => Describe(Experts.Inspect(spec with { Id = replica.Name })));
+
+    public async Task<ExpertStatus> UnloadAsync(ReplicaId replica, CancellationToken cancellationToken)
+    {
+        Fail(replica.Name);
+        await Experts.UnloadAsync(replica.Name);
+        return await DescribeAsync(replica, cancellationToken);
+    }
+
     public Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => TurnAsync(replica.Name, () => Experts.Find(replica.Name) is { } hosted
         ? Describe(hosted)
         : new ExpertStatus { Id = replica.Name, State = ExpertState.Unknown, Worker = Identity.Name });

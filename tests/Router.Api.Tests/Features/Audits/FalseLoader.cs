@@ -16,6 +16,8 @@ internal sealed class FalseLoader(string? served = null, Action<StepReply>? lie 
     private readonly LlamaExpertLoader _inner = new(new ConfigurationBuilder().Build(), new HostingEnvironment { ContentRootPath = AppContext.BaseDirectory }, NullLoggerFactory.Instance);
     private readonly TaskCompletionSource<IExpertBackend> _copied = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public ModelCard Inspect(ExpertSpec spec, long mostBytes) => _inner.Inspect(spec with { ModelPath = served ?? spec.ModelPath }, mostBytes) with { ModelPath = spec.ModelPath };
+
     public async Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken)
     {
         var loaded = await _inner.LoadAsync(served is null ? spec : spec with { ModelPath = served }, mostBytes, progress, cancellationToken);

@@ -1,0 +1,133 @@
+using Expert.Worker.Tunnels;
+using Mesh.Contracts.Experts;
+using Mesh.Platform.Catalog;
+
+namespace Expert.Worker.Experts;
+
+/// <summary>What happens to an expert in the background: it is downloaded, inspected and, if it is wanted, loaded.</summary>
+internal sealed partial class ExpertHost
+{
+    private readonly SemaphoreSlim _loads = new(1);
+
+    /// <summary>Reading a header blocks a thread and takes megabytes, and a folder may hold hundreds of models.</summary>
+    private readonly SemaphoreSlim _inspections = new(2);
+
+    private async Task BringUpAsync(HostedExpert expert, HostedExpert? old)
+    {
+        var id = expert.Spec.Id;
+        if (old is not null)
+        {
+            await FreeAsync(old);
+            budget.Free(id);
+        }
+        try
+        {
+            if (MachineModel.MachineOf(expert.Spec.ModelPath) is { } machine)
+            {
+                await ConnectAsync(expert, machine);
+                return;
+            }
+            var (spec, bytes) = roots.Resolve(expert.Spec, await FetchAsync(expert, expert.Spec.ModelPath), await FetchAsync(expert, expert.Spec.DraftModelPath));
+            // Also before every load: the file may have been replaced.
+            var card = await InTurnAsync(_inspections, () => Task.FromResult(loader.Inspect(spec, budget.Bytes)), expert.Stopping);
+            if (card.MemoryBytes > budget.Bytes)
+                throw MemoryBudget.Exceeded(card.MemoryBytes, budget.Bytes);
+            lock (_gate)
+            {
+                expert.Inspected(card, spec.ModelPath);
+                if (!expert.IsWanted)
+                    return;
+                if (budget.Hold(id, card.MemoryBytes, Weights.Of(spec, bytes)) is { } shortage)
+                {
+                    expert.StayUnloaded(shortage);
+                    return;
+                }
+            }
+            expert.Loaded(await (loader.IsPrepared(spec) ? LoadAsync(expert, spec) : InTurnAsync(_loads, () => LoadAsync(expert, spec), expert.Stopping)));
+        }
+        catch (OperationCanceledException) when (expert.Stopping.IsCancellationRequested)
+        {
+            budget.Free(id);
+        }
+        catch (Exception fault)
+        {
+            budget.Free(id);
+            expert.Refuse(fault.Message);
+            LogRefused(id, fault.Message, fault is ExpertRefusedException or Mesh.Inference.ModelLoadException ? null : fault);
+        }
+        finally
+        {
+            OnChanged();
+        }
+    }
+
+    /// <summary>Its machine may go and come back: then it is waited for again.</summary>
+    private async Task ConnectAsync(HostedExpert expert, string machine)
+    {
+        var backend = await MachineExpert.OpenAsync(expert, machine, machines);
+        lock (_gate)
+        {
+            if (expert.IsWanted)
+                backend.Order(MachineOrder.Load);
+            expert.Fetched();
+            expert.Loaded(backend);
+        }
+        LogReached(expert.Spec.Id, machine);
+        backend.Ended.UnsafeRegister(_ =>
+        {
+            lock (_gate)
+                if (_experts.GetValueOrDefault(expert.Spec.Id) == expert)
+                    Replace(expert, expert.Spec, isWanted: false).IsLeaving = expert.IsLeaving;
+        }, null);
+    }
+
+    /// <returns>Null for what is no name of the hub.</returns>
+    private async Task<string?> FetchAsync(HostedExpert expert, string? model)
+    {
+        if (model is null || !ModelName.IsOfHub(model))
+            return null;
+        if (expert.Downloads.TryGetValue(model, out var path) && File.Exists(path))
+            return path;
+        expert.Fetches("Looking for its model.");
+        path = expert.Downloads[model] = await hub.FetchAsync(expert, model);
+        expert.Fetched();
+        return path;
+    }
+
+    private async Task<IExpertBackend> LoadAsync(HostedExpert expert, ExpertSpec spec)
+    {
+        var started = time.GetTimestamp();
+        var backend = await loader.LoadAsync(spec, budget.Bytes, expert, expert.Stopping);
+        LogLoaded(spec.Id, backend.Card.MemoryBytes >> 20, time.GetElapsedTime(started).TotalMilliseconds);
+        return backend;
+    }
+
+    private async Task FreeAsync(HostedExpert expert)
+    {
+        try
+        {
+            if (await expert.UnloadAsync())
+                LogUnloaded(expert.Spec.Id);
+        }
+        catch (Exception fault)
+        {
+            LogUnloadFailed(expert.Spec.Id, fault);
+        }
+        if (Find(expert.Spec.Id) is null)
+            budget.Free(expert.Spec.Id);
+        OnChanged();
+    }
+
+    private static async Task<T> InTurnAsync<T>(SemaphoreSlim turns, Func<Task<T>> work, CancellationToken cancellationToken)
+    {
+        await turns.WaitAsync(cancellationToken);
+        try
+        {
+            return await work();
+        }
+        finally
+        {
+            turns.Release();
+        }
+    }
+}

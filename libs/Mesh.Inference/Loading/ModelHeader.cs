@@ -1,0 +1,53 @@
+using System.Security.Cryptography;
+using Mesh.Contracts.Experts;
+using Mesh.Inference.Gguf;
+using Mesh.Inference.Tokenizer;
+
+namespace Mesh.Inference.Loading;
+
+/// <summary>A model's header, checked and hashed. It is read once for each file, and a vocabulary is hashed once for all files that have it.</summary>
+/// <param name="File">Without the vocabulary, which takes megabytes.</param>
+internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFacts Embeddings, VocabularyHashes Hashes, string TokenizerFile, WeightsFile Weights)
+{
+    /// <summary>A file can change again within the same date for this long (FAT has dates of two seconds).</summary>
+    private static readonly TimeSpan DateResolution = TimeSpan.FromSeconds(2);
+
+    private static readonly Memo<ModelHeader> Headers = new();
+    private static readonly Memo<VocabularyHashes> Vocabularies = new();
+
+    public long Parameters => File.Tensors.Sum(tensor => tensor.Shape.Aggregate((elements, size) => elements * size));
+
+    /// <exception cref="ModelLoadException">The file is missing, or no model.</exception>
+    public static ModelHeader Of(string path, TimeProvider time)
+    {
+        var stamp = FileStamp.Of(path);
+        return (time.GetUtcNow() - stamp.Modified).Duration() < DateResolution ? Read(path, stamp) : Headers.Get(stamp.Id, () => Read(path, stamp));
+    }
+
+    private static ModelHeader Read(string path, FileStamp stamp)
+    {
+        var file = GgufFile.Read(path);
+        var facts = ModelFacts.Read(file);
+        if (facts.Architecture is "t5" or "t5encoder")
+            throw new ModelLoadException($"A model of architecture '{facts.Architecture}' does not generate text.");
+        var embeddings = EmbeddingFacts.Read(file, facts.Architecture);
+        var hashes = Vocabularies.Get(
+            VocabularyOf(file), () => new(TokenizerFingerprint.Compute(file), TokenizerFingerprint.OfOrdinaryTokens(file), TokenizerFingerprint.OfFamily(file)));
+        var weights = new WeightsFile(stamp.Id, file.Length, stamp.Modified, facts.Architecture, Quantization.Of(file));
+        return new(file.WithoutVocabulary(), facts, embeddings, hashes, VocabularyFile.Of(file).ComputeHash(), weights);
+    }
+
+    private static string VocabularyOf(GgufFile file) => string.Concat(
+        from entry in file.Values
+        where entry.Key.StartsWith(GgufFile.VocabularyKeys, StringComparison.Ordinal)
+        let text = entry.Value switch
+        {
+            GgufStrings strings => strings.Digest,
+            GgufArray array => $"{array.Type} {Convert.ToHexString(SHA256.HashData(array.Bytes))}",
+            var other => $"{other}",
+        }
+        select $"{entry.Key.Length} {entry.Key} {entry.Value?.GetType().Name} {text.Length} {text}");
+}
+
+/// <summary>Those of <see cref="TokenizerFingerprint"/>.</summary>
+internal sealed record VocabularyHashes(string Fingerprint, string OrdinaryTokens, string Family);
