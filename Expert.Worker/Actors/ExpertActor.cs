@@ -16,7 +16,7 @@ namespace Expert.Worker.Actors;
 [Actor(TypeName = ExpertActorContract.ActorType)]
 internal sealed partial class ExpertActor(
     ActorHost host, ExpertHost experts, StreamTickets tickets, WorkerIdentity identity, ModelIdentities identities, IMeshNode node, IOptions<WorkerOptions> options,
-    TimeProvider time)
+    TokenizerSender tokenizers, TimeProvider time)
     : Actor(host), IExpertActor
 {
     private const string SpecState = "spec";
@@ -96,6 +96,8 @@ internal sealed partial class ExpertActor(
         await Task.WhenAny(found, Task.Delay(options.Value.StepTurn, time, CancellationToken.None));
         return found.IsCompleted ? await found : "";
     }
+
+    public Task<byte[]> TokenizerAsync(int offset) => tokenizers.TurnAsync(Hosted(loads: false), offset);
 
     public async Task RejectAsync(string reason)
     {

@@ -88,6 +88,9 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
     public async Task<string> IdentifyAsync(CancellationToken cancellationToken) =>
         await tunnel.AskAsync($"/experts/{id}/identity", null, Long, cancellationToken) is { Length: <= 128 } told ? Encoding.UTF8.GetString(told) : "";
 
+    /// <summary>A <see cref="FilePiece"/>, passed on as it is: the router checks it.</summary>
+    public Task<byte[]> TokenizerAsync(int offset) => tunnel.AskAsync($"/experts/{id}/tokenizer/{offset}", null, Long, CancellationToken.None);
+
     /// <summary>Tells its people why the mesh does not take it. A machine that is gone needs no telling.</summary>
     public async Task RejectAsync(string reason)
     {

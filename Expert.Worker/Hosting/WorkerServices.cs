@@ -34,7 +34,10 @@ internal static partial class WorkerServices
         builder.Services.AddActors(options =>
         {
             if (builder.Configuration.GetValue($"{WorkerOptions.Section}:{nameof(WorkerOptions.HostsExperts)}", true))
+            {
                 options.Actors.RegisterActor<ExpertActor>();
+                options.Actors.RegisterActor<CatalogueActor>();
+            }
             if (IsGateway(builder))
                 options.Actors.RegisterActor<ExpertActor>(ExpertActorContract.MachineActorType);
             // Routers ask for their experts all the time; only an expert that nobody wants may go.
@@ -51,7 +54,7 @@ internal static partial class WorkerServices
         builder.Services.AddOptions<WorkerOptions>().BindConfiguration(WorkerOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         builder.Services.AddSingleton(services => Roots(builder, services.GetRequiredService<ILoggerFactory>().CreateLogger<ModelRoots>()));
         builder.Services.AddSingleton<IExpertLoader, LlamaExpertLoader>().AddSingleton<Func<IConfiguration, IPhases>>(StartPhases);
-        builder.Services.AddSingleton<ModelIdentities>();
+        builder.Services.AddSingleton<ModelIdentities>().AddSingleton<TokenizerSender>();
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<HubModels>(services, Console.Out));
         builder.Services.AddSingleton(services => new MemoryBudget(services.GetRequiredService<IOptions<WorkerOptions>>().Value.MemoryBudget));
         builder.Services.TryAddSingleton(TimeProvider.System);

@@ -25,6 +25,8 @@ internal static class JoinedEndpoints
         app.MapPost("/experts/{name}/embedding", EmbedAsync);
         app.MapGet("/experts/{name}/identity", async (string name, [FromServices] ExpertHost host, [FromServices] ModelIdentities identities) =>
             Find(host, name) is { } expert ? Results.Text(await identities.OfAsync(expert)) : Results.NotFound());
+        app.MapGet("/experts/{name}/tokenizer/{offset:int}", async (string name, int offset, [FromServices] ExpertHost host, [FromServices] TokenizerSender tokenizers) =>
+            Find(host, name) is { Card: not null } expert ? Results.Bytes(await tokenizers.ReadAsync(expert, offset)) : Results.NotFound());
         app.MapPost("/experts/{name}/rejection", RejectAsync);
         app.MapStreams();
         app.MapMeshNode();

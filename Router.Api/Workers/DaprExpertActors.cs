@@ -54,6 +54,9 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
     public Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) =>
         CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<string>(ExpertActorContract.Identify, token), cancellationToken);
 
+    public Task<byte[]> TokenizerAsync(ReplicaId replica, int offset, CancellationToken cancellationToken) =>
+        CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<int, byte[]>(ExpertActorContract.Tokenizer, offset, token), cancellationToken);
+
     public Task RejectAsync(ReplicaId replica, string reason, CancellationToken cancellationToken) =>
         _types.GetValueOrDefault(replica) != ExpertActorContract.MachineActorType ? RetireAsync(replica, cancellationToken) : CallAsync(replica, async (actor, token) =>
         {

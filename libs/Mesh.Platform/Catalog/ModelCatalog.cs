@@ -25,6 +25,11 @@ public static class ModelCatalog
         var missing = new List<string>();
         foreach (var entry in models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
+            if (ModelName.IsOfWorkers(entry))
+            {
+                faults.Add($"'{entry}' must stand alone, and only a router that is started apart from its workers takes it. Name the models instead.");
+                continue;
+            }
             if (ModelName.IsOfPreset(entry))
             {
                 faults.Add($"'{entry}' is a preset that only AppHost can expand. Name its models (see `mesh models list --presets`) or their catalogue instead.");

@@ -15,6 +15,9 @@ public static class ModelName
 
     public static bool IsOfPreset(string entry) => entry.StartsWith(Preset, StringComparison.OrdinalIgnoreCase);
 
+    /// <summary><c>workers:</c> on a router means what its workers' own setting names.</summary>
+    public static bool IsOfWorkers(string? models) => string.Equals(models?.Trim(), "workers:", StringComparison.OrdinalIgnoreCase);
+
     /// <summary>The name of the hub's model that an entry means, or else its path. A folder that is called like the hub's host stays a folder.</summary>
     /// <param name="path">What the entry would be as a path.</param>
     /// <exception cref="CatalogException">It is an address, but not of a model of the hub.</exception>

@@ -18,7 +18,8 @@ public sealed class SwarmActorsTests
 
         var config = await http.GetFromJsonAsync<JsonElement>("/dapr/config");
 
-        Assert.Equal([ExpertActorContract.ActorType, .. Types], config.GetProperty("entities").EnumerateArray().Select(type => type.GetString()));
+        Assert.Equal(
+            [ExpertActorContract.ActorType, CatalogueActorContract.ActorType, .. Types], config.GetProperty("entities").EnumerateArray().Select(type => type.GetString()));
         Assert.False(config.TryGetProperty("entitiesConfig", out var own) && own.GetArrayLength() > 0);
     }
 

@@ -42,6 +42,9 @@ internal sealed class WorkerHost : IExpertActors, IAsyncDisposable
     /// <summary>What it says of signing its answers, when it does not do it; null: it does.</summary>
     public string? Unsigned { get; set; }
 
+    /// <summary>How many it has sent.</summary>
+    public int TokenizerPieces { get; private set; }
+
     /// <summary>Longest turn of Step.</summary>
     public TimeSpan Turn { get; set; } = TimeSpan.FromMilliseconds(250);
 
@@ -137,6 +140,14 @@ internal sealed class WorkerHost : IExpertActors, IAsyncDisposable
 
     public Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) =>
         _app.Services.GetRequiredService<ModelIdentities>().OfAsync(Experts.Find(replica.Name)!);
+
+    public async Task<byte[]> TokenizerAsync(ReplicaId replica, int offset, CancellationToken cancellationToken)
+    {
+        Fail(replica.Name);
+        var piece = await _app.Services.GetRequiredService<TokenizerSender>().TurnAsync(Experts.Find(replica.Name)!, offset);
+        TokenizerPieces += piece.Length > 0 ? 1 : 0;
+        return piece;
+    }
 
     public Task RetireAsync(ReplicaId replica, CancellationToken cancellationToken)
     {

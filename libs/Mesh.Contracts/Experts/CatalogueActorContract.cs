@@ -1,0 +1,42 @@
+using System.Text.Json;
+
+namespace Mesh.Contracts.Experts;
+
+/// <summary>The actor that tells a router without model files what the workers' <c>Mesh:Models</c> names. There is one, on any worker.</summary>
+public static class CatalogueActorContract
+{
+    public const string ActorType = "CatalogueActor", Id = "catalogue";
+
+    /// <summary><c>() -> string</c>: its worker's <see cref="SentCatalogue.Settings"/>.</summary>
+    public const string Settings = "SettingsAsync";
+
+    /// <summary><c>int offset -> byte[]</c>: a <see cref="FilePiece"/> of a <see cref="SentCatalogue"/>. Offset 0 reads the folders again.</summary>
+    public const string Read = "ReadAsync";
+}
+
+/// <summary>A <see cref="Catalogue"/> on its way to a router, with the gate that lies beside its models.</summary>
+/// <param name="Settings">Changes when the worker is started with other models or another gate.</param>
+public sealed record SentCatalogue(string Settings, IReadOnlyList<SentExpert> Experts, IReadOnlyList<EnsembleSpec> Ensembles)
+{
+    /// <summary>Why the worker cannot read its catalogue.</summary>
+    public string? Fault { get; init; }
+
+    /// <summary>The worker's <c>Mesh:GateFile</c>.</summary>
+    public string? GateFile { get; init; }
+
+    /// <summary>The text of that file; null where the worker cannot read it.</summary>
+    public string? Gate { get; init; }
+
+    public static SentCatalogue Of(string settings, Catalogue catalogue) =>
+        new(settings, [.. catalogue.Experts.Select(spec => new SentExpert(spec, spec.GivenName, spec.Aliases, spec.KeepAlive))], catalogue.Ensembles);
+
+    /// <exception cref="JsonException">It is something else.</exception>
+    public static SentCatalogue Parse(byte[] json) => JsonSerializer.Deserialize<SentCatalogue>(json, JsonSerializerOptions.Web) ?? throw new JsonException("It is empty.");
+
+    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, JsonSerializerOptions.Web);
+
+    public Catalogue ToCatalogue() => new([.. Experts.Select(e => e.Spec with { GivenName = e.GivenName, Aliases = e.Aliases, KeepAlive = e.KeepAlive })], Ensembles);
+}
+
+/// <summary>A specification with what its own JSON leaves out.</summary>
+public sealed record SentExpert(ExpertSpec Spec, string? GivenName, IReadOnlyList<string> Aliases, TimeSpan? KeepAlive);
