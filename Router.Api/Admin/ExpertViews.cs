@@ -2,13 +2,14 @@ using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
 using Router.Api.Features.Audits;
 using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Admin;
 
 /// <summary>Says of an expert what the registry, people and audits know of it.</summary>
-internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory models, PoolGovernance governance, IMeshNode node, AuditBook audits)
+internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory models, PoolGovernance governance, Residency residency, IMeshNode node, AuditBook audits)
 {
     public ExpertView Of(ExpertStatus status)
     {
@@ -16,15 +17,23 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
         var (state, reason) = experts.IsOffline(status.Id)
             ? ("offline", audits.IsWrong(status.Id) ? "It failed an audit: its answers do not match its declared model. See /mesh/audits." : "Taken offline manually.")
             : !node.MaySpeak && IsLoaded(status) ? ("halted", node.IsHalted ? "The mesh is halted; it stays loaded." : "This router has lost its lease; it stays loaded.")
-            : status.State == ExpertState.Ready && !routing.Current.Control.Experts.Admits(status.Id)
+            : status.State is ExpertState.Ready or ExpertState.Unloaded && !routing.Current.Control.Experts.Admits(status.Id)
             ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "It serves only canary sessions.")
-                : ("quarantined", "It was quarantined by a vote. It stays loaded but answers nothing.")
+                : ("quarantined", "It was quarantined by a vote. It answers nothing.")
             : (status.State.ToString().ToLowerInvariant(), status.Reason);
         return new(
             status.Id.Value, state, reason,
             status.Progress, status.Worker, status.ActiveSessions, status.Model is { } card ? ModelView.Of(card, status.Speed) : null, status.Alignment,
             experts.ModelPathOf(status.Id) is { } path ? ModelSource.Of(path) : null,
-            audits.Of(status.Id) is { Sessions: > 0 } known ? AuditView.Of(status.Id, known, audits) : null);
+            audits.Of(status.Id) is { Sessions: > 0 } known ? AuditView.Of(status.Id, known, audits) : null)
+        {
+            Name = experts.NameOf(status.Id),
+            Pool = status.Model is null || status.State == ExpertState.Refused ? null : models.PoolOf(status.Id).Family,
+            Loaded = IsLoaded(status),
+            UsedBytes = IsLoaded(status) ? Math.Max(status.UsedBytes, status.Model?.MemoryBytes ?? 0) : 0,
+            BudgetBytes = status.Memory?.BudgetBytes,
+            ExpiresAt = residency.ExpiryOf(status.Id),
+        };
     }
 
     /// <summary>A loaded one that is not connected has all of its model, and waits.</summary>

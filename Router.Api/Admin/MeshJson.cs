@@ -9,7 +9,7 @@ using Router.Api.Features.Audits;
 namespace Router.Api.Admin;
 
 /// <summary>An expert as the mesh API shows it.</summary>
-/// <param name="State">unknown, loading, ready, refused, draining, unreachable, offline when somebody took it out, quarantined when people decided it, canary while it is only tried, or halted while it is loaded and the mesh may not speak.</param>
+/// <param name="State">unknown, unloaded, loading, ready, refused, draining, unreachable, offline when somebody took it out, quarantined when people decided it, canary while it is only tried, or halted while it is loaded and the mesh may not speak.</param>
 /// <param name="Reason">Why it does not answer, or how far its download is; for people.</param>
 /// <param name="Progress">Share of the model that is downloaded, or then loaded, 0 to 1.</param>
 /// <param name="Worker">The instance that hosts it.</param>
@@ -17,7 +17,26 @@ namespace Router.Api.Admin;
 /// <param name="Source">The name of its model on the hub, or of its file.</param>
 /// <param name="Audits">Null where it was not audited.</param>
 public sealed record ExpertView(
-    string Id, string State, string? Reason, float Progress, string? Worker, int ActiveSessions, ModelView? Model, Alignment? Alignment, string? Source, AuditView? Audits);
+    string Id, string State, string? Reason, float Progress, string? Worker, int ActiveSessions, ModelView? Model, Alignment? Alignment, string? Source, AuditView? Audits)
+{
+    /// <summary>What <c>GET /v1/models</c> calls it.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>The hash of its family. Null until its header is read.</summary>
+    public string? Pool { get; init; }
+
+    /// <summary>Whether its weights are in memory, whatever its state.</summary>
+    public bool Loaded { get; init; }
+
+    /// <summary>Memory that it takes now. Experts on one file and worker share their weights, and each counts them.</summary>
+    public long UsedBytes { get; init; }
+
+    /// <summary>The memory budget of its machine.</summary>
+    public long? BudgetBytes { get; init; }
+
+    /// <summary>When its <c>keep_alive</c> ends. Null: it is not loaded, or stays until memory is short.</summary>
+    public DateTimeOffset? ExpiresAt { get; init; }
+}
 
 /// <param name="Parameters">Number of weights.</param>
 /// <param name="MemoryBytes">Weights and cache.</param>
@@ -28,14 +47,31 @@ public sealed record ModelView(
     string Name, string TokenizerFingerprint, int VocabularySize, int ContextLength, long Parameters, long MemoryBytes,
     float TokensPerSecond, float PromptTokensPerSecond, int Threads, string? Description)
 {
+    /// <summary>It embeds texts and writes none.</summary>
+    public bool EmbeddingsOnly { get; init; }
+
+    /// <summary>Such as <c>qwen3</c>.</summary>
+    public string? Architecture { get; init; }
+
+    /// <summary>Such as <c>Q4_K_M</c>.</summary>
+    public string? Quantization { get; init; }
+
+    public long? FileBytes { get; init; }
+
     internal static ModelView Of(ModelCard card, ExpertSpeed? speed) => new(
         card.Name, card.TokenizerFingerprint, card.VocabularySize, card.ContextLength, card.Parameters, card.MemoryBytes,
-        speed?.TokensPerSecond ?? card.TokensPerSecond, speed?.PromptTokensPerSecond ?? card.PromptTokensPerSecond, speed?.Threads ?? card.Threads, card.Description);
+        speed?.TokensPerSecond ?? card.TokensPerSecond, speed?.PromptTokensPerSecond ?? card.PromptTokensPerSecond, speed?.Threads ?? card.Threads, card.Description)
+    {
+        EmbeddingsOnly = card.EmbeddingsOnly,
+        Architecture = card.Weights?.Architecture,
+        Quantization = card.Weights?.Quantization,
+        FileBytes = card.Weights?.Bytes,
+    };
 }
 
 public sealed record ExpertList(IReadOnlyList<ExpertView> Experts);
 
-/// <param name="Status">ready, or waiting while no expert is ready.</param>
+/// <param name="Status">ready, or waiting while no expert is ready or can be loaded.</param>
 /// <param name="Running">Completions being generated.</param>
 /// <param name="Waiting">Completions in the queue.</param>
 /// <param name="Ensemble">How experts are chosen and mixed unless a request says otherwise.</param>

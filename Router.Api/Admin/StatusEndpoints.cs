@@ -1,3 +1,4 @@
+using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Governance.Http;
@@ -24,11 +25,12 @@ internal static class StatusEndpoints
     private static JsonHttpResult<MeshStatus> Get(
         IExpertDirectory experts, ModelDirectory models, PoolGovernance pools, IMeshNode node, IOptions<GovernanceOptions> governance, RouterClock clock)
     {
-        var (pool, ready) = (models.Default, models.Ready.Count());
+        var (pool, ready, known) = (models.Default, models.Ready.Count(), experts.List());
         var (routing, meter, tokenizer) = (pools.Of(pool).Routing, pools.Of(pool).Meter, pool.Tokenizers.Fingerprint);
         return TypedResults.Json(
             new MeshStatus(
-                ready > 0 ? "ready" : "waiting", ready, experts.List().Count, models.Pools.Sum(p => p.Queue.Running), models.Pools.Sum(p => p.Queue.Waiting),
+                ready > 0 || known.Any(e => e.State == ExpertState.Unloaded && !experts.IsOffline(e.Id)) ? "ready" : "waiting", ready, known.Count,
+                models.Pools.Sum(p => p.Queue.Running), models.Pools.Sum(p => p.Queue.Waiting),
                 pool.Queue.Limits.MaxConcurrent, pool.Queue.Limits.MaxQueued, clock.UptimeSeconds, tokenizer,
                 View(routing.Current.Control.Options, routing.Current.Control.Gate is not null),
                 View(governance.Value.Enabled || node.IsGoverned, node, routing, meter, pool.Experts), routing.GateFor(routing.Current.Control, tokenizer)?.Question?.Reader),

@@ -29,7 +29,7 @@ internal sealed class StatusReporter(
                 .. now.Values.Where(line => IsNews(line, reported.GetValueOrDefault(line.Expert!))),
                 .. reported.Keys.Except(now.Keys).Select(expert => new StatusLine(expert, "removed")),
             ];
-            var isAnyReady = now.Values.Any(line => line.State == "ready");
+            var isAnyReady = now.Values.Any(line => line.State is "ready" or "unloaded");
             if (changes.Length > 0)
                 modelFault = isAnyReady ? await ModelFaultAsync(stoppingToken) : null;
             var state = node.IsHalted ? "halted" : !node.MaySpeak ? "paused" : isAnyReady && modelFault is null ? "ready" : "waiting";
@@ -48,7 +48,7 @@ internal sealed class StatusReporter(
     {
         var view = views.Of(status);
         var isRemote = experts.ModelPathOf(status.Id) is { } path && MachineModel.MachineOf(path) is not null;
-        var state = view is { State: "loading", Reason: { } reason } && reason.StartsWith("Downloading", StringComparison.Ordinal) ? "downloading" : view.State;
+        var state = view.State == "loading" && status.IsDownloading ? "downloading" : view.State;
         return new(view.Id, state, view.Reason) { Percent = view.State == "loading" ? (int)(view.Progress * 100) : 0, IsRemote = isRemote };
     }
 
@@ -58,8 +58,12 @@ internal sealed class StatusReporter(
         var ready = models.Ready.Where(peer => views.Of(new() { Id = peer.Id, State = ExpertState.Ready }).State == "ready").OrderBy(peer => !peer.Writes).FirstOrDefault();
         try
         {
-            if (ready is not null)
-                await models.LeaseAsync(ready.Id.Value, new(ModelUse.Inspect, Waits: false), cancellationToken);
+            using var lease = ready is null ? null : await models.LeaseAsync(ready.Id.Value, new(ModelUse.Inspect, Waits: false), cancellationToken);
+            return null;
+        }
+        catch (NotReadyException)
+        {
+            // It has just been unloaded.
             return null;
         }
         catch (ApiException fault)

@@ -28,7 +28,7 @@ public sealed class RegistryOptions
     /// <remarks>For workers that all run on one's own machines.</remarks>
     public bool OwnWorkers { get; set; }
 
-    /// <summary>GGUF file with the mesh's tokenizer. Default: that of the first ready expert.</summary>
+    /// <summary>GGUF file whose tokenizer sets the family of <c>mesh</c>. Default: the first model that writes text.</summary>
     public string? Tokenizer { get; set; }
 
     /// <summary>Dapr state store for experts added at run time.</summary>
@@ -55,7 +55,7 @@ public sealed class RegistryOptions
     [TimeRange("00:00:00", "00:10:00")]
     public TimeSpan MoveGrace { get; set; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>How long to wait for an earlier expert in the catalogue to set the tokenizer.</summary>
+    /// <summary>How long <c>mesh</c> waits for a first model that cannot be reached, before the next one sets its family.</summary>
     [TimeRange("00:00:00", "00:10:00")]
     public TimeSpan TokenizerGrace { get; set; } = TimeSpan.FromSeconds(10);
 }

@@ -19,18 +19,14 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
     private readonly string _router = configuration["Mesh:Instance"] ?? configuration["OTEL_SERVICE_NAME"] ?? $"router on {Environment.MachineName}";
     private ActorProxyFactory? _factory;
 
-    /// <summary>Always the first call: it says which type of actor the expert is.</summary>
-    public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken)
-    {
-        var type = ExpertActorContract.ActorTypeOf(spec);
-        if (_types.GetValueOrDefault(replica, ExpertActorContract.ActorType) != type)
-        {
-            _types[replica] = type;
-            _proxies.TryRemove(replica, out _);
-        }
-        var named = spec with { Id = replica.Name };
-        return CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<ExpertSpec, ExpertStatus>(ExpertActorContract.Configure, named, token), cancellationToken);
-    }
+    public Task<ExpertStatus> InspectAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
+        GiveAsync(replica, ExpertActorContract.Inspect, spec, cancellationToken);
+
+    public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
+        GiveAsync(replica, ExpertActorContract.Configure, spec, cancellationToken);
+
+    public Task<ExpertStatus> UnloadAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<ExpertStatus>(ExpertActorContract.Unload, token), cancellationToken);
 
     public Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) =>
         CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<ExpertStatus>(ExpertActorContract.Describe, token), cancellationToken);
@@ -72,6 +68,19 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
         }, cancellationToken);
 
     public void Dispose() => _handler.Dispose();
+
+    /// <summary>Always the first call: it says which type of actor the expert is.</summary>
+    private Task<ExpertStatus> GiveAsync(ReplicaId replica, string method, ExpertSpec spec, CancellationToken cancellationToken)
+    {
+        var type = ExpertActorContract.ActorTypeOf(spec);
+        if (_types.GetValueOrDefault(replica, ExpertActorContract.ActorType) != type)
+        {
+            _types[replica] = type;
+            _proxies.TryRemove(replica, out _);
+        }
+        var named = spec with { Id = replica.Name };
+        return CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<ExpertSpec, ExpertStatus>(method, named, token), cancellationToken);
+    }
 
     private async Task<T> CallAsync<T>(ReplicaId replica, Func<ActorProxy, CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {

@@ -8,7 +8,8 @@ namespace Router.Api.Workers;
 /// </summary>
 internal sealed record ExpertLayers
 {
-    public IReadOnlyList<ExpertSpec> Catalogue { get; init; } = [];
+    /// <summary>Null until it is read.</summary>
+    public Catalogue? Catalogue { get; init; }
     public StoredExperts Stored { get; init; } = new();
     public IReadOnlyList<ExpertSpec> Admitted { get; init; } = [];
     public IReadOnlyList<ExpertId> Removed { get; init; } = [];
@@ -19,7 +20,7 @@ internal sealed record ExpertLayers
     {
         get
         {
-            var wanted = new List<ExpertSpec>(Catalogue);
+            var wanted = new List<ExpertSpec>(Catalogue?.Experts ?? []);
             wanted.RemoveAll(spec => Stored.Removed.Contains(spec.Id));
             Put(wanted, Stored.Specs);
             Put(wanted, Admitted);

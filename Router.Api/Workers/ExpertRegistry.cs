@@ -1,6 +1,4 @@
-using System.Collections.Immutable;
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
@@ -10,154 +8,82 @@ using Router.Api.Settings;
 
 namespace Router.Api.Workers;
 
-/// <summary>All experts of this mesh: those of the catalogue (<c>Mesh:Models</c>) and those registered at run time, each kept by its supervisor.</summary>
+/// <summary>Which experts this mesh has: those of the catalogue (<c>Mesh:Models</c>), those registered at run time, and those that people govern.</summary>
 internal sealed partial class ExpertRegistry(
-    IExpertActors actors, IExpertTransport transport, ISpecStore store, IOptions<RegistryOptions> options, IHostEnvironment environment,
-    TimeProvider time, ILoggerFactory loggers, IdlePace? pace = null) : BackgroundService, IExpertDirectory, IExpertFamily
+    ExpertSet experts, ISpecStore store, IOptions<RegistryOptions> options, IHostEnvironment environment, TimeProvider time, ILogger<ExpertRegistry> logger)
+    : BackgroundService, IExpertDirectory
 {
     private static readonly TimeSpan StoreGrace = TimeSpan.FromMinutes(1);
-    private readonly ILogger _logger = loggers.CreateLogger<ExpertRegistry>();
-    private readonly TokenizerElection _tokenizer = new(options.Value.TokenizerGrace, time);
-    private readonly IdlePace _pace = pace ?? new();
     private readonly SemaphoreSlim _changes = new(1);
-    private readonly Lock _gate = new();
-    private ImmutableArray<ExpertSupervisor> _experts = [], _first = [];
-    private ImmutableHashSet<ExpertId> _offline = [];
-    private ExpertLayers _layers = new();
-    private PoolSnapshot _pool = new([]);
-    private bool _stopping;
+    private volatile ExpertLayers _layers = new();
+    private Dictionary<ExpertId, ExpertSpec> _entries = [];
 
-    public string? TokenizerFingerprint => _tokenizer.Fingerprint;
+    public IReadOnlyList<EnsembleSpec> Ensembles => _layers.Catalogue?.Ensembles ?? [];
 
-    public string? TokenizerModelPath => _tokenizer.ModelPath;
+    public bool IsStarting => experts.IsStarting;
 
-    public string? TokenizerChatTemplate => _tokenizer.ChatTemplate;
+    public IReadOnlyList<ExpertStatus> List() => [.. experts.All.Select(e => e.Status)];
 
-    public Task<TokenizerFile?> ExpectedTokenizer => _tokenizer.Expected;
+    public string NameOf(ExpertId id) => _entries.GetValueOrDefault(id)?.GivenName ?? id.Value;
 
-    public ImmutableArray<ExpertPeer> Peers => Volatile.Read(ref _pool).Peers;
+    public IReadOnlyList<string> AliasesOf(ExpertId id) => _entries.GetValueOrDefault(id)?.Aliases ?? [];
 
-    public IReadOnlyList<ExpertStatus> List() => [.. Current().Select(e => e.Status)];
+    public bool IsOffline(ExpertId id) => experts.IsOffline(id);
 
-    public string NameOf(ExpertId id) => _layers.Catalogue.FirstOrDefault(spec => spec.Id == id)?.GivenName ?? id.Value;
+    public bool IsLoading(ExpertId? id) => id is { } one ? experts.Find(one) is { IsLoading: true } && !IsOffline(one) : experts.All.Any(e => IsLoading(e.Spec.Id));
 
-    public bool IsOffline(ExpertId id)
-    {
-        lock (_gate)
-            return _offline.Contains(id);
-    }
-
-    public bool IsLoading(ExpertId? id) => Current().Any(e => (id is null || e.Spec.Id == id) && e.IsLoading && !IsOffline(e.Spec.Id));
-
-    public bool IsStarting => _first.Any(e => e is { WasReady: false, IsLoading: true } && Current().Contains(e));
+    public bool IsCold(ExpertId id) => experts.Find(id) is { IsCold: true };
 
     public string? ModelPathOf(ExpertId id) => SpecOf(id)?.ModelPath;
 
-    public ExpertSpec? SpecOf(ExpertId id) => Find(id)?.Spec;
-
-    public Task WaitForChangeAsync(ImmutableArray<ExpertPeer> seen, CancellationToken cancellationToken)
-    {
-        var pool = Volatile.Read(ref _pool);
-        return pool.Peers == seen ? pool.Replaced.Task.WaitAsync(cancellationToken) : Task.CompletedTask;
-    }
-
-    /// <summary>Completes when at least one expert is ready, hence the tokenizer known.</summary>
-    public async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
-    {
-        await _tokenizer.Elected.WaitAsync(cancellationToken);
-        while (Peers is { IsEmpty: true } none)
-            await WaitForChangeAsync(none, cancellationToken);
-    }
+    public ExpertSpec? SpecOf(ExpertId id) => experts.Find(id)?.Spec;
 
     public async Task<ExpertStatus> RegisterAsync(ExpertSpec spec, CancellationToken cancellationToken)
     {
-        await _changes.WaitAsync(cancellationToken);
-        try
-        {
-            if (Find(spec.Id) is { } known && known.Spec == spec && known.Status.State != ExpertState.Refused)
-                return known.Status;
-            await store.ChangeAsync(stored => stored.With(spec), cancellationToken);
-            _layers = _layers with { Stored = _layers.Stored.With(spec) };
-            if (Find(spec.Id) is { } refused && refused.Spec == spec)
-                await ReplaceAsync(refused, spec);
-            await ReconcileAsync(cancellationToken);
-            return Find(spec.Id)?.Status ?? new() { Id = spec.Id, State = ExpertState.Refused, Reason = "It was removed by a vote." };
-        }
-        finally
-        {
-            _changes.Release();
-        }
+        using var turn = await TakeTurnAsync(cancellationToken);
+        var same = experts.Find(spec.Id) is { } known && known.Spec == spec ? known.Status : null;
+        experts.LoadNext(spec.Id);
+        if (same is null or { State: ExpertState.Refused })
+            await StoreAsync(stored => stored.With(spec), cancellationToken, again: same?.Id);
+        else
+            await ApplyAsync(_layers, cancellationToken);
+        return experts.Find(spec.Id)?.Status ?? new() { Id = spec.Id, State = ExpertState.Refused, Reason = "It was removed by a vote." };
     }
 
-    public async Task<bool> RemoveAsync(ExpertId id, CancellationToken cancellationToken)
-    {
-        await _changes.WaitAsync(cancellationToken);
-        try
-        {
-            if (Find(id) is null)
-                return false;
-            await store.ChangeAsync(stored => stored.Without(id), cancellationToken);
-            _layers = _layers with { Stored = _layers.Stored.Without(id) };
-            await ReconcileAsync(cancellationToken);
-            return true;
-        }
-        finally
-        {
-            _changes.Release();
-        }
-    }
+    public Task<bool> RemoveAsync(ExpertId id, CancellationToken cancellationToken) => ChangeAsync(id, stored => stored.Without(id), cancellationToken);
 
-    public async Task<bool> SetOfflineAsync(ExpertId id, bool offline, CancellationToken cancellationToken)
-    {
-        await _changes.WaitAsync(cancellationToken);
-        try
-        {
-            if (Find(id) is null)
-                return false;
-            await store.ChangeAsync(stored => stored.WithOffline(id, offline), cancellationToken);
-            _layers = _layers with { Stored = _layers.Stored.WithOffline(id, offline) };
-            await ReconcileAsync(cancellationToken);
-            return true;
-        }
-        finally
-        {
-            _changes.Release();
-        }
-    }
+    public Task<bool> SetOfflineAsync(ExpertId id, bool offline, CancellationToken cancellationToken) =>
+        ChangeAsync(id, stored => stored.WithOffline(id, offline), cancellationToken);
 
     public async Task GovernAsync(IReadOnlyList<ExpertSpec> admitted, IReadOnlyList<ExpertId> removed, CancellationToken cancellationToken, IReadOnlyList<JoinedExpert>? joined = null)
     {
-        await _changes.WaitAsync(cancellationToken);
-        try
-        {
-            _layers = _layers with { Admitted = admitted, Removed = removed, Joined = joined ?? [] };
-            await ReconcileAsync(cancellationToken);
-        }
-        finally
-        {
-            _changes.Release();
-        }
+        using var turn = await TakeTurnAsync(cancellationToken);
+        await ApplyAsync(_layers with { Admitted = admitted, Removed = removed, Joined = joined ?? [] }, cancellationToken);
+    }
+
+    /// <summary>For a router that has its catalogue from the workers.</summary>
+    public async Task SetCatalogueAsync(Catalogue catalogue, CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        await ApplyAsync(_layers with { Catalogue = catalogue }, cancellationToken);
     }
 
     /// <exception cref="CatalogException">The catalogue cannot be read: the router does not start.</exception>
-    public override Task StartAsync(CancellationToken cancellationToken)
+    public override async Task StartAsync(CancellationToken cancellationToken)
     {
         if (options.Value.Tokenizer is { Length: > 0 } file)
-        {
-            using var tokenizer = ModelTokenizer.Load(Path.GetFullPath(file, environment.ContentRootPath));
-            _tokenizer.Set(tokenizer.Fingerprint, tokenizer.OrdinaryTokens, Path.GetFullPath(file, environment.ContentRootPath), "Mesh:Tokenizer");
-        }
-        _layers = _layers with { Catalogue = options.Value.Models.Length > 0 ? ModelCatalog.Read(options.Value.Models, environment.ContentRootPath) : [] };
-        _first = _experts = [.. _layers.Wanted.Select(Supervise)];
-        return base.StartAsync(cancellationToken);
+            experts.Families.Give(CardOfTokenizer(Path.GetFullPath(file, environment.ContentRootPath)));
+        var models = options.Value.Models;
+        var catalogue = models.Length == 0 ? Catalogue.Empty : models == "workers:" ? null : ModelCatalog.ReadAll(models, environment.ContentRootPath);
+        using (await TakeTurnAsync(cancellationToken))
+            await ApplyAsync(_layers with { Catalogue = catalogue }, cancellationToken, starts: false);
+        await base.StartAsync(cancellationToken);
     }
 
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         await base.StopAsync(cancellationToken);
-        lock (_gate)
-            _stopping = true;
-        await Task.WhenAll(Current().Select(e => e.StopAsync()));
+        await experts.StopAsync();
     }
 
     /// <summary>
@@ -169,122 +95,76 @@ internal sealed partial class ExpertRegistry(
         var (started, isSaid) = (time.GetTimestamp(), false);
         await Backoff.UntilAsync(async () =>
         {
-            var known = false;
-            await _changes.WaitAsync(stoppingToken);
+            using var turn = await TakeTurnAsync(stoppingToken);
             try
             {
-                _layers = _layers with { Stored = await store.LoadAsync(stoppingToken) };
-                await ReconcileAsync(stoppingToken);
-                known = true;
+                await ApplyAsync(_layers with { Stored = await store.LoadAsync(stoppingToken) }, stoppingToken);
+                return true;
             }
             catch (SpecStoreException fault)
             {
                 // Router and sidecar start side by side: for a while that is nothing to tell.
                 if (!isSaid && (isSaid = time.GetElapsedTime(started) > StoreGrace))
                     LogNoStore(fault.Message);
+                experts.Start();
+                return false;
             }
-            finally
-            {
-                _changes.Release();
-            }
-            foreach (var expert in Current())
-                expert.Start();
-            return known;
         }, options.Value.MaxRetryDelay, time, stoppingToken);
     }
 
-    /// <summary>Makes the experts those that the layers want, in that order; the ones that are there already run on.</summary>
-    private async Task ReconcileAsync(CancellationToken cancellationToken)
+    private static ModelCard CardOfTokenizer(string path)
     {
-        var wanted = _layers.Wanted;
-        lock (_gate)
-            _offline = [.. _layers.Stored.Offline];
-        foreach (var expert in Current().Where(e => wanted.All(w => w.Id != e.Spec.Id)))
-            await ForgetAsync(expert, cancellationToken);
-        foreach (var spec in wanted)
-            if (Find(spec.Id) is var known && known?.Spec != spec)
-                await ReplaceAsync(known, spec);
-        lock (_gate)
-            _experts = [.. _experts.OrderBy(e => wanted.FindIndex(w => w.Id == e.Spec.Id))];
-        Rebuild();
-    }
-
-    private async Task ForgetAsync(ExpertSupervisor expert, CancellationToken cancellationToken)
-    {
-        lock (_gate)
-            _experts = _experts.Remove(expert);
-        Rebuild();
-        if (!await expert.StopAsync())
-            return;
-        try
+        using var tokenizer = ModelTokenizer.Load(path);
+        return new()
         {
-            await actors.RetireAsync(expert.Replica, cancellationToken);
-        }
-        catch (ExpertUnreachableException unreachable)
-        {
-            LogNotRetired(expert.Spec.Id, unreachable.Reason);
-        }
+            Name = Path.GetFileName(path),
+            ModelPath = path,
+            TokenizerFingerprint = tokenizer.Fingerprint,
+            OrdinaryTokens = tokenizer.OrdinaryTokens,
+            Family = tokenizer.Family,
+            PromptFormat = tokenizer.PromptFormat,
+            VocabularySize = tokenizer.VocabularySize,
+            ContextLength = 0,
+            Parameters = 0,
+            MemoryBytes = 0,
+            TokensPerSecond = 0,
+            PromptTokensPerSecond = 0,
+        };
     }
 
-    private async Task ReplaceAsync(ExpertSupervisor? old, ExpertSpec spec)
+    /// <returns>False when no such expert is known.</returns>
+    private async Task<bool> ChangeAsync(ExpertId id, Func<StoredExperts, StoredExperts> change, CancellationToken cancellationToken)
     {
-        if (old is not null)
-            await old.StopAsync();
-        var expert = Supervise(spec);
-        lock (_gate)
-        {
-            if (_stopping)
-                return;
-            _experts = old is null ? _experts.Add(expert) : _experts.Replace(old, expert);
-        }
-        Rebuild();
-        expert.Start();
+        using var turn = await TakeTurnAsync(cancellationToken);
+        if (experts.Find(id) is null)
+            return false;
+        await StoreAsync(change, cancellationToken);
+        return true;
     }
 
-    private ExpertSupervisor Supervise(ExpertSpec spec) =>
-        new(spec, ReplicaId.FirstOf(spec.Id), IsOwn(spec), actors, transport, RejectsAsync, _tokenizer.Of, options.Value, _pace, time,
-            loggers.CreateLogger<ExpertSupervisor>(), Rebuild);
-
-    private bool IsOwn(ExpertSpec spec) =>
-        MachineModel.MachineOf(spec.ModelPath) is null ? options.Value.OwnWorkers : _layers.Joined.Any(j => j.Spec.Id == spec.Id && j.IsOwn);
-
-    private Task<string?> RejectsAsync(ExpertId id, ModelCard card, CancellationToken cancellationToken) => _tokenizer.RejectsAsync(
-        id, card, () => Current().TakeWhile(e => e.Spec.Id != id).Where(e => e.Status.Model is not { EmbeddingsOnly: true }).Select(e => e.Status.State), cancellationToken);
-
-    private ImmutableArray<ExpertSupervisor> Current()
+    private async Task StoreAsync(Func<StoredExperts, StoredExperts> change, CancellationToken cancellationToken, ExpertId? again = null)
     {
-        lock (_gate)
-            return _experts;
+        await store.ChangeAsync(change, cancellationToken);
+        await ApplyAsync(_layers with { Stored = change(_layers.Stored) }, cancellationToken, again: again);
     }
 
-    private ExpertSupervisor? Find(ExpertId id) => Current().FirstOrDefault(e => e.Spec.Id == id);
-
-    /// <summary>Publishes the experts that may be asked now, if they are others than before.</summary>
-    private void Rebuild()
+    private Task ApplyAsync(ExpertLayers layers, CancellationToken cancellationToken, bool starts = true, ExpertId? again = null)
     {
-        PoolSnapshot old;
-        lock (_gate)
-        {
-            (old, _pace.Experts) = (_pool, _experts.Length);
-            if (_experts is [{ LoadingPath: { } path } first, ..])
-                _tokenizer.Expect(new(path, first.Spec.ChatTemplate));
-            ImmutableArray<ExpertPeer> peers =
-                [.. _experts.Where(e => !_offline.Contains(e.Spec.Id)).Select(e => e.Peer).OfType<ExpertPeer>()];
-            if (peers.AsSpan().SequenceEqual(old.Peers.AsSpan()))
-                return;
-            Volatile.Write(ref _pool, new(peers));
-        }
-        old.Replaced.TrySetResult();
+        (_layers, _entries) = (layers, layers.Catalogue?.Experts.ToDictionary(spec => spec.Id) ?? []);
+        return experts.ReconcileAsync(layers, starts, cancellationToken, again);
     }
 
-    private sealed record PoolSnapshot(ImmutableArray<ExpertPeer> Peers)
+    private async Task<Turn> TakeTurnAsync(CancellationToken cancellationToken)
     {
-        public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await _changes.WaitAsync(cancellationToken);
+        return new(_changes);
+    }
+
+    private readonly struct Turn(SemaphoreSlim changes) : IDisposable
+    {
+        public void Dispose() => changes.Release();
     }
 
     [LoggerMessage(LogLevel.Warning, "Failed to read the experts added at run time, will retry: {Reason}")]
     private partial void LogNoStore(string reason);
-
-    [LoggerMessage(LogLevel.Warning, "Expert {Expert} was removed, but its worker is unreachable and will unload it later: {Reason}")]
-    private partial void LogNotRetired(ExpertId expert, string reason);
 }

@@ -5,7 +5,7 @@ using Router.Api.Settings;
 
 namespace Router.Api.Workers;
 
-/// <summary>The experts, as one line of <c>Program.cs</c>: <see cref="IExpertDirectory"/> and <see cref="IExpertFamily"/>, both of one registry.</summary>
+/// <summary>The experts, as one line of <c>Program.cs</c>: <see cref="IExpertDirectory"/> and <see cref="IExpertFamilies"/>.</summary>
 internal static class ExpertServices
 {
     public static void AddExperts(this IHostApplicationBuilder builder)
@@ -20,9 +20,10 @@ internal static class ExpertServices
         services.TryAddSingleton<IEmbedder, ActorEmbedder>();
         services.AddSingleton<DirectTransport>().AddSingleton<ActorTransport>().AddSingleton<ChosenTransport>();
         services.TryAddSingleton<IExpertTransport>(provider => new GovernedTransport(provider.GetRequiredService<ChosenTransport>(), provider.GetRequiredService<IMeshNode>()));
-        services.AddSingleton<ExpertRegistry>();
+        services.TryAddSingleton<ITokenizerFiles, TokenizerFiles>();
+        services.AddSingleton<ExpertSet>().AddSingleton<ExpertRegistry>();
         services.AddSingleton<IExpertDirectory>(provider => provider.GetRequiredService<ExpertRegistry>());
-        services.AddSingleton<IExpertFamily>(provider => provider.GetRequiredService<ExpertRegistry>());
+        services.AddSingleton<IExpertFamilies>(provider => provider.GetRequiredService<ExpertSet>().Families);
         services.AddHostedService(provider => provider.GetRequiredService<ExpertRegistry>());
     }
 }

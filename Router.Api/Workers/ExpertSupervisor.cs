@@ -1,62 +1,71 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
 using Mesh.Pools.Retries;
-using Router.Api.Settings;
 
 namespace Router.Api.Workers;
 
 /// <summary>
-/// Keeps one replica of an expert: configures its actor, waits until it is ready, opens a connection, watches it, and starts over when it is lost, wherever the
-/// actor comes up next. When the actor moves while its old stream works, that one is used until the new place is ready.
+/// Keeps one replica of an expert: has its header read, loads and unloads it as <see cref="Residency"/> says, and keeps a connection while it is ready. It starts over when the
+/// connection is lost, wherever the actor comes up next.
 /// </summary>
-internal sealed partial class ExpertSupervisor(
-    ExpertSpec spec, ReplicaId replica, bool isOwn, IExpertActors actors, IExpertTransport transport,
-    Func<ExpertId, ModelCard, CancellationToken, Task<string?>> rejects, Func<ModelCard, string> tokenizerOf,
-    RegistryOptions options, IdlePace pace, TimeProvider time, ILogger<ExpertSupervisor> logger, Action changed)
+/// <param name="isCold">See <see cref="IExpertDirectory.IsCold"/>.</param>
+internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replica, bool isOwn, bool isCold, Supervision with)
 {
     /// <summary>A connection that lasted this long was a sound one: its loss is followed up at once.</summary>
     private static readonly TimeSpan Sound = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Between questions to an expert that loads; each is answered when it is loaded, or after a quarter of a second.</summary>
-    private static readonly TimeSpan LoadingPause = TimeSpan.FromMilliseconds(20);
-
     /// <summary>Workers and sidecars start beside the router: for so long an expert that nobody hosts yet counts as loading.</summary>
     private static readonly TimeSpan StartGrace = TimeSpan.FromSeconds(20);
 
-    private readonly long _made = time.GetTimestamp();
-    private int _failures;
+    private readonly ILogger _logger = with.Logger;
+    private readonly Resident _resident = with.Residency.Add(spec.Id, spec.KeepAlive);
+    private readonly long _made = with.Time.GetTimestamp();
     private readonly CancellationTokenSource _stop = new();
     private readonly ExpertStanding _standing = new() { IsOwn = isOwn };
-    private bool _wasReady, _started;
+    private int _failures;
+    private bool _started;
+    private volatile bool _wasReady, _isCold = isCold;
     private volatile ExpertStatus _status = new() { Id = spec.Id, State = ExpertState.Loading };
     private volatile ExpertPeer? _peer;
     private Task _running = Task.CompletedTask;
 
     public ExpertSpec Spec => spec;
+
     public ReplicaId Replica => replica;
 
-    public ExpertStatus Status => _status;
+    public bool IsJoined { get; } = MachineModel.MachineOf(spec.ModelPath) is not null;
 
-    /// <inheritdoc cref="ExpertStatus.LoadingPath"/>
-    public string? LoadingPath { get; private set; }
+    /// <summary>With the state that it is on its way to: clients need not know whether the worker has been told yet.</summary>
+    public ExpertStatus Status => _status switch
+    {
+        { State: ExpertState.Ready or ExpertState.Loading or ExpertState.Draining } leaving when _resident.IsLeaving =>
+            leaving with { State = ExpertState.Unloaded, Reason = null, Progress = 0, UsedBytes = 0, Speed = null },
+        { State: ExpertState.Unloaded } coming when _resident.IsIn => coming with { State = ExpertState.Loading, Progress = 0 },
+        var status => status,
+    };
 
-    public bool WasReady => Volatile.Read(ref _wasReady);
+    /// <summary>The last one that it had, also while its machine is away.</summary>
+    public ModelCard? Card { get; private set; }
+
+    /// <summary>False for a machine of an earlier release, which sends none.</summary>
+    public bool HasTokenizer => Card is not null && (!IsJoined || Card.TokenizerFile is not null);
 
     /// <summary>It will soon be ready. A download, or a machine that is away, may take any time and does not count.</summary>
-    public bool IsLoading => MachineModel.MachineOf(spec.ModelPath) is null && _status switch
+    public bool IsLoading => !_resident.IsLeaving && _status switch
     {
-        { State: ExpertState.Loading, Reason: null } => true,
-        { State: ExpertState.Unreachable or ExpertState.Unknown } => !WasReady && time.GetElapsedTime(_made) < StartGrace,
+        { State: ExpertState.Unloaded } => _resident.IsIn,
+        { State: ExpertState.Loading, Reason: null } status => !IsJoined || status.Model is not null,
+        { State: ExpertState.Unreachable or ExpertState.Unknown } => !IsJoined && !_wasReady && with.Time.GetElapsedTime(_made) < StartGrace,
         _ => false,
     };
 
+    /// <inheritdoc cref="IExpertDirectory.IsCold"/>
+    public bool IsCold => _isCold && !IsJoined;
+
     /// <summary>Set while it is ready and connected.</summary>
-    public ExpertPeer? Peer
-    {
-        get => _peer;
-        private set => _peer = value;
-    }
+    public ExpertPeer? Peer => _peer;
 
     /// <summary>Begins, once.</summary>
     public void Start()
@@ -66,214 +75,184 @@ internal sealed partial class ExpertSupervisor(
         _running = Task.Run(() => RunAsync(_stop.Token));
     }
 
-    /// <returns>Whether it had begun.</returns>
-    public async Task<bool> StopAsync()
+    /// <param name="retires">The worker forgets the expert too. Its memory counts until then.</param>
+    public async Task StopAsync(bool retires = false, CancellationToken cancellationToken = default)
     {
+        using var resident = _resident;
         await _stop.CancelAsync();
         await _running;
-        return _started;
+        if (retires && _started)
+            await with.Actors.RetireAsync(replica, cancellationToken);
     }
 
     private async Task RunAsync(CancellationToken cancellationToken)
     {
-        var configured = false;
-        while (!cancellationToken.IsCancellationRequested)
-        {
+        // An actor that knows nothing has lost its state: it is told again.
+        for (var last = ExpertState.Unknown; !cancellationToken.IsCancellationRequested;)
             try
             {
-                var status = configured ? await actors.DescribeAsync(replica, cancellationToken) : await actors.ConfigureAsync(replica, spec, cancellationToken);
-                // An actor that knows nothing has lost its state: it is told again.
-                configured = status.State != ExpertState.Unknown;
-                Publish(status.State == ExpertState.Ready ? status with { State = ExpertState.Loading, Progress = 1 } : status);
+                var status = await AskAsync(last, cancellationToken) with { Id = spec.Id };
+                last = status.State;
+                Publish(status, status.State == ExpertState.Ready ? status with { State = ExpertState.Loading, Progress = 1 } : status);
                 await AdvanceAsync(status, cancellationToken);
             }
-            catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+            catch (Exception fault) when (!cancellationToken.IsCancellationRequested)
+            {
+                if (fault is not ExpertUnreachableException)
+                    LogFailed(spec.Id, fault);
+                Lost((fault as ExpertUnreachableException)?.Reason ?? fault.Message);
+                await BackOffAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            catch (Exception)
             {
                 return;
             }
-            catch (ExpertUnreachableException unreachable)
-            {
-                Lost(unreachable.Reason);
-                await PauseAsync(cancellationToken);
-            }
-            catch (Exception fault)
-            {
-                LogFailed(spec.Id, fault);
-                Lost(fault.Message);
-                await PauseAsync(cancellationToken);
-            }
-        }
     }
 
-    private async Task AdvanceAsync(ExpertStatus status, CancellationToken cancellationToken)
+    private Task<ExpertStatus> AskAsync(ExpertState last, CancellationToken cancellationToken)
     {
+        _isCold |= _resident.IsLeaving;
+        return last == ExpertState.Unknown ? with.Actors.InspectAsync(replica, spec, cancellationToken)
+            : _resident.IsLeaving ? with.Actors.UnloadAsync(replica, cancellationToken)
+            : last == ExpertState.Unloaded && _resident.TryBeginLoad() ? with.Actors.ConfigureAsync(replica, spec, cancellationToken)
+            : with.Actors.DescribeAsync(replica, cancellationToken);
+    }
+
+    private Task AdvanceAsync(ExpertStatus status, CancellationToken cancellationToken)
+    {
+        var changed = _resident.Changed;
         switch (status.State)
         {
+            case ExpertState.Ready or ExpertState.Draining when _resident.IsLeaving:
+            case ExpertState.Loading:
+                return Task.Delay(Supervision.LoadingPause, with.Time, cancellationToken);
             case ExpertState.Ready:
-                await ServeAsync(status, cancellationToken);
-                break;
+                return ServeAsync(status, cancellationToken);
+            case ExpertState.Unloaded when !_resident.IsIn:
+                (_isCold, _failures) = (true, 0);
+                return RestAsync(changed, cancellationToken);
+            case ExpertState.Unloaded when status.Reason is null:
+                return Task.CompletedTask;
             case ExpertState.Refused:
                 LogRefused(spec.Id, status.Reason);
                 // Another worker may take it one day; nothing is gained by asking often.
-                await Task.Delay(options.MaxRetryDelay * 5, time, cancellationToken);
-                break;
-            case ExpertState.Loading:
-                await Task.Delay(LoadingPause, time, cancellationToken);
-                break;
+                return Task.Delay(with.Options.MaxRetryDelay * 5, with.Time, cancellationToken);
             default:
-                await BackOffAsync(cancellationToken);
-                break;
+                return BackOffAsync(cancellationToken);
         }
     }
+
+    /// <summary>Until it is wanted. Now and then it is asked all the same, because its worker or its machine may be gone.</summary>
+    private async Task RestAsync(Task changed, CancellationToken cancellationToken) =>
+        await changed.WaitAsync(with.Options.WatchInterval + with.Pace.Rest(with.Options.WatchInterval, hasStream: true), with.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task ServeAsync(ExpertStatus status, CancellationToken cancellationToken)
     {
-        var card = status.Model ?? throw new ExpertUnreachableException(spec.Id, "It reported ready without a model.");
-        if (await rejects(spec.Id, card, cancellationToken) is { } reason)
+        if (status.Model is null)
+            throw new ExpertUnreachableException(spec.Id, "It reported ready without a model.");
+        if (await with.RejectsAsync(status, cancellationToken) is { } reason)
         {
-            if (_status.Reason != reason)
-                LogRefused(spec.Id, reason);
-            Publish(status with { State = ExpertState.Refused, Reason = reason, StreamUrl = null });
-            await RejectQuietlyAsync(reason, cancellationToken);
-            // A file stays what it is; a machine may come back with another one.
-            await Task.Delay(MachineModel.MachineOf(spec.ModelPath) is null ? Timeout.InfiniteTimeSpan : options.MaxRetryDelay * 5, time, cancellationToken);
+            await RejectAsync(status with { State = ExpertState.Refused, Reason = reason, StreamUrl = null }, cancellationToken);
             return;
         }
-        IExpertConnection? old = null;
-        var finishing = Task.CompletedTask;
-        var connection = await transport.ConnectAsync(status, cancellationToken);
-        var connected = time.GetTimestamp();
+        var connection = await with.Transport.ConnectAsync(status with { Id = replica.Name }, cancellationToken);
+        var (connected, finishing, end) = (with.Time.GetTimestamp(), Task.CompletedTask, default(WatchEnd));
         try
         {
-            while (true)
+            while ((end = await WatchAsync(connection, status, cancellationToken)).Moved is { } next)
             {
-                Peer = new ExpertPeer(CardOf(status), connection) { Id = spec.Id, Tokenizer = tokenizerOf(status.Model!), Standing = _standing };
-                Publish(status);
-                if (old is not null)
-                    finishing = Task.WhenAll(finishing, FinishAsync(old));
-                _wasReady = true;
-                LogReady(spec.Id, status.Worker);
-                var (next, lost) = await WatchAsync(connection, status, cancellationToken);
-                if (next is null)
-                {
-                    Lost(lost);
-                    break;
-                }
-                LogMoved(spec.Id, status.Worker, next.Value.Status.Worker);
-                old = connection;
-                (status, connection) = next.Value;
+                LogMoved(spec.Id, status.Worker, next.Worker);
+                (var old, connection, status) = (connection, await with.Transport.ConnectAsync(next, cancellationToken), next with { Id = spec.Id });
+                Offer(connection, status);
+                finishing = Task.WhenAll(finishing, FinishAsync(old));
             }
+            if (end.Lost is { } lost)
+                Lost(lost);
         }
         finally
         {
-            Peer = null;
-            changed();
+            _peer = null;
+            with.Changed();
+            // The worker signs what it answered before the stream ends.
+            await (_resident.IsLeaving ? FinishAsync(connection) : Task.CompletedTask);
             await connection.DisposeAsync();
             await finishing;
         }
-        if (time.GetElapsedTime(connected) > Sound)
+        if (with.Time.GetElapsedTime(connected) > Sound)
             _failures = 0;
-        await PauseAsync(cancellationToken);
+        if (end.Lost is not null)
+            await BackOffAsync(cancellationToken);
     }
 
-    /// <summary>With the speed of now: what it was at load says little of how long to wait.</summary>
-    private static ModelCard CardOf(ExpertStatus status) => status.Speed is { } speed
-        ? status.Model! with { TokensPerSecond = speed.TokensPerSecond, PromptTokensPerSecond = speed.PromptTokensPerSecond }
-        : status.Model!;
+    private async Task<WatchEnd> WatchAsync(IExpertConnection connection, ExpertStatus status, CancellationToken cancellationToken)
+    {
+        if (_peer?.Channel != connection)
+            Offer(connection, status);
+        using var watch = new ConnectionWatch(spec, replica, _resident, connection, status, now => _resident.Report(_status = now with { Id = spec.Id }), with);
+        return await watch.RunAsync(cancellationToken);
+    }
+
+    private void Offer(IExpertConnection connection, ExpertStatus status)
+    {
+        // With the speed of now: what it was at load says little of how long to wait.
+        var card = status.Speed is { } speed ? status.Model! with { TokensPerSecond = speed.TokensPerSecond, PromptTokensPerSecond = speed.PromptTokensPerSecond } : status.Model!;
+        _peer = new(card, connection) { Id = spec.Id, Standing = _standing };
+        // A request that sees it ready must find it in its pool.
+        with.Changed();
+        Publish(status, status);
+        (_wasReady, _isCold) = (true, false);
+        LogReady(spec.Id, status.Worker);
+    }
 
     private async Task FinishAsync(IExpertConnection connection)
     {
-        using var deadline = new CancellationTokenSource(options.CallTimeout, time);
+        using var deadline = new CancellationTokenSource(with.Options.CallTimeout, with.Time);
         await connection.FinishAsync(deadline.Token);
     }
 
-    /// <summary>Returns the connection to the actor's new place, or why this one is given up.</summary>
-    private async Task<((ExpertStatus Status, IExpertConnection Connection)? Next, string Reason)> WatchAsync(
-        IExpertConnection connection, ExpertStatus connected, CancellationToken cancellationToken)
+    private async Task RejectAsync(ExpertStatus refused, CancellationToken cancellationToken)
     {
-        var pause = options.WatchInterval;
-        long? movingSince = null;
-        while (true)
-        {
-            using (var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken))
-            {
-                if (movingSince is null && _status.ActiveSessions == 0 && pace.Rest(options.WatchInterval, connection.OutlivesSidecar) is { Ticks: > 0 } rest)
-                    await Task.WhenAny(connection.Closed, connection.Used, Task.Delay(rest, time, wait.Token));
-                await Task.WhenAny(connection.Closed, Task.Delay(pause, time, wait.Token));
-                await wait.CancelAsync();
-            }
-            cancellationToken.ThrowIfCancellationRequested();
-            if (connection.Closed.IsCompletedSuccessfully)
-                return (null, await connection.Closed);
-            pause = options.WatchInterval;
-            try
-            {
-                var now = await actors.DescribeAsync(replica, cancellationToken);
-                if (now.State == ExpertState.Unknown)
-                    now = await actors.ConfigureAsync(replica, spec, cancellationToken);
-                var isHere = now.StreamUrl == connected.StreamUrl;
-                movingSince = isHere ? null : movingSince ?? time.GetTimestamp();
-                if (isHere && now.State == ExpertState.Ready && now.Model == connected.Model)
-                    _status = now with { Id = spec.Id };
-                else if (isHere || !IsKeptDuringMove(connection, now.State, movingSince!.Value)
-                    || now.Model is { } card && card.TokenizerFingerprint != connected.Model!.TokenizerFingerprint)
-                    return (null, isHere ? now.Reason ?? $"Its actor reports the state {now.State}." : $"It is on {now.Worker} now.");
-                else if (now.State == ExpertState.Ready)
-                    return ((now, await transport.ConnectAsync(now, cancellationToken)), "");
-                else if (now.State == ExpertState.Loading)
-                    pause = LoadingPause;
-            }
-            catch (ExpertUnreachableException unreachable)
-            {
-                // A stream that works is better evidence than a sidecar that does not.
-                if (!connection.OutlivesSidecar)
-                    return (null, unreachable.Reason);
-                LogUnwatched(spec.Id, unreachable.Reason);
-            }
-        }
-    }
-
-    /// <summary>
-    /// A stream goes on at the old worker. Actor calls go to the new worker at once, and it answers no step while it loads.
-    /// A download can take long, so that wait has a limit.
-    /// </summary>
-    private bool IsKeptDuringMove(IExpertConnection connection, ExpertState there, long movingSince) =>
-        connection.OutlivesSidecar || there == ExpertState.Ready || (there == ExpertState.Loading && time.GetElapsedTime(movingSince) < options.MoveGrace);
-
-    private async Task RejectQuietlyAsync(string reason, CancellationToken cancellationToken)
-    {
+        LogRefused(spec.Id, refused.Reason);
+        Publish(refused, refused);
         try
         {
-            await actors.RejectAsync(replica, reason, cancellationToken);
+            await with.Actors.RejectAsync(replica, refused.Reason!, cancellationToken);
         }
         catch (ExpertUnreachableException)
         {
             // It keeps its memory until its worker ends; it is not asked anything.
         }
+        // A file stays what it is; a machine may come back with another one.
+        await Task.Delay(IsJoined ? with.Options.MaxRetryDelay * 5 : Timeout.InfiniteTimeSpan, with.Time, cancellationToken);
     }
 
-    private Task BackOffAsync(CancellationToken cancellationToken) => Task.Delay(Backoff.Pause(_failures++, options.MaxRetryDelay), time, cancellationToken);
-
-    private async Task PauseAsync(CancellationToken cancellationToken) =>
-        await BackOffAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private Task BackOffAsync(CancellationToken cancellationToken) => Task.Delay(Backoff.Pause(_failures++, with.Options.MaxRetryDelay), with.Time, cancellationToken);
 
     private void Lost(string reason)
     {
-        Peer = null;
+        _peer = null;
         // While everything is still coming up, or the mesh is halted, nothing is lost; /mesh/experts has the reason.
-        if (!_wasReady || transport.IsSuspended)
+        if (!_wasReady || with.Transport.IsSuspended)
             LogWaiting(spec.Id, reason);
         else if (_status.State != ExpertState.Unreachable)
             LogLost(spec.Id, reason);
-        Publish(_status with { State = ExpertState.Unreachable, Reason = reason, StreamUrl = null });
+        var lost = _status with { State = ExpertState.Unreachable, Reason = reason, StreamUrl = null };
+        Publish(lost, lost);
     }
 
-    private void Publish(ExpertStatus status)
+    /// <param name="told">What the worker says.</param>
+    /// <param name="shown">What the router makes of it.</param>
+    private void Publish(ExpertStatus told, ExpertStatus shown)
     {
-        LoadingPath = MachineModel.MachineOf(spec.ModelPath) is null ? status.LoadingPath : null;
-        // Those who ask for the experts are told no folder of this machine.
-        _status = status with { Id = spec.Id, LoadingPath = null };
-        changed();
+        // No request may find it out of the accounts and still ready, or with a card and in no account.
+        if (shown.State != ExpertState.Ready && _status.State == ExpertState.Ready)
+            _status = shown;
+        _resident.Report(told);
+        Card = told.Model ?? Card;
+        with.Changed();
+        _status = shown;
+        with.Changed();
     }
 
     [LoggerMessage(LogLevel.Information, "Expert {Expert} is ready on {Worker}")]
@@ -290,9 +269,6 @@ internal sealed partial class ExpertSupervisor(
 
     [LoggerMessage(LogLevel.Debug, "Expert {Expert} is not up yet: {Reason}")]
     private partial void LogWaiting(ExpertId expert, string reason);
-
-    [LoggerMessage(LogLevel.Debug, "The actor of {Expert} is not responding, but its stream is: {Reason}")]
-    private partial void LogUnwatched(ExpertId expert, string reason);
 
     [LoggerMessage(LogLevel.Error, "Failed to supervise {Expert}, will retry")]
     private partial void LogFailed(ExpertId expert, Exception fault);

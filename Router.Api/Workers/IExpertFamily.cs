@@ -3,21 +3,25 @@ using Mesh.Ensemble.Experts;
 
 namespace Router.Api.Workers;
 
-/// <summary>The ready experts that share their ordinary tokens, and the file of their tokenizer. Each family gets a pool.</summary>
+/// <summary>Experts that share their ordinary tokens. Each family gets a pool.</summary>
 public interface IExpertFamily : IExpertPool
 {
-    /// <summary>Its tokenizer, known once its first expert is ready (<see cref="ModelCard.TokenizerFingerprint"/>).</summary>
-    string? TokenizerFingerprint { get; }
+    /// <inheritdoc cref="Mesh.Pools.ModelPool.Family"/>
+    string Key { get; }
 
-    /// <summary>A GGUF file with that tokenizer; set together with <see cref="TokenizerFingerprint"/>.</summary>
-    string? TokenizerModelPath { get; }
-
-    /// <summary>The text of a chat template that takes the place of that file's own, if any.</summary>
-    string? TokenizerChatTemplate => null;
-
-    /// <summary>Where the tokenizer most likely comes from, as soon as a worker reads the weights of that file; null where that is never told.</summary>
-    Task<TokenizerFile?> ExpectedTokenizer => Task.FromResult<TokenizerFile?>(null);
+    /// <summary>The expert whose tokenizer and template the family has in common, with its card: the first that writes. Null until a header is read.</summary>
+    ExpertStatus? Leader { get; }
 }
 
-/// <param name="ChatTemplate">In place of the file's own.</param>
-public sealed record TokenizerFile(string Path, string? ChatTemplate);
+/// <summary>The families of the mesh, which come and go with their experts.</summary>
+public interface IExpertFamilies
+{
+    /// <summary>A family has come or gone, has other experts or another leader, or has become the default one.</summary>
+    event Action? Changed;
+
+    /// <summary>At least one; the first is the default one.</summary>
+    IReadOnlyList<IExpertFamily> All { get; }
+
+    /// <summary>Null until the expert's header is read.</summary>
+    IExpertFamily? Of(ExpertId expert);
+}

@@ -5,6 +5,7 @@ using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
 using Mesh.Pools.Queueing;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -32,27 +33,36 @@ internal static class PoolServices
             provider.GetRequiredService<SelectionPriorSource>()(settings.Options, provider.GetRequiredService<TimeProvider>())));
         services.AddSingleton(provider => new Shutdown(
             Limits(provider).ShutdownGrace, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
+        services.AddSingleton<Residency>().AddSingleton<IPoolSource>(CreatePools);
         services.AddSingleton(provider => new ModelDirectory(
-            provider.GetRequiredService<IExpertDirectory>(), [.. provider.GetServices<IExpertFamily>().Select(family => CreatePool(provider, family))],
-            provider.GetRequiredService<IPoolRules>(), Limits(provider).LoadTimeout, provider.GetRequiredService<TimeProvider>()));
-        services.AddHostedService<TokenizerPreload>();
+            provider.GetRequiredService<IExpertDirectory>(), provider.GetRequiredService<IPoolSource>(), provider.GetRequiredService<IPoolRules>(),
+            provider.GetRequiredService<Residency>(), Limits(provider).LoadTimeout, provider.GetRequiredService<TimeProvider>()));
     }
 
-    private static ModelPool CreatePool(IServiceProvider provider, IExpertFamily family)
+    private static FamilyPools CreatePools(IServiceProvider provider)
+    {
+        var options = Limits(provider);
+        var limits = new QueueLimits(options.MaxConcurrent, options.MaxQueued, options.QueueTimeout, options.BackgroundShare);
+        // The pools share their machines, so the mesh's own work gives way to the users of any of them.
+        var background = new BackgroundPace(limits, provider.GetRequiredService<TimeProvider>());
+        var settings = new RoutingSnapshot(provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<GateSource>().Model);
+        return new(provider.GetRequiredService<IExpertFamilies>(), family => CreatePool(provider, family, settings, limits, background));
+    }
+
+    private static ModelPool CreatePool(IServiceProvider provider, IExpertFamily family, RoutingSnapshot settings, QueueLimits limits, BackgroundPace background)
     {
         var (options, time, embedder) = (Limits(provider), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IEmbedder>());
-        var limits = new QueueLimits(options.MaxConcurrent, options.MaxQueued, options.QueueTimeout, options.BackgroundShare);
-        var settings = new RoutingSnapshot(provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<GateSource>().Model);
-        var tokenizers = new TokenizerSource(family, provider.GetRequiredService<ILogger<TokenizerSource>>());
+        var tokenizers = new TokenizerSource(family, provider.GetRequiredService<ITokenizerFiles>(), provider.GetRequiredService<ILogger<TokenizerSource>>());
         return new()
         {
+            Family = family.Key,
             Experts = family,
             Tokenizers = tokenizers,
             Settings = settings,
             GateReader = new(embedder, tokenizers, options.QuestionTimeout, time, provider.GetRequiredService<ILogger<GateReader>>()),
             Loop = provider.GetRequiredService<TokenLoopFactory>()(family, settings),
             Embedder = embedder,
-            Queue = new(limits, new(limits, time), provider.GetRequiredService<Shutdown>(), provider.GetRequiredService<IPoolRules>(), time),
+            Queue = new(limits, background, provider.GetRequiredService<Shutdown>(), provider.GetRequiredService<IPoolRules>(), time),
         };
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Inference;
@@ -9,104 +10,97 @@ using Mesh.Templates.Refusals;
 namespace Router.Api.Workers;
 
 /// <summary>
-/// The tokenizer of a family: known, and loaded from the model file of an expert, once the first expert is ready. An expert that reads conversations in a markup of its
-/// own, or only embeds, also has its own.
+/// The tokenizers of a family. The common one is its leader's. An expert that reads conversations in a markup of its own, or only embeds, also has its own.
 /// </summary>
-internal sealed partial class TokenizerSource(IExpertFamily experts, ILogger<TokenizerSource> log) : ITokenizerSource
+internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFiles files, ILogger<TokenizerSource> log) : ITokenizerSource
 {
+    /// <summary>A joined machine can come back with another template any number of times.</summary>
+    private const int MaxLoaded = 32;
+
     private readonly Lock _loading = new();
-    private readonly Dictionary<(string Path, string Fingerprint, string? ChatTemplate), ModelTokenizer> _own = [];
-    private volatile ModelTokenizer? _current;
-    private (TokenizerFile? File, ModelTokenizer? Tokenizer) _preloaded;
+    private readonly ConcurrentDictionary<Key, ModelTokenizer> _loaded = new();
 
-    public string? Fingerprint => experts.TokenizerFingerprint;
+    public string? Fingerprint => family.Leader?.Model!.TokenizerFingerprint;
 
-    ITokenizer ITokenizerSource.Current => Current;
+    public ITokenizer Current => Load(Leader.Model!, "The tokenizer of the mesh");
 
-    public ModelTokenizer Current
+    private ExpertStatus Leader => family.Leader ?? throw new NotReadyException("No expert is ready yet. GET /mesh/experts says why.", null);
+
+    /// <summary>Whether llama.cpp has accepted the expert's vocabulary in a worker of this mesh.</summary>
+    public static bool IsProven(ExpertStatus expert) =>
+        expert is { Model: { } card } and ({ State: ExpertState.Ready } or { State: ExpertState.Loading, Reason: null, Progress: > 0 }) && MachineModel.MachineOf(card.ModelPath) is null;
+
+    public ITokenizer Of(ExpertId expert, ModelCard card) =>
+        HasOwn(card) && (_loaded.ContainsKey(Key.Of(card)) || card.EmbeddingsOnly && !card.Ranks || files.Find(card) is not null) ? Load(card, $"The tokenizer of '{expert}'") : Current;
+
+    public bool IsPrepared(ModelCard? card) => family.Leader is not { Model: { } common } || _loaded.ContainsKey(Key.Of(card is not null && HasOwn(card) ? card : common));
+
+    public async Task PrepareAsync(ExpertStatus? expert, CancellationToken cancellationToken)
     {
-        get
+        var source = expert is not null && (HasOwn(expert.Model!) || Key.Of(expert.Model!) == Key.Of(Leader.Model!)) ? expert : Leader;
+        try
         {
-            var current = _current;
-            return current is not null && (experts.TokenizerFingerprint ?? current.Fingerprint) == current.Fingerprint ? current : Load();
+            await files.FetchAsync(ReplicaId.FirstOf(source.Id), source.Model!, IsProven(source), cancellationToken);
+        }
+        catch (Exception fault) when (fault is ExpertUnreachableException or InvalidDataException)
+        {
+            throw ApiErrors.NoExperts($"The tokenizer of '{source.Id}' is not available. {fault.Message}");
+        }
+        await Task.Run(() => expert is null ? Current : Of(expert.Id, expert.Model!), cancellationToken).WaitAsync(cancellationToken);
+    }
+
+    /// <summary>A reranker's file may say how it reads a query and a document, which the common one does not.</summary>
+    private bool HasOwn(ModelCard card) => family.Leader is not { Model: { } common } || card.Ranks || (card.EmbeddingsOnly
+        ? card.TokenizerFingerprint != common.TokenizerFingerprint
+        : card.PromptFormat is not null && card.PromptFormat != common.PromptFormat);
+
+    private ModelTokenizer Load(ModelCard card, string named)
+    {
+        if (_loaded.TryGetValue(Key.Of(card), out var known))
+            return known;
+        lock (_loading)
+        {
+            // Those in use close with their last user.
+            if (_loaded.Count >= MaxLoaded)
+                _loaded.Clear();
+            return _loaded.GetOrAdd(Key.Of(card), _ => Read(card, named));
         }
     }
 
-    public async Task PreloadAsync(CancellationToken cancellationToken)
-    {
-        if (await experts.ExpectedTokenizer.WaitAsync(cancellationToken) is { } file)
-            await Task.Factory.StartNew(() => Preload(file), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(cancellationToken);
-    }
-
-    /// <summary>Loads a tokenizer before anybody asks for it. It is used only if it turns out to be the mesh's.</summary>
-    public void Preload(TokenizerFile file)
-    {
-        lock (_loading)
-        {
-            if (_current is not null)
-                return;
-            try
-            {
-                var tokenizer = ModelTokenizer.Load(file.Path, file.ChatTemplate);
-                _preloaded = (file, tokenizer);
-                // Parses the chat template.
-                tokenizer.EncodeChat([new("user", "Hello")]);
-            }
-            catch (Exception fault) when (fault is ModelLoadException or TemplateException)
-            {
-                // The first request meets it again, and is told.
-            }
-        }
-    }
-
-    public ITokenizer Of(ExpertId expert, ModelCard card)
-    {
-        var (path, fingerprint) = (card.ModelPath, card.TokenizerFingerprint);
-        var isCommon = card.EmbeddingsOnly
-            ? fingerprint == experts.TokenizerFingerprint
-            : card.PromptFormat is null || card.PromptFormat == Current.PromptFormat || !File.Exists(path);
-        // A reranker's file may say how it reads a query and a document, which the mesh's does not.
-        if (isCommon && !(card.Ranks && File.Exists(path)))
-            return Current;
-        lock (_loading)
-            return _own.TryGetValue((path, fingerprint, card.ChatTemplate), out var own)
-                ? own
-                : _own[(path, fingerprint, card.ChatTemplate)] = Read(path, fingerprint, card.ChatTemplate, $"The tokenizer of '{expert}'");
-    }
-
-    private ModelTokenizer Load()
-    {
-        if (experts.TokenizerFingerprint is not { } fingerprint || experts.TokenizerModelPath is not { } path)
-            throw new NotReadyException("No expert is ready yet. GET /mesh/experts says why.", null);
-        lock (_loading)
-        {
-            if (_current is { } loaded && loaded.Fingerprint == fingerprint)
-                return loaded;
-            (var (file, preloaded), _preloaded) = (_preloaded, default);
-            if (file == new TokenizerFile(path, experts.TokenizerChatTemplate) && preloaded?.Fingerprint == fingerprint)
-                return _current = preloaded;
-            preloaded?.Dispose();
-            // The old one, if any, may be in use; its handle closes with the last user.
-            return _current = Read(path, fingerprint, experts.TokenizerChatTemplate, "The tokenizer of the mesh");
-        }
-    }
-
-    private ModelTokenizer Read(string path, string fingerprint, string? chatTemplate, string named)
+    private ModelTokenizer Read(ModelCard card, string named)
     {
         try
         {
-            var tokenizer = ModelTokenizer.Load(path, chatTemplate);
-            return tokenizer.Fingerprint == fingerprint
-                ? tokenizer
-                : throw new ModelLoadException($"The tokenizer in '{path}' does not match that of the expert loaded from it.");
+            var tokenizer = ModelTokenizer.Load(files.Find(card) ?? throw new ModelLoadException("Its worker has not sent it, and the router cannot read the model's file."), card.ChatTemplate);
+            if (tokenizer.Fingerprint != card.TokenizerFingerprint)
+                throw new ModelLoadException("The router's file does not match the expert's.");
+            ParseTemplate(tokenizer);
+            return tokenizer;
         }
         catch (ModelLoadException e)
         {
-            LogUnreadable(e, path);
+            LogUnreadable(e, card.ModelPath);
             throw ApiErrors.NoExperts($"{named} cannot be read by the router.");
+        }
+    }
+
+    private static void ParseTemplate(ModelTokenizer tokenizer)
+    {
+        try
+        {
+            tokenizer.EncodeChat([new("user", "Hello")]);
+        }
+        catch (TemplateException)
+        {
+            // A request for a conversation meets it again, and is told.
         }
     }
 
     [LoggerMessage(LogLevel.Error, "The tokenizer cannot be loaded from {Path}")]
     private partial void LogUnreadable(Exception e, string path);
+
+    private readonly record struct Key(string File, string Fingerprint, string? ChatTemplate)
+    {
+        public static Key Of(ModelCard card) => new(card.TokenizerFile ?? card.ModelPath, card.TokenizerFingerprint, card.ChatTemplate);
+    }
 }

@@ -1,38 +1,47 @@
+using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
-using Mesh.Pools.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Pools.Queueing;
 
 namespace Mesh.Pools;
 
-/// <summary>Lets requests wait for a model that is being loaded.</summary>
-/// <param name="queue">As many may wait here as may run and wait there.</param>
-internal sealed class LoadingWait(IExpertDirectory experts, IHaltSwitch halt, GenerationQueue queue, TimeSpan timeout, TimeProvider time)
+/// <summary>Lets requests wait for a model that is being loaded, or for the memory to load it.</summary>
+internal sealed class LoadingWait(IHaltSwitch halt, TimeSpan timeout, TimeProvider time)
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
-    private int _waiting;
+    // Counted for each model, so that the clients of one cannot shut out those of another.
+    private readonly ConcurrentDictionary<ExpertId, int> _waiting = new();
 
-    /// <param name="expert">Null for the mixture.</param>
-    /// <returns>False: the refusal stands. Else the model is asked for again: it is ready, or the new refusal says what is wrong now.</returns>
-    public async Task<bool> WaitAsync(ExpertId? expert, CancellationToken cancellationToken)
+    public long Now => time.GetTimestamp();
+
+    /// <param name="expert">Null for an ensemble.</param>
+    /// <param name="queue">As many may wait here as may run and wait there.</param>
+    /// <param name="began">The timestamp from which the timeout counts.</param>
+    /// <returns>False: the time is up, too many wait, or the router is stopping.</returns>
+    /// <exception cref="ApiException">Unavailable: the mesh is halted.</exception>
+    public async ValueTask<bool> WhileAsync(Func<bool> isPending, ExpertId? expert, GenerationQueue queue, long began, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
+        if (!isPending())
+            return true;
         try
         {
-            if (Interlocked.Increment(ref _waiting) > queue.Limits.MaxConcurrent + queue.Limits.MaxQueued)
+            if (_waiting.AddOrUpdate(expert ?? default, 1, (_, count) => count + 1) > queue.Limits.MaxConcurrent + queue.Limits.MaxQueued)
                 return false;
-            while (!IsReady(expert) && experts.IsLoading(expert) && MayWait())
+            do
+            {
+                if (!halt.MaySpeak)
+                    throw ApiErrors.Halted();
+                if (queue.Shutdown.Begun.IsCancellationRequested || time.GetElapsedTime(began) >= timeout)
+                    return false;
                 await Task.Delay(PollInterval, time, cancellationToken);
-            return halt.MaySpeak;
+            }
+            while (isPending());
+            return true;
         }
         finally
         {
-            Interlocked.Decrement(ref _waiting);
+            _waiting.AddOrUpdate(expert ?? default, 0, (_, count) => count - 1);
         }
-
-        bool MayWait() => halt.MaySpeak && !queue.Shutdown.Begun.IsCancellationRequested && time.GetElapsedTime(began) < timeout;
     }
-
-    private bool IsReady(ExpertId? expert) =>
-        (expert is not null || !experts.IsStarting) && experts.List().Any(e => e.State == ExpertState.Ready && (expert is null || e.Id == expert));
 }

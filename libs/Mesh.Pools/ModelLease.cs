@@ -1,42 +1,59 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
+using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
 using Mesh.Templates;
 
 namespace Mesh.Pools;
 
-/// <summary>One request's hold on a model: its pool, its tokenizer, and the request's places in the queue. Disposing it gives the places back.</summary>
+/// <summary>One request's hold on a model: its pool, its tokenizer, its experts' memory and the request's places in the queue. Disposing it gives them back.</summary>
 public sealed class ModelLease : IDisposable
 {
+    private readonly ModelClaim _claim;
     private readonly IPoolRules _rules;
+    private IRoutingSource? _routing;
     private QueueSlot? _slot;
 
-    internal ModelLease(ModelPool pool, ExpertId? only, ExpertFilter wanted, ITokenizer tokenizer, IPoolRules rules) =>
-        (Pool, Only, Wanted, Tokenizer, _rules) = (pool, only, wanted, tokenizer, rules);
+    internal ModelLease(ModelClaim claim, ITokenizer tokenizer, IPoolRules rules) => (_claim, Tokenizer, _rules, Wanted) = (claim, tokenizer, rules, claim.Wanted);
 
-    public ModelPool Pool { get; }
+    public ModelPool Pool => _claim.Choice.Pool;
 
-    /// <summary>The expert that works alone; null for the mixture.</summary>
-    public ExpertId? Only { get; }
+    /// <summary>The expert that works alone, as every embedder does; null for an ensemble.</summary>
+    public ExpertId? Only => _claim.Choice.IsAlone ? _claim.Members[0].Id : null;
 
-    /// <summary>The experts that the request allows.</summary>
-    public ExpertFilter Wanted { get; }
+    /// <summary>The experts that the request allows. <see cref="LoadAsync"/> leaves out those that have no memory for it.</summary>
+    public ExpertFilter Wanted { get; private set; }
 
     public ITokenizer Tokenizer { get; }
 
-    /// <summary>The expert whose vectors the request gets; set for <see cref="ModelUse.Embed"/> alone.</summary>
-    public ExpertPeer? Embedder { get; internal init; }
+    /// <summary>Of the expert that works alone.</summary>
+    public ModelCard? Card => _claim.Choice.IsAlone ? _claim.Members[0].Model : null;
+
+    /// <summary>Of the experts that would answer, loaded or not.</summary>
+    public IEnumerable<ModelCard> Cards => _claim.Members.Select(e => e.Model!);
+
+    /// <summary>Whether all its experts were ready when the lease was made.</summary>
+    public bool WasLoaded => _claim.Members.All(e => e.State == ExpertState.Ready);
 
     /// <summary>What the request is answered with, unless it gets a session of its own.</summary>
-    public IRoutingSource Routing => field ??= _rules.RoutingOf(Pool, Wanted);
+    public IRoutingSource Routing => _routing ??= _rules.RoutingOf(Pool, Wanted);
 
     /// <summary>The mesh was halted after the request entered the queue: nothing of it goes out any more.</summary>
     public CancellationToken Halted => _slot?.Halted ?? default;
 
     /// <summary>Why the work was stopped by the mesh; null where it was not.</summary>
     public ApiException? StopReason => Halted.IsCancellationRequested ? ApiErrors.Halted() : Pool.Queue.Shutdown.Over.IsCancellationRequested ? ApiErrors.Stopping() : null;
+
+    /// <summary>Waits until the model is loaded. It stays so until the lease is disposed.</summary>
+    /// <param name="longest">Tokens of the longest prompt.</param>
+    /// <param name="tokens">Of all prompts and answers together, as far as that is known.</param>
+    /// <exception cref="ApiException">Unavailable: it failed to load, the wait was too long, or the mesh is halted.</exception>
+    public async ValueTask LoadAsync(int longest, long tokens, CancellationToken cancellationToken)
+    {
+        await _claim.LoadAsync(longest, tokens, cancellationToken);
+        (Wanted, _routing) = (_claim.Wanted, null);
+    }
 
     /// <summary>Waits for places for so many answers. Once for a lease.</summary>
     /// <param name="isBackground">The mesh's own work, which waits for a place in each round instead.</param>
@@ -48,25 +65,32 @@ public sealed class ModelLease : IDisposable
     public CancellationTokenSource StopWith(CancellationToken cancellationToken) =>
         CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Pool.Queue.Shutdown.Over, Halted);
 
-    /// <exception cref="ApiException">Invalid: a text is empty, or does not fit the context of <see cref="Embedder"/>.</exception>
+    /// <exception cref="ApiException">Invalid: a text is empty, or does not fit the context of <see cref="Card"/>.</exception>
     public void CheckInputs(IEnumerable<int[]> texts, string parameter)
     {
         foreach (var text in texts)
             if (text.Length == 0)
                 throw ApiErrors.Invalid(parameter, $"Invalid '{parameter}': it has no tokens.", "empty_input");
-            else if (text.Length > Embedder!.Card.ContextLength)
-                throw ApiErrors.ContextLength(parameter, text.Length, Embedder.Card.ContextLength);
+            else if (text.Length > Card!.ContextLength)
+                throw ApiErrors.ContextLength(parameter, text.Length, Card.ContextLength);
     }
 
-    /// <summary>A vector for each text, when the queue has a place. The place is free again afterwards, so a slow reader holds none.</summary>
+    /// <summary>A vector for each text, when the model is loaded and the queue has a place. The place is free again afterwards, so a slow reader holds none.</summary>
     /// <param name="texts">They have passed <see cref="CheckInputs"/>.</param>
     /// <exception cref="ApiException">As <see cref="EnterAsync"/>, or unavailable: the expert did not do it.</exception>
     public async Task<IReadOnlyList<float[]>> EmbedAsync(IReadOnlyList<int[]> texts, CancellationToken cancellationToken)
     {
+        var longest = texts.Select(text => text.Length).DefaultIfEmpty().Max();
+        await LoadAsync(longest, longest, cancellationToken);
         using var slot = await EnterAsync(1, isBackground: false, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, slot.Halted);
-        return await Pool.Embedder.EmbedAsync(Embedder!, texts, stop.Token);
+        var embedder = Pool.Experts.Peers.FirstOrDefault(peer => peer.Id == Only) ?? throw new NotReadyException("No expert is ready.", Only);
+        return await Pool.Embedder.EmbedAsync(embedder, texts, stop.Token);
     }
 
-    public void Dispose() => _slot?.Dispose();
+    public void Dispose()
+    {
+        _slot?.Dispose();
+        _claim.Dispose();
+    }
 }

@@ -13,6 +13,9 @@ namespace Mesh.Pools;
 /// </summary>
 public sealed class ModelPool : IDisposable
 {
+    /// <summary>The <see cref="ModelCard.Family"/> of its experts, which is the same on every machine and after every start. Empty for a pool that has never had an expert.</summary>
+    public required string Family { get; init; }
+
     /// <summary>Those that are ready.</summary>
     public required IExpertPool Experts { get; init; }
 
@@ -36,11 +39,27 @@ public sealed class ModelPool : IDisposable
     }
 }
 
+/// <summary>The pools, which come and go with their experts.</summary>
+public interface IPoolSource
+{
+    /// <summary>A pool has come or gone, has other experts, or has become the default one. Handlers must be quick and must not throw.</summary>
+    event Action? Changed;
+
+    /// <summary>At least one; the first is the default one.</summary>
+    IReadOnlyList<ModelPool> All { get; }
+
+    /// <summary>Null until the expert's header is read.</summary>
+    ModelPool? Of(ExpertId expert);
+}
+
 /// <summary>What people have decided for the pools.</summary>
 public interface IPoolRules : IHaltSwitch
 {
     /// <summary>False for an expert that was quarantined or removed, or is only being tried.</summary>
     bool Admits(ModelPool pool, ExpertId expert);
+
+    /// <summary>As <see cref="Admits"/>, and also true for one that is being tried.</summary>
+    bool MayAnswer(ModelPool pool, ExpertId expert) => Admits(pool, expert);
 
     /// <summary>What a request is answered with that is no user's session. It follows later decisions.</summary>
     /// <param name="wanted">The experts that the request allows.</param>

@@ -1,4 +1,6 @@
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Ensemble;
 using Mesh.Pools;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
@@ -10,6 +12,9 @@ namespace Mesh.Serving;
 /// <summary>The one way of a request for text: a lease on its model, its prompts, the filters, the token loop. Safe for concurrent use.</summary>
 public sealed class ModelServer
 {
+    /// <summary>Memory is set aside for an answer of so many tokens. For a longer one the workers report that their caches have grown.</summary>
+    private const int UsualAnswer = 256;
+
     private readonly ModelDirectory _models;
     private readonly int _maxTokens;
     private readonly AnswerStep _answer;
@@ -27,18 +32,45 @@ public sealed class ModelServer
     /// <exception cref="ApiException">It is refused or has failed, before or after the first event.</exception>
     public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
     {
-        using var model = await _models.LeaseAsync(request.Settings.Model, new(ModelUse.Write, request.Settings.Ensemble?.Experts), cancellationToken);
+        var settings = request.Settings;
+        var leasing = _models.LeaseAsync(settings.Model, new(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive), cancellationToken).AsTask();
+        await TellIfWaitingAsync(leasing, sink, cancellationToken);
+        using var model = await leasing;
         var prompts = PromptWriter.Write(request, model);
         Check(request, model, prompts);
+        var maxTokens = settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, _maxTokens);
+        var loading = LoadAsync(request, model, prompts, maxTokens, cancellationToken);
+        await TellIfWaitingAsync(loading, sink, cancellationToken);
+        await loading;
         try
         {
-            await _answer(new(request, model, prompts, request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, _maxTokens)), sink, cancellationToken);
+            await _answer(new(request, model, prompts, maxTokens), sink, cancellationToken);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && model.StopReason is { } reason)
         {
             throw reason;
         }
     }
+
+    private static ValueTask TellIfWaitingAsync(Task work, IAnswerSink sink, CancellationToken cancellationToken) =>
+        work.IsCompleted ? default : sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken);
+
+    private static async Task LoadAsync(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts, int maxTokens, CancellationToken cancellationToken)
+    {
+        var (longest, widest) = (prompts.Max(p => p.Length), ContextWindow.Of(model.Cards));
+        var tokens = prompts.Sum(p => (long)p.Length + Math.Min(maxTokens, UsualAnswer)) * request.Settings.Candidates;
+        // No model is loaded or unloaded for a prompt that will be refused. The token loop judges those of a loaded one.
+        if (widest > 0 && longest > widest && Options(request, model).SlideAnchor is null)
+        {
+            if (!model.WasLoaded)
+                throw ApiErrors.ContextLength(request.Input.Field, longest, widest, model.Cards.First(card => card.ContextLength == widest).ContextLimit);
+            tokens = 0;
+        }
+        await model.LoadAsync(longest, tokens, cancellationToken);
+    }
+
+    private static EnsembleOptions Options(AnswerRequest request, ModelLease model) =>
+        request.Settings.Ensemble is { Settings.IsEmpty: false } own ? own.Over(model.Routing.Current.Options) : model.Routing.Current.Options;
 
     private static void Check(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts)
     {

@@ -59,7 +59,7 @@ public sealed class ModelDirectoryTests : IDisposable
     public async Task Vectors_are_those_of_the_named_expert_else_of_an_encoder(string model, string embedder)
     {
         using var lease = await LeaseAsync(model, new(ModelUse.Embed));
-        Assert.Equal(embedder, lease.Embedder!.Id.Value);
+        Assert.Equal(embedder, lease.Only?.Value);
         Assert.Equal(3f, Assert.Single(await lease.EmbedAsync([[1, 2, 3]], default))[0]);
         Assert.Equal(0, lease.Pool.Queue.Running);
     }
@@ -69,12 +69,51 @@ public sealed class ModelDirectoryTests : IDisposable
     {
         _mesh.Set("other", ExpertState.Loading);
         await Assert.ThrowsAsync<NotReadyException>(() => LeaseAsync("other", Write with { Waits = false }));
-        var waiting = LeaseAsync("other", Write);
+        using var lease = await LeaseAsync("other", Write);
+        var waiting = lease.LoadAsync(1, 1, default).AsTask();
         Assert.False(waiting.IsCompleted);
         _mesh.Set("other", ExpertState.Ready);
-        using var lease = await waiting;
+        await waiting;
         Assert.Equal("other", lease.Only?.Value);
     }
+
+    [Theory]
+    [InlineData("pair", "alpha beta"), InlineData("PAIR:latest", "alpha beta"), InlineData("two", "alpha beta"), InlineData("gpt-4o", "alpha beta"), InlineData("mesh:latest", "alpha beta")]
+    [InlineData("far", "other"), InlineData("llama3", "other"), InlineData("llama3:latest", "other"), InlineData("other:latest", "other")]
+    public async Task Ensembles_and_aliases_lead_to_their_experts(string model, string writers)
+    {
+        _mesh.Ensembles = [Ensemble("pair", "alpha", "beta") with { Aliases = ["two"] }, Ensemble("far", "other"), Ensemble("mesh") with { Aliases = ["gpt-4o"] }];
+        _mesh.Aliases["other"] = ["llama3:latest"];
+
+        using var lease = await LeaseAsync(model, Write);
+
+        Assert.Equal(writers, string.Join(' ', lease.Pool.Writers(lease.Routing.Current).Select(peer => peer.Id)));
+        Assert.Equal(["mesh", "pair", "far", "alpha", "beta", "encoder", "other"], _mesh.Models.List().Select(listed => listed.Name));
+    }
+
+    [Fact]
+    public async Task Experts_of_two_families_cannot_answer_together()
+    {
+        _mesh.Ensembles = [Ensemble("mixed", "alpha", "other")];
+
+        var ofCatalogue = await Assert.ThrowsAsync<ApiException>(() => LeaseAsync("mixed", Write));
+        var ofRequest = await Assert.ThrowsAsync<ApiException>(() => LeaseAsync("mesh", Write with { Experts = ["alpha", "other"] }));
+
+        Assert.All([ofCatalogue, ofRequest], error => Assert.EndsWith("'alpha' and 'other' are of different families.", error.Message));
+    }
+
+    [Fact]
+    public async Task An_ensemble_goes_on_without_a_member_that_is_quarantined()
+    {
+        _mesh.Ensembles = [Ensemble("pair", "alpha", "beta")];
+        _mesh.Quarantined.Add("alpha");
+
+        using var lease = await LeaseAsync("pair", Write);
+
+        Assert.Equal("beta", Assert.Single(lease.Pool.Writers(lease.Routing.Current)).Id.Value);
+    }
+
+    private static EnsembleSpec Ensemble(string name, params string[] experts) => new(name, [.. experts.Select(ExpertId.Parse)]);
 
     public void Dispose() => _mesh.Dispose();
 

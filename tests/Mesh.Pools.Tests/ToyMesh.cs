@@ -4,6 +4,7 @@ using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
 using Mesh.Pools.Queueing;
 using Mesh.Simulation.Experts;
 using Mesh.Templates;
@@ -13,15 +14,31 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Mesh.Pools.Tests;
 
 /// <summary>Pools of toy experts behind a real directory, with real tokenizers, token loops and queues. It stands in for the registry and for people's decisions.</summary>
-internal sealed class ToyMesh : IExpertDirectory, IPoolRules, IEmbedder, IDisposable
+internal sealed class ToyMesh : IExpertDirectory, IPoolSource, IPoolRules, IEmbedder, IDisposable
 {
     private readonly CancellationTokenSource _halt = new();
     private readonly Shutdown _shutdown = new(TimeSpan.Zero, TimeProvider.System, default);
+    private readonly Residency _residency = new(TimeProvider.System);
     private readonly List<ExpertStatus> _experts = [];
 
     /// <param name="families">Of each pool its chat template, and the names of its experts. The one named "encoder" only embeds.</param>
-    public ToyMesh(params (string Template, string[] Experts)[] families) =>
-        Models = new(this, [.. families.Select(family => CreatePool(family.Template, family.Experts))], this, TimeSpan.FromMinutes(1), TimeProvider.System);
+    public ToyMesh(params (string Template, string[] Experts)[] families)
+    {
+        All = [.. families.Select(family => CreatePool(family.Template, family.Experts))];
+        Models = new(this, this, this, _residency, TimeSpan.FromMinutes(1), TimeProvider.System);
+    }
+
+    public event Action? Changed
+    {
+        add { }
+        remove { }
+    }
+
+    public IReadOnlyList<ModelPool> All { get; }
+
+    public IReadOnlyList<EnsembleSpec> Ensembles { get; set; } = [];
+
+    public Dictionary<string, string[]> Aliases { get; } = [];
 
     public ModelDirectory Models { get; }
     public HashSet<string> Quarantined { get; } = [];
@@ -46,6 +63,10 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolRules, IEmbedder, IDispos
     }
 
     public bool IsLoading(ExpertId? id) => List().Any(e => e.State == ExpertState.Loading && (id is null || e.Id == id));
+    public ModelPool? Of(ExpertId expert) => All.FirstOrDefault(pool => pool.Experts.Peers.Any(peer => peer.Id == expert));
+
+    public IReadOnlyList<string> AliasesOf(ExpertId id) => Aliases.GetValueOrDefault(id.Value, []);
+
     public bool IsOffline(ExpertId id) => false;
     public string? ModelPathOf(ExpertId id) => null;
     public bool Admits(ModelPool pool, ExpertId expert) => !Quarantined.Contains(expert.Value);
@@ -64,7 +85,9 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolRules, IEmbedder, IDispos
 
     public void Dispose()
     {
-        Models.Dispose();
+        foreach (var pool in All)
+            pool.Dispose();
+        _residency.Dispose();
         _shutdown.Dispose();
         _halt.Dispose();
     }
@@ -78,6 +101,7 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolRules, IEmbedder, IDispos
         var limits = new QueueLimits(MaxConcurrent: 2, MaxQueued: 0, TimeSpan.FromMinutes(1), BackgroundShare: 0.1);
         return new()
         {
+            Family = template,
             Experts = experts,
             Tokenizers = tokenizers,
             Settings = new(new()),
@@ -92,7 +116,5 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolRules, IEmbedder, IDispos
     {
         public string? Fingerprint => tokenizer.Fingerprint;
         public ITokenizer Current => tokenizer;
-        public ITokenizer Of(ExpertId expert, ModelCard card) => tokenizer;
-        public Task PreloadAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    }
+        public ITokenizer Of(ExpertId expert, ModelCard card) => tokenizer;    }
 }

@@ -35,7 +35,11 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertFamily, IEmbedder
 
     public ImmutableArray<ExpertPeer> Peers => _peers;
 
-    public string? TokenizerFingerprint => _known.Values.Any(e => e.State == ExpertState.Ready) ? Fingerprint : null;
+    public string Key { get; init; } = new('f', 64);
+
+    public ExpertStatus? Leader => _known.Values.FirstOrDefault(e => e.State == ExpertState.Ready) is { } first
+        ? first with { Model = Card(first.Id.Value) with { ModelPath = ModelPath, TokenizerFingerprint = Fingerprint, PromptFormat = Tokenizer.PromptFormat } }
+        : null;
 
     /// <summary>Of the experts that are put after it was set.</summary>
     public int ContextLength { get; init; } = 512;
@@ -45,8 +49,6 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertFamily, IEmbedder
 
     /// <summary>The file that the router reads its tokenizer and chat template from.</summary>
     public string ModelPath { get; init; } = Checkout.Model("generalist");
-
-    public string? TokenizerModelPath => TokenizerFingerprint is null ? null : ModelPath;
 
     public void Put(string name, ExpertState state, string? reason = null) => Set(new()
     {

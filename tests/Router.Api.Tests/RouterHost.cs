@@ -116,7 +116,7 @@ internal sealed class RouterHost : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.AddServiceDefaults();
         builder.Services.AddSingleton<IExpertDirectory>(experts);
-        builder.Services.AddSingleton<IExpertFamily>(experts);
+        builder.Services.AddSingleton<IExpertFamilies>(new FakeFamilies(experts)).AddSingleton<ITokenizerFiles, OwnTokenizerFiles>();
         builder.Services.AddSingleton<TokenLoopFactory>((_, _) => loop);
         builder.Services.AddSingleton<IEmbedder>(experts);
         builder.Services.AddSingleton<IResponseStore, MemoryResponses>();

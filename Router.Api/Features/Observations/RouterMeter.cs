@@ -23,7 +23,7 @@ internal sealed class RouterMeter
             "Duration of a completion, excluding time in the queue and time waiting for the client.", advice: Seconds);
         meter.CreateObservableGauge("mesh.router.running", () => models.Pools.Sum(p => p.Queue.Running), "{completion}", "Answers that are being generated.");
         meter.CreateObservableGauge("mesh.router.waiting", () => models.Pools.Sum(p => p.Queue.Waiting), "{completion}", "Answers waiting in the queue.");
-        meter.CreateObservableGauge("mesh.router.background_waiting", () => models.Pools.Sum(p => p.Queue.Background.Waiting), "{round}",
+        meter.CreateObservableGauge("mesh.router.background_waiting", () => models.Default.Queue.Background.Waiting, "{round}",
             "Background tokens and texts waiting for user requests to finish.");
         meter.CreateObservableGauge("mesh.router.experts", () => Count(experts), "{expert}", "Experts by state.");
     }

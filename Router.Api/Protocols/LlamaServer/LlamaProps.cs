@@ -28,7 +28,7 @@ internal static class LlamaProps
             json.WriteStartObject("params"u8);
             SamplingJson.Write(json, new() { Temperature = 1, MinP = (float)limits.Value.MinP });
             json.WriteEndObject();
-            json.WriteNumber("n_ctx"u8, ContextLength(lease.Pool, lease.Only));
+            json.WriteNumber("n_ctx"u8, ContextWindow.Of(lease.Cards));
             json.WriteEndObject();
             json.WriteNumber("total_slots"u8, lease.Pool.Queue.Limits.MaxConcurrent);
             json.WriteString("model_alias"u8, name);
@@ -47,7 +47,7 @@ internal static class LlamaProps
     public static Task ListSlotsAsync(HttpContext context, ModelDirectory models) => context.SendJsonAsync(json =>
     {
         var queue = models.Default.Queue;
-        var (length, running) = (ContextLength(models.Default, null), queue.Running);
+        var (length, running) = (models.Describe(default).ContextLength ?? 0, queue.Running);
         json.WriteStartArray();
         for (var slot = 0; slot < queue.Limits.MaxConcurrent; slot++)
         {
@@ -79,9 +79,6 @@ internal static class LlamaProps
             json.WriteEndObject();
         });
     }
-
-    private static int ContextLength(ModelPool pool, ExpertId? only) =>
-        pool.Experts.Peers.Where(peer => only is { } id ? peer.Id == id : peer.Writes).Select(peer => peer.Card.ContextLength).DefaultIfEmpty().Min();
 
     private static string TextOf(ITokenizer tokenizer, int token) => token >= 0 ? tokenizer.DecodeWhole([token]) : "";
 }

@@ -12,7 +12,7 @@ using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Protocols.OpenAI;
 
-/// <summary><c>POST /v1/tokenize</c> and <c>/v1/detokenize</c>: the mesh's tokenizer for clients that count or cut.</summary>
+/// <summary><c>POST /v1/tokenize</c> and <c>/v1/detokenize</c>: a model's tokenizer for clients that count or cut.</summary>
 internal static class TokenEndpoints
 {
     private const int MaxTokens = 131_072;
@@ -34,7 +34,7 @@ internal static class TokenEndpoints
         {
             var body = new JsonFields(document.RootElement);
             using var model = await models.LeaseAsync(body.Text("model", 256), new(ModelUse.Inspect), context.RequestAborted);
-            tokenizer = model.Pool.Tokenizers.Current;
+            tokenizer = model.Tokenizer;
             pieces = body.Flag("with_pieces");
             tokens = body.Has("messages")
                 ? EncodeChat(tokenizer, body)
@@ -70,12 +70,11 @@ internal static class TokenEndpoints
 
     private static async Task DetokenizeAsync(HttpContext context, ModelDirectory models)
     {
-        using var model = await models.LeaseAsync(null, new(ModelUse.Inspect), context.RequestAborted);
+        using var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted);
+        var body = new JsonFields(document.RootElement);
+        using var model = await models.LeaseAsync(body.Text("model", 256), new(ModelUse.Inspect), context.RequestAborted);
         var tokenizer = model.Tokenizer;
-        int[] tokens;
-        using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
-            tokens = TokenIds.Read(
-                new JsonFields(document.RootElement).Array("tokens", MaxTokens) ?? throw ApiErrors.Missing("tokens"), "tokens", tokenizer.VocabularySize);
+        var tokens = TokenIds.Read(body.Array("tokens", MaxTokens) ?? throw ApiErrors.Missing("tokens"), "tokens", tokenizer.VocabularySize);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
@@ -56,6 +57,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
         return new()
         {
             Model = model,
+            KeepAlive = ReadKeepAlive(body),
             Stream = body.Flag("stream"),
             Sampling = SamplingReader.Read(body, limits.Value.MinP),
             Trace = mesh?.Flag("trace") ?? false,
@@ -76,6 +78,9 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
         _ = models.Find(model);
         return model;
     }
+
+    /// <summary>See <see cref="ModelNeeds.KeepAlive"/>. A value that is not a valid time is ignored, as it is by the APIs that have no such field.</summary>
+    public static TimeSpan? ReadKeepAlive(in JsonFields body) => body.TryGet("keep_alive", out var value) ? KeepAliveTime.Read(value) : null;
 
     /// <summary>The most tokens of an answer that a request may ask for, under the name its API has for it; -1 is as many as there is room for, and so is Ollama's -2.</summary>
     public int? ReadMaxTokens(in JsonFields body, string name, int least = 1) =>

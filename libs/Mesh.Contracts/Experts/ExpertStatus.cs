@@ -33,6 +33,10 @@ public sealed record ExpertStatus
     /// <summary>Share of the model file that is downloaded, or then loaded, 0 to 1, while <see cref="ExpertState.Loading"/>.</summary>
     public float Progress { get; init; }
 
+    /// <summary>Bytes of its model are coming in.</summary>
+    [JsonIgnore]
+    public bool IsDownloading => State == ExpertState.Loading && Reason?.StartsWith("Downloading", StringComparison.Ordinal) == true;
+
     /// <summary>The model file while its weights are read. llama.cpp has accepted its vocabulary by then, so a router may read that without risk.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? LoadingPath { get; init; }

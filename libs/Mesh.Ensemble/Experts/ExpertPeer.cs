@@ -20,7 +20,7 @@ public sealed class ExpertPeer(ModelCard card, IExpertChannel channel)
     public ExpertStanding Standing { get; init; } = new();
 
     /// <summary>Fingerprint of the tokenizer whose ids it is asked with, which a trained gate must be for; its own may have other special tokens.</summary>
-    public string Tokenizer { get; init; } = card.TokenizerFingerprint;
+    public string Tokenizer { get; set; } = card.TokenizerFingerprint;
 
     /// <summary>It can be asked for tokens; one that only embeds is no part of any mixture.</summary>
     public bool Writes => !Card.EmbeddingsOnly;

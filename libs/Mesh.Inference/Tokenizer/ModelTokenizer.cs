@@ -27,6 +27,7 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
         (_name, _model, _vocabulary) = (name, model, model.Vocabulary);
         Fingerprint = TokenizerFingerprint.Compute(file);
         OrdinaryTokens = TokenizerFingerprint.OfOrdinaryTokens(file);
+        Family = TokenizerFingerprint.OfFamily(file);
         PromptFormat = TokenizerFingerprint.OfPrompts(file, Fingerprint, chatTemplate);
         _pair = new(this, _vocabulary, file.Text("tokenizer.chat_template.rerank"));
         _infill = new(this, _vocabulary);
@@ -46,6 +47,9 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
 
     /// <summary>SHA-256, lower-case hex; equal for models that can answer together.</summary>
     public string OrdinaryTokens { get; }
+
+    /// <summary>As <see cref="OrdinaryTokens"/>, whatever the vocabulary is padded to.</summary>
+    public string Family { get; }
 
     /// <summary>SHA-256, lower-case hex; equal where conversations become the same tokens. Null for a model without a chat template.</summary>
     public string? PromptFormat { get; }

@@ -11,6 +11,12 @@ public interface IExpertDirectory
     /// <summary>What clients call it: the name that the catalogue gives it, else its id.</summary>
     string NameOf(ExpertId id) => id.Value;
 
+    /// <summary>Further names that the catalogue gives it.</summary>
+    IReadOnlyList<string> AliasesOf(ExpertId id) => [];
+
+    /// <summary>Those of the catalogue.</summary>
+    IReadOnlyList<EnsembleSpec> Ensembles => [];
+
     /// <summary>Where the expert runs. Each has one replica.</summary>
     ReplicaId ReplicaOf(ExpertId id) => ReplicaId.FirstOf(id);
 
@@ -20,7 +26,10 @@ public interface IExpertDirectory
     /// <summary>Whether the expert is being loaded and will soon be ready; for null, whether any is.</summary>
     bool IsLoading(ExpertId? id) => false;
 
-    /// <summary>Experts of the catalogue are still being loaded for the first time, so the mixture is not whole yet.</summary>
+    /// <summary>It is one of the mesh's own, and has not been ready since the start or since it was unloaded. An ensemble is not whole without it.</summary>
+    bool IsCold(ExpertId id) => false;
+
+    /// <summary>The headers of the catalogue's experts are still being read, so the ensembles are not known yet.</summary>
     bool IsStarting => false;
 
     /// <summary>The path of its model as it was registered, before any link in it was followed; null when no such expert is known.</summary>

@@ -8,7 +8,7 @@ namespace Mesh.Pools.Experts;
 /// <remarks>A tokenizer whose file cannot be read is an <see cref="ApiException"/>.</remarks>
 public interface ITokenizerSource
 {
-    /// <summary>Of <see cref="Current"/>, without loading it; null until an expert is ready.</summary>
+    /// <summary>Of <see cref="Current"/>, without loading it; null until a header is read.</summary>
     string? Fingerprint { get; }
 
     /// <summary>The one that the experts have in common.</summary>
@@ -18,8 +18,11 @@ public interface ITokenizerSource
     /// <summary>For texts that this expert alone reads: <see cref="Current"/>, unless it has a markup of its own or only embeds.</summary>
     ITokenizer Of(ExpertId expert, ModelCard card);
 
-    /// <summary>Loads the common one while a worker reads the weights, so that the first request need not.</summary>
-    Task PreloadAsync(CancellationToken cancellationToken);
+    /// <summary>Whether <see cref="PrepareAsync"/> has nothing to do.</summary>
+    bool IsPrepared(ModelCard? card) => true;
+
+    /// <summary>Fetches and loads what <see cref="Of"/> gives for the expert, or for null <see cref="Current"/>.</summary>
+    Task PrepareAsync(ExpertStatus? expert, CancellationToken cancellationToken) => Task.CompletedTask;
 }
 
 /// <summary>A request lacks nothing but a model that is ready, and may wait for it.</summary>

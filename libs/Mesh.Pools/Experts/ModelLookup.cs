@@ -2,15 +2,35 @@ using Mesh.Contracts.Experts;
 
 namespace Mesh.Pools.Experts;
 
-/// <summary>Finds the expert that a client means by <c>model</c>.</summary>
+/// <summary>What a model's name means: one expert, or an ensemble of the catalogue. With neither it is the default ensemble.</summary>
+public readonly record struct ModelTarget(ExpertStatus? Expert, EnsembleSpec? Ensemble);
+
+/// <summary>Finds what a client means by <c>model</c>.</summary>
 public static class ModelLookup
 {
-    /// <summary>By its id, or by the name that the catalogue gives it. Upper and lower case count only between two such names.</summary>
-    public static ExpertStatus? Named(this IExpertDirectory experts, string model)
-    {
-        var all = experts.List();
-        return all.FirstOrDefault(e => e.Id.Value == model) ?? Given(StringComparison.Ordinal) ?? Given(StringComparison.OrdinalIgnoreCase);
+    /// <summary>The name of the default ensemble.</summary>
+    public const string Mixture = "mesh";
 
-        ExpertStatus? Given(StringComparison comparison) => all.FirstOrDefault(e => experts.NameOf(e.Id) is var name && name != e.Id.Value && name.Equals(model, comparison));
+    /// <summary>Ollama's clients add this tag to a name that has none, and its users leave it out.</summary>
+    private const string Latest = ":latest";
+
+    /// <summary>By an id, or by a name or an alias of the catalogue. Upper and lower case count only between two such names. Null: no model has that name.</summary>
+    public static ModelTarget? Named(this IExpertDirectory experts, string model)
+    {
+        if (model == Mixture)
+            return new(null, null);
+        var all = experts.List();
+        return Find(model) ?? Find(model.EndsWith(Latest, StringComparison.OrdinalIgnoreCase) ? model[..^Latest.Length] : model + Latest);
+
+        ModelTarget? Find(string name) => name == Mixture ? new(null, null)
+            : all.FirstOrDefault(e => e.Id.Value == name) is { } expert ? new(expert, null)
+            : Given(name, StringComparer.Ordinal) ?? Given(name, StringComparer.OrdinalIgnoreCase);
+
+        ModelTarget? Given(string name, StringComparer comparer) =>
+            all.FirstOrDefault(e => experts.AliasesOf(e.Id).Append(experts.NameOf(e.Id)).Any(given => given != e.Id.Value && comparer.Equals(given, name))) is { } expert
+                ? new(expert, null)
+                : experts.Ensembles.FirstOrDefault(e => e.Aliases.Append(e.Name).Any(given => given != Mixture && comparer.Equals(given, name))) is { } ensemble
+                    ? new(null, ensemble.Name == Mixture ? null : ensemble)
+                    : null;
     }
 }

@@ -10,6 +10,9 @@ namespace Mesh.Serving.Answers;
 /// </summary>
 public abstract record AnswerEvent
 {
+    /// <summary>The request waits for its model, which can take minutes. It comes before all others, if at all, and may come twice. Writing it must not fail.</summary>
+    public sealed record Loading : AnswerEvent;
+
     /// <summary>The label that the answer will have.</summary>
     public sealed record Labelled(AnswerLabel Label) : AnswerEvent;
 

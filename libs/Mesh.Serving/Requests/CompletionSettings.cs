@@ -21,6 +21,9 @@ public sealed record CompletionSettings
     /// <summary>The name that was asked for and that the answer repeats.</summary>
     public required string Model { get; init; }
 
+    /// <inheritdoc cref="Mesh.Pools.ModelNeeds.KeepAlive"/>
+    public TimeSpan? KeepAlive { get; init; }
+
     public bool Stream { get; init; }
     public bool IncludeUsage { get; init; }
 

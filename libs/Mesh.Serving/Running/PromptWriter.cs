@@ -47,7 +47,7 @@ internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSett
         if (!chat.Truncates)
             return ChatPrompt.Encode(tokenizer, chat.Turns, settings.Form, chat.End);
         // The answer gets the room that was asked for, up to half the window, or a quarter of it.
-        var window = model.Pool.Writers(model.Routing.Current).Select(p => p.Card.ContextLength).DefaultIfEmpty(int.MaxValue).Min();
+        var window = ContextWindow.Of(model.Cards) is > 0 and var length ? length : int.MaxValue;
         return ChatPrompt.EncodeWithin(window - Math.Min(settings.MaxTokens ?? window / 4, window / 2), tokenizer, chat.Turns, settings.Form);
     }
 

@@ -11,7 +11,7 @@ using Router.Api.Workers;
 
 namespace Router.Api.Tests.Serving;
 
-/// <summary>The router has one pool yet, and nothing in it assumes that.</summary>
+/// <summary>Each family has a pool of its own.</summary>
 public sealed class PoolTests
 {
     private const string Conversation = """ "messages": [{"role": "user", "content": "Hi"}] """;
@@ -26,10 +26,10 @@ public sealed class PoolTests
     {
         using var model = new TemplateModel("Other: {{ messages[0].content }}");
         var (first, second) = (new ScriptedLoop(), new ScriptedLoop());
-        var family = new FakeExperts("other") { ModelPath = model.Experts.ModelPath, Fingerprint = model.Tokenizer.Fingerprint };
+        var family = new FakeExperts("other") { Key = new('e', 64), ModelPath = model.Experts.ModelPath, Fingerprint = model.Tokenizer.Fingerprint };
         await using var router = await RouterHost.StartAsync(first, builder => builder.Services
             .AddSingleton<IExpertDirectory>(new FakeExperts("alpha", "beta", "gamma", "other"))
-            .AddSingleton<IExpertFamily>(family)
+            .AddSingleton<IExpertFamilies>(new FakeFamilies(new("alpha", "beta", "gamma"), family))
             .AddSingleton<TokenLoopFactory>((experts, _) => experts == family ? second : first));
 
         foreach (var name in new[] { "other", "mesh" })

@@ -15,10 +15,9 @@ public sealed class ExpertRegistryTests
     {
         await using var worker = await WorkerHost.StartAsync();
         await using var host = await RegistryHost.StartAsync(worker, Models("unix", "code"), transport: transport);
-        await host.Registry.WaitUntilReadyAsync(default).WaitAsync(TimeSpan.FromMinutes(1));
         await host.HasPeersAsync("unix", "code");
-        Assert.Equal(Checkout.Model("unix"), host.Registry.TokenizerModelPath);
-        Assert.Equal(host.Registry.Peers[1].Card.TokenizerFingerprint, host.Registry.TokenizerFingerprint);
+        Assert.Equal(Checkout.Model("unix"), host.Family.Leader!.Model!.ModelPath);
+        Assert.Equal(host.Family.Peers[1].Card.TokenizerFingerprint, host.Family.Leader.Model.TokenizerFingerprint);
         var reply = await host.StepAsync("code");
         Assert.Equal((StepStatus.Ok, 1), (reply.Status, reply.DistributionCount));
     }
@@ -30,23 +29,11 @@ public sealed class ExpertRegistryTests
         await using var worker = await WorkerHost.StartAsync(loader);
         await using var host = await RegistryHost.StartAsync(worker, Models("unix"));
         await host.HasPeersAsync("unix");
-        Assert.Equal((200f, 900f), (host.Registry.Peers[0].Card.TokensPerSecond, host.Registry.Peers[0].Card.PromptTokensPerSecond));
+        Assert.Equal((200f, 900f), (host.Family.Peers[0].Card.TokensPerSecond, host.Family.Peers[0].Card.PromptTokensPerSecond));
         var status = await host.ReachesAsync("unix", ExpertState.Ready);
         Assert.Equal((1f, loader.Speed), (status.Model!.TokensPerSecond, status.Speed));
         var view = global::Router.Api.Admin.ModelView.Of(status.Model, status.Speed);
         Assert.Equal((200f, 900f, 2), (view.TokensPerSecond, view.PromptTokensPerSecond, view.Threads));
-    }
-
-    [Fact]
-    public async Task The_tokenizer_is_expected_while_the_weights_are_read_and_no_path_is_listed()
-    {
-        var loaded = new TaskCompletionSource();
-        await using var worker = await WorkerHost.StartAsync(new InstantLoader { Progress = 0.5f, LoadGate = _ => loaded.Task });
-        await using var host = await RegistryHost.StartAsync(worker, Models("unix"));
-        Assert.Equal(new(Checkout.Model("unix"), null), await host.Registry.ExpectedTokenizer.WaitAsync(TimeSpan.FromMinutes(1)));
-        Assert.Null(host.Registry.TokenizerFingerprint);
-        Assert.All(host.Registry.List(), expert => Assert.Null(expert.LoadingPath));
-        loaded.SetResult();
     }
 
     [Fact]
@@ -124,12 +111,12 @@ public sealed class ExpertRegistryTests
         await using var worker = await WorkerHost.StartAsync(new InstantLoader());
         await using var host = await RegistryHost.StartAsync(worker, Models("unix"));
         await host.HasPeersAsync("unix");
-        var peers = host.Registry.Peers;
+        var peers = host.Family.Peers;
         var spec = new ExpertSpec { Id = ExpertId.Parse("unix"), ModelPath = Checkout.Model("unix") };
         Assert.Equal(ExpertState.Ready, (await host.Registry.RegisterAsync(spec, default)).State);
-        Assert.True(peers == host.Registry.Peers);
+        Assert.True(peers == host.Family.Peers);
         await host.Registry.RegisterAsync(spec with { Description = "another" }, default);
-        await host.Registry.WaitForChangeAsync(peers, default).WaitAsync(TimeSpan.FromMinutes(1));
+        await host.Family.WaitForChangeAsync(peers, default).WaitAsync(TimeSpan.FromMinutes(1));
         await host.HasPeersAsync("unix");
     }
 

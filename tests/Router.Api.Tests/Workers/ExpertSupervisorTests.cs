@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
@@ -24,7 +25,7 @@ public sealed class ExpertSupervisorTests
         await using var second = await WorkerHost.StartAsync(new InstantLoader(), "--Mesh:Worker:Name=second");
         await using var host = await RegistryHost.StartAsync(first, Checkout.Model("unix"), transport: transport);
         await host.HasPeersAsync("unix");
-        var lost = host.Registry.Peers;
+        var lost = host.Family.Peers;
         var running = host.StepAsync("unix");
         host.Actors.Worker = second;
         first.Lost = "its sidecar is gone";
@@ -32,7 +33,7 @@ public sealed class ExpertSupervisorTests
         // A turn that was under way may still say that its worker refuses it.
         var ended = await Record.ExceptionAsync(() => running);
         Assert.True(ended is ExpertUnreachableException || (await running).Status == StepStatus.Refused, $"{ended}");
-        await host.Registry.WaitForChangeAsync(lost, default).WaitAsync(TimeSpan.FromMinutes(1));
+        await host.Family.WaitForChangeAsync(lost, default).WaitAsync(TimeSpan.FromMinutes(1));
         await host.HasPeersAsync("unix");
         await host.ReachesAsync("unix", ExpertState.Ready);
         Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
@@ -49,9 +50,8 @@ public sealed class ExpertSupervisorTests
         IExpertTransport transport = kind == TransportKind.Direct
             ? new DirectTransport(worker, metrics, Options.Create(options), TimeProvider.System, NullLogger<DirectExpertChannel>.Instance)
             : new ActorTransport(worker, metrics, NullLogger<ActorExpertChannel>.Instance);
-        var supervisor = new ExpertSupervisor(
-            spec, replica, isOwn: true, worker, transport, (_, _, _) => Task.FromResult<string?>(null), card => card.TokenizerFingerprint, options, new(),
-            TimeProvider.System, NullLogger<ExpertSupervisor>.Instance, () => { });
+        using var residency = new Residency(TimeProvider.System);
+        var supervisor = Supervise(spec, replica, worker, transport, residency, NullLogger.Instance);
         supervisor.Start();
         await Eventually.HoldsAsync(() => supervisor.Status.State == ExpertState.Ready);
 
@@ -71,9 +71,8 @@ public sealed class ExpertSupervisorTests
         using var metrics = new ExpertMetrics();
         var (spec, options, node, log) = (WorkerHost.Spec("unix"), new RegistryOptions(), new FakeNode(), new WarningCount());
         var direct = new DirectTransport(worker, metrics, Options.Create(options), TimeProvider.System, NullLogger<DirectExpertChannel>.Instance);
-        var supervisor = new ExpertSupervisor(
-            spec, ReplicaId.FirstOf(spec.Id), isOwn: true, worker, new GovernedTransport(direct, node), (_, _, _) => Task.FromResult<string?>(null),
-            card => card.TokenizerFingerprint, options, new(), TimeProvider.System, log, () => { });
+        using var residency = new Residency(TimeProvider.System);
+        var supervisor = Supervise(spec, ReplicaId.FirstOf(spec.Id), worker, new GovernedTransport(direct, node), residency, log);
         supervisor.Start();
         await Eventually.HoldsAsync(() => supervisor.Status.State == ExpertState.Ready);
         var peer = supervisor.Peer;
@@ -86,6 +85,11 @@ public sealed class ExpertSupervisorTests
 
         Assert.Equal(warnings, log.Count);
     }
+
+    /// <summary>Of an expert that is always wanted.</summary>
+    private static ExpertSupervisor Supervise(ExpertSpec spec, ReplicaId replica, WorkerHost worker, IExpertTransport transport, Residency residency, ILogger log) => new(
+        spec, replica, isOwn: true, isCold: true,
+        new(worker, transport, residency, new(), new(), TimeProvider.System, log, (_, _) => Task.FromResult<string?>(null), () => residency.Preload(spec.Id, evicts: false)));
 
     private sealed class WarningCount : ILogger<ExpertSupervisor>
     {
@@ -109,16 +113,16 @@ public sealed class ExpertSupervisorTests
         // The old stream is cut one call's time after the move, whatever is still asked there.
         await using var host = await RegistryHost.StartAsync(first, Checkout.Model("unix"), callTimeout: TimeSpan.FromMinutes(1));
         await host.HasPeersAsync("unix");
-        var (unix, old) = (ExpertId.Parse("unix"), host.Registry.Peers);
+        var (unix, old) = (ExpertId.Parse("unix"), host.Family.Peers);
         host.Actors.Worker = second;
         // Its actor leaves as placement has it: the stream stays.
         await first.Experts.LeaveAsync(unix);
         await Eventually.HoldsAsync(() => second.Experts.Find(unix) is { State: ExpertState.Loading }, "the second worker loads");
-        Assert.True(old == host.Registry.Peers);
+        Assert.True(old == host.Family.Peers);
         var running = host.StepAsync("unix");
         loading.SetResult();
-        await host.Registry.WaitForChangeAsync(old, default).WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal(["unix"], host.Registry.Peers.Select(p => p.Id.Value));
+        await host.Family.WaitForChangeAsync(old, default).WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(["unix"], host.Family.Peers.Select(p => p.Id.Value));
         Assert.Equal("second", host.Status("unix").Worker);
         // What was asked there is answered there, and then it is gone.
         Assert.NotNull(first.Experts.Find(unix));
@@ -141,7 +145,7 @@ public sealed class ExpertSupervisorTests
         // The second question shows that the first answer was taken in.
         var asked = host.Actors.Descriptions;
         await Eventually.HoldsAsync(() => host.Actors.Descriptions >= asked + 2, "the actor was asked twice more");
-        Assert.Equal((meanwhile, peers), (host.Status("unix").State, host.Registry.Peers.Length));
+        Assert.Equal((meanwhile, peers), (host.Status("unix").State, host.Family.Peers.Length));
         loading.SetResult();
         await Eventually.HoldsAsync(() => host.Status("unix") is { State: ExpertState.Ready, Worker: "second" }, "it is ready on the second worker");
         await host.HasPeersAsync("unix");
@@ -154,14 +158,14 @@ public sealed class ExpertSupervisorTests
         await using var worker = await WorkerHost.StartAsync(new InstantLoader());
         await using var host = await RegistryHost.StartAsync(worker, Checkout.Model("unix"));
         await host.HasPeersAsync("unix");
-        var peers = host.Registry.Peers;
+        var peers = host.Family.Peers;
         worker.Lost = "the sidecar is gone";
         for (var i = 0; i < 20; i++)
         {
             Assert.Equal(StepStatus.Ok, (await host.StepAsync("unix")).Status);
             await Task.Delay(10);
         }
-        Assert.True(peers == host.Registry.Peers);
+        Assert.True(peers == host.Family.Peers);
     }
 
     [Fact]

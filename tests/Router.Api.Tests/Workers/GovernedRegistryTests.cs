@@ -14,13 +14,13 @@ public sealed class GovernedRegistryTests
         await using var worker = await WorkerHost.StartAsync(new InstantLoader());
         await using var host = await RegistryHost.StartAsync(worker, Models("unix", "code", "lexicon"));
         await host.HasPeersAsync("unix", "code", "lexicon");
-        var kept = host.Registry.Peers[2];
+        var kept = host.Family.Peers[2];
         await host.Registry.GovernAsync([Extra], [ExpertId.Parse("code")], default);
         await host.HasPeersAsync("unix", "lexicon", "scripture");
         Assert.Null(worker.Experts.Find(ExpertId.Parse("code")));
         await host.Registry.GovernAsync([], [], default);
         await host.HasPeersAsync("unix", "code", "lexicon");
-        Assert.Same(kept, host.Registry.Peers[2]);   // nobody noticed
+        Assert.Same(kept, host.Family.Peers[2]);   // nobody noticed
         Assert.Null(worker.Experts.Find(Extra.Id));
     }
 

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
 using Mesh.Testing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -13,7 +14,15 @@ namespace Router.Api.Tests.Workers;
 /// <summary>A registry over workers in this process; <see cref="Actors"/> says which of them hosts the experts.</summary>
 internal sealed class RegistryHost : IAsyncDisposable
 {
-    private RegistryHost(ExpertRegistry registry, MovingActors actors) => (Registry, Actors) = (registry, actors);
+    private RegistryHost(ExpertRegistry registry, IExpertFamilies families, Residency residency, MovingActors actors) =>
+        (Registry, Families, Residency, Actors) = (registry, families, residency, actors);
+
+    public IExpertFamilies Families { get; }
+
+    public Residency Residency { get; }
+
+    /// <summary>The default one.</summary>
+    public IExpertFamily Family => Families.All[0];
 
     public ExpertRegistry Registry { get; }
 
@@ -40,9 +49,11 @@ internal sealed class RegistryHost : IAsyncDisposable
             ? new DirectTransport(actors, metrics, options, TimeProvider.System, NullLogger<DirectExpertChannel>.Instance)
             : new ActorTransport(actors, metrics, NullLogger<ActorExpertChannel>.Instance);
         var environment = new HostingEnvironment();
-        var registry = new ExpertRegistry(actors, way, store ?? new(), options, environment, TimeProvider.System, NullLoggerFactory.Instance);
+        var residency = new Residency(TimeProvider.System);
+        var experts = new ExpertSet(actors, way, new OwnTokenizerFiles(), residency, options, new(), TimeProvider.System, NullLoggerFactory.Instance);
+        var registry = new ExpertRegistry(experts, store ?? new(), options, environment, TimeProvider.System, NullLogger<ExpertRegistry>.Instance);
         await registry.StartAsync(CancellationToken.None);
-        return new(registry, actors);
+        return new(registry, experts.Families, residency, actors);
     }
 
     public ExpertStatus Status(string name) => Registry.List().Single(e => e.Id.Value == name);
@@ -54,8 +65,8 @@ internal sealed class RegistryHost : IAsyncDisposable
     }
 
     public Task HasPeersAsync(params string[] names) => Eventually.HoldsAsync(
-        () => Registry.Peers.Select(p => p.Id.Value).SequenceEqual(names), $"peers are {string.Join(' ', names)}",
-        seen: () => $"They are {string.Join(' ', Registry.Peers.Select(p => p.Id))}.");
+        () => Family.Peers.Select(p => p.Id.Value).SequenceEqual(names), $"peers are {string.Join(' ', names)}",
+        seen: () => $"They are {string.Join(' ', Family.Peers.Select(p => p.Id))}.");
 
     public async Task<StepReply> StepAsync(string expert)
     {
@@ -63,7 +74,7 @@ internal sealed class RegistryHost : IAsyncDisposable
         request.Reset(SessionId.New(), 1, 0);
         request.Append([40, 41]);
         var reply = new StepReply();
-        await Registry.Peers.Single(p => p.Id.Value == expert).Channel.StepAsync(request, reply, default).AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+        await Family.Peers.Single(p => p.Id.Value == expert).Channel.StepAsync(request, reply, default).AsTask().WaitAsync(TimeSpan.FromMinutes(1));
         return reply;
     }
 
@@ -71,6 +82,7 @@ internal sealed class RegistryHost : IAsyncDisposable
     {
         await Registry.StopAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
         Registry.Dispose();
+        Residency.Dispose();
     }
 
     private sealed class HostingEnvironment : IHostEnvironment
@@ -97,6 +109,11 @@ internal sealed class MovingActors : IExpertActors
 
     public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
         Worker.ConfigureAsync(replica, Loads(spec), cancellationToken);
+
+    public Task<ExpertStatus> InspectAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
+        ((IExpertActors)Worker).InspectAsync(replica, Loads(spec), cancellationToken);
+
+    public Task<ExpertStatus> UnloadAsync(ReplicaId replica, CancellationToken cancellationToken) => ((IExpertActors)Worker).UnloadAsync(replica, cancellationToken);
 
     public Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken)
     {

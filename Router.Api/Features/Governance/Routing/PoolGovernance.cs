@@ -18,6 +18,8 @@ internal sealed class PoolGovernance(IMeshNode node, ILogger<RoutingSource> log)
 
     public bool Admits(ModelPool pool, ExpertId expert) => Of(pool).Routing.Current.Control.Experts.Admits(expert);
 
+    public bool MayAnswer(ModelPool pool, ExpertId expert) => Admits(pool, expert) || Of(pool).Routing.Current.Candidate?.Experts.Admits(expert) == true;
+
     public IRoutingSource RoutingOf(ModelPool pool, ExpertFilter wanted) => Of(pool).Peek(wanted);
 
     public void OnRating(string completion, bool up)

@@ -41,7 +41,7 @@ internal static class RerankEndpoint
             raw = isTei && body.Flag("raw_scores");
         }
         using var model = await models.LeaseAsync(name, new(ModelUse.Embed), context.RequestAborted);
-        var ranks = model.Embedder!.Card.Ranks;
+        var ranks = model.Card!.Ranks;
         int[][] texts = ranks
             ? [.. documents.Select(text => model.Tokenizer.EncodePair(query, text))]
             : [.. documents.Prepend(query).Select(text => model.Tokenizer.Encode(text, addSpecial: true))];

@@ -51,9 +51,7 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
         mesh._client = new() { BaseAddress = new(mesh._router.Urls.First()), Timeout = TimeSpan.FromMinutes(2) };
         // For all of them: one that is not there yet has no part in the first session, and so no audit.
         var experts = mesh._router.Services.GetRequiredService<ExpertRegistry>();
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (experts.Peers is var peers && peers.Length < experts.List().Count)
-            await experts.WaitForChangeAsync(peers, patience.Token);
+        await Eventually.HoldsAsync(() => experts.List().All(e => e.State == ExpertState.Ready), "all experts are ready");
         return mesh;
     }
 

@@ -37,6 +37,6 @@ public sealed class ModelLookupTests
         await using var worker = await WorkerHost.StartAsync(new InstantLoader());
         await using var host = await RegistryHost.StartAsync(worker, catalogue);
         await host.HasPeersAsync("acme-heron-4b-q8_0");
-        Assert.Equal(host.Registry.Peers[0].Id, host.Registry.Named(Name)?.Id);
+        Assert.Equal(host.Family.Peers[0].Id, host.Registry.Named(Name)?.Expert?.Id);
     }
 }

@@ -1,0 +1,180 @@
+using System.Collections.Immutable;
+using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
+using Microsoft.Extensions.Options;
+using Router.Api.Settings;
+
+namespace Router.Api.Workers;
+
+/// <summary>The supervisors of all experts, in the order of the catalogue. It sorts them into families and says which are loaded before anybody asks.</summary>
+internal sealed partial class ExpertSet
+{
+    private readonly Supervision _with;
+    private readonly ITokenizerFiles _files;
+    private readonly ILogger _logger;
+    private readonly Lock _gate = new();
+    private readonly HashSet<ExpertSupervisor> _first = [], _offered = [];
+    private readonly HashSet<ExpertId> _registered = [];
+    private volatile Snapshot _now = new([]);
+    private volatile ImmutableHashSet<ExpertId> _offline = [];
+    private ExpertLayers _layers = new();
+    private bool _stopping;
+
+    public ExpertSet(
+        IExpertActors actors, IExpertTransport transport, ITokenizerFiles files, Residency residency, IOptions<RegistryOptions> options, IdlePace pace, TimeProvider time,
+        ILoggerFactory loggers)
+    {
+        _with = new(actors, transport, residency, options.Value, pace, time, loggers.CreateLogger<ExpertSupervisor>(), RejectsAsync, Update);
+        (_files, _logger, Families) = (files, loggers.CreateLogger<ExpertRegistry>(), new(options.Value.TokenizerGrace, time));
+    }
+
+    public ExpertFamilies Families { get; }
+
+    public ImmutableArray<ExpertSupervisor> All => _now.All;
+
+    /// <inheritdoc cref="IExpertDirectory.IsStarting"/>
+    public bool IsStarting
+    {
+        get
+        {
+            lock (_gate)
+                return _layers.Catalogue is null || _first.Any(e => e is { Status.Model: null, IsCold: true, IsLoading: true });
+        }
+    }
+
+    public ExpertSupervisor? Find(ExpertId id) => _now.ById.GetValueOrDefault(id);
+
+    public bool IsOffline(ExpertId id) => _offline.Contains(id);
+
+    /// <summary>It is loaded as soon as its header is read, even if others have to make room.</summary>
+    public void LoadNext(ExpertId id)
+    {
+        lock (_gate)
+        {
+            _registered.Add(id);
+            _offered.RemoveWhere(e => e.Spec.Id == id);
+        }
+    }
+
+    /// <summary>Makes the experts those that the layers want, in that order; the ones that are there already run on. For one caller at a time.</summary>
+    /// <param name="starts">False: new ones wait for <see cref="Start"/>.</param>
+    /// <param name="again">An expert that begins anew even if it is the same.</param>
+    public async Task ReconcileAsync(ExpertLayers layers, bool starts, CancellationToken cancellationToken, ExpertId? again = null)
+    {
+        var (wanted, isFirst) = (layers.Wanted, _layers.Catalogue is null);
+        _offline = [.. layers.Stored.Offline];
+        var gone = All.Where(e => wanted.TrueForAll(spec => spec.Id != e.Spec.Id)).ToArray();
+        Put(All.Except(gone), _layers);
+        foreach (var expert in gone)
+            await RetireAsync(expert, cancellationToken);
+        var replaced = All.Where(e => e.Spec.Id == again || !wanted.Contains(e.Spec)).ToArray();
+        await Task.WhenAll(replaced.Select(e => e.StopAsync()));
+        lock (_gate)
+        {
+            if (_stopping)
+                return;
+            var experts = wanted.ConvertAll(spec => Find(spec.Id) is { } known && !replaced.Contains(known) ? known : Supervise(spec, layers, isFirst));
+            Put(experts, layers);
+        }
+        if (starts)
+            Start();
+    }
+
+    public void Start()
+    {
+        foreach (var expert in All)
+            expert.Start();
+    }
+
+    public Task StopAsync()
+    {
+        lock (_gate)
+            _stopping = true;
+        return Task.WhenAll(All.Select(e => e.StopAsync()));
+    }
+
+    private ExpertSupervisor Supervise(ExpertSpec spec, ExpertLayers layers, bool isFirst)
+    {
+        var isOwn = MachineModel.MachineOf(spec.ModelPath) is null ? _with.Options.OwnWorkers : layers.Joined.Any(j => j.Spec.Id == spec.Id && j.IsOwn);
+        var isOfCatalogue = isFirst && layers.Catalogue?.Experts.Any(entry => entry.Id == spec.Id) == true;
+        var expert = new ExpertSupervisor(spec, ReplicaId.FirstOf(spec.Id), isOwn, isOfCatalogue, _with);
+        if (isOfCatalogue)
+            _first.Add(expert);
+        return expert;
+    }
+
+    private async Task RetireAsync(ExpertSupervisor expert, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await expert.StopAsync(retires: true, cancellationToken);
+        }
+        catch (ExpertUnreachableException unreachable)
+        {
+            LogNotRetired(expert.Spec.Id, unreachable.Reason);
+        }
+    }
+
+    private void Put(IEnumerable<ExpertSupervisor> experts, ExpertLayers layers)
+    {
+        lock (_gate)
+        {
+            (_now, _layers) = (new([.. experts]), layers);
+            _first.IntersectWith(All);
+            _offered.IntersectWith(All);
+            _with.Pace.Experts = All.Length;
+            Update();
+        }
+    }
+
+    private void Update()
+    {
+        lock (_gate)
+        {
+            Families.Update(All, _offline, isComplete: _layers.Catalogue is not null);
+            // In order, so that the same ones are loaded at every start where not all fit.
+            foreach (var expert in All.TakeWhile(e => !(e is { Card: null, IsLoading: true } && _first.Contains(e))).Where(e => e.Card is not null && !_offered.Contains(e)))
+                Offer(expert);
+        }
+    }
+
+    /// <summary>The default ensemble, what it embeds with, and what people have just asked for.</summary>
+    private void Offer(ExpertSupervisor expert)
+    {
+        var id = expert.Spec.Id;
+        var isAsked = _registered.Remove(id);
+        if (!isAsked && Families.Of(id) != Families.All[0] && (expert.IsJoined || !(expert.Card!.EmbeddingsOnly || _layers.Admitted.Contains(expert.Spec))))
+            return;
+        _offered.Add(expert);
+        _with.Residency.Preload(id, evicts: isAsked);
+    }
+
+    /// <summary>Has the expert's tokenizer fetched, so that it can join an answer at any moment.</summary>
+    private async Task<string?> RejectsAsync(ExpertStatus expert, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _files.FetchAsync(ReplicaId.FirstOf(expert.Id), expert.Model!, TokenizerSource.IsProven(expert), cancellationToken);
+        }
+        catch (InvalidDataException fault)
+        {
+            return $"Its tokenizer cannot be used. {fault.Message}";
+        }
+        if (Find(expert.Id) is not { HasTokenizer: false })
+            return null;
+        for (var since = _with.Time.GetTimestamp(); IsStarting && _with.Time.GetElapsedTime(since) < _with.Options.TokenizerGrace;)
+            await Task.Delay(Supervision.LoadingPause, _with.Time, cancellationToken);
+        return Families.Of(expert.Id) is null || expert.Model!.EmbeddingsOnly
+            ? "Its machine runs an earlier release, which can only serve a model of one of the mesh's families. Update the machine."
+            : null;
+    }
+
+    private sealed record Snapshot(ImmutableArray<ExpertSupervisor> All)
+    {
+        public Dictionary<ExpertId, ExpertSupervisor> ById { get; } = All.ToDictionary(e => e.Spec.Id);
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Expert {Expert} was removed, but its worker is unreachable and will unload it later: {Reason}")]
+    private partial void LogNotRetired(ExpertId expert, string reason);
+}

@@ -1,0 +1,17 @@
+using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
+using Router.Api.Settings;
+
+namespace Router.Api.Workers;
+
+/// <summary>What the supervisors of all experts share.</summary>
+/// <param name="RejectsAsync">Gives the reason why a loaded expert cannot be used, or null.</param>
+/// <param name="Changed">Is called when an expert's status has changed.</param>
+internal sealed record Supervision(
+    IExpertActors Actors, IExpertTransport Transport, Residency Residency, RegistryOptions Options, IdlePace Pace, TimeProvider Time, ILogger Logger,
+    Func<ExpertStatus, CancellationToken, Task<string?>> RejectsAsync, Action Changed)
+{
+    /// <summary>Between questions to an expert that loads; each is answered when it is loaded, or after a quarter of a second.</summary>
+    public static readonly TimeSpan LoadingPause = TimeSpan.FromMilliseconds(20);
+}

@@ -1,0 +1,26 @@
+using Mesh.Contracts.Experts;
+
+namespace Mesh.Pools.Memory;
+
+/// <summary>The memory of one expert.</summary>
+/// <param name="Bytes">With its weights.</param>
+/// <param name="Worker">Experts share their weights only within a worker.</param>
+internal readonly record struct Footprint(long Bytes, string? Worker, WeightsFile? Weights)
+{
+    /// <param name="status">With a card.</param>
+    /// <param name="tokens">Of all its sessions together.</param>
+    public static Footprint Of(ExpertStatus status, long tokens)
+    {
+        var card = status.Model!;
+        return new(card.MemoryBytes + Math.Max(0, Math.Min(tokens, card.ContextLength) - card.ReservedTokens) * card.BytesPerToken, status.Worker, card.Weights);
+    }
+
+    /// <summary>What they take together. Shared weights count once.</summary>
+    public static long Sum(IEnumerable<Footprint> experts)
+    {
+        var (sum, seen) = (0L, new HashSet<(string?, string)>());
+        foreach (var expert in experts)
+            sum += expert.Bytes - (expert.Weights is { } weights && !seen.Add((expert.Worker, weights.Id)) ? Math.Min(weights.Bytes, expert.Bytes) : 0);
+        return sum;
+    }
+}

@@ -1,0 +1,32 @@
+namespace Mesh.Pools.Memory;
+
+/// <summary>A request's claim to the memory of its experts. It gets all of them at once or waits with none, so two requests never wait for each other.</summary>
+public sealed class Hold : IDisposable
+{
+    private readonly Residency _residency;
+    private volatile bool _isGranted;
+
+    internal Hold(Residency residency, long ticket, IReadOnlyList<Resident> experts, long tokens, TimeSpan? keepAlive) =>
+        (_residency, Ticket, Experts, Tokens, KeepAlive) = (residency, ticket, experts, tokens, keepAlive);
+
+    /// <summary>Its experts are loaded or being loaded, and none is unloaded before this is disposed.</summary>
+    public bool IsGranted
+    {
+        get => _isGranted;
+        internal set => _isGranted = value;
+    }
+
+    /// <summary>Its number in the order of arrival.</summary>
+    internal long Ticket { get; }
+
+    internal IReadOnlyList<Resident> Experts { get; }
+
+    internal long Tokens { get; }
+
+    internal TimeSpan? KeepAlive { get; }
+
+    /// <summary>It only has its experts loaded, and ends when it is granted.</summary>
+    internal bool OnlyLoads { get; init; }
+
+    public void Dispose() => _residency.End(this);
+}

@@ -1,0 +1,253 @@
+using Mesh.Contracts.Experts;
+
+namespace Mesh.Pools.Memory;
+
+/// <summary>
+/// Decides which experts are loaded, so that each machine stays within its memory budget. Requests get memory in the order of their arrival. An expert that has
+/// to make room takes no new requests, finishes those that it has, and is unloaded then. Safe for concurrent use.
+/// </summary>
+public sealed class Residency : IDisposable
+{
+    /// <summary>A timer takes 49 days at most, and waking early does no harm.</summary>
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromDays(1);
+
+    private readonly TimeProvider _time;
+    private readonly ITimer _expiry;
+    private readonly Dictionary<ExpertId, Resident> _residents = [];
+    private readonly List<Hold> _waiting = [];
+    private readonly List<Copy> _copies = [];
+
+    public Residency(TimeProvider time) =>
+        (_time, _expiry) = (time, time.CreateTimer(_ => Change(() => { }), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+
+    internal Lock Gate { get; } = new();
+
+    internal long LastTicket { get; private set; }
+
+    internal long Now => _time.GetTimestamp();
+
+    /// <summary>Takes the expert into the accounts, in the place of another of its name, until the result is disposed.</summary>
+    /// <param name="keepAlive">See <see cref="ExpertSpec.KeepAlive"/>.</param>
+    public Resident Add(ExpertId expert, TimeSpan? keepAlive)
+    {
+        lock (Gate)
+            return _residents[expert] = new(this, expert, keepAlive);
+    }
+
+    /// <summary>Claims memory for a request. Experts whose memory is not known are passed over.</summary>
+    /// <param name="experts">They fit together, see <see cref="Fitting"/>.</param>
+    /// <param name="tokens">That each of them will hold for the request.</param>
+    /// <param name="keepAlive">How long they stay loaded afterwards. Negative: until memory is short. Null: as their entries or machines say.</param>
+    /// <param name="earlier">Of the same request. It ends, and the new one takes its place in the order.</param>
+    public Hold Hold(IEnumerable<ExpertId> experts, long tokens, TimeSpan? keepAlive, Hold? earlier = null)
+    {
+        lock (Gate)
+        {
+            if (earlier is not null)
+                Withdraw(earlier);
+            return Enqueue(new(this, earlier?.Ticket ?? ++LastTicket, Find(experts), tokens, keepAlive));
+        }
+    }
+
+    /// <summary>Has it loaded before anybody asks for it.</summary>
+    /// <param name="evicts">False: only if the memory is free and nobody waits for any.</param>
+    public void Preload(ExpertId expert, bool evicts) => Change(() =>
+    {
+        if (Find([expert]) is not [{ Machine: { } machine, TakesMemory: false } resident])
+            return;
+        if (evicts)
+            _waiting.Add(new(this, ++LastTicket, [resident], 0, null) { OnlyLoads = true });
+        else if (_waiting.Count == 0 && BytesOn(machine, [resident], 0) <= machine.BudgetBytes)
+            resident.Enter();
+    });
+
+    /// <summary>Unloads them as soon as they answer nothing.</summary>
+    public void Unload(IEnumerable<ExpertId> experts) => Change(() => Find(experts).FindAll(r => r.IsIn).ForEach(r => r.AskedKeepAlive = TimeSpan.Zero));
+
+    /// <summary>Sets free memory aside for a second copy of a model, until the result is disposed. Null: there is not enough.</summary>
+    /// <param name="onNeeded">Is called on another thread when a request waits for this memory.</param>
+    public IDisposable? TryReserve(MachineMemory machine, long bytes, Action? onNeeded = null)
+    {
+        lock (Gate)
+        {
+            if (BytesOn(machine, [], 0) + bytes > machine.BudgetBytes)
+                return null;
+            _copies.Add(new(this, machine.Machine, bytes) { OnNeeded = onNeeded });
+            return _copies[^1];
+        }
+    }
+
+    /// <summary>When it will be unloaded if no request comes; for one that answers, counted from now. Null: it is not loaded, or stays until memory is short.</summary>
+    public DateTimeOffset? ExpiryOf(ExpertId expert)
+    {
+        lock (Gate)
+            return Find([expert]) is [{ IsIn: true, KeepAlive: { } time } resident] ? _time.GetUtcNow() + (resident.IsHeld ? time : Left(resident)) : null;
+    }
+
+    /// <summary>Those of the experts, from the first on, that their machines can hold at the same time.</summary>
+    /// <param name="tokens">That each of them will hold.</param>
+    public static IReadOnlyList<ExpertStatus> Fitting(IReadOnlyList<ExpertStatus> experts, long tokens)
+    {
+        if (Shortage(experts, tokens) is null)
+            return experts;
+        var fitting = new List<ExpertStatus>();
+        foreach (var expert in experts)
+            if (fitting.Count == 0 || Shortage([.. fitting, expert], tokens) is null)
+                fitting.Add(expert);
+        return fitting;
+    }
+
+    /// <summary>Bytes that the experts need of a machine that cannot hold them at the same time, and its budget. Null: all fit.</summary>
+    public static (long Needed, long Budget)? Shortage(IReadOnlyList<ExpertStatus> experts, long tokens)
+    {
+        foreach (var machine in experts.Where(e => e is { Model: not null, Memory: not null }).GroupBy(e => e.Memory!.Machine))
+            if ((Footprint.Sum(machine.Select(e => Footprint.Of(e, tokens))), machine.Max(e => e.Memory!.BudgetBytes)) is var (needed, budget) && needed > budget)
+                return (needed, budget);
+        return null;
+    }
+
+    public void Dispose() => _expiry.Dispose();
+
+    internal void Change(Action change)
+    {
+        lock (Gate)
+        {
+            change();
+            Settle();
+        }
+    }
+
+    internal void End(Hold hold) => Change(() => Withdraw(hold));
+
+    internal void Remove(Resident resident) => Change(() =>
+    {
+        if (_residents.GetValueOrDefault(resident.Id) == resident)
+            _residents.Remove(resident.Id);
+    });
+
+    private List<Resident> Find(IEnumerable<ExpertId> experts) => [.. experts.Select(_residents.GetValueOrDefault).OfType<Resident>()];
+
+    private Hold Enqueue(Hold hold)
+    {
+        _waiting.Insert(_waiting.FindLastIndex(other => other.Ticket < hold.Ticket) + 1, hold);
+        Settle();
+        return hold;
+    }
+
+    private void Withdraw(Hold hold)
+    {
+        if (!_waiting.Remove(hold) && hold.IsGranted)
+            foreach (var resident in hold.Experts)
+                resident.Release(hold);
+        hold.IsGranted = false;
+    }
+
+    private void Settle()
+    {
+        // An expert that was never loaded leaves at once, which may be just what a request waits for.
+        while (Admit())
+        {
+        }
+        foreach (var machine in _residents.Values.Where(r => r.IsIn).Select(r => r.Machine!).DistinctBy(m => m.Machine).ToArray())
+            if (BytesOn(machine, [], 0) > machine.BudgetBytes)
+                Eviction.Choose(Staying(machine), [], 0, machine.BudgetBytes).FindAll(IsIdle).ForEach(r => r.Leave());
+        Expire();
+    }
+
+    /// <returns>Whether memory has become free.</returns>
+    private bool Admit()
+    {
+        // What an earlier request waits for is not given to a later one.
+        var (closed, claimed) = (new HashSet<Resident>(), new HashSet<string>());
+        foreach (var hold in _waiting.ToArray())
+        {
+            var mustWait = hold.Experts.Any(r => closed.Contains(r) && hold.Ticket > r.OpenUntil);
+            foreach (var group in hold.Experts.Where(r => r.Machine is not null && !mustWait).GroupBy(r => r.Machine!.Machine).ToArray())
+            {
+                var (wanted, machine) = (group.ToArray(), group.First().Machine!);
+                if (Array.TrueForAll(wanted, r => r.IsIn && r.With(hold.Tokens) == r.With(0)))
+                    continue;
+                var isFirst = !claimed.Contains(machine.Machine);
+                var fits = !Array.Exists(wanted, r => r.IsLeaving) && BytesOn(machine, wanted, hold.Tokens) <= machine.BudgetBytes;
+                if (fits && (isFirst || Array.TrueForAll(wanted, r => r.IsIn && hold.Ticket <= r.OpenUntil)))
+                    continue;
+                var victims = isFirst ? MakeRoom(machine, wanted, hold.Tokens) : [];
+                if (victims.Exists(r => !r.TakesMemory))
+                    return true;
+                // With nothing left to wait for, the worker's own check has the last word.
+                if (isFirst && victims.Count == 0 && !IsFreeing(machine))
+                    continue;
+                closed.UnionWith(victims);
+                claimed.Add(machine.Machine);
+                mustWait = true;
+            }
+            if (!mustWait)
+                Grant(hold);
+        }
+        return false;
+    }
+
+    /// <returns>The experts that have to go. The idle ones are on their way.</returns>
+    private List<Resident> MakeRoom(MachineMemory machine, Resident[] wanted, long tokens)
+    {
+        foreach (var copy in _copies.Where(c => c.Machine == machine.Machine))
+            copy.Recall();
+        var victims = Eviction.Choose(Staying(machine), wanted, tokens, machine.BudgetBytes);
+        victims.FindAll(r => !r.IsHeld).ForEach(r => r.Leave());
+        return victims;
+    }
+
+    private void Grant(Hold hold)
+    {
+        _waiting.Remove(hold);
+        foreach (var resident in hold.Experts)
+            resident.Grant(hold);
+        hold.IsGranted = true;
+        if (hold.OnlyLoads)
+            Withdraw(hold);
+    }
+
+    private void Expire()
+    {
+        TimeSpan? next = null;
+        foreach (var resident in _residents.Values.Where(r => r is { IsIn: true, IsReady: true, KeepAlive: not null } && IsIdle(r)))
+            if (Left(resident) is { Ticks: > 0 } left)
+                next = left > (next ?? MaxSleep) ? next ?? MaxSleep : left;
+            else
+                resident.Leave();
+        _expiry.Change(next is { } due ? due + TimeSpan.FromMilliseconds(1) : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    private TimeSpan Left(Resident resident) => resident.KeepAlive!.Value - _time.GetElapsedTime(resident.IdleSince);
+
+    private bool IsIdle(Resident resident) => !resident.IsHeld && !_waiting.Exists(hold => hold.Experts.Contains(resident));
+
+    private bool IsFreeing(MachineMemory machine) => On(machine).Any(r => r.IsLeaving) || _copies.Exists(c => c.Machine == machine.Machine);
+
+    private IEnumerable<Resident> On(MachineMemory machine) => _residents.Values.Where(r => r.Machine?.Machine == machine.Machine);
+
+    private Resident[] Staying(MachineMemory machine) => [.. On(machine).Where(r => r.IsIn)];
+
+    /// <summary>What the machine holds now, and these experts with so many tokens more.</summary>
+    private long BytesOn(MachineMemory machine, Resident[] wanted, long tokens) =>
+        Footprint.Sum(On(machine).Where(r => r.TakesMemory).Except(wanted).Select(r => r.With(0)).Concat(wanted.Select(r => r.With(tokens))))
+        + _copies.Where(c => c.Machine == machine.Machine).Sum(c => c.Bytes);
+
+    private sealed class Copy(Residency residency, string machine, long bytes) : IDisposable
+    {
+        public string Machine => machine;
+
+        public long Bytes => bytes;
+
+        public Action? OnNeeded { get; set; }
+
+        public void Recall()
+        {
+            if (OnNeeded is { } tell)
+                ThreadPool.QueueUserWorkItem(_ => tell());
+            OnNeeded = null;
+        }
+
+        public void Dispose() => residency.Change(() => residency._copies.Remove(this));
+    }
+}
