@@ -20,8 +20,7 @@ internal static class JoinedEndpoints
             entrance.OnGateways([.. request.Query["gateway"].OfType<string>()]);
             return experts.Describe();
         });
-        app.MapPost("/experts/{name}/orders/{order}", async (string name, MachineOrder order, [FromServices] JoinedExperts experts) =>
-            await experts.ObeyAsync(name, order) ? Results.NoContent() : Results.NotFound());
+        app.MapOrders();
         app.MapPost("/experts/{name}/embedding", EmbedAsync);
         app.MapGet("/experts/{name}/identity", async (string name, [FromServices] ExpertHost host, [FromServices] ModelIdentities identities) =>
             Find(host, name) is { } expert ? Results.Text(await identities.OfAsync(expert)) : Results.NotFound());
@@ -31,6 +30,10 @@ internal static class JoinedEndpoints
         app.MapStreams();
         app.MapMeshNode();
     }
+
+    public static void MapOrders(this WebApplication app) =>
+        app.MapPost("/experts/{name}/orders/{order}", async (string name, MachineOrder order, [FromServices] JoinedExperts experts) =>
+            await experts.ObeyAsync(name, order) ? Results.NoContent() : Results.NotFound());
 
     private static async Task<IResult> EmbedAsync(string name, HttpRequest request, [FromServices] ExpertHost host)
     {

@@ -20,6 +20,9 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <summary>The llama.cpp that computes, by its version.</summary>
     public static string Library => $"ggml {LlamaLibrary.Layout.GgmlVersion}";
 
+    /// <summary>A full collection pauses the other experts.</summary>
+    private const long WorthCollecting = 64 << 20;
+
     private readonly LlamaModel _model;
     private readonly bool _ownsModel;
     private readonly DecodeLane[] _lanes;
@@ -193,6 +196,9 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         _embedder?.Dispose();
         if (_ownsModel)
             _model.Dispose();
+        // An idle process would keep its garbage, the headers of models above all, for as long as it stays idle.
+        if (_model.Bytes >= ModelPlan.SmallModel && GC.GetGCMemoryInfo().TotalCommittedBytes > WorthCollecting)
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         ResidentMemory.Trim();
     }
 }

@@ -146,9 +146,9 @@ internal sealed partial class DecodeContext : IDisposable
     /// <returns>False: there is no more to be had.</returns>
     public bool Grow(int cells) => !_plan.IsExact && cells > Cells && Replace(CellsFor(cells), Sequences);
 
-    /// <summary>As <see cref="Room"/>, while the cache grows to so many tokens: the old one, its copy and the new one are there at once.</summary>
+    /// <summary>As <see cref="Room"/>, while the cache grows to so many tokens: the copy of the old one and the new one are there at once.</summary>
     public long RoomWhileGrowing(int cells) =>
-        IsLong && !_isLargest && CellsFor(cells) > Cells ? _leastRoom + Math.Max(0, 2 * _plan.Cells - 2 * Cells - CellsFor(cells)) * _plan.CellBytes : Room;
+        IsLong && !_isLargest && CellsFor(cells) > Cells ? _leastRoom + Math.Max(0, 2 * _plan.Cells - Cells - CellsFor(cells)) * _plan.CellBytes : Room;
 
     /// <summary>Makes room for more sequences.</summary>
     /// <inheritdoc cref="Grow"/>
@@ -171,11 +171,12 @@ internal sealed partial class DecodeContext : IDisposable
             _model.DangerousRelease();
     }
 
+    /// <summary>Beyond what is reserved it grows in smaller steps: the router has made room for the tokens and one copy of them.</summary>
     private int CellsFor(int tokens)
     {
-        var cells = (Math.Max(tokens, Cells + Cells / 2) + CellStep - 1) / CellStep * CellStep;
-        // Beyond half of the most there is no memory for a further move.
-        return IsLong && cells > _plan.Cells / 2 ? _plan.Cells : Math.Min(cells, _plan.CellsPerLane);
+        var cells = Math.Max(tokens, Cells + Cells / (Cells < _plan.ReservedCells ? 2 : 4));
+        var most = tokens <= _plan.ReservedCells / _plan.Lanes ? _plan.ReservedCells / _plan.Lanes : _plan.CellsPerLane;
+        return Math.Min((cells + CellStep - 1) / CellStep * CellStep, most);
     }
 
     private ContextHandle ContextOf(int sequence) => _contexts[_plan.IsExact && sequence >= FirstSequences ? BitOperations.Log2((uint)sequence) - 1 : 0];
@@ -184,37 +185,44 @@ internal sealed partial class DecodeContext : IDisposable
     {
         if (_isLargest || (cells <= Cells && sequences <= Sequences))
             return false;
-        ContextHandle? added = null;
         try
         {
-            added = _plan.IsExact ? Create(cells - Cells, sequences - Sequences) : Create(cells, sequences);
-            if (!_plan.IsExact)
-                Move(_last, added);
+            if (_plan.IsExact)
+                _contexts.Add(Create(cells - Cells, sequences - Sequences));
+            else
+                Move(cells, sequences);
         }
         catch (Exception fault) when (fault is ModelLoadException or InvalidOperationException or OutOfMemoryException)
         {
             LogStays(_logger, Cells, fault.Message);
-            added?.Dispose();
             _isLargest = true;
             return false;
-        }
-        if (_plan.IsExact)
-            _contexts.Add(added);
-        else
-        {
-            _last.Dispose();
-            _contexts[0] = _last = added;
         }
         (Cells, Sequences) = (cells, sequences);
         return true;
     }
 
-    /// <summary>As a whole, so that prefixes stay shared.</summary>
-    private static void Move(ContextHandle from, ContextHandle to)
+    /// <summary>As a whole, so that prefixes stay shared. The old cache goes before the new one comes, and is made again if that fails.</summary>
+    private void Move(int cells, int sequences)
     {
-        using var saved = from.Save(ContextHandle.AllSequences);
-        if (!to.Restore(ContextHandle.AllSequences, saved))
-            throw new InvalidOperationException("llama.cpp failed to copy the contents of the smaller cache.");
+        using var saved = _last.Save(ContextHandle.AllSequences);
+        try
+        {
+            Fill(cells, sequences);
+        }
+        catch
+        {
+            Fill(Cells, Sequences);
+            throw;
+        }
+
+        void Fill(int withCells, int withSequences)
+        {
+            _last.Dispose();
+            _contexts[0] = _last = Create(withCells, withSequences);
+            if (!_last.Restore(ContextHandle.AllSequences, saved))
+                throw new InvalidOperationException("llama.cpp failed to copy the contents of the smaller cache.");
+        }
     }
 
     private ContextHandle Create(int cells, int sequences)

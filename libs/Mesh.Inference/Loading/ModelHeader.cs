@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Tokenizer;
@@ -14,6 +15,7 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
 
     private static readonly Memo<ModelHeader> Headers = new();
     private static readonly Memo<VocabularyHashes> Vocabularies = new();
+    private static readonly Memo<string> TokenizerFiles = new();
 
     public long Parameters => File.Tensors.Sum(tensor => tensor.Shape.Aggregate((elements, size) => elements * size));
 
@@ -32,21 +34,24 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
             throw new ModelLoadException($"A model of architecture '{facts.Architecture}' does not generate text.");
         var embeddings = EmbeddingFacts.Read(file, facts.Architecture);
         var hashes = Vocabularies.Get(
-            VocabularyOf(file), () => new(TokenizerFingerprint.Compute(file), TokenizerFingerprint.OfOrdinaryTokens(file), TokenizerFingerprint.OfFamily(file)));
+            DigestOf(file, GgufFile.VocabularyKeys), () => new(TokenizerFingerprint.Compute(file), TokenizerFingerprint.OfOrdinaryTokens(file), TokenizerFingerprint.OfFamily(file)));
+        var tokenizer = VocabularyFile.Of(file);
+        var tokenizerHash = TokenizerFiles.Get(DigestOf(file, "tokenizer.") + Convert.ToHexString(tokenizer.Head), tokenizer.ComputeHash);
         var weights = new WeightsFile(stamp.Id, file.Length, stamp.Modified, facts.Architecture, Quantization.Of(file));
-        return new(file.WithoutVocabulary(), facts, embeddings, hashes, VocabularyFile.Of(file).ComputeHash(), weights);
+        return new(file.WithoutVocabulary(), facts, embeddings, hashes, tokenizerHash, weights);
     }
 
-    private static string VocabularyOf(GgufFile file) => string.Concat(
+    /// <summary>Equal for files that agree in all entries whose keys begin so.</summary>
+    private static string DigestOf(GgufFile file, string keys) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(
         from entry in file.Values
-        where entry.Key.StartsWith(GgufFile.VocabularyKeys, StringComparison.Ordinal)
+        where entry.Key.StartsWith(keys, StringComparison.Ordinal)
         let text = entry.Value switch
         {
             GgufStrings strings => strings.Digest,
             GgufArray array => $"{array.Type} {Convert.ToHexString(SHA256.HashData(array.Bytes))}",
             var other => $"{other}",
         }
-        select $"{entry.Key.Length} {entry.Key} {entry.Value?.GetType().Name} {text.Length} {text}");
+        select $"{entry.Key.Length} {entry.Key} {entry.Value?.GetType().Name} {text.Length} {text}"))));
 }
 
 /// <summary>Those of <see cref="TokenizerFingerprint"/>.</summary>

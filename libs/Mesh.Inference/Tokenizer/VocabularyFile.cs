@@ -43,6 +43,9 @@ public sealed class VocabularyFile
 
     public int Length { get; }
 
+    /// <summary>All of it that is not one of the model's <c>tokenizer.*</c> entries.</summary>
+    internal ReadOnlySpan<byte> Head => _head;
+
     /// <exception cref="ModelLoadException">The model is missing or corrupt, or its tokenizer is too large.</exception>
     public static VocabularyFile Of(string modelPath) => new(GgufFile.Read(modelPath));
 

@@ -87,6 +87,17 @@ public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture
         }
     }
 
+    [Fact, Trait("Tier", "CI")]
+    public async Task A_cache_that_outgrows_what_is_reserved_counts_as_used()
+    {
+        using var file = new TemporaryFile().Write(new Gguf.GgufBytes(TestModels.Arithmetic).With("llama.context_length", 16_384u));
+        await using var expert = await Session.LoadAsync(file.Path, new() { Threads = 1, CacheBytes = 1 << 20 });
+        Assert.Equal((2048, expert.Card.MemoryBytes), (expert.Card.ReservedTokens, expert.UsedBytes));
+        for (var n = 0; n < 4; n++)
+            Assert.Equal(StepStatus.Ok, (await new Session(expert).StepAsync(0, Prompt(n, 550))).Status);
+        Assert.InRange(expert.UsedBytes - expert.Card.MemoryBytes, 1, 1024 * expert.Card.BytesPerToken);
+    }
+
     [Fact]
     public void Who_has_ended_leaves_no_cells_to_those_who_work()
     {

@@ -1,0 +1,103 @@
+using System.Net;
+using System.Net.Sockets;
+using Expert.Worker.Joining;
+using Expert.Worker.Tunnels;
+using Mesh.Contracts.Experts;
+using Mesh.Governance.Members;
+using Mesh.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Expert.Worker.Tests.Joining;
+
+/// <summary>A gateway, and a machine with two models and room for one.</summary>
+public sealed class JoinedExpertsTests : IAsyncLifetime
+{
+    private const long Budget = 15_000_000;
+    private static readonly ExpertSpec Unix = Checkout.Spec("unix"), Code = Checkout.Spec("code");
+    private readonly ScriptedLoader _loader = new() { MemoryBytes = 10_000_000 };
+    private readonly TcpClient _line = new();
+    private Func<ExpertStatus, ExpertStatus> _says = status => status;
+    private WorkerApp _machine = null!, _gateway = null!;
+    private WebApplication _endpoints = null!;
+
+    [Fact]
+    public async Task The_mesh_swaps_the_models_of_a_machine()
+    {
+        var (unix, code) = (await ReachAsync(Unix), await ReachAsync(Code));
+        Assert.Equal((ExpertState.Ready, ExpertState.Unloaded), (unix.State, code.State));
+        Assert.Equal((new MachineMemory("machine:sam", Budget), "machine:sam", TimeSpan.FromMinutes(5)), (code.Memory, code.Model!.ModelPath, code.KeepAlive));
+
+        await _gateway.Experts.UnloadAsync(Unix.Id);
+        await Eventually.HoldsAsync(() => Status(Unix).State == ExpertState.Unloaded);
+        var end = new TaskCompletionSource();
+        _loader.OnLoad = _ => end.Task;
+        _gateway.Experts.Ensure(Remote(Code), again: true);
+        Assert.True(Status(Code) is { State: ExpertState.Loading, Reason: null, Model: not null });
+        end.SetResult();
+        await Eventually.HoldsAsync(() => Status(Code).State == ExpertState.Ready);
+        Assert.Equal((_loader.MemoryBytes, 1f, 0), (Status(Code).UsedBytes, Status(Code).Model!.TokensPerSecond, Status(Unix).UsedBytes));
+    }
+
+    [Fact]
+    public async Task A_machine_of_the_earlier_release_is_never_unloaded()
+    {
+        _says = status => status with { Memory = null };
+        await ReachAsync(Unix);
+        await _gateway.Experts.UnloadAsync(Unix.Id);
+        Assert.Equal((ExpertState.Ready, null, 0), (Status(Unix).State, Status(Unix).Memory, _loader.Disposed));
+    }
+
+    [Fact]
+    public async Task A_machine_cannot_claim_other_memory_or_impossible_numbers()
+    {
+        _says = status => status with { Memory = new("the router's", -1), UsedBytes = -5, Model = status.Model! with { MemoryBytes = long.MaxValue, BytesPerToken = -1 } };
+        var status = await ReachAsync(Unix);
+        Assert.Equal((new MachineMemory("machine:sam", 1), 0, 1L << 46, 0), (status.Memory, status.UsedBytes, status.Model!.MemoryBytes, status.Model.BytesPerToken));
+    }
+
+    public async Task InitializeAsync()
+    {
+        _machine = await WorkerApp.StartAsync(_loader, $"--Mesh:Worker:MemoryBudget={Budget}", "--Mesh:Worker:KeepAlive=5m");
+        _gateway = await WorkerApp.StartAsync(new ScriptedLoader());
+        var experts = new JoinedExperts("sam", [Unix, Code], _machine.Experts);
+        await experts.LoadAsync();
+        var builder = WebApplication.CreateBuilder();
+        builder.Logging.ClearProviders();
+        builder.Services.AddSingleton(experts);
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2));
+        _endpoints = builder.Build();
+        _endpoints.MapGet("/experts", () => experts.Describe().Select(_says));
+        _endpoints.MapOrders();
+        await _endpoints.StartAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _gateway.Experts.DrainAsync();
+        _line.Dispose();
+        await _endpoints.DisposeAsync();
+        await _gateway.DisposeAsync();
+        await _machine.DisposeAsync();
+    }
+
+    private static ExpertSpec Remote(ExpertSpec spec) => new() { Id = spec.Id, ModelPath = MachineModel.Of("sam") };
+
+    private ExpertStatus Status(ExpertSpec spec) => _gateway.Experts.Find(spec.Id)!.Describe("gateway", null);
+
+    private async Task<ExpertStatus> ReachAsync(ExpertSpec spec)
+    {
+        if (!_line.Connected)
+        {
+            var sam = new Machine("sam", "", [Unix.Id, Code.Id], Own: false);
+            _gateway.Node.Configuration = new() { Mesh = "lab", Version = 2, Machines = [sam] };
+            await _line.ConnectAsync(IPAddress.Loopback, new Uri(_endpoints.Urls.Single()).Port);
+            _ = _gateway.Services.GetRequiredService<MachineTunnels>().HoldAsync(sam, _line.GetStream(), CancellationToken.None);
+        }
+        await _gateway.Experts.Inspect(Remote(spec)).Loading.WaitAsync(TimeSpan.FromMinutes(1));
+        return Status(spec);
+    }
+}
