@@ -20,7 +20,8 @@ internal sealed class LoadMarkers(string? folder)
     {
         if (Abandoned(NameOf(spec)).Count >= MostCrashes)
             throw new ExpertRefusedException(
-                $"The worker crashed twice while loading '{Path.GetFileName(spec.ModelPath)}'. The file may be damaged, or memory ran out. Replace or touch the file to try again.");
+                $"The worker crashed twice while loading '{Path.GetFileName(spec.ModelPath)}'. The file may be damaged, or memory ran out. "
+                + "Replace or touch the file to try again.");
     }
 
     /// <inheritdoc cref="Check"/>
@@ -36,7 +37,8 @@ internal sealed class LoadMarkers(string? folder)
     }
 
     private FileStream? Mark(string name) => folder is null ? null : Try(() => new FileStream(
-        Path.Combine(Directory.CreateDirectory(folder).FullName, $"{name}.{Guid.NewGuid():N}"), FileMode.CreateNew, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose));
+        Path.Combine(Directory.CreateDirectory(folder).FullName, $"{name}.{Guid.NewGuid():N}"),
+        FileMode.CreateNew, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose));
 
     private List<string> Abandoned(string name) => Directory.Exists(folder) ? [.. (Try(() => Directory.GetFiles(folder, $"{name}.*")) ?? []).Where(IsUnlocked)] : [];
 

@@ -12,7 +12,10 @@ internal sealed class ModelIdentities(ModelRoots roots)
 {
     private readonly ConcurrentDictionary<string, Lazy<Task<string>>> _files = new();
 
-    /// <summary>SHA-256 over the library's version and the hashes of the model's files and adapters; empty until it is inspected. Experts that share it give the same answers but for rounding.</summary>
+    /// <summary>
+    /// SHA-256 over the library's version and the hashes of the model's files and adapters; empty until it is inspected.
+    /// Experts that share it give the same answers but for rounding.
+    /// </summary>
     public async Task<string> OfAsync(HostedExpert expert)
     {
         if (expert.Machine is { } machine)

@@ -24,7 +24,9 @@ internal static class MachineStatus
         Progress = Clamp(told.Progress, 1),
         Model = told.Model is { } card ? Clean(card, machine) : null,
         ActiveSessions = Math.Clamp(told.ActiveSessions, 0, MostCount),
-        Speed = told.Speed is { } speed ? new(Clamp(speed.TokensPerSecond, MostSpeed), Clamp(speed.PromptTokensPerSecond, MostSpeed), Math.Clamp(speed.Threads, 0, MostCount)) : null,
+        Speed = told.Speed is { } speed
+            ? new(Clamp(speed.TokensPerSecond, MostSpeed), Clamp(speed.PromptTokensPerSecond, MostSpeed), Math.Clamp(speed.Threads, 0, MostCount))
+            : null,
         Memory = told.Memory is { } memory ? new(MachineModel.Of(machine), Math.Clamp(memory.BudgetBytes, 1, MostBytes)) : null,
         UsedBytes = Math.Clamp(told.UsedBytes, 0, MostBytes),
         KeepAlive = told.KeepAlive < TimeSpan.Zero || told.KeepAlive > LongestKeepAlive ? Timeout.InfiniteTimeSpan : told.KeepAlive,

@@ -21,7 +21,7 @@ public sealed record Overflow(int Tokens, int Limit, ContextLimit Cause)
     {
         ContextLimit.Setting or ContextLimit.Default => $"{separator}The model can read more: raise Mesh__Inference__MaxContext.",
         ContextLimit.Entry => $"{separator}The model can read more: raise the expert's contextLength.",
-        ContextLimit.Memory => $"{separator}Memory limits the context, not the model. Load fewer models, raise Mesh__Worker__MemoryBudget, "
+        ContextLimit.Memory => $"{separator}Memory limits the context, not the model. Raise Mesh__Worker__MemoryBudget, "
             + "or reserve a longer context with Mesh__Inference__MaxContext.",
         ContextLimit.Protocol => $"{separator}That is the largest context window that the mesh supports, regardless of the model.",
         _ => "",

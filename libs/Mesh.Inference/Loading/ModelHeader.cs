@@ -34,7 +34,8 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
             throw new ModelLoadException($"A model of architecture '{facts.Architecture}' does not generate text.");
         var embeddings = EmbeddingFacts.Read(file, facts.Architecture);
         var hashes = Vocabularies.Get(
-            DigestOf(file, GgufFile.VocabularyKeys), () => new(TokenizerFingerprint.Compute(file), TokenizerFingerprint.OfOrdinaryTokens(file), TokenizerFingerprint.OfFamily(file)));
+            DigestOf(file, GgufFile.VocabularyKeys),
+            () => new(TokenizerFingerprint.Compute(file), TokenizerFingerprint.OfOrdinaryTokens(file), TokenizerFingerprint.OfFamily(file)));
         var tokenizer = VocabularyFile.Of(file);
         var tokenizerHash = TokenizerFiles.Get(DigestOf(file, "tokenizer.") + Convert.ToHexString(tokenizer.Head), tokenizer.ComputeHash);
         var weights = new WeightsFile(stamp.Id, file.Length, stamp.Modified, facts.Architecture, Quantization.Of(file));

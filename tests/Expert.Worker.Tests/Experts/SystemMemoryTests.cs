@@ -15,7 +15,8 @@ public sealed class SystemMemoryTests
     [Fact]
     public void Processes_under_one_limit_share_it()
     {
-        var (one, other) = (Read("0::/mesh/a", ("mesh/memory.max", "5000"), ("mesh/a/memory.max", "max")), Read("0::/mesh/b", ("mesh/memory.max", "5000"), ("mesh/b/memory.max", "6000")));
+        var one = Read("0::/mesh/a", ("mesh/memory.max", "5000"), ("mesh/a/memory.max", "max"));
+        var other = Read("0::/mesh/b", ("mesh/memory.max", "5000"), ("mesh/b/memory.max", "6000"));
         Assert.Equal((5000, one), (one.Bytes, other));
         Assert.NotEqual(Read("0::/").Id, one.Id);
     }
