@@ -26,9 +26,11 @@ internal static class AggregateEndpoint
         {
             var body = new JsonFields(document.RootElement);
             var mode = body.OneOf("mix", ("arithmetic", MixMode.Arithmetic), ("geometric", MixMode.Geometric)) ?? governance.Of(models.Default).Routing.Current.Control.Options.Mix;
-            var size = (int)(body.Integer("vocabulary_size", 2, StepLimits.Vocabulary) ?? await VocabularySizeAsync(models, context.RequestAborted));
+            var (size, padded) = body.Integer("vocabulary_size", 2, StepLimits.Vocabulary) is { } given
+                ? ((int)given, (int)given)
+                : await VocabularySizesAsync(models, context.RequestAborted);
             var list = body.Array("distributions", Mixture.MostExperts, minimum: 1) ?? throw ApiErrors.Missing("distributions");
-            var read = list.EnumerateArray().Select((element, i) => Read(JsonFields.Of(element, $"distributions[{i}]"), size)).ToArray();
+            var read = list.EnumerateArray().Select((element, i) => Read(JsonFields.Of(element, $"distributions[{i}]"), padded)).ToArray();
             if (read.All(d => d.Weight == 0))
                 throw ApiErrors.Invalid("distributions", "Invalid 'distributions': all weights are 0.");
             mixture = new(size);
@@ -37,10 +39,12 @@ internal static class AggregateEndpoint
         await context.SendJsonAsync(json => Write(json, mixture));
     }
 
-    private static async Task<int> VocabularySizeAsync(ModelDirectory models, CancellationToken cancellationToken)
+    /// <summary>Tokens that all members have, which are mixed, and tokens that any of them may list.</summary>
+    private static async Task<(int Common, int Padded)> VocabularySizesAsync(ModelDirectory models, CancellationToken cancellationToken)
     {
         using var model = await models.LeaseAsync(null, new(ModelUse.Inspect), cancellationToken);
-        return model.Tokenizer.VocabularySize;
+        int[] sizes = [model.Tokenizer.VocabularySize, .. model.Cards.Select(card => card.VocabularySize)];
+        return (sizes.Min(), sizes.Max());
     }
 
     private static (SparseDistribution Answer, float Weight) Read(in JsonFields fields, int vocabularySize)

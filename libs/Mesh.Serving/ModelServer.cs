@@ -77,6 +77,7 @@ public sealed class ModelServer
         var (settings, field, size, most) = (request.Settings, request.Input.Field, model.Tokenizer.VocabularySize, model.Pool.Queue.Limits.MaxConcurrent);
         if (prompts.Any(p => p.Length == 0))
             throw ApiErrors.Invalid(field, $"Invalid '{field}': it has no tokens.", "empty_prompt");
+        PromptLimits.CheckTokens(prompts, field, model.Cards);
         var (answers, count) = (prompts.Count * settings.Candidates, settings.Candidates > settings.Choices ? "best_of" : "n");
         if (answers > most)
             throw ApiErrors.Invalid(count, $"Invalid '{count}': {answers} completions in one request. Expected at most {most}.", "integer_above_max_value");

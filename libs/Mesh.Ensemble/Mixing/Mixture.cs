@@ -7,6 +7,7 @@ namespace Mesh.Ensemble.Mixing;
 /// Up to <see cref="MostExperts"/> sparse distributions mixed into one. Each expert's answer is normalised first, its tail mass spread evenly over the
 /// tokens it does not list, so that the mixture gives an exact probability to every token of the vocabulary. Cost is proportional to the listed entries;
 /// nothing is allocated once the buffers have grown. Not safe for concurrent use.
+/// Listed tokens beyond the vocabulary are the padding of a larger relative: they are left out before the answer is normalised.
 /// </summary>
 public sealed class Mixture(int vocabularySize)
 {
@@ -15,13 +16,13 @@ public sealed class Mixture(int vocabularySize)
     /// <summary>Least tail mass: no token is impossible, or one expert could veto it in the geometric mix.</summary>
     public const float LeastTail = 1e-6f;
 
-    private readonly int[] _slots = new int[vocabularySize];  // token -> 1 + index into the arrays below, 0 when not listed
+    private int[] _slots = new int[vocabularySize];  // token -> 1 + index into the arrays below, 0 when not listed
     private int[] _ids = new int[StepLimits.Entries];
     private double[] _sums = new double[StepLimits.Entries];
     private float[] _logs = new float[StepLimits.Entries];
     private readonly float[] _probabilities = new float[StepLimits.Entries];
 
-    public int VocabularySize { get; } = vocabularySize;
+    public int VocabularySize { get; private set; } = vocabularySize;
 
     /// <summary>Tokens that at least one expert lists.</summary>
     public int Count { get; private set; }
@@ -39,6 +40,15 @@ public sealed class Mixture(int vocabularySize)
 
     /// <summary>Natural log-probability of any token of the vocabulary.</summary>
     public float LogProbability(int token) => _slots[token] is > 0 and var slot ? _logs[slot - 1] : UnlistedLogProbability;
+
+    /// <summary>Forgets what was mixed. It allocates only for a larger vocabulary than it ever had.</summary>
+    public void Resize(int size)
+    {
+        Clear();
+        if (size > _slots.Length)
+            _slots = new int[size];
+        VocabularySize = size;
+    }
 
     /// <summary>Mixes <paramref name="answers"/>, which must have passed <see cref="AnswerCheck"/>.</summary>
     /// <param name="answers">At least one.</param>
@@ -72,9 +82,10 @@ public sealed class Mixture(int vocabularySize)
     /// <summary>Adds the listed entries relative to the expert's unlisted token; returns that token's own part.</summary>
     private double Add(SparseDistribution answer, double weight, MixMode mode)
     {
-        var ids = answer.Ids;
+        var ids = answer.Ids[..(answer.Ids.LastIndexOfAnyInRange(0, VocabularySize - 1) + 1)];
+        var logs = answer.LogProbabilities[..ids.Length];
         var probabilities = _probabilities.AsSpan(0, ids.Length);
-        var listed = Exponentials(answer.LogProbabilities, probabilities);
+        var listed = Exponentials(logs, probabilities);
         var others = VocabularySize - ids.Length;
         var tail = others > 0 ? Math.Max(answer.Tail, LeastTail) : 0.0;
         var mass = listed + tail;
@@ -87,7 +98,6 @@ public sealed class Mixture(int vocabularySize)
                 _sums[Slot(ids[i])] += scale * probabilities[i] - rest;
             return rest;
         }
-        var logs = answer.LogProbabilities;
         var logMass = Math.Log(mass);
         var logRest = others > 0 ? Math.Log(tail / others) - logMass : 0.0;
         for (var i = 0; i < ids.Length; i++)

@@ -15,7 +15,17 @@ internal sealed class Asking(
     private bool IsScored => roster.Lanes.Count > 1 || (round.Number == 1 && evidence.IsPromptWatched);
 
     /// <summary>Tokens that the text may still get after the next one.</summary>
-    public int Room => Math.Min(text.Window - text.Count, maxTokens - text.Answered - 1);
+    private int Room => Math.Min(text.Window - text.Count, maxTokens - text.Answered - 1);
+
+    /// <summary>Anyone who is listed may have to verify the drafts, so they must fit every such window.</summary>
+    public int DraftRoom()
+    {
+        var room = Room;
+        foreach (var lane in roster.Lanes)
+            if (lane.Admission == Admission.Listed)
+                room = Math.Min(room, lane.Window - text.Count);
+        return room;
+    }
 
     /// <summary>Of a lane's request, the tokens that its expert must decode, and how many of them are drafts.</summary>
     public (int Tokens, int Drafts) WorkOf(StepRequest request) => drafting.AreComputed ? (1, 0) : (request.TokenCount, request.Drafts);
@@ -33,7 +43,7 @@ internal sealed class Asking(
             request.Append(drafting.Draft);
             request.Drafts = drafting.Count;
             // The first token waits for no continuation.
-            request.Continuation = round.Number == 1 ? 0 : Math.Min(drafting.ContinuationOf(lane), Math.Max(0, Room - drafting.Count));
+            request.Continuation = round.Number == 1 ? 0 : Math.Min(drafting.ContinuationOf(lane), Math.Max(0, Math.Min(Room, lane.Window - text.Count) - drafting.Count));
             // Whoever knows the noise can shape its distribution to win draws.
             if (routing.Options.CoupledDrafts && lane.Peer.Standing.IsOwn)
                 choice.ShareNoise(request);

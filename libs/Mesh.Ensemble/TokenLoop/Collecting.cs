@@ -58,7 +58,7 @@ internal sealed partial class Collecting(
         lane.Span?.OnAnswered(elapsed, reply.WireBytes);
         var fault = reply.Session != request.Session ? "wrong-session"
             : reply.Turn != request.Turn ? "wrong-turn"
-            : reply.Status == StepStatus.Ok ? AnswerCheck.Fault(request, reply, roster.VocabularySize) : null;
+            : reply.Status == StepStatus.Ok ? AnswerCheck.Fault(request, reply, lane.Peer.Card.VocabularySize) ?? OnlyPadding(reply) : null;
         if (fault is not null)
         {
             lane.Drop(fault, now);
@@ -90,6 +90,15 @@ internal sealed partial class Collecting(
             _ => DropReason.Failed,
         }, now);
         return false;
+    }
+
+    /// <summary>Only listed tokens are drawn, so each distribution must list one that may be.</summary>
+    private string? OnlyPadding(StepReply reply)
+    {
+        foreach (var distribution in reply.Distributions)
+            if (distribution.Ids is [var lowest, ..] && lowest >= roster.VocabularySize)
+                return DropReason.OnlyPadding;
+        return null;
     }
 
     /// <summary>Who has answered, who still may, before the deadline or at all, and when to look again if nothing happens.</summary>
@@ -198,4 +207,5 @@ internal static class DropReason
     public const string CacheLost = "cache-lost";
     public const string Surplus = "surplus";
     public const string BadNeedFrom = "bad-need-from";
+    public const string OnlyPadding = "only-padding";
 }

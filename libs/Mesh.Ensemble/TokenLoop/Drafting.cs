@@ -168,8 +168,9 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, bool is
         }
         if (any)
             Learn(_agreeing.Count > 0);
-        while (Count < limit && Favourite(Count + 1) is >= 0 and var token)
+        while (Count < limit && Favourite(Count + 1) is >= 0 and var token && token < text.Vocabulary.Size)
         {
+            text.Vocabulary.Use(token);
             for (var i = _agreeing.Count - 1; i >= 0; i--)
                 if (_agreeing[i].Reply.Continuation[Count + 1] != token)
                     _agreeing.RemoveAt(i);

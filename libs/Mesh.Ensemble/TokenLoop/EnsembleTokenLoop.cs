@@ -78,8 +78,7 @@ internal sealed class LanePool
             _lanes.Enqueue(lane);
     }
 
-    public Mixture RentMixture(int vocabularySize) =>
-        _mixtures.TryDequeue(out var mixture) && mixture.VocabularySize == vocabularySize ? mixture : new(vocabularySize);
+    public Mixture RentMixture(int vocabularySize) => _mixtures.TryDequeue(out var mixture) ? mixture : new(vocabularySize);
 
     public KeptAnswers RentKept() => _kept.TryDequeue(out var kept) ? kept : new();
 

@@ -37,7 +37,7 @@ internal sealed class Generation : IDisposable
 
     public Generation(EnsembleTokenLoop loop, GenerationRequest request, CancellationToken cancellationToken)
     {
-        (_loop, _request, _cancellationToken, _routing, _text) = (loop, request, cancellationToken, new(loop, request), new(request.Prompt.Span));
+        (_loop, _request, _cancellationToken, _routing, _text) = (loop, request, cancellationToken, new(loop, request), new(request.Prompt.Span, request.Vocabulary));
         _span = GenerationSpan.Start(request, _routing.Options);
         _roster = new(loop, _routing, _text, _span, _signal);
         _round = new(_routing);
@@ -76,10 +76,10 @@ internal sealed class Generation : IDisposable
             Wake(Math.Min(Now < end ? end : long.MaxValue, Now + RoutingInterval.Ticks));
             await _signal.WaitAsync();
         }
-        foreach (var lane in _roster.Lanes)
-            _text.Narrow(lane.Window);
-        if (_request.Prompt.Span.IndexOfAnyExceptInRange(0, _roster.VocabularySize - 1) is >= 0 and var index)
-            throw new ArgumentException($"Token {_request.Prompt.Span[index]} of the prompt is outside the vocabulary of {_roster.VocabularySize}.");
+        var size = Math.Min(_roster.VocabularySize, _roster.Lanes.Max(static lane => lane.Peer.Card.VocabularySize));
+        if (_request.Prompt.Span.IndexOfAnyExceptInRange(0, size - 1) is >= 0 and var index)
+            throw new ArgumentException($"Token {_request.Prompt.Span[index]} of the prompt is outside the vocabulary of {size}.");
+        _text.Window = _roster.Window();
         if (!_text.Fit(_routing.Options.SlideAnchor))
             throw new ContextLengthException(_text.Count, _text.Window);
     }
@@ -164,7 +164,7 @@ internal sealed class Generation : IDisposable
         foreach (var lane in lanes)
             lane.Settle();
         _selection.Select(lanes, isFirst: _round.Number == 1);
-        var room = _round.Number == 1 ? 0 : Math.Min(_selection.Room(lanes), _asking.Room);
+        var room = _round.Number == 1 ? 0 : Math.Min(_selection.Room(lanes), _asking.DraftRoom());
         _drafting.Guess(lanes, _selection.Voters, _continuable, room);
         foreach (var lane in lanes)
             lane.BeginRound(_round.Number);

@@ -14,7 +14,7 @@ public interface ITokenLoop
     /// Cancelling frees the experts within one token.
     /// </summary>
     /// <exception cref="NoExpertException">None was left, also after <see cref="EnsembleOptions.NoExpertGrace"/>.</exception>
-    /// <exception cref="ContextLengthException">The prompt does not fit the smallest context window of the experts that would answer.</exception>
+    /// <exception cref="ContextLengthException">The prompt does not fit the <see cref="ContextWindow"/> of the experts that would answer.</exception>
     /// <exception cref="ConstraintException">The constraint of the request allows no token.</exception>
     /// <exception cref="ArgumentException">An empty prompt or a token outside the vocabulary.</exception>
     IAsyncEnumerable<TokenEvent> RunAsync(GenerationRequest request, CancellationToken cancellationToken = default);
@@ -33,6 +33,9 @@ public sealed record GenerationRequest
 {
     /// <summary>The prompt's token ids, at least one.</summary>
     public required ReadOnlyMemory<int> Prompt { get; init; }
+
+    /// <summary>What the tokens are read with: no token is drawn that it lacks. Null: the experts' vocabularies alone decide.</summary>
+    public IVocabulary? Vocabulary { get; init; }
 
     /// <summary>Null: all experts read <see cref="Prompt"/>.</summary>
     public IOwnPrompts? OwnPrompts { get; init; }
@@ -175,7 +178,7 @@ public sealed record ExpertVote(ExpertId Expert, float Weight, float? LogProbabi
 public sealed class NoExpertException(string message) : Exception(message);
 
 public sealed class ContextLengthException(int promptTokens, int limit)
-    : Exception($"The prompt has {promptTokens} tokens; the smallest context window of the experts that would answer holds {limit}.")
+    : Exception($"The prompt has {promptTokens} tokens; the context window of the experts that would answer holds {limit}.")
 {
     public int PromptTokens { get; } = promptTokens;
     public int Limit { get; } = limit;

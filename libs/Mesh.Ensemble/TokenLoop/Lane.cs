@@ -13,6 +13,8 @@ internal enum Admission
     Absent,
     /// <summary>People let it take no part in this session: what it still answers does not count.</summary>
     Barred,
+    /// <summary>The text is longer than its window, or has a padding token that it lacks. It is listed again when the text fits, as after a slide.</summary>
+    Outgrown,
     /// <summary>Its context is full: it is never asked again.</summary>
     Retired,
 }
@@ -78,7 +80,12 @@ internal sealed class Lane
     /// <summary>Its part in the trace, where somebody collects one.</summary>
     public ExpertSpan? Span { get; private set; }
 
-    public Admission Admission { get; private set; }
+    public Admission Admission
+    {
+        get => field == Admission.Listed && (_text.Count > Window || !_text.Vocabulary.IsKnownTo(Peer.Card)) ? Admission.Outgrown : field;
+        private set;
+    }
+
     public RoundPart Part { get; private set; }
     public LaneState State { get; private set; }
 
@@ -124,8 +131,8 @@ internal sealed class Lane
     /// <summary>When it may be asked; <see cref="long.MaxValue"/>: not as things stand.</summary>
     public long FreeAt => Admission == Admission.Listed && State is LaneState.Idle or LaneState.Dropped ? _retryAt : long.MaxValue;
 
-    /// <summary>Tokens of the session's text that the expert's window holds.</summary>
-    public int Window => Roster.WindowOf(Peer, _translation);
+    /// <summary>Tokens of the session's text that the expert's window holds: those that its own markup takes are not there.</summary>
+    public int Window => Peer.Card.ContextLength - Math.Max(0, _translation?.Excess ?? 0);
 
     /// <summary>An expert joins the session.</summary>
     /// <param name="translation">For one that reads the prompt otherwise.</param>

@@ -23,8 +23,8 @@ internal sealed class Roster(EnsembleTokenLoop loop, SessionRouting routing, Ses
     /// <summary>Every expert that ever took part, in the order of joining; those that may be asked now are <see cref="Admission.Listed"/>.</summary>
     public List<Lane> Lanes { get; } = [];
 
-    /// <summary>That of the first expert; 0 while there is none.</summary>
-    public int VocabularySize { get; private set; }
+    /// <inheritdoc cref="SessionVocabulary.Size"/>
+    public int VocabularySize => text.Vocabulary.Size;
 
     /// <summary>Takes over what the pool says now, and whom the session's routing admits. Cheap when nothing has changed.</summary>
     public void Follow()
@@ -93,21 +93,25 @@ internal sealed class Roster(EnsembleTokenLoop loop, SessionRouting routing, Ses
             lane.Step.Abandon();
     }
 
-    /// <summary>Tokens of the session's text that the expert's window holds: those that its own markup takes are not there.</summary>
-    public static int WindowOf(ExpertPeer peer, Translation? translation) => peer.Card.ContextLength - Math.Max(0, translation?.Excess ?? 0);
+    /// <summary>
+    /// Tokens that the text may have, by <see cref="ContextWindow"/>. All members with that context stay to the end, so the longest markup among them counts.
+    /// </summary>
+    public int Window()
+    {
+        var members = Lanes.FindAll(lane => text.Vocabulary.IsKnownTo(lane.Peer.Card));
+        var context = ContextWindow.Of(members.Select(lane => lane.Peer.Card));
+        return members.Where(lane => lane.Peer.Card.ContextLength >= context).Min(lane => lane.Window);
+    }
 
     private void Follow(ExpertPeer peer)
     {
+        text.Vocabulary.Admit(peer.Card);
         if (Lanes.Find(lane => lane.Peer.Id == peer.Id) is { } known)
         {
             known.List(peer);
             return;
         }
         var translation = routing.PromptOf(peer);
-        // These cannot take part in this text: their window is smaller than what is promised already, or their ids mean other tokens.
-        if (WindowOf(peer, translation) < text.Window || (VocabularySize != 0 && VocabularySize != peer.Card.VocabularySize))
-            return;
-        VocabularySize = peer.Card.VocabularySize;
         var lane = loop.Lanes.Rent();
         lane.Join(peer, loop.PaceOf(peer), routing.Add(peer), text, trace, translation);
         text.ShareFrom(translation?.SharedFrom ?? 0);

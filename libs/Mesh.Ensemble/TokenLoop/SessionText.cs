@@ -1,3 +1,5 @@
+using Mesh.Contracts.Tokens;
+
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>The tokens of one session and what the mixture gave to each: prompt and answer in one line of positions.</summary>
@@ -8,12 +10,17 @@ internal sealed class SessionText
     private float[] _mixture;
     private int _anchor, _slidAt, _sharedFrom;
 
-    public SessionText(ReadOnlySpan<int> prompt)
+    public SessionText(ReadOnlySpan<int> prompt, IVocabulary? tokenizer = null)
     {
+        Vocabulary = new(tokenizer);
+        foreach (var token in prompt)
+            Vocabulary.Use(token);
         _tokens = new int[prompt.Length + 256];
         _mixture = new float[_tokens.Length];
         Begin(prompt);
     }
+
+    public SessionVocabulary Vocabulary { get; }
 
     public int Count { get; private set; }
 
@@ -29,8 +36,8 @@ internal sealed class SessionText
     /// <summary>Positions below this one name the same token in every epoch.</summary>
     public int Anchor { get; private set; } = int.MaxValue;
 
-    /// <summary>Tokens that the window of every expert holds; 0 while there is none.</summary>
-    public int Window { get; private set; }
+    /// <summary>Tokens that the text may have. It is set once, before the first question.</summary>
+    public int Window { get; set; }
 
     /// <summary>Tokens from this position on are the same for every expert; before it, some read the prompt in another markup.</summary>
     public int SharedFrom => Epoch > 0 ? 0 : _sharedFrom;
@@ -49,6 +56,7 @@ internal sealed class SessionText
 
     public void Append(int token, float logProbability)
     {
+        Vocabulary.Use(token);
         _answer.Add((token, logProbability));
         Place(token, logProbability);
     }
@@ -98,9 +106,6 @@ internal sealed class SessionText
     /// <summary>The position up to which <paramref name="tokens"/>, placed at <paramref name="position"/>, agree with the text.</summary>
     public int AgreesUpTo(int position, ReadOnlySpan<int> tokens) =>
         position > Count ? Count : position + Tokens[position..].CommonPrefixLength(tokens);
-
-    /// <summary>An expert with such a window answers.</summary>
-    public void Narrow(int window) => Window = Window == 0 ? window : Math.Min(Window, window);
 
     /// <summary>An expert joins that shares the text from here on only.</summary>
     public void ShareFrom(int position) => _sharedFrom = Math.Max(_sharedFrom, position);

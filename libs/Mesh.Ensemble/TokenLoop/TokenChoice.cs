@@ -33,6 +33,7 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
     {
         var drafts = drafting.Draft;
         var (lanes, mixture) = (roster.Lanes, _mixture ??= buffers.RentMixture(roster.VocabularySize));
+        mixture.Resize(roster.VocabularySize);
         if (!_isPromptSettled)
             evidence.SettlePrompt(lanes);
         _isPromptSettled = true;

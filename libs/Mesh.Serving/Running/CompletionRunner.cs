@@ -107,10 +107,11 @@ internal sealed class CompletionRunner(TimeProvider time, ILogger log)
     private GenerationRequest RequestFor(AnswerPlan plan, int[] prompt, CompletionChoice choice, IGenerationPace? pace, IGenerationObserver observer)
     {
         var (settings, sampling, model, tokenizer) = (plan.Settings, plan.Settings.Sampling, plan.Model, plan.Model.Tokenizer);
-        var room = Math.Min(plan.MaxTokens, plan.Writers.Select(p => p.Card.ContextLength).DefaultIfEmpty(int.MaxValue).Min() - prompt.Length);
+        var room = Math.Min(plan.MaxTokens, PromptLimits.WindowOf(plan.Writers) - prompt.Length);
         return new()
         {
             Prompt = prompt,
+            Vocabulary = tokenizer,
             OwnPrompts = plan.Request.Input is AnswerInput.Chat chat && model.Only is null ? new PromptWriter(chat, settings, model, log) : null,
             // Answers to one prompt must differ though they share a seed.
             Sampling = sampling.Seed is { } seed ? sampling with { Seed = unchecked(seed + choice.Index % settings.Candidates) } : sampling,
@@ -143,7 +144,7 @@ internal sealed class CompletionRunner(TimeProvider time, ILogger log)
         ApiException api => api,
         NoExpertException none => ApiErrors.NoExperts(none.Message),
         ContextLengthException length => ApiErrors.ContextLength(
-            plan.Request.Input.Field, length.PromptTokens, length.Limit, plan.Writers.MinBy(p => p.Card.ContextLength)?.Card.ContextLimit ?? default),
+            plan.Request.Input.Field, length.PromptTokens, length.Limit, PromptLimits.CauseOf(plan.Writers)),
         ConstraintException => new(ErrorKind.Internal, "Failed to generate an answer in the requested format.", code: "constraint_failed"),
         _ => null,
     };

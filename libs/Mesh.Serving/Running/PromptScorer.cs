@@ -13,7 +13,7 @@ namespace Mesh.Serving.Running;
 /// <summary>
 /// The mixture's log-probability of every token of a prompt, exact for the arithmetic mix: each expert scores the whole prompt in one step, then the
 /// gate is run over it, with the K best of every token; one of the last token's keeps its place as in the token loop. Fatigue and exploration, which go with
-/// the time of a round, do not count here; the step counts in the expert's load.
+/// the time of a round, do not count here; the step counts in the expert's load. An expert scores the prompt as far as it fits its window and its vocabulary, and drops out there.
 /// </summary>
 internal sealed class PromptScorer(TimeProvider time)
 {
@@ -22,7 +22,7 @@ internal sealed class PromptScorer(TimeProvider time)
     /// <summary>One for each token; the first, which nothing precedes, is NaN.</summary>
     /// <exception cref="ApiException">The mix is geometric, which needs whole distributions.</exception>
     /// <exception cref="NoExpertException">None answered.</exception>
-    /// <exception cref="ContextLengthException">The prompt is longer than the window of an expert.</exception>
+    /// <exception cref="ContextLengthException">The prompt is longer than the window of the experts.</exception>
     public async Task<float[]> ScoreAsync(int[] prompt, RoutingSnapshot routing, ExpertPeer[] peers, CancellationToken cancellationToken)
     {
         var (ensemble, model) = (routing.Options, routing.GateModel);
@@ -30,7 +30,7 @@ internal sealed class PromptScorer(TimeProvider time)
             throw ApiErrors.Unsupported("logprobs",
                 "Unsupported value: 'logprobs' with 'echo' needs the arithmetic mix, because experts do not return full distributions for a prompt. "
                 + "Send 'mesh': {'mix': 'arithmetic'}, name one expert as 'model', or set Mesh__Ensemble__Mix=Arithmetic.");
-        var room = peers.Select(p => p.Card.ContextLength).DefaultIfEmpty(int.MaxValue).Min();
+        var room = PromptLimits.WindowOf(peers);
         if (prompt.Length > room)
             throw new ContextLengthException(prompt.Length, room);
         using var deadline = new CancellationTokenSource(Limit, time);
@@ -46,17 +46,21 @@ internal sealed class PromptScorer(TimeProvider time)
             gate.Add(peers[i].Id, PriorOf(routing.Prior, prompt, peers[i]));
             scores.Add(answer);
         }
-        return scores.Count > 0 ? Mix(scores, prompt, gate, ensemble) : throw new NoExpertException("No expert could score the prompt.");
+        return scores.Exists(answer => answer.Length == prompt.Length - 1) ? Mix(scores, prompt, gate, ensemble) : throw new NoExpertException("No expert could score the prompt.");
     }
 
     /// <summary>Null when the expert's answer cannot be used.</summary>
     private async Task<float[]?> AskAsync(ExpertPeer peer, int[] prompt, CancellationToken cancellationToken)
     {
+        var lacking = prompt.AsSpan().IndexOfAnyExceptInRange(0, peer.Card.VocabularySize - 1);
+        var length = Math.Min(lacking < 0 ? prompt.Length : lacking, peer.Card.ContextLength);
+        if (length <= 0)
+            return null;
         var session = SessionId.New();
         var (request, reply) = (new StepRequest(), new StepReply());
         request.Reset(session, turn: 1, position: 0);
-        request.Append(prompt);
-        request.Scores = prompt.Length - 1;
+        request.Append(prompt.AsSpan(0, length));
+        request.Scores = length - 1;
         try
         {
             using (peer.Load.Begin(time))
@@ -89,7 +93,8 @@ internal sealed class PromptScorer(TimeProvider time)
         for (var at = 1; at < prompt.Length; at++)
         {
             var last = best;
-            best = [.. Enumerable.Range(0, scores.Count).OrderByDescending(i => gate.Score(i) + (last.Contains(i) ? ensemble.Hysteresis : 0)).Take(ensemble.K)];
+            best = [.. Enumerable.Range(0, scores.Count).Where(i => at <= scores[i].Length)
+                .OrderByDescending(i => gate.Score(i) + (last.Contains(i) ? ensemble.Hysteresis : 0)).Take(ensemble.K)];
             var weights = new float[best.Length];
             Softmax.Weights([.. best.Select(gate.Score)], weights);
             var probability = 0.0;
@@ -99,7 +104,8 @@ internal sealed class PromptScorer(TimeProvider time)
             mixed[at] = (float)log;
             gate.Advance(prompt[at]);
             for (var expert = 0; expert < scores.Count; expert++)
-                gate.Observe(expert, age: 0, scores[expert][at - 1] - log);
+                if (at <= scores[expert].Length)
+                    gate.Observe(expert, age: 0, scores[expert][at - 1] - log);
         }
         return mixed;
     }

@@ -71,21 +71,21 @@ public sealed class EnsembleTokenLoopTests
     }
 
     [Fact]
-    public async Task The_smallest_window_of_those_that_answer_binds()
+    public async Task The_longest_window_of_those_that_answer_binds()
     {
-        var loop = Loop(SimulatedPool.Of(Expert("a", 1, context: 10), Expert("b", 2)));
+        var loop = Loop(SimulatedPool.Of(Expert("a", 1, context: 10), Expert("c", 3, context: 8)));
         var fault = await Assert.ThrowsAsync<ContextLengthException>(() => Run(loop, new() { Prompt = new int[11], EndTokens = NoEnd }));
         Assert.Equal((11, 10), (fault.PromptTokens, fault.Limit));
         var events = await Run(loop, new() { Prompt = new int[6], EndTokens = NoEnd });
         Assert.Equal(5, events.Count);
         Assert.Equal(FinishReason.Length, events[^1].Finish);
-        Assert.Equal(50, (await Run(loop, new() { Prompt = new int[11], EndTokens = NoEnd, Only = ExpertId.Parse("b"), MaxTokens = 50 })).Count);
+        Assert.Equal(3, (await Run(loop, new() { Prompt = new int[6], EndTokens = NoEnd, Only = ExpertId.Parse("c") })).Count);
     }
 
     [Fact]
     public async Task A_sliding_window_goes_on_past_the_context()
     {
-        ToyExpert[] experts = [Expert("a", 1, context: 16), Expert("b", 2)];
+        ToyExpert[] experts = [Expert("a", 1, context: 16), Expert("b", 2, context: 16)];
         var loop = Loop(SimulatedPool.Of(experts), new() { SlideAnchor = 3 });
         var events = await Run(loop, new() { Prompt = new int[40], EndTokens = NoEnd, MaxTokens = 100, Trace = true });
         Assert.Equal(100, events.Count);
