@@ -21,6 +21,7 @@ internal static class Help
           Mesh__GrpcPort        Port of the router's gRPC service. Default: a free port, shown in the dashboard.
           Mesh__Models          GGUF files, folders, catalogue files or models to download, separated by ';':
                                 hf:OWNER/REPO[:QUANT], preset:smollm2, preset:qwen2.5. Default: the bundled models.
+                                ollama: and lmstudio: use those programs' models in place; ollama:NAME picks one, ollama:/PATH names the folder.
           Mesh__GateFile        A trained gate (mesh train gate). Default: that of the bundled models or of preset:smollm2.
           Mesh__Data            The data folder. Default: {Installation.Data ?? ".mesh"}
           Mesh__Sidecar         embedded or daprd. Default: daprd if it is found (DAPRD, PATH, ~/.dapr/bin) and starts.

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Settings;
 using Mesh.Hub;
+using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
 using Microsoft.Extensions.Configuration;
 
@@ -44,7 +45,7 @@ internal sealed class MeshSettings
     /// <summary>The folder of everything kept.</summary>
     public string Data => _values["Mesh__Data"];
 
-    /// <summary>GGUF files, folders of them, catalogue files or names of the hub's models, separated by ';'.</summary>
+    /// <summary>GGUF files, folders of them, catalogue files, names of the hub's models, or the models of Ollama or LM Studio, separated by ';'.</summary>
     public string Models
     {
         get => _values["Mesh__Models"];
@@ -117,6 +118,8 @@ internal sealed class MeshSettings
             context.EnvironmentVariables[name] = value;
         foreach (var (name, path) in HubSettings.FullPaths(Environment.GetEnvironmentVariable))
             context.EnvironmentVariables[name] = path;
+        if (ModelStores.OllamaFolder(Environment.GetEnvironmentVariable) is { } ollama)
+            context.EnvironmentVariables[ModelStores.OllamaVariable] = ollama;
         foreach (var (name, milliseconds) in Exports)
             context.EnvironmentVariables[name] = Environment.GetEnvironmentVariable(name) ?? milliseconds;
         context.EnvironmentVariables["Mesh__Instance"] = context.Resource.Name;

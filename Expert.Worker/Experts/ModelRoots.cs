@@ -25,7 +25,7 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
         var specs = ModelCatalog.Read(models, baseDirectory);
         // People's own files need a place that an update of the mesh leaves alone.
         string[] own = configuration[PathSettings.Data] is { Length: > 0 } data ? [Path.GetFullPath(Path.Combine(data, "models"), baseDirectory)] : [];
-        var files = specs.SelectMany(s => new[] { s.ModelPath, s.DraftModelPath }).OfType<string>().Where(p => !ModelName.IsOfHub(p));
+        var files = specs.SelectMany(s => s.Adapters.Select(a => a.Path).Append(s.ModelPath).Append(s.DraftModelPath)).OfType<string>().Where(p => !ModelName.IsOfHub(p));
         return new([.. ModelCatalog.Roots(specs), .. own], [.. files.SelectMany(p => SplitFile.All(p))]);
     }
 

@@ -55,7 +55,7 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
     {
         var specs = ModelCatalog.Read(models, baseDirectory);
         if (specs.Count is 0 or > Machine.MostExperts)
-            throw new JoinRefusedException($"A machine must have 1 to {Machine.MostExperts} models; there are {specs.Count}.");
+            throw new JoinRefusedException($"A machine must have 1 to {Machine.MostExperts} models; there are {specs.Count}. Name the ones that you want, separated by ';'.");
         return specs.Count == 1 ? [specs[0] with { Id = ExpertId.Parse(machine) }] : [.. specs.Select(s => s with { Id = NameOf(machine, s.Id) })];
     }
 

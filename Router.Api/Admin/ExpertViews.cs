@@ -21,13 +21,14 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
             ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "It serves only canary sessions.")
                 : ("quarantined", "It was quarantined by a vote. It answers nothing.")
             : (status.State.ToString().ToLowerInvariant(), status.Reason);
+        var name = experts.NameOf(status.Id);
         return new(
             status.Id.Value, state, reason,
-            status.Progress, status.Worker, status.ActiveSessions, status.Model is { } card ? ModelView.Of(card, status.Speed) : null, status.Alignment,
-            experts.ModelPathOf(status.Id) is { } path ? ModelSource.Of(path) : null,
+            status.Progress, status.Worker, status.ActiveSessions, status.Model is { } card ? ModelView.Of(ModelSource.Named(card, name), status.Speed) : null, status.Alignment,
+            experts.ModelPathOf(status.Id) is { } path ? ModelSource.Of(path, name) : null,
             audits.Of(status.Id) is { Sessions: > 0 } known ? AuditView.Of(status.Id, known, audits) : null)
         {
-            Name = experts.NameOf(status.Id),
+            Name = name,
             Pool = status.Model is null || status.State == ExpertState.Refused ? null : models.PoolOf(status.Id).Family,
             Loaded = IsLoaded(status),
             UsedBytes = IsLoaded(status) ? Math.Max(status.UsedBytes, status.Model?.MemoryBytes ?? 0) : 0,

@@ -4,7 +4,8 @@ namespace Mesh.Platform.Catalog;
 
 /// <summary>An expert as it is listed, before its names are made unique.</summary>
 /// <param name="Place">Null: no catalogue file lists it.</param>
-internal sealed record ListedExpert(ExpertSpec Spec, CataloguePlace? Place = null);
+/// <param name="Weights">See <see cref="StoredModel.Weights"/>; null: it is not from another program's folder.</param>
+internal sealed record ListedExpert(ExpertSpec Spec, CataloguePlace? Place = null, string? Weights = null);
 
 /// <summary>An ensemble as its catalogue file lists it, with the names of its experts as they are written there.</summary>
 internal sealed record ListedEnsemble(EnsembleSpec Spec, IReadOnlyList<string> Members, CataloguePlace Place);

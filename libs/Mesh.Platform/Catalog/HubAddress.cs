@@ -14,7 +14,7 @@ public static partial class HubAddress
 
     /// <summary>Whether it is an address, of the hub or not, and no path.</summary>
     /// <param name="endpoint">The value of <see cref="EndpointVariable"/>.</param>
-    public static bool Is(string text, string? endpoint) => Scheme().IsMatch(text) || BelowHub(text, endpoint) is not null;
+    public static bool Is(string text, string? endpoint) => !ModelName.IsOfStore(text) && (Scheme().IsMatch(text) || BelowHub(text, endpoint) is not null);
 
     /// <returns>The name; a text that is no address stays as it is.</returns>
     /// <inheritdoc cref="Is"/>

@@ -4,7 +4,8 @@ using Mesh.Contracts.Settings;
 namespace Mesh.Platform.Catalog;
 
 /// <summary>
-/// The experts that <c>Mesh:Models</c> names: GGUF files, folders of them, names and addresses of the hub, and catalogue files, several separated by <c>;</c>.
+/// The experts that <c>Mesh:Models</c> names: GGUF files, folders of them, names and addresses of the hub, catalogue files, and the models of other programs
+/// (<see cref="ModelStores"/>), several separated by <c>;</c>.
 /// Names are unique; a second file of the same name gets <c>-2</c>, and so on. Order is that of the list, in a folder alphabetical.
 /// A model in several files (<see cref="SplitFile"/>) is one expert, listed by its first part.
 /// A missing <c>.gguf</c> file among others is listed all the same: its worker refuses it with the reason and the mesh runs on without it.
@@ -18,11 +19,13 @@ public static class ModelCatalog
     /// <exception cref="CatalogException">A path does not exist or a catalogue file is malformed: all faults, one a line.</exception>
     public static Catalogue ReadAll(string models, string baseDirectory, Func<string, string?>? variable = null)
     {
-        var endpoint = (variable ?? Environment.GetEnvironmentVariable)(HubAddress.EndpointVariable);
+        variable ??= Environment.GetEnvironmentVariable;
+        var endpoint = variable(HubAddress.EndpointVariable);
         var specs = new List<ListedExpert>();
         var ensembles = new List<ListedEnsemble>();
         var faults = new List<string>();
         var missing = new List<string>();
+        var leftOut = new List<string>();
         foreach (var entry in models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
             if (ModelName.IsOfWorkers(entry))
@@ -37,6 +40,11 @@ public static class ModelCatalog
             }
             try
             {
+                if (ModelName.IsOfStore(entry))
+                {
+                    leftOut.AddRange(ModelStores.AddTo(specs, entry, baseDirectory, variable));
+                    continue;
+                }
                 var path = ModelName.OfEntry(entry, Path.GetFullPath(entry, baseDirectory), endpoint);
                 if (ModelName.IsOfHub(path))
                     specs.Add(new(FromFile(SplitFile.First(path))));
@@ -55,7 +63,7 @@ public static class ModelCatalog
             }
         }
         if (specs.Count == 0)
-            faults.AddRange(missing.Select(path => $"'{path}' does not exist."));
+            faults.AddRange(missing.Select(path => $"'{path}' does not exist.").Concat(leftOut));
         specs.AddRange(missing.Select(path => new ListedExpert(FromFile(path))));
         if (specs.Count == 0 && faults.Count == 0)
             faults.Add("Mesh:Models names no model: give a .gguf file, a folder of them or a catalogue file, several separated by ';'.");
@@ -64,11 +72,18 @@ public static class ModelCatalog
         return CatalogueNames.Resolve(specs, ensembles);
     }
 
-    /// <summary>A line for each folder of the list that has models of its own, and more in sub-folders, which are then no experts.</summary>
-    public static IEnumerable<string> Notices(string models, string baseDirectory)
+    /// <summary>
+    /// A line for each folder of the list that has models of its own, and more in sub-folders, which are then no experts; and one for each
+    /// model of another program that cannot be served.
+    /// </summary>
+    /// <inheritdoc cref="ReadAll"/>
+    public static IEnumerable<string> Notices(string models, string baseDirectory, Func<string, string?>? variable = null)
     {
         const int Shown = 5;
-        var folders = models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+        var entries = models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        foreach (var line in entries.Where(ModelName.IsOfStore).SelectMany(e => ModelStores.AddTo([], e, baseDirectory, variable ?? Environment.GetEnvironmentVariable)).Distinct())
+            yield return line;
+        var folders = entries.Where(entry => !ModelName.IsOfStore(entry))
             .Select(entry => Path.TrimEndingDirectorySeparator(Path.GetFullPath(entry, baseDirectory))).Where(Directory.Exists).ToArray();
         foreach (var folder in folders)
             if (ModelFolder.LeftOut(folder).Where(below => !folders.Contains(Path.GetFullPath(below, folder))).ToArray() is { Length: > 0 } left)

@@ -31,21 +31,30 @@ public static partial class ModelFiles
     /// <summary>Whether the file itself says that it is no model. One that cannot be read is left to its worker, which says why.</summary>
     internal static bool SaysItIsNoModel(FileInfo file)
     {
-        Span<byte> header = stackalloc byte[HeaderBytes];
+        var header = HeaderOf(file, stackalloc byte[HeaderBytes]);
+        return TextOf(header, "general.type\b\0\0\0"u8) is "adapter" or "imatrix" or "mmproj" || ArchitectureOf(header) is "clip" or "eagle3" or "dflash";
+    }
+
+    /// <summary>Whether its architecture is one that only embeds, such as <c>nomic-bert</c>.</summary>
+    internal static bool SaysItIsEncoder(FileInfo file) => ArchitectureOf(HeaderOf(file, stackalloc byte[HeaderBytes])) is { } name
+        && (name.Contains("bert", StringComparison.Ordinal) || name.Contains("embed", StringComparison.Ordinal));
+
+    private static string? ArchitectureOf(ReadOnlySpan<byte> header) => TextOf(header, "general.architecture\b\0\0\0"u8);
+
+    private static Span<byte> HeaderOf(FileInfo file, Span<byte> buffer)
+    {
         try
         {
             // A pipe has no length, and opening it would wait.
             if (file is not { Exists: true, Length: > 0 })
-                return false;
+                return [];
             using var handle = File.OpenHandle(file.FullName, share: FileShare.ReadWrite | FileShare.Delete);
-            header = header[..RandomAccess.Read(handle, header, 0)];
+            return buffer[..RandomAccess.Read(handle, buffer, 0)];
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
-            return false;
+            return [];
         }
-        return TextOf(header, "general.type\b\0\0\0"u8) is "adapter" or "imatrix" or "mmproj"
-            || TextOf(header, "general.architecture\b\0\0\0"u8) is "clip" or "eagle3" or "dflash";
     }
 
     /// <param name="key">With GGUF's code for a text after it.</param>

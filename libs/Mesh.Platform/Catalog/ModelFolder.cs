@@ -7,7 +7,7 @@ internal sealed class ModelFolder
 {
     private const int MaxDepth = 8;
     private const int MaxEntries = 100_000;
-    private const int MaxModelsBelow = 64;
+    private const int MaxModelsBelow = 1024;
     private const int MaxLinks = 40;
     private const string Snapshots = "snapshots", CachePrefix = "models--";
     private static readonly EnumerationOptions Everything = new() { AttributesToSkip = FileAttributes.None, IgnoreInaccessible = true };
@@ -36,6 +36,10 @@ internal sealed class ModelFolder
             throw new CatalogException($"The folder '{folder}' cannot be read: {fault.Message}");
         }
     }
+
+    /// <summary>The models in the folder and in all folders below it.</summary>
+    /// <exception cref="CatalogException">It is too much to search.</exception>
+    public static IReadOnlyList<string> FilesBelow(string folder) => new ModelFolder(folder).Below();
 
     /// <summary>The folders below that hold models which <see cref="Read"/> leaves out; none if they are too much to search.</summary>
     public static IReadOnlyList<string> LeftOut(string folder)
@@ -110,10 +114,11 @@ internal sealed class ModelFolder
     private ExpertSpec[] Named(List<string> models)
     {
         var specs = models.Select(ModelCatalog.FromFile).ToArray();
+        var namesakes = specs.ToLookup(spec => spec.Id, FoldersOf);
         return [.. specs.Select(spec =>
         {
-            var (own, equals) = (FoldersOf(spec), specs.Where(other => other.Id == spec.Id).Select(FoldersOf).ToArray());
-            var differing = own.Where((name, i) => Array.Exists(equals, other => other.ElementAtOrDefault(i) != name)).FirstOrDefault();
+            var (own, equals) = (FoldersOf(spec), namesakes[spec.Id]);
+            var differing = own.Where((name, i) => equals.Any(other => other.ElementAtOrDefault(i) != name)).FirstOrDefault();
             return differing is null ? spec : spec with { Id = ExpertId.FromText($"{differing}-{spec.Id}") };
         })];
 
@@ -123,7 +128,7 @@ internal sealed class ModelFolder
     private string Relative(string path) => Path.GetRelativePath(_root, path).Replace(Path.DirectorySeparatorChar, '/');
 
     /// <summary>With every link followed. A loop of links gives a path where nothing is.</summary>
-    private static string RealPath(string path)
+    public static string RealPath(string path)
     {
         var links = 0;
         return Follow(path);

@@ -9,6 +9,12 @@ public static class ModelName
     /// <summary>Before a named mesh of such models: <c>preset:NAME</c>.</summary>
     public const string Preset = "preset:";
 
+    /// <summary>Before the models of these programs: see <see cref="ModelStores"/>.</summary>
+    public const string Ollama = "ollama:", LmStudio = "lmstudio:";
+
+    public static bool IsOfStore(string entry) => entry.StartsWith(Ollama, StringComparison.OrdinalIgnoreCase) || entry.StartsWith(LmStudio, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether it names models to download.</summary>
     public static bool Is(string entry) => IsOfHub(entry) || IsOfPreset(entry);
 
     public static bool IsOfHub(string entry) => entry.StartsWith(Hub, StringComparison.OrdinalIgnoreCase);

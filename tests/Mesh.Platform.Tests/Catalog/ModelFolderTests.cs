@@ -75,8 +75,8 @@ public sealed class ModelFolderTests : IDisposable
     {
         Touch("1/2/3/4/5/6/7/8/9/deep.gguf", "mmproj.gguf");
         Assert.Contains("8 levels", Assert.Throws<CatalogException>(Names).Message);
-        Touch([.. Enumerable.Range(0, 65).Select(i => $"many/{i}.gguf")]);
-        Assert.Contains("more than 64 models", Assert.Throws<CatalogException>(Names).Message);
+        Touch([.. Enumerable.Range(0, 1025).Select(i => $"many/{i}.gguf")]);
+        Assert.Contains("more than 1024 models", Assert.Throws<CatalogException>(Names).Message);
     }
 
     private IEnumerable<string> Names() => Experts().Select(e => e.Id);

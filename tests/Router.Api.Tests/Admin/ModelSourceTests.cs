@@ -10,5 +10,6 @@ public sealed class ModelSourceTests
     [InlineData("/home/me/hub/models--Qwen--Qwen2.5-1.5B-Instruct-GGUF/snapshots/91ca/q4_k_m.gguf", "hf:Qwen/Qwen2.5-1.5B-Instruct-GGUF/q4_k_m.gguf")]
     [InlineData(@"D:\hub\models--a--b\snapshots\91ca\Q8_0\part.gguf", "hf:a/b/Q8_0/part.gguf")]
     [InlineData("hf:a/b:Q8_0", "hf:a/b:Q8_0")]
-    public void A_model_is_named_as_people_know_it(string path, string source) => Assert.Equal(source, ModelSource.Of(path));
+    [InlineData("/home/ada/.ollama/models/blobs/sha256-0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", "ollama:heron:4b")]
+    public void A_model_is_named_as_people_know_it(string path, string source) => Assert.Equal(source, ModelSource.Of(path, "heron:4b"));
 }

@@ -15,7 +15,7 @@ internal static class JoinVerb
     public static Command Create(Terminal terminal)
     {
         var token = new Argument<string?>("token") { Description = "From `mesh invite`; only needed once.", Arity = ArgumentArity.ZeroOrOne };
-        var models = new Option<string>("--models") { Description = "Models to serve, as in Mesh__Models.", Required = true };
+        var models = new Option<string>("--models") { Description = "Models to serve, as in Mesh__Models: a file, a folder, ollama:NAME or lmstudio:NAME.", Required = true };
         var data = new Option<string?>("--data") { Description = "State folder. Default: joined in the data folder." };
         var command = new Verb("join", "Join a mesh with this machine's models.", "mesh join mesh-join-AQNkZXY... --models model.gguf") { token, models, data };
         command.TreatUnmatchedTokensAsErrors = true;
@@ -26,6 +26,8 @@ internal static class JoinVerb
             {
                 var given = arguments.GetValue(token) is { } text ? JoinToken.Parse(text) : null;
                 var all = Preset.ExpandAll(arguments.GetValue(models)!, Installation.Models);
+                foreach (var notice in ModelCatalog.Notices(all, Environment.CurrentDirectory))
+                    terminal.Say($"{notice}");
                 await JoinedWorker.RunAsync(new(folder, all, Environment.CurrentDirectory, given, []), line => terminal.Say($"{line}"), cancellationToken);
                 return ExitCode.Ok;
             }
