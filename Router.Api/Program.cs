@@ -6,6 +6,8 @@ using ServiceDefaults;
 
 if (KeyCommand.IsMeant(args))
     return KeyCommand.Run(args, System.Console.Out, System.Console.Error);
+if (args is [TokenizerTrial.Command, var file])
+    return TokenizerTrial.Run(file);
 
 return await Service.RunAsync(args, builder =>
 {

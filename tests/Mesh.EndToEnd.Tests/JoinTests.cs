@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Governance.Http.Joining;
@@ -68,6 +69,29 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         await using var machine = new JoinedProcess(_folder, token, launcher, $"hf:ada/sums-GGUF/sums.gguf;{JoinedProcess.Model}");
         await mesh.AnswersAsync("lee.sums", machine);
         await mesh.AnswersAsync("lee.arithmetic", machine);
+    }
+
+    [SkippableFact]
+    public async Task A_machine_brings_another_family_and_an_encoder_with_their_tokenizers()
+    {
+        Skip.If(mesh.Missing is not null, mesh.Missing);
+        var families = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "families", "models"));
+        Skip.IfNot(Directory.Exists(families), "The shared folder with model families is not beside this repository.");
+        await using var machine = new JoinedProcess(_folder, await mesh.InviteAsync("max"), models: $"{families}/qwen3.gguf;{families}/bert.gguf");
+        await SucceedsAsync("/v1/chat/completions", new { model = "max.qwen3", messages = new[] { new { role = "user", content = "Hello" } }, max_tokens = 2 });
+        await SucceedsAsync("/v1/embeddings", new { model = "max.bert", input = "Hello" });
+        Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?"));
+
+        Task SucceedsAsync(string path, object request)
+        {
+            var said = "";
+            return Eventually.HoldsAsync(async () =>
+            {
+                using var response = await mesh.Router.PostAsJsonAsync(path, request);
+                said = await response.Content.ReadAsStringAsync();
+                return response.IsSuccessStatusCode;
+            }, $"{path} answers", Limit, () => $"{said} {machine.Said}");
+        }
     }
 
     /// <summary>Its users can see who is in the mesh, and by whose word. Who only reaches a gateway cannot.</summary>
