@@ -10,7 +10,7 @@ x-service: &service
 
 x-app: &app
   <<: *service
-  volumes: ["data:/data", "${MESH_MODELS:-../models}:/models:ro"]
+  volumes: ["data:/data"]
   depends_on: { folders: { condition: service_completed_successfully } }
   # No program of the images' asks for a page, so the shell does.
   healthcheck:
@@ -19,6 +19,11 @@ x-app: &app
     timeout: 5s
     retries: 3
     start_period: 60s
+
+x-worker: &worker
+  <<: *app
+  image: mesh-worker
+  volumes: ["data:/data", "${MESH_MODELS:-../models}:/models:ro"]
 
 x-settings: &settings
   DAPR_API_TOKEN: ${DAPR_API_TOKEN:?make deploy/.env first}
@@ -58,14 +63,15 @@ services:
     environment:
       <<: [*settings, *nodes]
       Mesh__Instance: router
+      # The workers send the list of models, their tokenizers and the gate.
+      Mesh__Models: "workers:"
       DAPR_HTTP_ENDPOINT: http://router-dapr:3500
       DAPR_GRPC_ENDPOINT: http://router-dapr:50001
       Mesh__Apps__governance: http://governance:8080
       Mesh__Apps__selfprompt: http://selfprompt:8080
 
   worker-1:
-    <<: *app
-    image: mesh-worker
+    <<: *worker
     # Where machines join, once MESH_GATEWAY says by which name they reach this one.
     ports: ["${MESH_GATEWAY_PORT:-127.0.0.1:}:8443"]
     environment:
@@ -79,8 +85,7 @@ services:
       Mesh__Apps__governance: http://governance:8080
 
   worker-2:
-    <<: *app
-    image: mesh-worker
+    <<: *worker
     environment:
       <<: *settings
       Mesh__Instance: worker-2

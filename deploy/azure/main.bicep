@@ -89,10 +89,7 @@ resource pubsub 'Microsoft.App/managedEnvironments/daprComponents@2024-03-01' = 
 
 var routerUrl = 'https://router.${environment.properties.defaultDomain}'
 var settings = [
-  { name: 'Mesh__Models', value: models }
   { name: 'Mesh__GateFile', value: gateFile }
-  // The router reads the tokenizer from what the worker has downloaded.
-  { name: 'HF_HOME', value: '/models/hub' }
   { name: 'Mesh__OwnWorkers', value: 'true' }
   { name: 'Mesh__Governance__Enabled', value: 'true' }
   { name: 'Mesh__Governance__LeaseTime', value: '00:00:15' }
@@ -130,7 +127,7 @@ resource router 'Microsoft.App/containerApps@2024-03-01' = {
     }
     template: {
       scale: one
-      volumes: [data, modelFiles, { name: 'keys', storageType: 'Secret', secrets: [{ secretRef: 'api-keys', path: 'api-keys' }] }]
+      volumes: [data, { name: 'keys', storageType: 'Secret', secrets: [{ secretRef: 'api-keys', path: 'api-keys' }] }]
       containers: [{
         name: 'router'
         image: '${registry}mesh-router:${tag}'
@@ -138,6 +135,8 @@ resource router 'Microsoft.App/containerApps@2024-03-01' = {
         probes: probes
         env: concat(settings, [
           { name: 'Mesh__Instance', value: 'router' }
+          // The worker sends the list of models, their tokenizers and the gate.
+          { name: 'Mesh__Models', value: 'workers:' }
           { name: 'Mesh__ApiKeysFile', value: '/keys/api-keys' }
           { name: 'Mesh__Apps__governance', value: 'http://governance' }
           { name: 'Mesh__Apps__selfprompt', value: 'http://selfprompt' }
@@ -145,7 +144,6 @@ resource router 'Microsoft.App/containerApps@2024-03-01' = {
         ])
         volumeMounts: [
           { volumeName: 'data', mountPath: '/data', subPath: 'router' }
-          { volumeName: 'models', mountPath: '/models' }
           { volumeName: 'keys', mountPath: '/keys' }
         ]
       }]
@@ -187,6 +185,8 @@ resource worker 'Microsoft.App/containerApps@2024-03-01' = {
         probes: probes
         env: concat(settings, [
           { name: 'Mesh__Instance', value: 'worker-1' }
+          { name: 'Mesh__Models', value: models }
+          { name: 'HF_HOME', value: '/models/hub' }
           { name: 'Mesh__StreamHost', value: 'worker-1' }
           // It is used for every token, so not on a share.
           { name: 'Mesh__Inference__CoresFile', value: '/tmp/cores' }

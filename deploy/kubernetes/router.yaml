@@ -44,6 +44,8 @@ spec:
             - { name: DAPR_API_TOKEN, valueFrom: { secretKeyRef: { name: dapr-api-token, key: token } } }
             - { name: APP_API_TOKEN, valueFrom: { secretKeyRef: { name: app-api-token, key: token } } }
             - { name: Mesh__Instance, value: router }
+            # The workers send the list of models, their tokenizers and the gate.
+            - { name: Mesh__Models, value: "workers:" }
             - { name: Mesh__ApiKeysFile, value: /keys/api-keys }
             - { name: Mesh__Apps__governance, value: "http://governance:8080" }
             - { name: Mesh__Apps__selfprompt, value: "http://selfprompt:8080" }
@@ -55,10 +57,8 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
-            - { name: models, mountPath: /models, readOnly: true }
             - { name: keys, mountPath: /keys, readOnly: true }
       volumes:
         - { name: data, persistentVolumeClaim: { claimName: router-data } }
         - { name: tmp, emptyDir: {} }
-        - { name: models, persistentVolumeClaim: { claimName: models, readOnly: true } }
         - { name: keys, secret: { secretName: mesh-keys } }

@@ -1,10 +1,10 @@
-# What every process is told, and the claim with the models: GGUF files, the same for all, or names to download in Mesh__Models.
+# What every process is told, and the workers' claim with the models: GGUF files, the same for each, or names to download in Mesh__Models.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: mesh }
 data:
   Mesh__Models: /models
-  # The router reads the tokenizer from what a worker has downloaded.
+  # The workers share what they download.
   HF_HOME: /models/hub
   Mesh__OwnWorkers: "true"
   Mesh__Governance__Enabled: "true"
