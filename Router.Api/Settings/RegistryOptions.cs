@@ -17,7 +17,7 @@ public sealed class RegistryOptions
 {
     public const string Section = "Mesh";
 
-    /// <summary>GGUF files, folders, catalogue files or names to download, separated by <c>;</c>.</summary>
+    /// <summary>GGUF files, folders, catalogue files or names to download, separated by <c>;</c>. On a router, <c>workers:</c> means the workers' list.</summary>
     /// <remarks>Empty: only experts that are registered at run time.</remarks>
     public string Models { get; set; } = "";
 

@@ -74,7 +74,7 @@ internal sealed partial class ExpertRegistry(
         if (options.Value.Tokenizer is { Length: > 0 } file)
             experts.Families.Give(CardOfTokenizer(Path.GetFullPath(file, environment.ContentRootPath)));
         var models = options.Value.Models;
-        var catalogue = models.Length == 0 ? Catalogue.Empty : models == "workers:" ? null : ModelCatalog.ReadAll(models, environment.ContentRootPath);
+        var catalogue = models.Length == 0 ? Catalogue.Empty : ModelName.IsOfWorkers(models) ? null : ModelCatalog.ReadAll(models, environment.ContentRootPath);
         using (await TakeTurnAsync(cancellationToken))
             await ApplyAsync(_layers with { Catalogue = catalogue }, cancellationToken, starts: false);
         await base.StartAsync(cancellationToken);

@@ -1,4 +1,6 @@
+using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
+using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Settings;
@@ -25,5 +27,8 @@ internal static class ExpertServices
         services.AddSingleton<IExpertDirectory>(provider => provider.GetRequiredService<ExpertRegistry>());
         services.AddSingleton<IExpertFamilies>(provider => provider.GetRequiredService<ExpertSet>().Families);
         services.AddHostedService(provider => provider.GetRequiredService<ExpertRegistry>());
+        if (ModelName.IsOfWorkers(builder.Configuration["Mesh:Models"]))
+            services.AddHostedService(provider => ActivatorUtilities.CreateInstance<WorkerCatalogue>(
+                provider, new Func<Catalogue, CancellationToken, Task>(provider.GetRequiredService<ExpertRegistry>().SetCatalogueAsync)));
     }
 }

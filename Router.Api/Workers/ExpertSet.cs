@@ -83,6 +83,9 @@ internal sealed partial class ExpertSet
 
     public void Start()
     {
+        // The gate comes with the workers' catalogue, and a pool needs it from its first expert on.
+        if (_layers.Catalogue is null)
+            return;
         foreach (var expert in All)
             expert.Start();
     }

@@ -45,8 +45,8 @@ internal static class PoolServices
         var limits = new QueueLimits(options.MaxConcurrent, options.MaxQueued, options.QueueTimeout, options.BackgroundShare);
         // The pools share their machines, so the mesh's own work gives way to the users of any of them.
         var background = new BackgroundPace(limits, provider.GetRequiredService<TimeProvider>());
-        var settings = new RoutingSnapshot(provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<GateSource>().Model);
-        return new(provider.GetRequiredService<IExpertFamilies>(), family => CreatePool(provider, family, settings, limits, background));
+        var (ensemble, gate) = (provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<GateSource>());
+        return new(provider.GetRequiredService<IExpertFamilies>(), family => CreatePool(provider, family, new(ensemble, gate.Model), limits, background));
     }
 
     private static ModelPool CreatePool(IServiceProvider provider, IExpertFamily family, RoutingSnapshot settings, QueueLimits limits, BackgroundPace background)

@@ -15,7 +15,7 @@ internal sealed partial class TokenizerFiles(
     private const long MaxBytes = 512 << 20;
 
     private const int MaxRemembered = 4096, TrialsAtOnce = 2, HashDigits = 64;
-    private const string SeeLog = "The router's log says why.", Unusable = $"Its tokenizer cannot be loaded. {SeeLog}";
+    private const string SeeLog = "The router's log says why.", Unusable = $"It fails to load or to tokenize text. {SeeLog}";
 
     /// <summary>Enough for the largest tokenizer over a slow uplink.</summary>
     private static readonly TimeSpan SendTimeout = TimeSpan.FromMinutes(5);

@@ -22,7 +22,7 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
 
     public string? Fingerprint => family.Leader?.Model!.TokenizerFingerprint;
 
-    public ITokenizer Current => Load(Leader.Model!, "The tokenizer of the mesh");
+    public ITokenizer Current => Load(Leader.Id, Leader.Model!, "The tokenizer of the mesh");
 
     private ExpertStatus Leader => family.Leader ?? throw new NotReadyException("No expert is ready yet. GET /mesh/experts says why.", null);
 
@@ -31,7 +31,9 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
         expert is { Model: { } card } and ({ State: ExpertState.Ready } or { State: ExpertState.Loading, Reason: null, Progress: > 0 }) && MachineModel.MachineOf(card.ModelPath) is null;
 
     public ITokenizer Of(ExpertId expert, ModelCard card) =>
-        HasOwn(card) && (_loaded.ContainsKey(Key.Of(card)) || card.EmbeddingsOnly && !card.Ranks || files.Find(card) is not null) ? Load(card, $"The tokenizer of '{expert}'") : Current;
+        HasOwn(card) && (_loaded.ContainsKey(Key.Of(card)) || card.EmbeddingsOnly && !card.Ranks || files.Find(card) is not null)
+            ? Load(expert, card, $"The tokenizer of '{expert}'")
+            : Current;
 
     public bool IsPrepared(ModelCard? card) => family.Leader is not { Model: { } common } || _loaded.ContainsKey(Key.Of(card is not null && HasOwn(card) ? card : common));
 
@@ -54,7 +56,7 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
         ? card.TokenizerFingerprint != common.TokenizerFingerprint
         : card.PromptFormat is not null && card.PromptFormat != common.PromptFormat);
 
-    private ModelTokenizer Load(ModelCard card, string named)
+    private ModelTokenizer Load(ExpertId expert, ModelCard card, string named)
     {
         if (_loaded.TryGetValue(Key.Of(card), out var known))
             return known;
@@ -63,15 +65,18 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
             // Those in use close with their last user.
             if (_loaded.Count >= MaxLoaded)
                 _loaded.Clear();
-            return _loaded.GetOrAdd(Key.Of(card), _ => Read(card, named));
+            return _loaded.GetOrAdd(Key.Of(card), _ => Read(expert, card, named));
         }
     }
 
-    private ModelTokenizer Read(ModelCard card, string named)
+    private ModelTokenizer Read(ExpertId expert, ModelCard card, string named)
     {
         try
         {
-            var tokenizer = ModelTokenizer.Load(files.Find(card) ?? throw new ModelLoadException("Its worker has not sent it, and the router cannot read the model's file."), card.ChatTemplate);
+            var path = files.Find(card) ?? throw new ModelLoadException("Its worker has not sent it, and the router cannot read the model's file.");
+            // A joined machine tells no file's name, and in a cache it is a hash.
+            var name = Path.GetExtension(card.ModelPath) is ".gguf" ? Path.GetFileName(card.ModelPath) : $"'{expert}'";
+            var tokenizer = ModelTokenizer.Load(path, card.ChatTemplate, name: name);
             if (tokenizer.Fingerprint != card.TokenizerFingerprint)
                 throw new ModelLoadException("The router's file does not match the expert's.");
             ParseTemplate(tokenizer);

@@ -1,11 +1,12 @@
 using Mesh.Platform.Catalog;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 
 namespace Router.Api.Protocols.Grpc;
 
 /// <summary>Files by the name a caller gives: one in a folder of <c>Mesh:Models</c>, else as it stands. Whether a worker may load it is the worker's say.</summary>
-internal sealed class ModelNames(IOptions<RegistryOptions> options, IHostEnvironment environment)
+internal sealed class ModelNames(IOptions<RegistryOptions> options, IHostEnvironment environment, IExpertDirectory experts)
 {
     public const int MostCharacters = 4096;
 
@@ -14,6 +15,10 @@ internal sealed class ModelNames(IOptions<RegistryOptions> options, IHostEnviron
     {
         if (name != Path.GetFileName(name))
             return HubAddress.ToName(name, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable));
+        // This router cannot look into the workers' folders.
+        if (ModelName.IsOfWorkers(options.Value.Models))
+            return experts.List().Select(e => experts.ModelPathOf(e.Id))
+                .FirstOrDefault(path => Path.GetFileName(path) is var file && (file == name || file == name + ".gguf")) ?? name;
         foreach (var place in options.Value.Models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
             var full = Path.GetFullPath(place, environment.ContentRootPath);

@@ -131,7 +131,7 @@ public sealed class TokenizerFilesTests : IAsyncLifetime
         for (var attempt = 0; attempt < 2; attempt++)
         {
             var fault = await Assert.ThrowsAsync<InvalidDataException>(() => files.FetchAsync(Code, card, isProven: false, CancellationToken.None));
-            Assert.StartsWith("Its tokenizer cannot be loaded.", fault.Message);
+            Assert.StartsWith("It fails to load or to tokenize text.", fault.Message);
         }
         Assert.Contains("exit code", Assert.Single(_log.Collector.GetSnapshot()).Message);
         Assert.Empty(Kept);
