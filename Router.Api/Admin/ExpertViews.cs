@@ -29,6 +29,7 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
             audits.Of(status.Id) is { Sessions: > 0 } known ? AuditView.Of(status.Id, known, audits) : null)
         {
             Name = name,
+            Aliases = experts.AliasesOf(status.Id),
             Pool = status.Model is null || status.State == ExpertState.Refused ? null : models.PoolOf(status.Id).Family,
             Loaded = IsLoaded(status),
             UsedBytes = IsLoaded(status) ? Math.Max(status.UsedBytes, status.Model?.MemoryBytes ?? 0) : 0,

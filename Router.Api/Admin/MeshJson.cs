@@ -22,6 +22,9 @@ public sealed record ExpertView(
     /// <summary>What <c>GET /v1/models</c> calls it.</summary>
     public string? Name { get; init; }
 
+    /// <summary>Its further names in <c>GET /v1/models</c>.</summary>
+    public IReadOnlyList<string> Aliases { get; init; } = [];
+
     /// <summary>The hash of its family. Null until its header is read.</summary>
     public string? Pool { get; init; }
 

@@ -111,6 +111,8 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertFamily, IEmbedder
         return IsAwaited && _known.Values.Any(e => e.State == ExpertState.Loading && (id is null || e.Id == id));
     }
 
+    public void Unload(string name) => Set(_known[ExpertId.Parse(name)] with { State = ExpertState.Unloaded });
+
     public void Progress(string name, float progress) => Set(_known[ExpertId.Parse(name)] with { Progress = progress });
 
     public void Align(string name, Alignment? alignment) => Set(_known[ExpertId.Parse(name)] with { Alignment = alignment });

@@ -20,6 +20,7 @@ internal static class MeshCommand
     {
         var root = new RootCommand("Run, govern and evaluate a mesh of language models.")
         {
+            ChatVerb.Create(terminal), PsVerb.Create(terminal),
             InitVerb.Create(terminal), KeysVerb.Create(terminal), SignVerb.Create(terminal), MemberVerb.Create(terminal),
             ProposeVerb.Create(terminal), WaitingVerb.Create(terminal), ShowVerb.Create(terminal), VoteVerb.Approve(terminal), VoteVerb.Reject(terminal), WithdrawVerb.Create(terminal),
             StatusVerb.Create(terminal), PhaseVerb.Create(terminal), HaltVerb.Create(terminal), ResumeVerb.Create(terminal), OverrideVerb.Create(terminal), LedgerVerb.Create(terminal),
@@ -39,6 +40,8 @@ internal static class MeshCommand
         var parsed = Create(terminal).Parse(arguments);
         if (parsed.Errors.Count > 0 && parsed.Action is ParseErrorAction && WrongArguments.Report(parsed, configuration.Error))
             return ExitCode.Usage;
+        if (parsed.CommandResult.Command is Verb { HandlesInterrupt: true })
+            configuration.ProcessTerminationTimeout = null;
         var code = await parsed.InvokeAsync(configuration, cancellationToken);
         return parsed.Errors.Count > 0 && parsed.Action is ParseErrorAction ? ExitCode.Usage : code;
     }

@@ -12,6 +12,8 @@ internal sealed record Terminal(IAnsiConsole Out, IAnsiConsole Error, bool IsInt
     public static Terminal System { get; } = new(
         Consoles.Out, Consoles.Error, !Console.IsInputRedirected && !Console.IsErrorRedirected, TimeProvider.System, Environment.GetEnvironmentVariable);
 
+    public IStandardStreams Streams { get; init; } = new StandardStreams();
+
     public long Now => Clock.GetUtcNow().ToUnixTimeSeconds();
 
     /// <summary>A line of the result as it is: JSON, notes and hashes are not wrapped.</summary>

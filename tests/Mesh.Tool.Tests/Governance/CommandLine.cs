@@ -19,6 +19,9 @@ internal sealed class CommandLine(string url, string data)
 
     public TimeProvider Clock { get; set; } = TimeProvider.System;
 
+    /// <summary>Null: those of the test process, which only `mesh chat` would touch.</summary>
+    public IStandardStreams? Streams { get; set; }
+
     public Task<Ran> RunAsync(params string[] arguments) => RunAsync(null, arguments);
 
     /// <param name="answers">What somebody in a terminal answers; null: there is no terminal.</param>
@@ -31,7 +34,7 @@ internal sealed class CommandLine(string url, string data)
             error.Input.PushTextWithEnter(answer);
         if (answers is not null)
             error.Interactive();
-        var terminal = new Terminal(output, error, answers is not null, Clock, Variables.GetValueOrDefault);
+        var terminal = new Terminal(output, error, answers is not null, Clock, Variables.GetValueOrDefault) { Streams = Streams ?? Terminal.System.Streams };
         var configuration = new InvocationConfiguration { Output = output.Profile.Out.Writer, Error = error.Profile.Out.Writer, EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
         var code = await MeshCommand.RunAsync(arguments, terminal, configuration, stop.Token);
         return new(code, output.Output, error.Output);

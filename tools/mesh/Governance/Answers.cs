@@ -73,7 +73,24 @@ internal sealed record LearningAnswer(string? Pool = null);
 internal sealed record ArtifactAnswer(string Hash);
 
 /// <param name="Progress">Share of the model that is downloaded or loaded, 0 to 1.</param>
-internal sealed record ExpertAnswer(string Id, string State, float Progress = 0, string? Reason = null, string? Worker = null);
+/// <param name="Model">Null until its header is read.</param>
+/// <param name="Name">Null from a router of an earlier release, as are <paramref name="Pool"/> and <paramref name="Loaded"/>.</param>
+internal sealed record ExpertAnswer(
+    string Id, string State, float Progress = 0, string? Reason = null, string? Worker = null, int ActiveSessions = 0, ModelAnswer? Model = null, string? Source = null,
+    string? Name = null, IReadOnlyList<string>? Aliases = null, string? Pool = null, bool? Loaded = null, long UsedBytes = 0, DateTimeOffset? ExpiresAt = null)
+{
+    public bool IsLoaded => Loaded ?? State == "ready";
+
+    /// <summary>Whether it answers with text, at once or after a load.</summary>
+    public bool CanWrite => State is "ready" or "unloaded" && Model is not { EmbeddingsOnly: true };
+
+    public bool IsCalled(string name) => name == Id || name == Name || Aliases?.Contains(name) == true;
+}
+
+internal sealed record ModelAnswer(string? TokenizerFingerprint = null, int ContextLength = 0, long MemoryBytes = 0, float TokensPerSecond = 0, bool EmbeddingsOnly = false);
+
+/// <param name="TokenizerFingerprint">Of the pool of <c>mesh</c>.</param>
+internal sealed record RouterStatusAnswer(string? TokenizerFingerprint = null);
 
 internal sealed record ExpertsAnswer(IReadOnlyList<ExpertAnswer> Experts);
 
@@ -87,6 +104,7 @@ internal sealed record ExpertsAnswer(IReadOnlyList<ExpertAnswer> Experts);
 [JsonSerializable(typeof(HistoryAnswer))]
 [JsonSerializable(typeof(ArtifactAnswer))]
 [JsonSerializable(typeof(ExpertsAnswer))]
+[JsonSerializable(typeof(RouterStatusAnswer))]
 [JsonSerializable(typeof(MachinesAnswer))]
 [JsonSerializable(typeof(InvitationAnswer))]
 internal sealed partial class AnswerJson : JsonSerializerContext;

@@ -1,5 +1,7 @@
+using System.IO.Pipelines;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -15,13 +17,16 @@ internal sealed class GovernanceClient : IDisposable
     private const int MostBytes = 64 << 20;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan MajorityTimeout = TimeSpan.FromSeconds(30), RetryInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Longest silence of a stream. A router sends comments while a model loads or reads a prompt.</summary>
+    private static readonly TimeSpan StreamTimeout = TimeSpan.FromMinutes(15);
     private readonly HttpClient _http;
     private readonly Terminal _terminal;
 
     public GovernanceClient(Uri url, string? apiKey, Terminal terminal)
     {
         _terminal = terminal;
-        _http = new(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), AllowAutoRedirect = false, UseCookies = false })
+        _http = new(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), AllowAutoRedirect = false, UseCookies = false, MaxResponseDrainSize = 0 })
         {
             BaseAddress = url, MaxResponseContentBufferSize = MostBytes, Timeout = Timeout.InfiniteTimeSpan,
         };
@@ -52,6 +57,44 @@ internal sealed class GovernanceClient : IDisposable
 
     public Task<MeshConfiguration> ConfigurationAsync(CancellationToken cancellationToken) =>
         GetAsync("governance/configuration", GovernanceJson.Default.MeshConfiguration, cancellationToken);
+
+    public async Task<IReadOnlyList<ExpertAnswer>> ExpertsAsync(CancellationToken cancellationToken) =>
+        (await GetAsync("mesh/experts", AnswerJson.Default.ExpertsAnswer, cancellationToken)).Experts;
+
+    /// <summary>Posts a request, and returns the data of each server-sent event as it comes.</summary>
+    public async IAsyncEnumerable<byte[]> StreamAsync(string path, string json, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var silence = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _terminal.Clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(silence.Token, cancellationToken);
+        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = new StringContent(json, Encoding.UTF8, "application/json") };
+        using var response = await WaitAsync(token => _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, token));
+        if (!response.IsSuccessStatusCode)
+            throw Problem.Of(response.StatusCode, await WaitAsync(token => BodyAsync(response, token)), Url, Service);
+        var reader = PipeReader.Create(await WaitAsync(response.Content.ReadAsStreamAsync));
+        while (await WaitAsync(token => EventLines.ReadAsync(reader, token)) is { } line)
+            if (EventLines.DataOf(line) is { } data)
+                yield return data;
+
+        async Task<T> WaitAsync<T>(Func<CancellationToken, Task<T>> step)
+        {
+            silence.CancelAfter(StreamTimeout);
+            try
+            {
+                return await step(either.Token);
+            }
+            catch (Exception fault) when (fault is HttpRequestException or IOException or OperationCanceledException)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                throw silence.IsCancellationRequested ? new ToolException(ExitCode.TimedOut, $"{Url} sent nothing for {Durations.Text(StreamTimeout)}.")
+                    : new ToolException(ExitCode.Unreachable, $"The connection to {Url} failed: {fault.Message}");
+            }
+            finally
+            {
+                // A pager may hold the output for as long as it likes.
+                silence.CancelAfter(Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
 
     /// <summary>Hands a signed act in. An act is known by its hash, so that the same one can be handed in again.</summary>
     public async Task<JsonElement> PostNoteAsync(string path, string note, CancellationToken cancellationToken) => Json((await SendAsync(HttpMethod.Post, path, () => Note(note), default, cancellationToken))!);
@@ -126,7 +169,14 @@ internal sealed class GovernanceClient : IDisposable
         }
     }
 
-    private JsonElement Json(byte[] body)
+    private static async Task<byte[]> BodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        await response.Content.LoadIntoBufferAsync(MostBytes, cancellationToken);
+        return await response.Content.ReadAsByteArrayAsync(cancellationToken);
+    }
+
+    /// <exception cref="ToolException">It is not JSON.</exception>
+    public JsonElement Json(byte[] body)
     {
         try
         {

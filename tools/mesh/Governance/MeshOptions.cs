@@ -18,11 +18,13 @@ internal sealed class MeshOptions
     private readonly Option<string?> _data = new("--data") { Description = $"Data folder. Default: Mesh__Data, else {DefaultData}." };
     private readonly Option<bool> _json = new("--json") { Description = "Print only JSON." };
 
-    public MeshOptions(Command command, Terminal terminal)
+    public MeshOptions(Command command, Terminal terminal, bool hasJson = true)
     {
         _terminal = terminal;
-        foreach (var option in new Option[] { _url, _apiKey, _data, _json })
+        foreach (var option in new Option[] { _url, _apiKey, _data })
             command.Options.Add(option);
+        if (hasJson)
+            command.Options.Add(_json);
     }
 
     public bool IsJson(ParseResult arguments) => arguments.GetValue(_json);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Governance.Acts;
 
 namespace Mesh.Tool.Governance;
@@ -7,7 +8,7 @@ namespace Mesh.Tool.Governance;
 /// <summary>Refusals in plain words: what the mesh says, and what can be done about it.</summary>
 internal static class Problem
 {
-    public const string Governance = "governance";
+    public const string Governance = "governance", Router = "router";
 
     private static readonly Dictionary<string, string> Advice = new()
     {
@@ -36,6 +37,9 @@ internal static class Problem
             return new(IsPassing(code) ? ExitCode.TimedOut : ExitCode.Refused, $"{detail ?? code} {advice}".TrimEnd()) { Reason = code };
         if (status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden && code is null or "invalid_api_key")
             return new(ExitCode.Refused, $"{url} requires an API key: set --api-key or MESH_API_KEY. {detail}".TrimEnd());
+        // The router does answer, and says why the model cannot.
+        if (code == ApiErrors.NoneReady && detail is not null)
+            return new(ExitCode.Unreachable, detail);
         if ((int)status >= 500)
             return new(ExitCode.Unreachable, $"{char.ToUpperInvariant(service[0])}{service[1..]} does not answer at {url}: {detail ?? $"status {(int)status}"}");
         if (status == HttpStatusCode.NotFound && (code is null || service != Governance))

@@ -20,7 +20,7 @@ internal static class AnswersVerb
             Description = "JSONL of {\"domain\", \"question\", \"accept\"}; the default suits preset:smollm2.",
             DefaultValueFactory = _ => Bundled.Questions,
         };
-        var experts = new Option<string?>("--experts") { Description = "Experts to ask alone, or 'none'. Default: all." };
+        var experts = new Option<string?>("--experts") { Description = "Experts to ask alone, or 'none'. Default: those of `mesh`." };
         var baseName = new Option<string?>("--base") { Description = "Base expert. Default: base." };
         var passes = new Option<int?>("--passes") { Description = "Tries for base and best expert. Default: the mesh's passes." };
         var tokens = new Option<int>("--tokens") { Description = "Maximum tokens per answer.", DefaultValueFactory = _ => 224 };
@@ -39,7 +39,7 @@ internal static class AnswersVerb
             var asked = Questions(arguments.GetValue(questions)!);
             Names.WarnOfCase(terminal, asked.Select(question => question.Domain));
             using var router = mesh.Open(arguments);
-            router.Service = "router";
+            router.Service = Problem.Router;
             var (alone, root) = await ExpertsAsync(router, arguments.GetValue(experts), arguments.GetValue(baseName), cancellationToken);
             var results = await terminal.Error.Progress().StartAsync(async progress =>
             {
@@ -88,14 +88,18 @@ internal static class AnswersVerb
 
     private static async Task<(string[] Alone, string? Base)> ExpertsAsync(GovernanceClient router, string? named, string? root, CancellationToken cancellationToken)
     {
-        var all = (await router.GetAsync("mesh/experts", AnswerJson.Default.ExpertsAnswer, cancellationToken)).Experts;
-        if (all.FirstOrDefault(expert => expert.State == "loading") is { } loading)
-            throw new ToolException(ExitCode.Refused, $"The expert {loading.Id} is still loading. Wait until `mesh experts` shows that all are ready.");
-        string[] ready = [.. all.Where(expert => expert.State == "ready").Select(expert => expert.Id)];
-        var alone = named is null ? ready : named == "none" ? [] : named.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        alone = [.. root is null ? alone.Distinct() : alone.Union([root])];
-        return alone.Except(ready).FirstOrDefault() is { } unknown
-            ? throw ToolException.Usage($"No expert '{unknown}' is ready. Ready experts: {string.Join(", ", ready)}.")
-            : (alone, root ?? "base");
+        var all = await router.ExpertsAsync(cancellationToken);
+        var tokenizer = (await router.GetAsync("mesh/status", AnswerJson.Default.RouterStatusAnswer, cancellationToken)).TokenizerFingerprint;
+        var pool = (all.FirstOrDefault(expert => expert.Pool is not null && expert.Model?.TokenizerFingerprint == tokenizer) ?? all.FirstOrDefault(expert => expert.CanWrite))?.Pool;
+        if (all.FirstOrDefault(expert => expert.State == "loading" && (expert.Pool ?? pool) == pool) is { } loading)
+            throw new ToolException(ExitCode.Refused, $"The expert {loading.Id} is still loading. Wait until `mesh experts` shows that it is ready.");
+        var available = all.Where(expert => expert.CanWrite).ToArray();
+        // Another family is compared only where it is named.
+        var alone = named is null ? available.Where(expert => expert.Pool == pool).Select(expert => expert.Id)
+            : named == "none" ? [] : named.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(IdOf);
+        return root is null ? ([.. alone.Distinct()], "base") : ([.. alone.Union([IdOf(root)])], IdOf(root));
+
+        string IdOf(string name) => available.FirstOrDefault(expert => expert.IsCalled(name))?.Id
+            ?? throw ToolException.Usage($"No expert '{name}' is ready. Ready experts: {string.Join(", ", available.Select(expert => expert.Id))}.");
     }
 }

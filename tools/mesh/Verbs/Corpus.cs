@@ -42,8 +42,8 @@ internal sealed class Corpus
     public IEnumerable<Option> TextOptions => [_texts, _window, _segment, _limit, _cache];
 
     /// <exception cref="CatalogException">An entry is wrong, or its model is not on this machine.</exception>
-    public IReadOnlyList<ExpertSpec> Experts(ParseResult arguments) =>
-        LocalExperts.Read(arguments.GetValue(_models)!, Environment.CurrentDirectory, Environment.GetEnvironmentVariable);
+    public IReadOnlyList<ExpertSpec> Experts(ParseResult arguments, Terminal terminal) =>
+        Relatives.OfFirst(LocalExperts.Read(arguments.GetValue(_models)!, Environment.CurrentDirectory, Environment.GetEnvironmentVariable), terminal);
 
     /// <param name="Fingerprint">Of the experts' common tokenizer.</param>
     internal sealed record Scores(ScoreTable Table, string Fingerprint, int VocabularySize);
@@ -53,7 +53,7 @@ internal sealed class Corpus
     {
         try
         {
-            var specs = Experts(arguments);
+            var specs = Experts(arguments, terminal);
             using var tokenizer = ModelTokenizer.Load(specs[0].ModelPath);
             var texts = Texts(arguments, part, tokenizer, terminal);
             var cache = arguments.GetValue(_cache) is { Length: > 0 } folder ? Path.GetFullPath(folder) : null;

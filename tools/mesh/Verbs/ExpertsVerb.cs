@@ -25,7 +25,9 @@ internal static class ExpertsVerb
             foreach (var expert in client.Read(raw, AnswerJson.Default.ExpertsAnswer).Experts)
             {
                 var share = expert.State == "loading" ? $"{Math.Floor(expert.Progress * 100)} %" : "";
-                table.AddRow(ProposalView.Cells(expert.Id, expert.State, share, expert.Worker ?? "", expert.Reason ?? ""));
+                var name = expert.Name is { } given && given != expert.Id ? $"{expert.Id} ({given})" : expert.Id;
+                var reason = expert.Reason ?? (expert.State == "unloaded" ? "It loads on request." : "");
+                table.AddRow(ProposalView.Cells(name, expert.State, share, expert.Worker ?? "", reason));
             }
             terminal.Out.Write(table);
             return ExitCode.Ok;

@@ -44,7 +44,7 @@ internal static class TrainVerb
                 throw ToolException.Usage($"--out must name a file in a folder that exists, not '{path}'.");
             try
             {
-                var members = Members.Of(corpus.Experts(arguments), arguments.GetValue(reader));
+                var members = Members.Of(corpus.Experts(arguments, terminal), arguments.GetValue(reader));
                 await new QuestionTraining(terminal, members, LabelledQuestion.Load(file)).RunAsync(path, cancellationToken);
                 return ExitCode.Ok;
             }

@@ -9,6 +9,9 @@ internal sealed class Verb(string name, string description, string example) : Co
 {
     public string Example => example;
 
+    /// <summary>Ctrl+C neither cancels it nor ends the program, unless it does so itself.</summary>
+    public bool HandlesInterrupt { get; set; }
+
     /// <summary>Does the work; its faults become exit codes and a line on standard error.</summary>
     public void Does(Terminal terminal, Func<ParseResult, CancellationToken, Task<int>> work) =>
         SetAction((arguments, cancellationToken) => Faults.ReportAsync(terminal.Error, () => work(arguments, cancellationToken)));

@@ -32,7 +32,7 @@ internal static partial class WrongArguments
                 + "contains an API key or a private key. Nothing was sent. Use the key's name, as `Router.Api keys list` shows it.");
     });
 
-    private static string Unknown(Command command, string token)
+    public static string Unknown(Command command, string token)
     {
         var isOption = token.StartsWith('-');
         if (!isOption && command.Subcommands.Count == 0)

@@ -5,6 +5,7 @@ using Mesh.Inference.Tokenizer;
 using Mesh.Learning.Comparison;
 using Mesh.Platform.Catalog;
 using Mesh.Templates.Refusals;
+using Mesh.Tool.Eval;
 using Mesh.Tool.Learning;
 using Mesh.Tool.Texts;
 using Mesh.Training.Scores;
@@ -35,7 +36,7 @@ internal static class TableVerb
                 var (path, domain) = (Path.GetFullPath(arguments.GetValue(output)!), Names.Of(arguments.GetValue(newDomain)!));
                 if (Directory.Exists(path) || !Directory.Exists(Path.GetDirectoryName(path)))
                     throw ToolException.Usage($"--out: '{path}' must be a file in a folder that exists.");
-                var (asked, specs) = (Questions(terminal, arguments.GetValue(questions)!, domain), Experts(arguments.GetValue(models)!));
+                var (asked, specs) = (Questions(terminal, arguments.GetValue(questions)!, domain), Experts(arguments.GetValue(models)!, terminal));
                 using var tokenizer = ModelTokenizer.Load(specs[0].ModelPath, specs[0].ChatTemplate);
                 foreach (var spec in specs.Skip(1))
                     CheckTokenizer(spec, tokenizer);
@@ -65,11 +66,12 @@ internal static class TableVerb
             : throw ToolException.Usage($"The gate needs {EvalText.Folds} or more questions of other domains than '{newDomain}'.");
     }
 
-    private static IReadOnlyList<ExpertSpec> Experts(string models)
+    private static IReadOnlyList<ExpertSpec> Experts(string models, Terminal terminal)
     {
         var specs = ModelCatalog.Read(models, Environment.CurrentDirectory);
         if (specs.FirstOrDefault(spec => ModelName.IsOfHub(spec.ModelPath)) is { ModelPath: var name })
             throw ToolException.Usage($"'{name}' is not a local path. Use the path that `mesh models pull {name}` prints.");
+        specs = Relatives.OfFirst(specs, terminal);
         return specs.Count is >= 2 and <= AnswerTable.MostExperts ? specs
             : throw ToolException.Usage($"--models must name 2 to {AnswerTable.MostExperts} experts, not {specs.Count}.");
     }

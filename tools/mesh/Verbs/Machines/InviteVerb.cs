@@ -33,8 +33,8 @@ internal static class InviteVerb
                     "This mesh has no gateway for machines to join. Start it with Mesh__Gateway__Address set to an address that the other machine can reach.");
             var (machine, seed) = (arguments.GetValue(name)!, RandomNumberGenerator.GetBytes(32));
             // A machine replaces nobody's expert, so it would join and never be asked.
-            var experts = client.Read(await client.GetAsync("mesh/experts", cancellationToken), AnswerJson.Default.ExpertsAnswer).Experts;
-            if (configuration.FindMachine(machine) is null && experts.Any(e => e.Id == machine))
+            var experts = await client.ExpertsAsync(cancellationToken);
+            if (configuration.FindMachine(machine) is null && experts.Any(e => e.IsCalled(machine)))
                 throw new ToolException(ExitCode.Refused, $"The mesh already has an expert '{machine}'. Give the machine another name.");
             var until = terminal.Now + (long)(arguments.GetValue(expires) ?? DefaultValidity).TotalSeconds;
             var signed = SignedAct.Sign(new Invitation(configuration.Mesh, key.Name, machine, KeyOf(machine, seed), terminal.Now, until, arguments.GetValue(own)), key);

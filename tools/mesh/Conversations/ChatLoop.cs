@@ -1,0 +1,105 @@
+using System.Text;
+using Mesh.Platform.Files;
+using Mesh.Tool.Governance;
+using Spectre.Console;
+
+namespace Mesh.Tool.Conversations;
+
+/// <summary>A conversation at the keyboard. Ctrl+C ends only what is going on: an answer, or the typing of a question.</summary>
+internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversation conversation)
+{
+    private const string Quotes = "\"\"\"";
+
+    private const string Help = $"""""
+        /clear   Forget the conversation
+        /bye     Exit, as Ctrl+D does
+        /help    Show this help
+        {Quotes}      Begin and end a message of several lines
+        Ctrl+C   Stop the answer
+        """"";
+
+    private readonly LineEditor _editor = new(terminal.Streams, ScreenOf(terminal), TextFile.MostBytes);
+    private volatile CancellationTokenSource? _step;
+
+    private TextWriter Screen => ScreenOf(terminal).Profile.Out.Writer;
+
+    /// <returns>The exit code of the last question.</returns>
+    public async Task<int> RunAsync(string model, CancellationToken cancellationToken)
+    {
+        using var interrupts = terminal.Streams.OnInterrupt(() => _step?.Cancel());
+        Screen.WriteLine($"Chatting with {Plain.Of(model)}. Type /help for help, /bye to exit.");
+        var code = ExitCode.Ok;
+        while (!terminal.Streams.IsOutputClosed)
+        {
+            // Not disposed, since the signal may come at any time.
+            var step = _step = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            var isTyping = true;
+            try
+            {
+                if (await ReadQuestionAsync(step.Token) is not { } question)
+                    break;
+                (isTyping, code) = (false, ExitCode.Ok);
+                await session.AskAsync(question, step.Token);
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                Screen.WriteLine(isTyping ? "Use Ctrl+D or /bye to exit." : "Stopped.");
+            }
+            catch (ToolException fault)
+            {
+                terminal.Say($"[red]{fault.Message}[/]");
+                code = fault.Code;
+            }
+            Screen.WriteLine();
+        }
+        return code;
+    }
+
+    /// <summary>With <c>mesh chat | tee FILE</c> the file gets only the answers.</summary>
+    private static IAnsiConsole ScreenOf(Terminal terminal) => terminal.Streams.IsOutputTerminal ? terminal.Out : terminal.Error;
+
+    /// <returns>Null at the end of the conversation.</returns>
+    private async Task<string?> ReadQuestionAsync(CancellationToken cancellationToken)
+    {
+        while (await _editor.ReadAsync(">>> ", cancellationToken) is { } line)
+            switch (line.Trim())
+            {
+                case "/bye" or "/exit" or "/quit":
+                    return null;
+                case "/clear":
+                    conversation.Clear();
+                    Screen.WriteLine("Cleared the conversation.");
+                    break;
+                case "/help" or "/?":
+                    Screen.WriteLine(Help);
+                    break;
+                // A path, as in "/etc/hosts is what?", is no command.
+                case ['/', .. var rest] when rest.Split(' ')[0].All(char.IsAsciiLetter):
+                    Screen.WriteLine($"Unknown command '/{Plain.Of(rest)}'. Type /help for the commands.");
+                    break;
+                case var text:
+                    var question = text.StartsWith(Quotes, StringComparison.Ordinal) ? await ReadLinesAsync(text[Quotes.Length..], cancellationToken) : line;
+                    if (question?.Length >= TextFile.MostBytes)
+                        throw ToolException.Usage($"The message is too long: it must have fewer than {TextFile.MostBytes} characters.");
+                    if (question is null || !string.IsNullOrWhiteSpace(question))
+                        return question;
+                    break;
+            }
+        return null;
+    }
+
+    /// <summary>Reads up to the closing quotes. What is too long is read to its end too, or its rest would be taken for questions.</summary>
+    private async Task<string?> ReadLinesAsync(string first, CancellationToken cancellationToken)
+    {
+        var text = new StringBuilder();
+        for (var line = first; line is not null; line = await _editor.ReadAsync("... ", cancellationToken))
+        {
+            var isLast = line.TrimEnd().EndsWith(Quotes, StringComparison.Ordinal);
+            if (text.Length < 2 * TextFile.MostBytes)
+                text.Append(isLast ? line.TrimEnd()[..^Quotes.Length] : line).Append('\n');
+            if (isLast)
+                return text.ToString().Trim('\n');
+        }
+        return null;
+    }
+}

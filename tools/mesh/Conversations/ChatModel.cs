@@ -1,0 +1,79 @@
+using System.Net;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Mesh.Tool.Governance;
+
+namespace Mesh.Tool.Conversations;
+
+/// <summary>A model of a router that writes text.</summary>
+internal sealed class ChatModel(GovernanceClient router, string name)
+{
+    public const string Default = "mesh";
+
+    private const int MaxName = 256, MaxListed = 50;
+
+    public string Name => name;
+
+    /// <exception cref="ToolException">The router has no such model, or it cannot chat.</exception>
+    public static async Task<ChatModel> FindAsync(GovernanceClient router, string name, CancellationToken cancellationToken)
+    {
+        var experts = await router.ExpertsAsync(cancellationToken);
+        var listed = await ListedAsync(router, name, cancellationToken);
+        var expert = experts.FirstOrDefault(e => e.IsCalled(listed?.Id ?? name));
+        if (expert is { Model.EmbeddingsOnly: true })
+            throw ToolException.Usage($"The model '{name}' is for embeddings only. Choose one that writes text.");
+        if (listed is not null)
+            return new(router, listed.Id);
+        if (expert is not null)
+            throw new ToolException(ExitCode.Refused, $"The model '{name}' is {expert.State}{(expert.Reason is { } why ? $": {why}" : ".")}");
+        var all = (await router.GetAsync("v1/models", ChatWire.Default.ListedModels, cancellationToken)).Data;
+        string[] names = [.. all.Select(model => model.Id).Where(id => !experts.Any(e => e.Model is { EmbeddingsOnly: true } && e.IsCalled(id)))];
+        throw ToolException.Usage($"There is no model '{(name.Length <= MaxName ? name : name[..MaxName] + "...")}'. Models: {string.Join(", ", names.Take(MaxListed))}"
+            + (names.Length > MaxListed ? $" and {names.Length - MaxListed} more; `mesh experts` lists them." : ".")
+            + (name.Any(char.IsWhiteSpace) ? $" The model comes before the prompt: mesh chat {Default} 'PROMPT'" : ""));
+    }
+
+    /// <summary>In tokens. It can change when the model is loaded.</summary>
+    public async Task<int?> ContextLengthAsync(CancellationToken cancellationToken) => (await ListedAsync(router, name, cancellationToken))?.ContextLength;
+
+    /// <summary>The tokens of the prompt that these messages make.</summary>
+    public async Task<int> CountAsync(Message[] messages, CancellationToken cancellationToken) => router.Read(
+        await router.PostAsync("v1/tokenize", JsonSerializer.Serialize(new(name, messages), ChatWire.Default.CountRequest), cancellationToken), ChatWire.Default.CountAnswer).Count;
+
+    /// <summary>What a request for it waits for; null if no model.</summary>
+    public async Task<string?> LoadingAsync(CancellationToken cancellationToken)
+    {
+        var experts = await router.ExpertsAsync(cancellationToken);
+        return experts.FirstOrDefault(e => e.IsCalled(name)) switch
+        {
+            { State: "loading", Model: null, Reason: { } download } => $"Waiting for {name}: {download}",
+            { State: "loading" or "unloaded" } => $"Loading {name}...",
+            // The router does not tell who the members of an ensemble are.
+            null when experts.Any(e => e is { State: "loading", Model: not null }) || experts.All(e => !e.IsLoaded) => $"Loading {name}...",
+            _ => null,
+        };
+    }
+
+    /// <exception cref="ToolException">It was refused, or broke off.</exception>
+    public async IAsyncEnumerable<ChunkChoice> AnswerAsync(ChatRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (var data in router.StreamAsync("v1/chat/completions", JsonSerializer.Serialize(request, ChatWire.Default.ChatRequest), cancellationToken))
+        {
+            if (data.AsSpan().SequenceEqual("[DONE]"u8))
+                yield break;
+            var chunk = router.Read(router.Json(data), ChatWire.Default.ChatChunk);
+            if (chunk.Error is not null)
+                throw Problem.Of(HttpStatusCode.OK, data, router.Url, router.Service);
+            if (chunk.Choices is [{ } choice, ..])
+                yield return choice;
+        }
+        throw new ToolException(ExitCode.Unreachable, $"The connection to {router.Url} was closed before the answer was complete.");
+    }
+
+    /// <summary>The router knows which spellings mean a model. A name of only dots would be another path.</summary>
+    private static async Task<ListedModel?> ListedAsync(GovernanceClient router, string name, CancellationToken cancellationToken) =>
+        name.Trim('.') is { Length: > 0 and <= MaxName } && !name.Any(char.IsControl)
+        && await router.FindBytesAsync($"v1/models/{Uri.EscapeDataString(name)}", cancellationToken) is { } found
+            ? router.Read(router.Json(found), ChatWire.Default.ListedModel)
+            : null;
+}

@@ -1,0 +1,106 @@
+using Mesh.Tool.Governance;
+
+namespace Mesh.Tool.Conversations;
+
+/// <summary>Asks a model and writes its answers to standard output, and notes about them to standard error.</summary>
+/// <param name="settings">Of every request.</param>
+internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatRequest settings, Conversation conversation, bool showsReasoning)
+{
+    /// <summary>Old turns make room for an answer of this many tokens, or of a quarter of the context if that is less.</summary>
+    private const int AnswerRoom = 2048;
+
+    private static readonly TimeSpan LoadingInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>An answer that was stopped or broke off is remembered as far as it came.</summary>
+    /// <exception cref="ToolException">There is no answer, or not all of it.</exception>
+    public async Task AskAsync(string question, CancellationToken cancellationToken)
+    {
+        var writer = new AnswerWriter(terminal.Out.Profile.Out.Writer, showsReasoning, terminal.Out.Profile.Capabilities.Ansi);
+        string? finish = null;
+        try
+        {
+            await MakeRoomAsync(question, cancellationToken);
+            finish = await StreamAsync(question, writer, cancellationToken);
+        }
+        finally
+        {
+            if (finish is not null || writer.HasBegun)
+                writer.End();
+            if (writer.Answer is { Length: > 0 } answer)
+                conversation.Add(question, answer);
+        }
+        if (finish == "length")
+            Note($"The answer was cut off: it reached {(settings.MaxTokens is { } most ? $"--max-tokens {most} or " : "")}the end of the context window.");
+    }
+
+    private async Task MakeRoomAsync(string question, CancellationToken cancellationToken)
+    {
+        if (conversation.IsEmpty || await model.ContextLengthAsync(cancellationToken) is not { } context)
+            return;
+        var (limit, dropped) = (context - Math.Min(context / 4, settings.MaxTokens ?? AnswerRoom), 0);
+        // A question that is too long by itself will be refused, and must not cost the conversation.
+        if (await model.CountAsync(conversation.With(question), cancellationToken) <= limit || await model.CountAsync(conversation.Alone(question), cancellationToken) >= context)
+            return;
+        do
+        {
+            conversation.DropOldest();
+            dropped++;
+        }
+        while (!conversation.IsEmpty && await model.CountAsync(conversation.With(question), cancellationToken) > limit);
+        Note($"The conversation is too long for the context window of {context} tokens. Dropped the oldest {(dropped == 1 ? "turn" : $"{dropped} turns")}.");
+    }
+
+    /// <returns>Why the answer ended; null if nobody reads it any more.</returns>
+    private async Task<string?> StreamAsync(string question, AnswerWriter writer, CancellationToken cancellationToken)
+    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        // Asked first, because a small model is loaded before a second look.
+        var loading = await TellLoadingAsync(cancellationToken) ? Task.CompletedTask : WatchLoadingAsync(waiting.Token);
+        try
+        {
+            var finish = "stop";
+            await foreach (var choice in model.AnswerAsync(settings with { Messages = conversation.With(question) }, cancellationToken))
+            {
+                if (choice.Delta is { Content.Length: > 0 } or { ReasoningContent.Length: > 0 })
+                {
+                    await waiting.CancelAsync();
+                    await loading;
+                    writer.Write(choice.Delta);
+                }
+                if (terminal.Streams.IsOutputClosed)
+                    return null;
+                finish = choice.FinishReason ?? finish;
+            }
+            return finish;
+        }
+        finally
+        {
+            await waiting.CancelAsync();
+            await loading;
+        }
+    }
+
+    private async Task WatchLoadingAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            do
+                await Task.Delay(LoadingInterval, terminal.Clock, cancellationToken);
+            while (!await TellLoadingAsync(cancellationToken));
+        }
+        catch (Exception fault) when (fault is OperationCanceledException or ToolException)
+        {
+            // The answer has begun, or will say itself what is wrong.
+        }
+    }
+
+    private async Task<bool> TellLoadingAsync(CancellationToken cancellationToken)
+    {
+        if (await model.LoadingAsync(cancellationToken) is not { } note)
+            return false;
+        Note(note);
+        return true;
+    }
+
+    private void Note(string text) => terminal.Error.Profile.Out.Writer.WriteLine(Plain.Of(text));
+}

@@ -1,0 +1,36 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Mesh.Tool.Conversations;
+
+/// <summary>What is null is left to the router.</summary>
+internal sealed record ChatRequest(string Model, double? Temperature = null, int? MaxTokens = null, long? Seed = null, string? KeepAlive = null)
+{
+    public Message[] Messages { get; init; } = [];
+
+    public bool Stream { get; } = true;
+}
+
+internal sealed record ChatChunk(ChunkChoice[]? Choices = null, JsonElement? Error = null);
+
+internal sealed record ChunkChoice(ChunkDelta? Delta = null, string? FinishReason = null);
+
+internal sealed record ChunkDelta(string? Content = null, string? ReasoningContent = null);
+
+internal sealed record CountRequest(string Model, Message[] Messages, bool AddGenerationPrompt = true);
+
+internal sealed record CountAnswer(int Count);
+
+internal sealed record ListedModel(string Id, int? ContextLength = null);
+
+internal sealed record ListedModels(ListedModel[] Data);
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true)]
+[JsonSerializable(typeof(ChatRequest))]
+[JsonSerializable(typeof(ChatChunk))]
+[JsonSerializable(typeof(CountRequest))]
+[JsonSerializable(typeof(CountAnswer))]
+[JsonSerializable(typeof(ListedModels))]
+internal sealed partial class ChatWire : JsonSerializerContext;

@@ -1,0 +1,28 @@
+namespace Mesh.Tool.Conversations;
+
+internal sealed record Message(string Role, string Content);
+
+/// <summary>The turns that the model is reminded of. A turn is a question with its answer.</summary>
+internal sealed class Conversation(string? system)
+{
+    private readonly Queue<(string Question, string Answer)> _turns = new();
+
+    public bool IsEmpty => _turns.Count == 0;
+
+    public void Add(string question, string answer) => _turns.Enqueue((question, answer));
+
+    public void DropOldest() => _turns.Dequeue();
+
+    public void Clear() => _turns.Clear();
+
+    /// <summary>The system prompt, the turns and the question.</summary>
+    public Message[] With(string question) =>
+    [
+        .. string.IsNullOrEmpty(system) ? [] : new Message[] { new("system", system) },
+        .. _turns.SelectMany(turn => new Message[] { new("user", turn.Question), new("assistant", turn.Answer) }),
+        new("user", question),
+    ];
+
+    /// <summary>The same as if there were no turns.</summary>
+    public Message[] Alone(string question) => new Conversation(system).With(question);
+}

@@ -1,0 +1,56 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using Mesh.Contracts.Experts;
+using Mesh.Hub.Progress;
+using Mesh.Tool.Governance;
+using Mesh.Tool.Governance.Views;
+using Spectre.Console;
+
+namespace Mesh.Tool.Verbs;
+
+/// <summary><c>mesh ps</c>: the models that are in memory or on their way there.</summary>
+internal static class PsVerb
+{
+    public static Command Create(Terminal terminal)
+    {
+        var command = new Verb("ps", "List loaded models, with memory and speed.", "mesh ps");
+        var mesh = new MeshOptions(command, terminal);
+        command.Does(terminal, async (arguments, cancellationToken) =>
+        {
+            using var router = mesh.Open(arguments);
+            router.Service = Problem.Router;
+            var raw = await router.GetAsync("mesh/experts", cancellationToken);
+            var all = router.Read(raw, AnswerJson.Default.ExpertsAnswer).Experts;
+            var running = all.Zip(raw.GetProperty("experts").EnumerateArray()).Where(e => e.First.IsLoaded || e.First is { State: "loading", Model: not null }).ToArray();
+            if (mesh.IsJson(arguments))
+                terminal.Print(JsonSerializer.Serialize(new { experts = running.Select(e => e.Second) }));
+            else if (running.Length == 0)
+                terminal.Print("No model is loaded. `mesh experts` lists all models.");
+            else
+                terminal.Out.Write(TableOf(running.Select(e => e.First), terminal.Clock.GetUtcNow()));
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+
+    private static Table TableOf(IEnumerable<ExpertAnswer> experts, DateTimeOffset now)
+    {
+        // Without borders, seven columns fit a terminal of 80.
+        var table = ProposalView.Table("model", "where", "memory", "context", "tokens/s", "sessions", "until").NoBorder();
+        foreach (var expert in experts)
+            table.AddRow(ProposalView.Cells(
+                expert.Name ?? expert.Id,
+                MachineModel.MachineOf(expert.Source ?? "") is { } machine ? $"machine {machine}" : expert.Worker ?? "-",
+                (expert.UsedBytes > 0 ? expert.UsedBytes : expert.Model?.MemoryBytes) is > 0 and var bytes ? Sizes.Of(bytes) : "-",
+                $"{expert.Model?.ContextLength}",
+                expert.Model?.TokensPerSecond is > 0 and var speed ? speed.ToString(speed < 100 ? "0.0" : "0", CultureInfo.InvariantCulture) : "-",
+                $"{expert.ActiveSessions}",
+                UntilOf(expert, now)));
+        return table;
+    }
+
+    private static string UntilOf(ExpertAnswer expert, DateTimeOffset now) =>
+        expert.State == "loading" ? $"loading, {Math.Floor(expert.Progress * 100)} %"
+        : (expert.ExpiresAt is { } end ? $"{Durations.Text(end - now)} from now" : "memory is short") + (expert.State == "ready" ? "" : $" ({expert.State})");
+}
