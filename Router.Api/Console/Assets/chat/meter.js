@@ -34,10 +34,10 @@ async function recount() {
   counting?.abort();
   counting = new AbortController();
   const draft = $("question").value.trim();
-  const { system, tools } = requestOf();
+  const { model, system, tools } = requestOf();
   const messages = historyOf([...conversation().messages, ...(draft ? [{ role: "user", content: draft }] : [])], system);
   try {
-    used = messages.length ? (await (await post("/v1/tokenize", { messages, tools, add_generation_prompt: draft !== "" }, counting.signal)).json()).count : 0;
+    used = messages.length ? (await (await post("/v1/tokenize", { model, messages, tools, add_generation_prompt: draft !== "" }, counting.signal)).json()).count : 0;
     draw();
   } catch (error) {
     if (error.name !== "AbortError") $("meter").hidden = true;   // no expert is there yet, or the key is missing: the status says so

@@ -11,17 +11,28 @@ import { template } from "./template.js";
 
 const every = 2000;   // ms between two looks
 const lines = new Map();
-let experts = [];
+let experts = [], models = [], tokenizer = null;
+let listedFor = "";   // the experts as they were when the models were asked for
 let begun = 0, shown = 0;   // numbers of looks
 
-/** The tokens that a conversation may have: the smallest context of those who would answer; undefined while nobody would. */
-export function contextLength(model) {
-  const able = experts.filter(expert => expert.state === "ready" && expert.model && (model === "mesh" || expert.id === model));
-  return able.length ? Math.min(...able.map(expert => expert.model.context_length)) : undefined;
-}
+export const allExperts = () => experts;
 
-/** What is known of an expert; undefined while the router has none of that name. */
-export const expertOf = id => experts.find(expert => expert.id === id);
+/** What clients can name: ensembles, experts and aliases. */
+export const allModels = () => models;
+
+export const modelOf = name => models.find(model => model.id === name);
+
+/** What is known of an expert, by its id, name or alias; undefined while the router has none of that name. */
+export const expertOf = name => experts.find(expert => expert.id === name) ?? experts.find(expert => expert.name === name || expert.aliases?.includes(name));
+
+/** Whether it answers, at once or after a load. */
+export const isAvailable = ({ state }) => state === "ready" || state === "unloaded";
+
+/** The pool of "mesh". */
+export const defaultPool = () => experts.find(({ pool, model }) => pool && model.tokenizer_fingerprint === tokenizer)?.pool;
+
+/** The tokens that a conversation may have; undefined while nobody would answer. */
+export const contextLength = name => modelOf(name)?.context_length;
 
 /** What audits found of an expert; empty while there were none. */
 export const audited = ({ audits }) => !audits ? "" : audits.verdict === "breach" ? "failed an audit" : `${count(audits.passed, "audit")} passed`;
@@ -37,12 +48,17 @@ export async function refresh() {
   const look = ++begun;
   try {
     const [status, answer] = await Promise.all([get("/mesh/status"), get("/mesh/experts")]);
+    const outline = JSON.stringify(answer.experts.map(({ id, state, model }) => [id, state, model?.context_length]));
+    const listed = outline === listedFor ? models : (await get("/v1/models")).data;
     if (look < shown) return;   // it would undo what a click has changed since
     shown = look;
-    experts = answer.experts;
+    [experts, models, listedFor, tokenizer] = [answer.experts, listed, outline, status.tokenizer_fingerprint];
+    const unloaded = experts.filter(({ state }) => state === "unloaded");
     document.dispatchEvent(new CustomEvent("status", { detail: status }));
-    showGoverned(status.governance);
-    say(`${status.experts_ready} of ${status.experts_known} experts`, `K = ${status.ensemble.k}, ${status.ensemble.gate} gate, ${status.ensemble.mix} mix`, status.status);
+    showGoverned(status.governance, unloaded.filter(({ pool }) => pool === defaultPool()).length);
+    const loaded = unloaded.length > 0 ? `, ${status.experts_ready} loaded` : "";
+    say(`${Math.min(status.experts_ready + unloaded.length, status.experts_known)} of ${status.experts_known} experts${loaded}`,
+      `K = ${status.ensemble.k}, ${status.ensemble.gate} gate, ${status.ensemble.mix} mix`, status.status);
   } catch (error) {
     say(error.status === 401 ? "This router needs an API key: see Settings." : error.message, "", "away");
     return;
@@ -66,7 +82,6 @@ function show() {
   for (const expert of experts) {
     if (!lines.has(expert.id)) lines.set(expert.id, lineOf(expert.id));
     update(lines.get(expert.id), expert, mean.get(expert.id));
-    if (expert.state === "ready" && ![...$("model").options].some(option => option.value === expert.id)) $("model").add(new Option(expert.id));
   }
 }
 
@@ -116,7 +131,8 @@ function detail(expert, share) {
   if (expert.state === "loading") parts.push(`${percent(expert.progress)}${expert.reason ? "" : " loaded"}`);   // the reason says what is done
   if (expert.audits) parts.push(audited(expert));
   if (share !== undefined) parts.push(`${percent(share)} of the last 50 tokens`);
-  if (expert.model) parts.push(`${Math.round(expert.model.tokens_per_second).toLocaleString("en")}\u00a0tokens/s`, `${(expert.model.parameters / 1e6).toFixed(1)}\u00a0M\u00a0parameters`, `context\u00a0${expert.model.context_length}`);
+  if (expert.model?.tokens_per_second > 0) parts.push(`${Math.round(expert.model.tokens_per_second).toLocaleString("en")}\u00a0tokens/s`);
+  if (expert.model) parts.push(`${(expert.model.parameters / 1e6).toFixed(1)}\u00a0M\u00a0parameters`, `context\u00a0${expert.model.context_length}`);
   if (expert.worker) parts.push(expert.worker);
   return parts.join(" · ");
 }

@@ -29,11 +29,15 @@ export function startPropose() {
   offerExperts();
 }
 
-/** Comes here from another page with the form filled in, but for the reason. */
-export function offer(kind, values) {
+/** Comes here from another page with the form filled in. With a reason, the dry run is made too, and only the signature is missing. */
+export function offer(kind, values, reason) {
   $("kind").value = kind;
   showFields();
   for (const [name, value] of Object.entries(values)) $("fields").querySelector(`[name="${name}"]`).value = value;
+  if (reason) {
+    $("propose-reason").value = reason;
+    check();
+  }
   addEventListener("hashchange", () => $("propose-reason").focus(), { once: true });   // it is hidden until then
   location.hash = "governance";
 }

@@ -2,11 +2,14 @@
 
 import { $ } from "../page/dom.js";
 
-export function showGoverned({ halted, lease, phase, fault }) {
+/** `unloaded` experts load when they are asked, so they are not missing. */
+export function showGoverned({ halted, lease, phase, fault }, unloaded) {
+  const isDegraded = phase.degraded && phase.experts_online + unloaded < phase.needed;
   const words = [];
   if (halted) words.push("Halted");
   if (lease === "lost") words.push("No lease: read-only");
-  if (phase.degraded) words.push(`Phase ${phase.set} degraded: ${phase.experts_online} of ${phase.needed} experts`);
+  if (isDegraded) words.push(`Phase ${phase.set} degraded: ${phase.experts_online + unloaded} of ${phase.needed} experts`);
+  else if (phase.degraded) words.push(`Phase ${phase.set}: ${phase.experts_online} of ${phase.needed} experts loaded`);
   else if (phase.set !== null && phase.set !== undefined) words.push(`Phase ${phase.set}`);
   if (fault) words.push("Configuration refused");
   const text = words.join(" · ");
@@ -14,5 +17,5 @@ export function showGoverned({ halted, lease, phase, fault }) {
   if (banner.textContent !== text) banner.textContent = text;
   banner.title = fault ?? "";
   banner.hidden = !text;
-  banner.className = halted ? "halted" : lease === "lost" || phase.degraded || fault ? "warned" : "";
+  banner.className = halted ? "halted" : lease === "lost" || isDegraded || fault ? "warned" : "";
 }

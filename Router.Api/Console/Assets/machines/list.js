@@ -2,7 +2,7 @@
 
 import { fill, keep } from "../governance/render.js";
 import { countdown } from "../governance/time.js";
-import { audited, expertOf } from "../experts/experts.js";
+import { audited, expertOf, isAvailable } from "../experts/experts.js";
 import { $, element } from "../page/dom.js";
 import { askToRevoke } from "./revoke.js";
 
@@ -30,7 +30,7 @@ function update(row, { own, experts, gateways }) {
 /** A machine's experts are in the ledger before the router has heard of them. */
 function seen(expert) {
   if (!expert) return { state: "unknown", told: "" };
-  return { state: expert.state, told: [expert.state !== "ready" && expert.reason, audited(expert)].filter(Boolean).join(" · ") };
+  return { state: expert.state, told: [!isAvailable(expert) && expert.reason, audited(expert)].filter(Boolean).join(" · ") };
 }
 
 export function showInvitations(invitations) {

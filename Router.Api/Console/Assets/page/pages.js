@@ -2,7 +2,7 @@
 
 import { $ } from "./dom.js";
 
-const names = ["chat", "governance", "selfprompt", "machines", "learning"];
+const names = ["chat", "models", "governance", "selfprompt", "machines", "learning"];
 
 const parts = () => location.hash.slice(1).split("/");
 

@@ -1,0 +1,60 @@
+// The choice of model beside the question box, and the line that says when it is being loaded.
+
+import { allExperts, allModels, defaultPool, expertOf } from "../experts/experts.js";
+import { $ } from "../page/dom.js";
+import { percent } from "../page/format.js";
+import { on, startNew } from "./session.js";
+
+let waiting = null;   // the model whose answer has not begun
+
+export function startPicker() {
+  document.addEventListener("experts", () => { list(); tell(); });
+  $("model").addEventListener("input", tell);
+  on("started", ({ request }) => { waiting = request.model; tell(); });
+  on("grew", ({ message }) => { if (waiting && (message.content || message.thought || message.calls)) arrived(); });
+  on("ended", arrived);
+}
+
+/** Comes here from another page, to a new conversation. */
+export function chatWith(name) {
+  choose(name);
+  startNew();
+  addEventListener("hashchange", () => $("question").focus(), { once: true });   // it is hidden until then
+  location.hash = "chat";
+}
+
+function choose(name) {
+  $("model").value = name;
+  $("model").dispatchEvent(new Event("input"));
+}
+
+function list() {
+  const chosen = $("model").value;
+  const names = allModels().map(({ id }) => id).filter(name => !expertOf(name)?.model?.embeddings_only);
+  // Earlier releases kept an expert's id. A choice that is gone stays: another model must not get the question unnoticed.
+  const kept = names.includes(chosen) ? chosen : expertOf(chosen)?.name ?? chosen;
+  if (!names.includes(kept)) names.push(kept);
+  if (names.join("\n") === [...$("model").options].map(({ value }) => value).join("\n")) return;   // an open list would close
+  $("model").replaceChildren(...names.map(name => new Option(name, name, false, name === kept)));
+}
+
+function arrived() {
+  waiting = null;
+  tell();
+}
+
+function tell() {
+  const text = noteOf(waiting ?? $("model").value);
+  if ($("loading").textContent !== text) $("loading").textContent = text;   // else a reader would tell it again
+}
+
+function noteOf(name) {
+  const expert = expertOf(name);
+  if (expert?.state === "loading") return expert.reason && !expert.model ? `${name}: ${expert.reason}` : `Loading ${name}… ${percent(expert.progress)}`;
+  if (!waiting) return "";
+  if (expert) return expert.state === "unloaded" ? `Loading ${name}…` : "";
+  // The router does not tell who the members of a named ensemble are.
+  const members = allExperts().filter(({ pool }) => pool && (name !== "mesh" || pool === defaultPool()));
+  const isCold = members.some(({ state }) => state === "unloaded") && !members.some(({ loaded }) => loaded);
+  return isCold || members.some(({ state }) => state === "loading") ? `Loading ${name}…` : "";
+}

@@ -1,0 +1,87 @@
+// The experts, a row each. Rows are changed in place, so a refresh takes no click and no focus away.
+
+import { chatWith } from "../chat/picker.js";
+import { isAvailable } from "../experts/experts.js";
+import { command } from "../governance/commands.js";
+import { keep } from "../governance/render.js";
+import { call } from "../page/client.js";
+import { $, element } from "../page/dom.js";
+import { bytes, count } from "../page/format.js";
+import { change } from "./change.js";
+
+const facts = { family: "Family", size: "Size", memory: "Memory", speed: "Speed" };
+let shown = [];
+
+export function showModels(experts) {
+  shown = experts;
+  keep($("model-rows"), experts, ({ id }) => id, rowOf, update);
+  $("all-models").hidden = experts.length === 0;
+  $("no-models").hidden = experts.length > 0;
+  const loaded = experts.filter(expert => expert.loaded).length;
+  set($("models-loaded"), experts.length === 0 ? "" : `${loaded} of ${count(experts.length, "model")} loaded. A model loads when it is asked, and leaves when memory is short.`);
+}
+
+function rowOf({ id }) {
+  const small = className => element("div", { className: `hint ${className}` });
+  const chat = element("button", { type: "button", className: "small chat", textContent: "Chat", onclick: () => chatWith(nameOf(id)) });
+  const remove = element("button", { type: "button", className: "small remove", textContent: "Remove", onclick: () => change(remove, $("models-told"), () => drop(id)) });
+  return element("tr", {},
+    element("th", { scope: "row" }, element("div", { className: "name" }), small("source")),
+    element("td", { className: "condition" }, element("span", { className: "state" }), element("progress", { max: 1 }), small("why")),
+    ...Object.entries(facts).map(([className, label]) => element("td", { className, "data-label": label }, element("div"), small("more"))),
+    element("td", { className: "acts" }, chat, remove));
+}
+
+function update(row, expert) {
+  const part = selector => row.querySelector(selector);
+  const { state, model } = expert;
+  const name = nameOf(expert.id);
+  set(part(".name"), name);
+  set(part(".source"), expert.source ?? "");
+  set(part(".state"), state);
+  part(".state").className = `state ${state}`;
+  Object.assign(part("progress"), { hidden: state !== "loading", value: expert.progress, ariaLabel: `Progress of ${name}` });
+  set(part(".why"), expert.reason ?? "");
+  for (const [fact, [main, more]] of Object.entries(factsOf(expert))) {
+    set(part(`.${fact} div`), main || "–");
+    set(part(`.${fact} .more`), more || "");
+  }
+  Object.assign(part(".chat"), { hidden: !isAvailable(expert) || model?.embeddings_only === true, ariaLabel: `Chat with ${name}` });
+  // Only what never answered: removing a model that works would be one careless click.
+  Object.assign(part(".remove"), { hidden: state !== "refused" && (Boolean(model) || state === "offline"), ariaLabel: `Remove ${name}` });
+}
+
+function factsOf({ model, pool, loaded, used_bytes: used, budget_bytes: budget }) {
+  // A family's hash tells people nothing, so it is named after its first expert.
+  const relatives = shown.filter(expert => pool && expert.pool === pool);
+  const speed = model?.tokens_per_second;
+  return {
+    family: [model?.architecture, model?.embeddings_only ? "embeddings only" : relatives.length > 1 && `family of ${nameOf(relatives[0].id)}`],
+    size: [model?.file_bytes && bytes(model.file_bytes), model && [parameters(model.parameters), model.quantization].filter(Boolean).join(", ")],
+    memory: [loaded && bytes(used), loaded ? budget && `of ${bytes(budget)}` : model?.memory_bytes && `needs ${bytes(model.memory_bytes)}`],
+    speed: [speed > 0 && `${speed.toLocaleString("en", { maximumFractionDigits: speed < 100 ? 1 : 0 })}\u00a0tokens/s`],
+  };
+}
+
+const parameters = number => `${number < 1e9 ? `${+(number / 1e6).toFixed(1)}\u00a0M` : `${+(number / 1e9).toFixed(1)}\u00a0B`} parameters`;
+
+const nameOf = id => shown.find(expert => expert.id === id)?.name ?? id;
+
+function set(node, text) {
+  if (node.textContent !== text) node.textContent = text;
+}
+
+async function drop(id) {
+  try {
+    await call(`/mesh/experts/${encodeURIComponent(id)}`, { method: "DELETE" });
+  } catch (error) {
+    if (error.code !== "proposal_required") throw error;
+    const reason = `Remove ${id}`;
+    return {
+      text: "In this mesh, removing a model takes a vote.", kind: "remove_expert", values: { expert: id }, reason,
+      command: command("propose", "remove-expert", id, "--reason", reason),
+    };
+  }
+  $("models-title").focus();   // its row is about to go, and the button with it
+  return `Removed ${id}.`;
+}

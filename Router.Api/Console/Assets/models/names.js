@@ -1,0 +1,44 @@
+// From what people type or paste to a model of the hub, and to the id that its expert gets. The router judges the name; this only takes it apart.
+
+const most = 64;   // characters of an id
+const publicHub = /^(www\.)?(huggingface|hf)\.co$/i;
+const isFile = text => /\.gguf$/i.test(text);
+
+/**
+ * `path` is for the router; `name` is the same as hf:OWNER/REPO..., as the router will show it; `isFile` tells whether it means one file.
+ * @throws {Error} It names no repository.
+ */
+export function readName(typed) {
+  const text = typed.trim();
+  const isAddress = /^https?:\/\//i.test(text) || publicHub.test(text.split("/")[0]);
+  const name = isAddress ? nameOfAddress(text) : text.replace(/^(hf|huggingface):(\/\/)?/i, "");
+  if (!/^[^/\s:]+\/[^/\s]/.test(name)) throw new Error(`“${text}” is not a model of the hub. Use OWNER/REPO, OWNER/REPO:QUANT, or the address of its page.`);
+  return { path: isAddress ? text : `hf:${name}`, name: `hf:${name}`, isFile: isFile(name) };
+}
+
+function nameOfAddress(text) {
+  const url = URL.parse(/^https?:/i.test(text) ? text : `https://${text}`);
+  const steps = (url?.pathname ?? "").split("/").filter(Boolean).map(decoded);
+  const [owner, repository, view, revision, ...rest] = steps[0] === "models" && steps.length > 2 ? steps.slice(1) : steps;
+  if (!repository) return "";
+  const isPinned = ["tree", "blob", "resolve", "raw"].includes(view) && revision;
+  const file = url.searchParams.get("show_file_info") ?? (isPinned ? rest : [view, revision, ...rest]).filter(Boolean).join("/");
+  return `${owner}/${repository}${isPinned && revision !== "main" ? `@${encodeURIComponent(revision)}` : ""}${file ? `/${file}` : ""}`;
+}
+
+function decoded(step) {
+  try {
+    return decodeURIComponent(step);
+  } catch {
+    return step;
+  }
+}
+
+/** As a catalogue names it: after the file, else after the repository and quantization. A number is added where `isTaken` says so, for an id that exists would be replaced. */
+export function idOf(name, isTaken) {
+  const words = isFile(name) ? name.slice(name.lastIndexOf("/") + 1, -".gguf".length) : name.slice(name.indexOf("/") + 1).replace(/-GGUF/gi, "");
+  const cut = length => words.toLowerCase().replace(/[^a-z0-9_]/g, "-").replace(/^[-_]+/, "").slice(0, length).replace(/[-_]+$/, "") || "expert";
+  let id = cut(most);
+  for (let number = 2; isTaken(id); number++) id = `${cut(most - `-${number}`.length)}-${number}`;
+  return id;
+}

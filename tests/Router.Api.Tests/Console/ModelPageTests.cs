@@ -1,0 +1,128 @@
+using System.Text.Json;
+using Mesh.Contracts.Experts;
+using Mesh.Governance;
+using Mesh.Governance.Members;
+using Mesh.Governance.Operations;
+using Mesh.Ledger.Entries;
+using Microsoft.Playwright;
+using Router.Api.Tests.Console.Governance;
+using Router.Api.Tests.Features.Governance;
+using static Microsoft.Playwright.Assertions;
+
+namespace Router.Api.Tests.Console;
+
+[Trait("Tier", "CI")]
+public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
+{
+    [SkippableFact]
+    public async Task A_model_is_added_downloaded_and_chatted_with()
+    {
+        var page = await OpenModelsAsync();
+        Assert.Equal(("heron-4b-q8_0", "hf:acme/Heron-4B-GGUF:Q8_0"), await AddAsync(page, " acme/Heron-4B-GGUF:Q8_0 "));
+        var row = Row(page, "heron-4b-q8_0");
+        await row.WaitForAsync();
+        Router.Experts.Put("heron-4b-q8_0", ExpertState.Loading, "Downloading: 430 MB of <b>1.1 GB</b>");
+        Router.Experts.Progress("heron-4b-q8_0", 0.5f);
+        await Expect(row.Locator("progress")).ToHaveAttributeAsync("value", "0.5");
+        await Expect(row).ToContainTextAsync("430 MB of <b>1.1 GB</b>");
+        await CheckAsync(page, "a download");
+
+        Router.Experts.Put("heron-4b-q8_0", ExpertState.Ready);
+        await Button(page, "Chat with heron-4b-q8_0").ClickAsync();
+        await Expect(Question(page)).ToBeFocusedAsync();
+        Assert.Equal("heron-4b-q8_0", (await AskAsync(page, "Hi")).GetProperty("model").GetString());
+        await Expect(page.Locator(".answer .text")).ToHaveTextAsync(Loop.Answer);
+    }
+
+    [SkippableFact]
+    public async Task The_id_comes_from_the_name_and_replaces_no_expert()
+    {
+        var page = await OpenModelsAsync();
+        const string address = "https://huggingface.co/acme/Heron-GGUF/blob/main/Heron.Q4_K_M.gguf?download=true";
+        Assert.Equal(("heron-q4_k_m", address), await AddAsync(page, address));
+        Assert.Equal(("alpha-2", "hf:acme/Alpha-GGUF"), await AddAsync(page, "hf:acme/Alpha-GGUF"));
+        Assert.Equal(("mesh-2", "hf.co/acme/mesh"), await AddAsync(page, "hf.co/acme/mesh"));
+        await SubmitAsync(page, "llama3");
+        await Expect(page.Locator("#add-told .bad")).ToContainTextAsync("Use OWNER/REPO");
+    }
+
+    [SkippableFact]
+    public async Task A_failed_model_says_why_and_can_be_removed()
+    {
+        Router.Experts.Put("delta", ExpertState.Refused, "The repository has no GGUF file.");
+        var page = await OpenModelsAsync(width: 400, ColorScheme.Dark);
+        await Expect(Row(page, "delta")).ToContainTextAsync("The repository has no GGUF file.");
+        await Expect(Button(page, "Chat with delta")).ToBeHiddenAsync();
+        await CheckAsync(page, "a failure");
+        await Button(page, "Remove delta").ClickAsync();
+        await Expect(Row(page, "delta")).ToHaveCountAsync(0);
+    }
+
+    [SkippableFact]
+    public async Task Unloaded_experts_are_available_and_the_chat_says_when_one_is_loading()
+    {
+        await Router.GovernAsync(Configurations.Of(1, new() { Phase = 2 }));
+        Router.Experts.Unload("beta");
+        var page = await OpenModelsAsync();
+        await Expect(page.Locator("#status-text")).ToHaveTextAsync("3 of 3 experts, 2 loaded");
+        await Expect(page.Locator("#governed")).Not.ToContainTextAsync("degraded");
+        await Button(page, "Chat with beta").ClickAsync();
+        await Expect(page.Locator("#model option")).ToHaveTextAsync(["mesh", "alpha", "beta", "gamma"]);
+        Router.Experts.Put("beta", ExpertState.Loading);
+        await Expect(page.Locator("#loading")).ToContainTextAsync("Loading beta");
+        Router.Experts.Put("beta", ExpertState.Ready);
+        await Expect(page.Locator("#loading")).ToBeHiddenAsync();
+    }
+
+    [SkippableFact]
+    public async Task Where_adding_takes_a_vote_the_page_leads_to_the_proposal()
+    {
+        Forget("403");
+        await Router.GovernAsync(Configurations.Of(1) with { Policy = new() { GovernedRegistration = true } });
+        var page = await OpenModelsAsync();
+        await AddAsync(page, "acme/Heron-GGUF");
+        await Expect(page.Locator("#add-told")).ToContainTextAsync("a vote is on one file");
+        await AddAsync(page, "acme/Heron-GGUF/heron.gguf");
+        await Expect(page.Locator("#add-told code")).ToContainTextAsync("mesh propose admit-expert heron --model hf:acme/Heron-GGUF/heron.gguf");
+
+        await Link(page, "Governance").ClickAsync();
+        await EnrollAsync(page, "ada", Role.Deployer);
+        await Link(page, "Models").ClickAsync();
+        await AddAsync(page, "https://huggingface.co/acme/Heron-GGUF/resolve/main/heron.gguf");
+        await Button(page, "Review the proposal").ClickAsync();
+        await Button(page, "Sign and propose").ClickAsync();
+        await Card(page, "Admit heron").WaitForAsync();
+
+        // Governance takes a proposal only in the form that it would write itself.
+        var expected = new AdmitExpert(new() { Id = ExpertId.Parse("heron"), ModelPath = "hf:acme/Heron-GGUF/heron.gguf" });
+        Assert.Equal(CanonicalJson.Of(JsonSerializer.Serialize(expected, GovernanceJson.Default.Operation)), Taken("proposals").Act.GetProperty("operation").GetRawText());
+        Assert.Equal(3, Router.Experts.List().Count);
+    }
+
+    private static ILocator Link(IPage page, string name) => page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
+
+    private static ILocator Row(IPage page, string id) => page.Locator($"#model-rows [data-id='{id}']");
+
+    private async Task<IPage> OpenModelsAsync(int width = 1366, ColorScheme scheme = ColorScheme.Light)
+    {
+        var page = await OpenAsync(scheme, width, 800);
+        await Link(page, "Models").ClickAsync();
+        await Row(page, "alpha").WaitForAsync();
+        return page;
+    }
+
+    private static async Task SubmitAsync(IPage page, string name)
+    {
+        await page.GetByLabel("Name or address on Hugging Face").FillAsync(name);
+        await Button(page, "Add").ClickAsync();
+    }
+
+    /// <returns>What the router was asked to register.</returns>
+    private static async Task<(string?, string?)> AddAsync(IPage page, string name)
+    {
+        var request = await page.RunAndWaitForRequestAsync(() => SubmitAsync(page, name), r => r.Method == "POST" && r.Url.EndsWith("/mesh/experts", StringComparison.Ordinal));
+        await Expect(Button(page, "Add")).ToBeEnabledAsync();
+        var body = JsonElement.Parse(request.PostData!);
+        return (body.GetProperty("id").GetString(), body.GetProperty("model_path").GetString());
+    }
+}
