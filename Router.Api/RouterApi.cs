@@ -20,6 +20,7 @@ using Router.Api.Http.Sending;
 using Router.Api.Protocols.Anthropic;
 using Router.Api.Protocols.Grpc;
 using Router.Api.Protocols.LlamaServer;
+using Router.Api.Protocols.Ollama;
 using Router.Api.Protocols.OpenAI;
 using Router.Api.Protocols.OpenAI.Chat;
 using Router.Api.Protocols.OpenAI.Completions;
@@ -59,6 +60,7 @@ public static class RouterApi
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>().AddSingleton<ExpertViews>();
         services.TryAddSingleton<IResponseStore, DaprResponseStore>();
         services.AddSingleton<ResponseHistory>();
+        services.AddOllama();
         services.AddGrpc(grpc => grpc.IgnoreUnknownServices = true);
         services.AddSingleton<ModelNames>();
         services.AddSingleton<AgentTaskClient>();
@@ -77,6 +79,7 @@ public static class RouterApi
         app.UseMiddleware<ErrorHandling>();
         app.Use(HeadIsGet);
         app.UseShortPaths();
+        app.UseOllama();
         app.UseRouting();
         app.UseRequestDecompression();
         app.UseCors();   // answers preflights, which carry no key
@@ -93,6 +96,7 @@ public static class RouterApi
         app.MapRerank();
         app.MapTokens();
         app.MapLlamaServer();
+        app.MapOllama();
         app.MapStatus();
         app.MapExperts();
         app.MapAudits();

@@ -76,6 +76,9 @@ internal sealed class HostedExpert : IProgress<float>
     /// <summary>Whether its model is being downloaded, or its machine waited for.</summary>
     public bool IsFetching => _fetching is not null;
 
+    /// <summary>It is told while <see cref="IsFetching"/>.</summary>
+    public Download? Download { get; set; }
+
     /// <summary>Its actor has left this worker: it goes when the last stream has.</summary>
     public bool IsLeaving { get; set; }
 
@@ -112,6 +115,7 @@ internal sealed class HostedExpert : IProgress<float>
             State = state,
             Reason = _refusal ?? (_draining ? "Its worker is stopping." : _fetching ?? _shortage),
             Progress = _backend is null ? progress : 1f,
+            Download = IsFetching ? Download : null,
             LoadingPath = state == ExpertState.Loading && _fetching is null && progress > 0 ? _modelFile : null,
             Model = state == ExpertState.Refused || IsFetching ? null : Card,
             Speed = _backend?.Speed,

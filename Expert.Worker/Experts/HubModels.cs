@@ -37,6 +37,7 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
             catch (HubException fault) when (fault.Fault is HubFault.Unreachable or HubFault.CutOff)
             {
                 LogWaiting(expert.Spec.Id, fault.Message, pause.TotalSeconds);
+                expert.Download = new(0, 0, fault.Message);
                 expert.Fetches($"{fault.Message} Retrying in {pause.TotalSeconds:0} s.");
                 await Task.Delay(pause, time, expert.Stopping);
             }
@@ -49,6 +50,7 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
 
     private async Task<string> PullAsync(HostedExpert expert, string name)
     {
+        expert.Download = null;
         // Made anew each time: by then there may be a token.
         using var hub = new ModelHub(Settings(), time);
         var progress = new Watching(expert, new(people, isTerminal: false, time));
@@ -62,6 +64,8 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
         public void Report(HubProgress value)
         {
             lines.Report(value);
+            if (value.Pause is null)
+                expert.Download = new(value.Done, value.Total);
             if (value.Pause is { } pause)
                 expert.Fetches($"The download failed. Retrying in {pause.TotalSeconds:0} s.");
             else

@@ -25,6 +25,10 @@ internal static class ChangeGuard
             throw HttpErrors.ProposalRequired(command());
     }
 
+    /// <inheritdoc cref="CheckRegistrationAsync(IMeshNode, Func{string}, CancellationToken)"/>
+    public static Task CheckRegistrationAsync(HttpContext context, string command) =>
+        CheckRegistrationAsync(context.RequestServices.GetRequiredService<IMeshNode>(), () => command, context.RequestAborted);
+
     /// <exception cref="ApiException">Nothing is changed here now; it says why.</exception>
     public static async Task CheckAsync(IMeshNode node, CancellationToken cancellationToken)
     {

@@ -24,7 +24,7 @@ internal sealed partial class ExpertRegistry(
 
     public IReadOnlyList<ExpertStatus> List() => [.. experts.All.Select(e => e.Status)];
 
-    public string NameOf(ExpertId id) => _entries.GetValueOrDefault(id)?.GivenName ?? id.Value;
+    public string NameOf(ExpertId id) => _entries.GetValueOrDefault(id)?.GivenName ?? (SpecOf(id) is { } spec ? PulledNames.NameOf(spec) : null) ?? id.Value;
 
     public IReadOnlyList<string> AliasesOf(ExpertId id) => _entries.GetValueOrDefault(id)?.Aliases ?? [];
 

@@ -23,9 +23,9 @@ public static class ChatPrompt
 
     /// <summary>The prompt, without the oldest turns where it would not fit: system turns at the start and the last turn stay.</summary>
     /// <param name="room">Most tokens.</param>
-    public static int[] EncodeWithin(int room, ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, AnswerForm form)
+    public static int[] EncodeWithin(int room, ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, AnswerForm form, ChatEnd end = ChatEnd.NewAnswer)
     {
-        var prompt = Encode(tokenizer, turns, form);
+        var prompt = Encode(tokenizer, turns, form, end);
         if (prompt.Length <= room)
             return prompt;
         var head = turns.TakeWhile(t => t.Role == "system").Count();
@@ -35,10 +35,12 @@ public static class ChatPrompt
         {
             var middle = (least + most) / 2;
             var left = turns.Skip(head + middle);
-            // Templates refuse results whose calls are gone.
-            if (turns[^1].Role != "tool")
+            // Templates refuse results whose calls are gone, and some want the user to speak first.
+            if (left.Any(t => t.Role == "user"))
+                left = left.SkipWhile(t => t.Role is "tool" or "assistant");
+            else if (turns[^1].Role != "tool")
                 left = left.SkipWhile(t => t.Role == "tool");
-            var shorter = Encode(tokenizer, [.. turns.Take(head), .. left], form);
+            var shorter = Encode(tokenizer, [.. turns.Take(head), .. left], form, end);
             if (shorter.Length > room)
             {
                 least = middle + 1;

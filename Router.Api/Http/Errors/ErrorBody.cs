@@ -4,7 +4,7 @@ using Router.Api.Http.Json;
 
 namespace Router.Api.Http.Errors;
 
-/// <summary>How an API tells an error: metadata of its endpoints, where it is not as OpenAI does.</summary>
+/// <summary>How an API tells an error: metadata of its endpoints, or a feature of its requests, where it is not as OpenAI does.</summary>
 internal interface IErrorFormat
 {
     void Write(Utf8JsonWriter json, HttpContext context, ApiException error);
@@ -16,12 +16,17 @@ internal static class ErrorBody
     public static void Write(Utf8JsonWriter json, ApiException error)
     {
         json.WriteStartObject();
+        WriteField(json, error);
+        json.WriteEndObject();
+    }
+
+    public static void WriteField(Utf8JsonWriter json, ApiException error)
+    {
         json.WriteStartObject(Names.Error);
         json.WriteString(Names.Message, error.Message);
         json.WriteString(Names.Type, error.Type);
         json.WriteString(Names.Param, error.Parameter);
         json.WriteString(Names.Code, error.Code);
-        json.WriteEndObject();
         json.WriteEndObject();
     }
 
@@ -40,7 +45,7 @@ internal static class ErrorBody
         if (error.Status == StatusCodes.Status401Unauthorized)
             response.Headers.WWWAuthenticate = "Bearer";
         using var json = Writers.Create(response.BodyWriter);
-        if (context.GetEndpoint()?.Metadata.GetMetadata<IErrorFormat>() is { } format)
+        if ((context.GetEndpoint()?.Metadata.GetMetadata<IErrorFormat>() ?? context.Features.Get<IErrorFormat>()) is { } format)
             format.Write(json, context, error);
         else
             Write(json, error);

@@ -58,9 +58,10 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
         };
     }
 
-    /// <summary>Anthropic's clients add the version themselves, all others expect it in their base address.</summary>
-    private static string BaseOf(HttpRequest request) =>
-        $"{ReverseProxy.AddressOf(request)}{(request.Path.Value?.Contains("/messages", StringComparison.Ordinal) == true ? "" : "/v1")}";
+    /// <summary>Anthropic's and Ollama's clients add their prefix themselves, all others expect it in their base address.</summary>
+    private static string BaseOf(HttpRequest request) => ReverseProxy.AddressOf(request)
+        + (request.Path.Value is { } path && (path.Contains("/messages", StringComparison.Ordinal) || (path.Contains("/api/", StringComparison.Ordinal)
+            && !path.Contains("/api/v1", StringComparison.Ordinal))) ? "" : "/v1");
 
     [LoggerMessage(LogLevel.Error, "{Method} {Path} failed")]
     private partial void LogDefect(Exception e, string method, string path);

@@ -16,8 +16,8 @@ internal static class MeshDocument
         {
             Title = "Mesh router",
             Version = "v1",
-            Description = "Serves many small language models as one. The OpenAI and Anthropic APIs are under /v1, and the mesh's own API is under /mesh. "
-                + "Errors use OpenAI's format, or Anthropic's under /v1/messages.",
+            Description = "Serves many small language models as one. The OpenAI and Anthropic APIs are under /v1, Ollama's is under /api, and the mesh's own is under /mesh. "
+                + "Errors use OpenAI's format, Anthropic's under /v1/messages, and Ollama's under /api.",
         };
         // The server is relative, because a proxy changes scheme and host. It is the proxy's prefix, or else the folder above the document's.
         var prefix = Uri.TryCreate(document.Servers?.FirstOrDefault()?.Url, UriKind.Absolute, out var asked) ? asked.AbsolutePath.TrimEnd('/') : "";
@@ -45,7 +45,7 @@ internal static class MeshDocument
     public static RouteHandlerBuilder Describe(this RouteHandlerBuilder endpoint, string tag, string summary, params IEnumerable<int> errors) =>
         endpoint.Describe<ErrorResponse>(tag, summary, errors);
 
-    private static RouteHandlerBuilder Describe<TError>(this RouteHandlerBuilder endpoint, string tag, string summary, IEnumerable<int> errors)
+    public static RouteHandlerBuilder Describe<TError>(this RouteHandlerBuilder endpoint, string tag, string summary, IEnumerable<int> errors)
     {
         foreach (var status in errors.Concat(CommonErrors))
             endpoint.Produces<TError>(status);

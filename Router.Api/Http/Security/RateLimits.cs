@@ -18,7 +18,7 @@ internal sealed class RateLimits : IDisposable
 
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
     private static readonly PathString[] Areas =
-        ["/v1", "/mesh", "/governance", "/ledger", "/selfprompt", "/worldcompute.v1.MeshLlmService", .. LlamaPaths.Select(path => new PathString(path))];
+        ["/v1", "/api", "/mesh", "/governance", "/ledger", "/selfprompt", "/worldcompute.v1.MeshLlmService", .. LlamaPaths.Select(path => new PathString(path))];
 
     private readonly IOptions<RouterOptions> _options;
     private readonly IMeshNode _node;

@@ -19,15 +19,15 @@ internal sealed class AnswerBuffer : IDisposable
     private readonly AnswerBuffers _buffers;
     private readonly Pipe _pipe, _lastWord = new(new(pauseWriterThreshold: 0, useSynchronizationContext: false));
     private readonly CancellationTokenSource _gone;
-    private readonly CancellationTokenRegistration _halted;
     private readonly Lock _handing = new();
+    private CancellationTokenRegistration _halted;
     private bool _isCut, _inEvent;
 
     public AnswerBuffer(HttpContext context, string contentType, PipeOptions options, AnswerBuffers buffers, CancellationToken halted)
     {
         (_context, _contentType, _pipe, _buffers) = (context, contentType, new(options), buffers);
         _gone = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        _halted = halted.UnsafeRegister(static buffer => ((AnswerBuffer)buffer!).Cut(), this);
+        CutAt(halted);
     }
 
     public PipeWriter Writer => _pipe.Writer;
@@ -50,6 +50,11 @@ internal sealed class AnswerBuffer : IDisposable
 
     /// <summary>What follows on an answer that was cut; see <see cref="EndAsync"/>.</summary>
     public PipeWriter LastWord => _lastWord.Writer;
+
+    private ReadOnlySpan<byte> EventEnd => EventStream.EndOf(_contentType);
+
+    /// <summary>For a buffer that was made before its request had a token for halts.</summary>
+    public void CutAt(CancellationToken halted) => _halted = halted.UnsafeRegister(static buffer => ((AnswerBuffer)buffer!).Cut(), this);
 
     /// <summary>Sends what is written until the writer has completed. Ends quietly when the reader is gone.</summary>
     public Task SendAsync() => SendAsync(_pipe.Reader, isLastWord: false);
@@ -117,11 +122,11 @@ internal sealed class AnswerBuffer : IDisposable
         if (buffer.Length <= Piece)
             return buffer;
         var piece = buffer.Slice(0, Piece);
-        if (_contentType != EventStream.ContentType)
+        if (EventEnd.IsEmpty)
             return piece;
         Span<byte> bytes = stackalloc byte[(int)piece.Length];
         piece.CopyTo(bytes);
-        return bytes.LastIndexOf("\n\n"u8) is >= 0 and var end ? piece.Slice(0, end + 2) : piece;
+        return bytes.LastIndexOf(EventEnd) is >= 0 and var end ? piece.Slice(0, end + EventEnd.Length) : piece;
     }
 
     /// <summary>Gives a piece to the server, all of it before a halt is acknowledged or none.</summary>
@@ -144,13 +149,13 @@ internal sealed class AnswerBuffer : IDisposable
         }
     }
 
-    private static bool EndsEvent(ReadOnlySequence<byte> piece)
+    private bool EndsEvent(ReadOnlySequence<byte> piece)
     {
-        Span<byte> end = stackalloc byte[2];
+        Span<byte> end = stackalloc byte[EventEnd.Length];
         if (piece.Length < end.Length)
             return false;
         piece.Slice(piece.Length - end.Length).CopyTo(end);
-        return end.SequenceEqual("\n\n"u8);
+        return end.SequenceEqual(EventEnd);
     }
 
     private async ValueTask AwaitAsync(ValueTask<FlushResult> flush)
@@ -177,7 +182,7 @@ internal sealed class AnswerBuffer : IDisposable
     {
         response.StatusCode = StatusCodes.Status200OK;
         response.ContentType = _contentType;
-        if (_contentType != EventStream.ContentType)
+        if (EventEnd.IsEmpty)
             return;
         response.Headers.CacheControl = "no-cache";
         response.Headers["X-Accel-Buffering"] = "no";   // a proxy must not collect tokens

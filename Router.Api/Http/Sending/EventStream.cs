@@ -5,10 +5,11 @@ using Router.Api.Http.Json;
 
 namespace Router.Api.Http.Sending;
 
-/// <summary>Server-sent events, each one JSON document. Writers take turns by <see cref="EnterAsync"/>.</summary>
-internal sealed class EventStream(PipeWriter first) : IDisposable
+/// <summary>Server-sent events or lines, each one JSON document. Writers take turns by <see cref="EnterAsync"/>.</summary>
+/// <param name="contentType"><see cref="ContentType"/> or <see cref="LinesType"/>. Lines have no names, marks or comments.</param>
+internal sealed class EventStream(PipeWriter first, string contentType) : IDisposable
 {
-    public const string ContentType = "text/event-stream; charset=utf-8";
+    public const string ContentType = "text/event-stream; charset=utf-8", LinesType = "application/x-ndjson";
 
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly Utf8JsonWriter _json = Writers.Create(first);
@@ -22,6 +23,9 @@ internal sealed class EventStream(PipeWriter first) : IDisposable
 
     /// <summary>Writes the event by which an API says that a stream is alive; null where a comment will do.</summary>
     public Action? Ping { get; set; }
+
+    /// <summary>What each event of such a stream ends with; empty where the content is no stream.</summary>
+    public static ReadOnlySpan<byte> EndOf(string contentType) => contentType switch { ContentType => "\n\n"u8, LinesType => "\n"u8, _ => [] };
 
     public Task EnterAsync(CancellationToken cancellationToken) => _turn.WaitAsync(cancellationToken);
 
@@ -41,7 +45,8 @@ internal sealed class EventStream(PipeWriter first) : IDisposable
             _output.Write(name);
             _output.Write("\n"u8);
         }
-        _output.Write("data: "u8);
+        if (contentType == ContentType)
+            _output.Write("data: "u8);
         _json.Reset();
         return _json;
     }
@@ -49,7 +54,7 @@ internal sealed class EventStream(PipeWriter first) : IDisposable
     public void End()
     {
         _json.Flush();
-        _output.Write("\n\n"u8);
+        _output.Write(EndOf(contentType));
     }
 
     /// <summary>An event that is no JSON.</summary>

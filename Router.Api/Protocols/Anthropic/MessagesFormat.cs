@@ -67,7 +67,7 @@ internal sealed class MessagesFormat(HttpContext context) : AnswerFormat
         End(events);
     }
 
-    public override void Fail(EventStream events, Completion completion, ApiException error)
+    public override void Fail(EventStream events, ApiException error)
     {
         MessageErrors.WriteFields(Begin(events, "error"u8), context, error);
         End(events);

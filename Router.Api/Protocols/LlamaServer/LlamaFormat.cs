@@ -38,7 +38,7 @@ internal sealed class LlamaFormat(bool listProbabilities, TimeProvider time) : A
         events.End();
     }
 
-    public override void Fail(EventStream events, Completion completion, ApiException error)
+    public override void Fail(EventStream events, ApiException error)
     {
         LlamaErrors.Write(events.Begin(), error);
         events.End();

@@ -5,6 +5,7 @@ using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Mixing;
+using Mesh.Ensemble.Sampling;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
 using Microsoft.Extensions.Options;
@@ -50,16 +51,18 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     }
 
     /// <summary>What every API's request may say: the model, whether to stream, how to sample, and <c>mesh</c>.</summary>
-    public CompletionSettings ReadCommon(in JsonFields body)
+    public CompletionSettings ReadCommon(in JsonFields body) => ReadCommon(body, ReadModel(body), SamplingReader.Read(body, limits.Value.MinP));
+
+    /// <summary>The same, for an API that has its own rules for the model and for sampling.</summary>
+    public static CompletionSettings ReadCommon(in JsonFields body, string model, SamplingOptions sampling)
     {
-        var model = ReadModel(body);
         var mesh = body.Object("mesh");
         return new()
         {
             Model = model,
             KeepAlive = ReadKeepAlive(body),
             Stream = body.Flag("stream"),
-            Sampling = SamplingReader.Read(body, limits.Value.MinP),
+            Sampling = sampling,
             Trace = mesh?.Flag("trace") ?? false,
             Kind = mesh?.Flag("background") == true ? RequestKind.Background : RequestKind.User,
             Receipt = mesh?.Flag("receipt") ?? false,
@@ -104,18 +107,18 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
         if (!body.TryGet(name, out var value))
             return [];
         if (value.ValueKind == JsonValueKind.String)
-            return [Stop(value, name)];
+            return [ReadStop(value, name)];
         if (value.ValueKind != JsonValueKind.Array)
             throw ApiErrors.WrongType(name, "a string or an array of strings", JsonFields.Kind(value));
-        return [.. body.Array(name, most)!.Value.EnumerateArray().Select((element, i) => Stop(element, $"{name}[{i}]"))];
+        return [.. body.Array(name, most)!.Value.EnumerateArray().Select((element, i) => ReadStop(element, $"{name}[{i}]"))];
+    }
 
-        static byte[] Stop(JsonElement element, string path)
-        {
-            var text = JsonFields.TextOf(element, path);
-            return text.Length is > 0 and <= MaxStopLength
-                ? Encoding.UTF8.GetBytes(text)
-                : throw ApiErrors.Invalid(path, $"Invalid '{path}': expected 1 to {MaxStopLength} characters, but got {text.Length} instead.");
-        }
+    public static byte[] ReadStop(JsonElement element, string path)
+    {
+        var text = JsonFields.TextOf(element, path);
+        return text.Length is > 0 and <= MaxStopLength
+            ? Encoding.UTF8.GetBytes(text)
+            : throw ApiErrors.Invalid(path, $"Invalid '{path}': expected 1 to {MaxStopLength} characters, but got {text.Length} instead.");
     }
 
     /// <summary>The settings that the request names instead of the mesh's.</summary>

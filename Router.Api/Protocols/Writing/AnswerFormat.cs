@@ -22,7 +22,13 @@ internal abstract class AnswerFormat
     /// <summary>A stream tells of a prompt that is too long in its events, not by its status.</summary>
     public virtual bool StreamsOverflow => false;
 
+    /// <summary>The content type of a stream, see <see cref="EventStream"/>.</summary>
+    public virtual string StreamType => EventStream.ContentType;
+
     protected bool HasReceipt => _receipt is not null;
+
+    /// <summary>Sets a stream up, before its model may be loaded. It writes nothing.</summary>
+    public virtual void Prepare(EventStream events) { }
 
     /// <summary>What comes before all answers, once the first token of any is there or the stream must be kept alive.</summary>
     public virtual void Begin(EventStream events, Completion completion) { }
@@ -45,8 +51,8 @@ internal abstract class AnswerFormat
     /// <summary>What comes after all answers, and the mark of the end if there is one.</summary>
     public virtual void End(EventStream events, Completion completion) { }
 
-    /// <summary>The end of a stream that had begun: OpenAI's error object, unless the API has another.</summary>
-    public virtual void Fail(EventStream events, Completion completion, ApiException error)
+    /// <summary>The end of a stream that has sent something, if only a keep-alive before <see cref="Begin"/>: OpenAI's error object, unless the API has another.</summary>
+    public virtual void Fail(EventStream events, ApiException error)
     {
         ErrorBody.Write(events.Begin(), error);
         events.End();

@@ -18,6 +18,9 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
     /// <summary>Set by <see cref="AnswerEvent.Started"/>.</summary>
     protected Completion Completion { get; private set; } = null!;
 
+    /// <summary>Whether it is too late for headers.</summary>
+    protected virtual bool HasSent => false;
+
     public virtual async Task SendAsync(ModelServer server, AnswerRequest request)
     {
         await server.AnswerAsync(request, this, context.RequestAborted);
@@ -30,6 +33,8 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
         {
             case AnswerEvent.Labelled(var label):
                 format.OnLabel(label);
+                if (HasSent)
+                    break;
                 context.Response.Headers[LabelHeader] = label.Label.Name();
                 if (label.Override is { } used)
                     context.Response.Headers[OverrideHeader] = used.Id;

@@ -8,12 +8,15 @@ using Router.Api.Http.Sending;
 
 namespace Router.Api.Protocols.Writing;
 
-/// <summary>The events of one request as server-sent events. The response begins with the first of those, so a failure before it still has its own status.</summary>
+/// <summary>The events of one request as a stream. The response begins with its first event or keep-alive, so a failure before that still has its own status.</summary>
 internal sealed partial class StreamedReply(HttpContext context, AnswerFormat format, AnswerBuffers buffers, ILogger log) : Reply(context, format, buffers)
 {
-    private Wire? _wire;   // null until the request has its places in the queue
+    private Wire? _wire;   // null until the request waits for its model or has its places in the queue
     private KeepAlive? _keepAlive;
+    private bool[]? _isOpen;   // for each choice, whether its stream has begun; null until there is a completion
     private bool _hasBegun;
+
+    protected override bool HasSent => _wire?.Events.IsEmpty == false;
 
     public override async Task SendAsync(ModelServer server, AnswerRequest request)
     {
@@ -62,11 +65,30 @@ internal sealed partial class StreamedReply(HttpContext context, AnswerFormat fo
         }
         if (next is AnswerEvent.Finished)
             await StopKeepAliveAsync();
-        await base.WriteAsync(next, cancellationToken);
-        if (next is AnswerEvent.Started)
+        if (next is AnswerEvent.Loading or AnswerEvent.Started && _wire is null)
         {
-            _wire = new(Buffers.Bounded(Context, EventStream.ContentType, Completion.Halted), Completion.Choices.Count);
-            _keepAlive = new(_wire.Events, Begin, Buffers.Time, cancellationToken);
+            _wire = new(Buffers.Bounded(Context, Format.StreamType, CancellationToken.None), Format.StreamType);
+            Format.Prepare(_wire.Events);
+            _keepAlive = new(_wire.Events, Begin, Buffers.Time, Context.RequestAborted);
+        }
+        await (_wire is null ? base.WriteAsync(next, cancellationToken) : TakeAsync(_wire, next, cancellationToken));
+    }
+
+    /// <summary>In turn with the keep-alive, which may send the headers or begin the stream at any moment.</summary>
+    private async ValueTask TakeAsync(Wire wire, AnswerEvent next, CancellationToken cancellationToken)
+    {
+        await wire.Events.EnterAsync(Context.RequestAborted);
+        try
+        {
+            await base.WriteAsync(next, cancellationToken);
+            if (next is not AnswerEvent.Started)
+                return;
+            wire.Answer.CutAt(Completion.Halted);
+            _isOpen = new bool[Completion.Choices.Count];
+        }
+        finally
+        {
+            wire.Events.Leave();
         }
     }
 
@@ -79,9 +101,9 @@ internal sealed partial class StreamedReply(HttpContext context, AnswerFormat fo
             return true;
         }
         Begin();
-        if (!wire.IsOpen[choice.Index])
+        if (!_isOpen![choice.Index])
             Format.Open(wire.Events, Completion, choice);
-        wire.IsOpen[choice.Index] = true;
+        _isOpen[choice.Index] = true;
         if (withdrawal is not null)
             Format.TakeBack(wire.Events, Completion, choice, withdrawal);
         if (choice.HasNews)
@@ -91,22 +113,23 @@ internal sealed partial class StreamedReply(HttpContext context, AnswerFormat fo
 
     private void Begin()
     {
-        if (!_hasBegun)
-            Format.Begin(_wire!.Events, Completion);
+        if (_hasBegun || _isOpen is null)
+            return;
+        Format.Begin(_wire!.Events, Completion);
         _hasBegun = true;
     }
 
     private void Fail(Wire wire, Exception fault)
     {
         var error = fault as ApiException;
-        if (error?.Overflow is not null && Format.StreamsOverflow)
+        if (HasSent || (error?.Overflow is not null && Format.StreamsOverflow))
             Begin();
         if (wire.Events.IsEmpty)
             ExceptionDispatchInfo.Throw(fault);
         if (error is null)
-            LogDefect(fault, Completion.Id);
+            LogDefect(fault, _isOpen is null ? Context.TraceIdentifier : Completion.Id);
         if (!wire.Answer.IsCut)
-            Format.Fail(wire.Events, Completion, error ?? ApiErrors.Internal());
+            Format.Fail(wire.Events, error ?? ApiErrors.Internal());
     }
 
     /// <summary>What the reader had not taken yet is gone: the next thing it reads is that the mesh was halted.</summary>
@@ -115,7 +138,7 @@ internal sealed partial class StreamedReply(HttpContext context, AnswerFormat fo
         if (!Context.Response.HasStarted)
             throw ApiErrors.Halted();
         wire.Events.GoOn(wire.Answer.LastWord);
-        Format.Fail(wire.Events, Completion, ApiErrors.Halted());
+        Format.Fail(wire.Events, ApiErrors.Halted());
         await wire.Answer.EndAsync();
     }
 
@@ -125,14 +148,11 @@ internal sealed partial class StreamedReply(HttpContext context, AnswerFormat fo
     private partial void LogDefect(Exception e, string id);
 
     /// <summary>The way to the reader.</summary>
-    private sealed class Wire(AnswerBuffer answer, int choices) : IDisposable
+    private sealed class Wire(AnswerBuffer answer, string contentType) : IDisposable
     {
         public AnswerBuffer Answer { get; } = answer;
-        public EventStream Events { get; } = new(answer.Writer);
+        public EventStream Events { get; } = new(answer.Writer, contentType);
         public Task Sending { get; } = answer.SendAsync();
-
-        /// <summary>For each choice, whether its stream has begun.</summary>
-        public bool[] IsOpen { get; } = new bool[choices];
 
         public void Dispose()
         {

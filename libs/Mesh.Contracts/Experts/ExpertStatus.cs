@@ -33,6 +33,10 @@ public sealed record ExpertStatus
     /// <summary>Share of the model file that is downloaded, or then loaded, 0 to 1, while <see cref="ExpertState.Loading"/>.</summary>
     public float Progress { get; init; }
 
+    /// <summary>Set while its model is downloaded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Download? Download { get; init; }
+
     /// <summary>Bytes of its model are coming in.</summary>
     [JsonIgnore]
     public bool IsDownloading => State == ExpertState.Loading && Reason?.StartsWith("Downloading", StringComparison.Ordinal) == true;
@@ -71,6 +75,11 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TimeSpan? KeepAlive { get; init; }
 }
+
+/// <param name="Done">Bytes of all parts of the model.</param>
+/// <param name="Total">0 while it is not known.</param>
+/// <param name="Failure">Why the last attempt has failed. The worker tries again later.</param>
+public sealed record Download(long Done, long Total, string? Failure = null);
 
 /// <param name="Machine">The same for all workers that share this memory.</param>
 /// <param name="BudgetBytes">What the experts of all those workers may take together.</param>

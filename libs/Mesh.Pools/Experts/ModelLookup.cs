@@ -14,7 +14,7 @@ public static class ModelLookup
     /// <summary>Ollama's clients add this tag to a name that has none, and its users leave it out.</summary>
     private const string Latest = ":latest";
 
-    /// <summary>By an id, or by a name or an alias of the catalogue. Upper and lower case count only between two such names. Null: no model has that name.</summary>
+    /// <summary>By an id, a name or an alias of the catalogue, or a name on the hub. Upper and lower case count only between two such names. Null: no model has that name.</summary>
     public static ModelTarget? Named(this IExpertDirectory experts, string model)
     {
         if (model == Mixture)
@@ -24,7 +24,8 @@ public static class ModelLookup
 
         ModelTarget? Find(string name) => name == Mixture ? new(null, null)
             : all.FirstOrDefault(e => e.Id.Value == name) is { } expert ? new(expert, null)
-            : Given(name, StringComparer.Ordinal) ?? Given(name, StringComparer.OrdinalIgnoreCase);
+            : Given(name, StringComparer.Ordinal) ?? Given(name, StringComparer.OrdinalIgnoreCase)
+            ?? (all.FirstOrDefault(e => PulledNames.Means(name, experts.SpecOf(e.Id))) is { } pulled ? new ModelTarget(pulled, null) : null);
 
         ModelTarget? Given(string name, StringComparer comparer) =>
             all.FirstOrDefault(e => experts.AliasesOf(e.Id).Append(experts.NameOf(e.Id)).Any(given => given != e.Id.Value && comparer.Equals(given, name))) is { } expert

@@ -24,7 +24,11 @@ public abstract record AnswerInput(string Field)
 {
     /// <summary>A conversation, which each model's chat template writes.</summary>
     /// <param name="Truncates">The oldest turns are left out where it does not fit.</param>
-    public sealed record Chat(string Field, IReadOnlyList<ChatTurn> Turns, ChatEnd End = ChatEnd.NewAnswer, bool Truncates = false) : AnswerInput(Field);
+    public sealed record Chat(string Field, IReadOnlyList<ChatTurn> Turns, ChatEnd End = ChatEnd.NewAnswer, bool Truncates = false) : AnswerInput(Field)
+    {
+        /// <summary>The tokens of an earlier prompt and its answer, which the turns follow.</summary>
+        public RawText? Before { get; init; }
+    }
 
     /// <summary>Texts to go on with; each gets answers of its own.</summary>
     public sealed record Text(string Field, IReadOnlyList<RawText> Texts) : AnswerInput(Field);

@@ -28,6 +28,11 @@ public sealed class NpmClientTests(NpmClients clients) : IClassFixture<NpmClient
     public Task Anthropic(string check) => PassesAsync("anthropic.mjs", check);
 
     [SkippableTheory]
+    [InlineData("models"), InlineData("chat"), InlineData("stream"), InlineData("generate"), InlineData("format"), InlineData("tools"), InlineData("embed"), InlineData("pull"),
+     InlineData("abort"), InlineData("errors")]
+    public Task Ollama(string check) => PassesAsync("ollama.mjs", check);
+
+    [SkippableTheory]
     [InlineData("status"), InlineData("register"), InlineData("self-task"), InlineData("halt"), InlineData("key")]
     public Task Grpc(string check) => PassesAsync("grpc.mjs", check);
 

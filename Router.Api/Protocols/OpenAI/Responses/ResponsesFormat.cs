@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Answers;
+using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Writing;
@@ -18,6 +19,7 @@ internal sealed partial class ResponsesFormat(
     private ItemIds _ids = null!;
     private ResponseOutput _output = null!;
     private ItemEvents _events = null!;
+    private Completion? _begun;
     private IReadOnlyList<JsonElement> _input = [];
     private bool _isStored = request.Store;
     private long? _endedAt;
@@ -27,7 +29,7 @@ internal sealed partial class ResponsesFormat(
 
     public override void Begin(EventStream events, Completion completion)
     {
-        _events = new(events, completion);
+        (_events, _begun) = (new(events, completion), completion);
         Start(completion, _events);
         _events.Write("response.created", json => Write(json, completion, isOver: false));
         // Codex counts only events as signs of life, not comments.
@@ -64,10 +66,30 @@ internal sealed partial class ResponsesFormat(
     public override void End(EventStream events, Completion completion) =>
         _events.Write(_output.IsIncomplete ? "response.incomplete" : "response.completed", json => Write(json, completion, isOver: true));
 
-    public override void Fail(EventStream events, Completion completion, ApiException error) =>
-        _events.Write("response.failed", json => ResponseJson.Write(json, completion, this, request, _output, isOver: true, isStored: false, null, error));
+    public override void Fail(EventStream events, ApiException error)
+    {
+        if (_begun is { } completion)
+            _events.Write("response.failed", json => ResponseJson.Write(json, completion, this, request, _output, isOver: true, isStored: false, null, error));
+        else
+            WriteError(events, error);
+    }
 
     public override void WriteWhole(Utf8JsonWriter json, Completion completion) => Write(json, completion, isOver: true);
+
+    /// <summary>The event for a failure before there is a response. OpenAI documents the fields at the top, and its clients throw for those under <c>error</c>.</summary>
+    private static void WriteError(EventStream events, ApiException error)
+    {
+        var json = events.Begin("error"u8);
+        json.WriteStartObject();
+        json.WriteString(Names.Type, Names.Error);
+        json.WriteNumber(ResponseNames.SequenceNumber, 0);
+        json.WriteString(Names.Code, error.Code);
+        json.WriteString(Names.Message, error.Message);
+        json.WriteString(Names.Param, error.Parameter);
+        ErrorBody.WriteField(json, error);
+        json.WriteEndObject();
+        events.End();
+    }
 
     private void Start(Completion completion, ItemEvents? events)
     {

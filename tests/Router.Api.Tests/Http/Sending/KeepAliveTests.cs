@@ -1,4 +1,6 @@
 using System.Net.Http.Json;
+using Mesh.Contracts.Experts;
+using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Router.Api.Http.Sending;
@@ -47,4 +49,39 @@ public sealed class KeepAliveTests
         Assert.Contains(end, rest);
         Assert.DoesNotContain(first, rest);
     }
+
+    [Theory]
+    [InlineData("/v1/chat/completions", ": keep-alive", "[DONE]", """data: {"error":{"message":""")]
+    [InlineData("/v1/messages", ": keep-alive", "message_stop", "event: error\n")]
+    [InlineData("/v1/responses", ": keep-alive", "response.completed", "event: error\n")]
+    [InlineData("/api/chat", "\"content\":\"\"},\"done\":false}", "\"done\":true", "{\"error\":\"")]
+    public async Task A_stream_gives_signs_of_life_while_its_model_loads_and_then_ends_in_its_own_way(string path, string sign, string end, string error)
+    {
+        foreach (var state in new[] { ExpertState.Ready, ExpertState.Refused })
+        {
+            var (time, experts) = (new FakeTimeProvider(), new FakeExperts("code") { IsAwaited = true });
+            experts.Put("unix", ExpertState.Loading);
+            await using var router = await RouterHost.StartToysAsync(experts, builder =>
+                builder.Services.AddSingleton<TimeProvider>(time).AddSingleton<Router.Api.Workers.TokenLoopFactory>((_, _) => new ScriptedLoop()), "--Mesh:Router:LoadTimeout=01:00:00");
+            var turns = new[] { new { role = "user", content = "Hi" } };
+            object body = path == "/v1/responses" ? new { model = "unix", stream = true, input = "Hi" } : new { model = "unix", stream = true, max_tokens = 99, messages = turns };
+            using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = JsonContent.Create(body) };
+            var sending = router.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+            await PassAsync(time, sending, TimeSpan.FromSeconds(5));
+            using var response = await sending;
+            using var lines = new StreamReader(await response.Content.ReadAsStreamAsync());
+            Assert.EndsWith(sign, await lines.ReadLineAsync());
+            experts.Put("unix", state, state == ExpertState.Refused ? "The file is cut short." : null);
+            var rest = lines.ReadToEndAsync();
+            await PassAsync(time, rest, TimeSpan.FromMilliseconds(10));
+            Assert.Contains(state == ExpertState.Ready ? end : error, await rest);
+            Assert.Equal(state == ExpertState.Refused, (await rest).Contains("cut short"));
+        }
+    }
+
+    private static Task PassAsync(FakeTimeProvider time, Task until, TimeSpan step) => Eventually.HoldsAsync(() =>
+    {
+        time.Advance(step);
+        return until.IsCompleted;
+    });
 }

@@ -1,0 +1,71 @@
+using Mesh.Contracts.Requests;
+using Mesh.Pools;
+using Mesh.Serving.Requests;
+using Microsoft.Extensions.Options;
+using Router.Api.Http.Json;
+using Router.Api.Protocols.Reading;
+using Router.Api.Protocols.Writing;
+using Router.Api.Settings;
+
+namespace Router.Api.Protocols.Ollama;
+
+/// <summary><c>POST /api/chat</c> and <c>/api/generate</c>. Without messages or a prompt they load the model, or unload it if <c>keep_alive</c> is 0.</summary>
+internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, IPoolRules rules, IOptions<RouterOptions> limits, TimeProvider time)
+{
+    public Task ChatAsync(HttpContext context) => AnswerAsync(context, isChat: true);
+
+    public Task GenerateAsync(HttpContext context) => AnswerAsync(context, isChat: false);
+
+    private async Task AnswerAsync(HttpContext context, bool isChat)
+    {
+        var began = time.GetTimestamp();
+        var (settings, request, model, thinks) = await RequestBody.ReadAsync(context, body => Read(body, isChat));
+        var format = new OllamaFormat(settings, isChat, hasContext: !isChat && request?.Input is not AnswerInput.Text, began, time);
+        if (request is null && settings.KeepAlive == TimeSpan.Zero)
+        {
+            models.Unload(rules.MaySpeak ? settings.Model : throw ApiErrors.Halted());
+            await context.SendJsonAsync(json => format.WriteEmpty(json, "unload"));
+            return;
+        }
+        if (model.Expert?.Model?.EmbeddingsOnly == true)
+            throw OllamaErrors.Lacks(settings.Model, isChat ? "chat" : "generate");
+        if (thinks)
+            await RequireAsync(settings, Capabilities.Thinking, context.RequestAborted);
+        if (request?.Input is AnswerInput.Infill)
+            await RequireAsync(settings, Capabilities.Insert, context.RequestAborted);
+        if (request is not null)
+        {
+            await responder.AnswerAsync(context, request, format);
+            return;
+        }
+        using (var lease = await models.LeaseAsync(settings.Model, new(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive), context.RequestAborted))
+            await lease.LoadAsync(0, 0, context.RequestAborted);
+        await context.SendJsonAsync(json => format.WriteEmpty(json, "load"));
+    }
+
+    private (CompletionSettings Settings, AnswerRequest? Request, ServedModel Model, bool Thinks) Read(in JsonFields body, bool isChat)
+    {
+        var (name, model) = OllamaFields.ReadModel(body, models);
+        var options = new OllamaOptions(body.Object("options"), limits.Value);
+        var (thinks, variables) = OllamaFields.ReadThink(body);
+        var settings = SettingsReader.ReadCommon(body, name, options.Sampling) with
+        {
+            KeepAlive = OllamaFields.ReadKeepAlive(body),
+            Stream = body.Flag("stream", otherwise: true),
+            MaxTokens = options.MaxTokens,
+            Stops = options.Stops,
+            LogProbabilities = OllamaFields.ReadLogProbabilities(body),
+            Form = new(OllamaFields.ReadFormat(body), Template: variables),
+        };
+        if (settings.Trace)
+            throw ApiErrors.Unsupported("mesh.trace", "Unsupported value: 'mesh.trace' is for /v1/chat/completions and /v1/completions.");
+        return (settings, isChat ? OllamaRequest.ReadChat(body, settings) : OllamaRequest.ReadGenerate(body, settings), model, thinks);
+    }
+
+    private async Task RequireAsync(CompletionSettings settings, string capability, CancellationToken cancellationToken)
+    {
+        using var lease = await models.LeaseAsync(settings.Model, new(ModelUse.Inspect, settings.Ensemble?.Experts), cancellationToken);
+        if (!Capabilities.Of(lease).Contains(capability))
+            throw OllamaErrors.Lacks(settings.Model, capability);
+    }
+}

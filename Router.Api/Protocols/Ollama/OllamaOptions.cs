@@ -1,0 +1,44 @@
+using System.Text.Json;
+using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Sampling;
+using Router.Api.Protocols.Reading;
+using Router.Api.Settings;
+
+namespace Router.Api.Protocols.Ollama;
+
+/// <summary>
+/// A request's <c>options</c>, with Ollama's defaults. Ollama checks only their types, so a value out of range becomes the nearest that is allowed.
+/// Options for hardware, <c>num_ctx</c> and unknown ones are ignored.
+/// </summary>
+internal readonly struct OllamaOptions(JsonFields? options, RouterOptions limits)
+{
+    private const int MaxStops = 64, MaxCount = 1 << 20;
+
+    public SamplingOptions Sampling => new()
+    {
+        Temperature = Within("temperature", 0, 2) ?? 0.8f,
+        TopK = (int)(Within("top_k", 0, MaxCount) ?? 40),
+        TopP = Within("top_p", 1e-6, 1) ?? 0.9f,
+        MinP = Within("min_p", 0, 0.999) ?? (Number("top_p") is null && Number("top_k") is null ? (float)limits.MinP : 0),
+        TypicalP = Within("typical_p", 0, 1) is > 0 and var typical ? typical : 1,
+        Seed = Number("seed") is >= 0 and var seed ? (long)seed : null,
+        PresencePenalty = Within("presence_penalty", -2, 2) ?? 0,
+        FrequencyPenalty = Within("frequency_penalty", -2, 2) ?? 0,
+        RepetitionPenalty = Number("repeat_penalty") > 0 ? Within("repeat_penalty", 0.01, 10)!.Value : 1,
+        PenaltyWindow = (Within("repeat_last_n", -1, MaxCount) ?? 64) is >= 0 and var window ? (int)window : null,
+    };
+
+    /// <summary>Null: no limit.</summary>
+    public int? MaxTokens => Number("num_predict") is >= 1 and var most ? (int)Math.Min(most, limits.MaxTokens) : null;
+
+    /// <summary>Clients send an empty string for a field that their user left blank.</summary>
+    public IReadOnlyList<byte[]> Stops => options is { } given && given.HasSome("stop") && given.TryGet("stop", out var stop)
+        ? [.. (stop.ValueKind == JsonValueKind.String ? [stop] : given.Array("stop", MaxStops)!.Value.EnumerateArray().ToArray()).Index()
+            .Where(one => one.Item.ValueKind != JsonValueKind.String || !one.Item.ValueEquals(""))
+            .Select(one => SettingsReader.ReadStop(one.Item, $"options.stop[{one.Index}]"))]
+        : [];
+
+    private double? Number(string name) => options?.Number(name, double.MinValue, double.MaxValue);
+
+    private float? Within(string name, double least, double most) => Number(name) is { } number ? (float)Math.Clamp(number, least, most) : null;
+}

@@ -1,0 +1,118 @@
+using System.Text.RegularExpressions;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
+using Mesh.Platform.Catalog;
+using Mesh.Pools;
+using Mesh.Pools.Experts;
+using Microsoft.Extensions.Options;
+using Router.Api.Http;
+using Router.Api.Http.Json;
+using Router.Api.Http.Security;
+using Router.Api.Http.Sending;
+using Router.Api.Settings;
+
+namespace Router.Api.Protocols.Ollama;
+
+/// <summary><c>POST /api/pull</c>: registers a model of the hub as an expert and follows its download. Clients also pull models that they have, to be sure of them.</summary>
+internal sealed partial class OllamaPull(
+    IExpertDirectory experts, IPoolRules rules, Downloads downloads, AnswerBuffers buffers, IHostApplicationLifetime lifetime, IOptions<RouterOptions> options, TimeProvider time)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly Download NotBegun = new(0, 0);
+
+    public async Task PullAsync(HttpContext context)
+    {
+        var (name, streams) = await RequestBody.ReadAsync(context, body => (OllamaFields.ReadName(body), body.Flag("stream", otherwise: true)));
+        await PullProgress.SendAsync(context, buffers, name, streams, report => PullAsync(context, name, report));
+    }
+
+    private async Task PullAsync(HttpContext context, string name, Func<Download, Task> report)
+    {
+        var path = experts.Named(name) is null ? HubPathOf(name) : null;
+        var known = experts.Named(path ?? name);
+        if (known is { Expert: null or { Model: not null, State: not ExpertState.Refused } })
+            return;
+        var spec = known is { Expert: { } there } ? Again(there) : path is null ? null : new() { Id = PulledNames.IdOf(path, name), ModelPath = path };
+        if ((known?.Expert?.Id ?? spec?.Id) is not { } id)
+        {
+            // As in Ollama, the stream has begun by now. Some clients do not show the message of a 404.
+            await report(NotBegun);
+            throw ApiErrors.NotFound($"model '{name}' not found. The mesh does not download from Ollama's registry. Pull a GGUF model as hf.co/OWNER/REPO[:QUANT], "
+                + "or download it with Ollama and start the mesh with Mesh__Models=ollama:", "model", "model_not_found");
+        }
+        if (spec is not null)
+        {
+            Authentication.RequireAdmin(context);
+            await ChangeGuard.CheckRegistrationAsync(context, $"mesh propose admit-expert {id} --model {spec.ModelPath}");
+        }
+        var (isOurs, isComplete) = (await downloads.EnterAsync(id, spec, context.RequestAborted), false);
+        try
+        {
+            await FollowAsync(id, name, report, context.RequestAborted);
+            isComplete = true;
+        }
+        finally
+        {
+            if (isOurs)
+                await downloads.LeaveAsync(id, isComplete);
+        }
+    }
+
+    /// <summary>A model of the hub that was refused is tried again. Null for any other expert.</summary>
+    private ExpertSpec? Again(ExpertStatus expert) =>
+        expert.State == ExpertState.Refused && experts.SpecOf(expert.Id) is { } spec && ModelName.IsOfHub(spec.ModelPath) ? spec : null;
+
+    /// <summary>Until the expert can answer, at once or after a load.</summary>
+    private async Task FollowAsync(ExpertId id, string name, Func<Download, Task> report, CancellationToken cancellationToken)
+    {
+        var (told, toldAt, movedAt) = (NotBegun, time.GetTimestamp(), time.GetTimestamp());
+        await report(told);
+        while (true)
+        {
+            var expert = experts.List().FirstOrDefault(e => e.Id == id) ?? throw Failed(name, "Its expert was removed.");
+            if (expert.State == ExpertState.Refused || expert.Download?.Failure is not null)
+                throw Failed(name, expert.Download?.Failure ?? expert.Reason);
+            var total = told.Total > 0 ? told.Total : expert.Model?.Weights?.Bytes ?? 0;
+            var now = expert.Model is not null ? new(total, total) : expert.Download ?? told;
+            if (now != told)
+                movedAt = time.GetTimestamp();
+            if (now != told || time.GetElapsedTime(toldAt) >= KeepAlive.Interval)
+            {
+                (told, toldAt) = (now, time.GetTimestamp());
+                await report(now);
+            }
+            if (expert is { Model: not null, State: ExpertState.Ready or ExpertState.Unloaded })
+                return;
+            if (!rules.MaySpeak || lifetime.ApplicationStopping.IsCancellationRequested)
+                throw rules.MaySpeak ? ApiErrors.Stopping() : ApiErrors.Halted();
+            if (time.GetElapsedTime(movedAt) >= options.Value.LoadTimeout)
+                throw Failed(name, $"There was no progress for {options.Value.LoadTimeout.TotalSeconds:0} s. {expert.Reason}".TrimEnd());
+            await Task.Delay(PollInterval, time, cancellationToken);
+        }
+    }
+
+    /// <returns>The <c>hf:</c> name; null for a name of another registry.</returns>
+    private static string? HubPathOf(string name)
+    {
+        try
+        {
+            var path = HubAddress.ToName(Latest().Replace(name, ""), Environment.GetEnvironmentVariable(HubAddress.EndpointVariable));
+            return !ModelName.IsOfHub(path) ? null
+                : HubPath().IsMatch(path) ? ModelName.Hub + path[ModelName.Hub.Length..]
+                : throw ApiErrors.Invalid("model", $"invalid model name '{name}'. Use hf.co/OWNER/REPO or hf.co/OWNER/REPO:QUANT.");
+        }
+        catch (CatalogException fault)
+        {
+            throw ApiErrors.Invalid("model", $"invalid model name: {fault.Message}");
+        }
+    }
+
+    private static HttpException Failed(string name, string? reason) => new(StatusCodes.Status500InternalServerError, $"failed to pull '{name}': {reason}", "pull_failed");
+
+    [GeneratedRegex(@":latest\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Latest();
+
+    /// <summary>The worker checks it fully. This much makes it safe to show in a command.</summary>
+    [GeneratedRegex(@"\A...[\w.-]+/[\w.@%:/+-]+\z")]
+    private static partial Regex HubPath();
+}

@@ -1,0 +1,26 @@
+using System.Text.Json;
+
+namespace Router.Api.Tests.Protocols.Ollama;
+
+public sealed class OllamaEmbeddingTests
+{
+    [Fact]
+    public async Task A_long_text_is_cut_unless_the_request_forbids_it()
+    {
+        await using var router = await RouterHost.StartAsync();
+        var text = string.Join(' ', Enumerable.Range(0, 600));
+        Assert.Equal("512", (await router.Client.OneAsync("embed", $"{{'model':'alpha','input':'{text}'}}")).Text("prompt_eval_count"));
+        Assert.Contains("exceeds the context length", await router.Client.CurlAsync("embed", $"{{'model':'alpha','input':'{text}','truncate':false}}").RefusalAsync(400));
+    }
+
+    [Fact]
+    public async Task Fewer_dimensions_are_normalised_again_and_no_input_gives_no_vector()
+    {
+        await using var router = await RouterHost.StartAsync();
+        router.Experts.OnText = _ => [0.3f, 0.4f, 0.866f];
+        var vectors = (await router.Client.OneAsync("embed", "{'model':'alpha','input':['a',''],'dimensions':2}")).GetProperty("embeddings").Deserialize<double[][]>()!;
+        Assert.Equal([0.6, 0.8, 0.6, 0.8], vectors.SelectMany(vector => vector).Select(value => Math.Round(value, 3)));
+        Assert.Equal("[]", (await router.Client.OneAsync("embed", "{'model':'alpha','input':''}")).Text("embeddings"));
+        Assert.Equal("""{"embedding":[0.3,0.4,0.866]}""", (await router.Client.OneAsync("embeddings", "{'model':'alpha','prompt':'a'}")).GetRawText());
+    }
+}
