@@ -11,7 +11,7 @@ internal static class NamedArtifacts
     {
         var asked = state.Proposals.Values.Select(p => (p.Act.Operation as SetGate)?.Hash ?? (p.Act.Operation as SetPool)?.Hash);
         var configured = state.History.SelectMany(c => new[] { c.Before, c.After }).Append(state.Configuration!)
-            .SelectMany(c => new[] { c.Routing.Gate, c.Routing.Learning?.Pool });
+            .SelectMany(c => c.Gates().Append(c.Routing.Learning?.Pool));
         var running = state.SelfRuns.Values.Where(r => !r.IsEnded).SelectMany(r => r.Steps).Select(s => s.Act.Artifact);
         return [.. asked.Concat(configured).Concat(running).OfType<string>()];
     }

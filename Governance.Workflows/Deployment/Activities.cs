@@ -43,7 +43,7 @@ internal sealed class CanaryActivity(ConfigurationWriter writer, Probing probing
         try
         {
             await writer.WriteAsync(Stage.Canary, hash, CancellationToken.None);
-            probing.Begin(hash);
+            probing.Begin(hash, null);
             return null;
         }
         catch (ActRefusedException refused) when (refused.Code != ActCode.Conflict)
@@ -63,18 +63,22 @@ public sealed record Look(Verdict Verdict, string Reason, IReadOnlyList<Sighting
 /// <summary>Adds up what the routers measured, and judges it.</summary>
 internal sealed class JudgeActivity(GovernanceLedger ledger, MeshNodes nodes, Trials trials, Probing probing, TimeProvider time) : WorkflowActivity<Trial, Look>
 {
+    /// <summary>No other change can be tried meanwhile.</summary>
+    private const double MostDownloadSeconds = 6 * 3600;
+
     public override async Task<Look> RunAsync(WorkflowActivityContext context, Trial input)
     {
         var state = ledger.State;
         if (state.Find(input.Proposal) is not { Status: ProposalStatus.Deploying, Tried: { } tried } proposal)
             return new(Verdict.Fail, "The canary was cancelled by a halt.");
         var policy = state.Configuration!.Policy;
-        var isOver = time.GetUtcNow().ToUnixTimeMilliseconds() - tried > policy.CanarySeconds * 1000;
+        var elapsed = (time.GetUtcNow().ToUnixTimeMilliseconds() - tried) / 1000.0;
         var reports = new RouterReports(await nodes.CanariesAsync(input.Proposal, CancellationToken.None), input.Seen ?? []);
+        var isOver = elapsed > policy.CanarySeconds + Math.Clamp(reports.Sum?.DownloadSeconds ?? 0, 0, MostDownloadSeconds);
         var judgement = reports.Judge(policy.CanarySessions, isOver, TierTable.MayBeSlower(proposal.Act.Operation));
         trials.Saw(input.Proposal, reports.Sum, judgement);
         if (judgement.Verdict == Verdict.Wait)
-            probing.Begin(input.Proposal);
+            probing.Begin(input.Proposal, reports.Sum);
         return new(judgement.Verdict, judgement.Reason, reports.Sightings);
     }
 }

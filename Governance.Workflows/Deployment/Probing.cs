@@ -1,6 +1,8 @@
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
 using Governance.Workflows.Settings;
+using Mesh.Governance.Canaries;
+using Mesh.Governance.Operations;
 using Microsoft.Extensions.Options;
 
 namespace Governance.Workflows.Deployment;
@@ -15,13 +17,17 @@ internal sealed partial class Probing(MeshNodes nodes, GovernanceLedger ledger, 
     /// In the background; the canary's report says what came of it. Nothing where they are under way already. Begun at every look at the canary: those of a process that
     /// was killed ended with it, and those that came before the router had the change measured nothing.
     /// </summary>
-    public void Begin(string proposal)
+    /// <param name="report">Null: no router has said yet which mixture the change is tried in.</param>
+    public void Begin(string proposal, CanaryReport? report)
     {
+        var mayBeElsewhere = ledger.State.Find(proposal).Act.Operation is PoolOperation { Pool: not null } or AdmitExpert or RemoveExpert or ReleaseExpert;
+        if (report is null ? mayBeElsewhere : report.Check is not null)
+            return;
         if (options.Value.Probes > 0 && nodes.Router is { } url && Interlocked.CompareExchange(ref _probed, proposal, null) is null)
-            _ = Task.Run(() => RunAsync(proposal, url, life.ApplicationStopping));
+            _ = Task.Run(() => RunAsync(proposal, report?.Target ?? new("mesh"), url, life.ApplicationStopping));
     }
 
-    private async Task RunAsync(string proposal, Uri router, CancellationToken cancellationToken)
+    private async Task RunAsync(string proposal, ProbeTarget target, Uri router, CancellationToken cancellationToken)
     {
         try
         {
@@ -31,7 +37,8 @@ internal sealed partial class Probing(MeshNodes nodes, GovernanceLedger ledger, 
                 using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
                 deadline.CancelAfter(TimeSpan.FromSeconds(30));
                 // At temperature 0, two answers to one question differ by the change alone.
-                var request = new { model = "mesh", user = probe.Session, temperature = 0, max_tokens = 24, messages = new[] { new { role = "user", content = probe.Prompt } } };
+                var messages = new[] { new { role = "user", content = probe.Prompt } };
+                var request = new { model = target.Model, mesh = new { experts = target.Experts }, user = probe.Session, temperature = 0, max_tokens = 24, messages };
                 using var answer = await clients.CreateClient(MeshNodes.Routers).PostAsJsonAsync(new Uri(router, "v1/chat/completions"), request, deadline.Token);
                 // What fails is measured by the router; what it does not take, it takes no more often.
                 if ((int)answer.StatusCode is >= 400 and < 500)

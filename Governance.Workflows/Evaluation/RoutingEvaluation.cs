@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Governance.Workflows.Nodes;
 using Mesh.Ensemble;
+using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
 using Mesh.Statistics;
 
@@ -25,10 +26,13 @@ internal sealed class RoutingEvaluation(MeshNodes nodes, IHttpClientFactory clie
     public async Task<string> MeasureAsync(EvaluateRouting operation, CancellationToken cancellationToken)
     {
         var router = nodes.Router ?? throw new HttpRequestException("There is no router to ask.");
+        var experts = operation.Pool is { } family
+            ? await nodes.SampleOfAsync(family, cancellationToken) ?? throw new HttpRequestException($"No router has a model of the pool {PoolSettings.Short(family)}.")
+            : null;
         var (now, then, gains, tokens) = (0.0, 0.0, new List<double>(), 0);
         foreach (var text in Texts)
         {
-            var (a, b) = (await ScoreAsync(router, text, null, cancellationToken), await ScoreAsync(router, text, operation.Ensemble, cancellationToken));
+            var (a, b) = (await ScoreAsync(router, text, new(), experts, cancellationToken), await ScoreAsync(router, text, operation.Ensemble, experts, cancellationToken));
             (now, then, tokens) = (now + a.Sum, then + b.Sum, tokens + a.Tokens);
             gains.Add((b.Sum - a.Sum) / Math.Max(1, a.Tokens));
         }
@@ -38,11 +42,12 @@ internal sealed class RoutingEvaluation(MeshNodes nodes, IHttpClientFactory clie
             + $"{gain.Mean:+0.000;-0.000} nats per token ({gain.Low:+0.000;-0.000} to {gain.High:+0.000;-0.000}, 95 %, {Texts.Length} texts).");
     }
 
-    private async Task<(double Sum, int Tokens)> ScoreAsync(Uri router, string text, EnsembleSettings? settings, CancellationToken cancellationToken)
+    private async Task<(double Sum, int Tokens)> ScoreAsync(Uri router, string text, EnsembleSettings settings, string[]? experts, CancellationToken cancellationToken)
     {
         var body = new JsonObject { ["model"] = "mesh", ["prompt"] = text, ["echo"] = true, ["max_tokens"] = 0, ["logprobs"] = 0 };
-        if (settings is not null)
-            body["mesh"] = JsonSerializer.SerializeToNode(settings);
+        var mesh = body["mesh"] = JsonSerializer.SerializeToNode(settings)!;
+        if (experts is not null)
+            mesh["experts"] = JsonSerializer.SerializeToNode(experts);
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         using var answer = await clients.CreateClient(MeshNodes.Routers).PostAsJsonAsync(new Uri(router, "v1/completions"), body, either.Token);

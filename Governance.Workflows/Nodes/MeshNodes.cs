@@ -63,17 +63,16 @@ internal sealed class MeshNodes(GovernanceLedger ledger, Gateways gateways, IHtt
         }
     }
 
-    /// <summary>The most experts that a router has online; null: no router answers.</summary>
-    public async Task<int?> ExpertsOnlineAsync(CancellationToken cancellationToken)
-    {
-        var counts = await Task.WhenAll(Known.Where(n => n.Kind == NodeKind.Router).Select(n => TryAsync(n.Name, async (_, url) =>
-        {
-            using var deadline = new CancellationTokenSource(options.Value.NodeTimeout, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-            return (int?)(await clients.CreateClient(Routers).GetFromJsonAsync<JsonElement>(new Uri(url, "mesh/status"), either.Token)).GetProperty("experts_ready").GetInt32();
-        }, cancellationToken)));
-        return counts.Max();
-    }
+    /// <summary>The most experts of a pool that could answer at a router, loaded or not; null: no router answers.</summary>
+    /// <param name="family">Null: the default pool.</param>
+    public async Task<int?> ExpertsOnlineAsync(string? family, CancellationToken cancellationToken) =>
+        (await AskRoutersAsync(status => (int?)(status.TryGetProperty("pools", out _)
+            ? PoolIn(status, family)?.GetProperty("phase").GetProperty("experts_online").GetInt32() ?? 0
+            : status.GetProperty("experts_ready").GetInt32()), cancellationToken)).Max();
+
+    /// <summary>The experts that a test of the pool's mixture asks; null: no router has that pool.</summary>
+    public async Task<string[]?> SampleOfAsync(string family, CancellationToken cancellationToken) =>
+        (await AskRoutersAsync(status => PoolIn(status, family)?.GetProperty("sample").Deserialize<string[]>(), cancellationToken)).FirstOrDefault(s => s is { Length: > 0 });
 
     /// <returns>Null: it did not answer.</returns>
     public Task<WitnessAnswer?> AddCheckpointAsync(string name, AddCheckpoint ask, CancellationToken cancellationToken) =>
@@ -98,6 +97,18 @@ internal sealed class MeshNodes(GovernanceLedger ledger, Gateways gateways, IHtt
 
     public Task<BroadcastResult> ResumeAsync(string note, IReadOnlyCollection<string>? names, CancellationToken cancellationToken) =>
         TellAllAsync(names, (client, url) => client.ResumeAsync(url, note, cancellationToken), cancellationToken);
+
+    private static JsonElement? PoolIn(JsonElement status, string? family) => status.GetProperty("pools").EnumerateArray().Cast<JsonElement?>()
+        .FirstOrDefault(pool => family is null ? pool!.Value.GetProperty("default").GetBoolean() : pool!.Value.GetProperty("family").GetString() == family);
+
+    /// <param name="read">Gets the answer to <c>GET /mesh/status</c>.</param>
+    private Task<T?[]> AskRoutersAsync<T>(Func<JsonElement, T> read, CancellationToken cancellationToken) =>
+        Task.WhenAll(Known.Where(n => n.Kind == NodeKind.Router).Select(n => TryAsync(n.Name, async (_, url) =>
+        {
+            using var deadline = new CancellationTokenSource(options.Value.NodeTimeout, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+            return read(await clients.CreateClient(Routers).GetFromJsonAsync<JsonElement>(new Uri(url, "mesh/status"), either.Token));
+        }, cancellationToken)));
 
     private async Task<BroadcastResult> TellAllAsync(IReadOnlyCollection<string>? names, Func<NodeClient, Uri, Task<Acknowledgement>> call, CancellationToken cancellationToken)
     {

@@ -42,7 +42,7 @@ internal sealed class PreconditionActivity(GovernanceLedger ledger, MeshNodes no
             return "This is not a phase change.";
         for (var tries = 1; ; tries++)
         {
-            if (await nodes.ExpertsOnlineAsync(CancellationToken.None) is { } online)
+            if (await nodes.ExpertsOnlineAsync(change.Pool, CancellationToken.None) is { } online)
                 return PhaseTable.Of(change.Phase, state.Configuration!.Policy.PhaseThresholds, online).Reason;
             if (tries == MostTries)
                 return "No router reported how many experts are online.";

@@ -82,7 +82,7 @@ internal static class StatusEndpoints
 
     private static async Task<PhaseView?> PhaseAsync(MeshConfiguration configuration, MeshNodes nodes, CancellationToken cancellationToken)
     {
-        if (configuration.Routing.Phase is not { } phase || await nodes.ExpertsOnlineAsync(cancellationToken) is not { } online)
+        if (configuration.Routing.Phase is not { } phase || await nodes.ExpertsOnlineAsync(null, cancellationToken) is not { } online)
             return null;
         var status = PhaseTable.Of(phase, configuration.Policy.PhaseThresholds, online);
         return new(phase, status.Effective ?? phase, online, status.Needed, status.Reason);

@@ -17,6 +17,7 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
         var (state, reason) = experts.IsOffline(status.Id)
             ? ("offline", audits.IsWrong(status.Id) ? "It failed an audit: its answers do not match its declared model. See /mesh/audits." : "Taken offline manually.")
             : !node.MaySpeak && IsLoaded(status) ? ("halted", node.IsHalted ? "The mesh is halted; it stays loaded." : "This router has lost its lease; it stays loaded.")
+            : node.IsHalted && status is { State: ExpertState.Loading, Progress: 0, Model: not null } ? ("halted", "The mesh is halted; it will be loaded afterwards.")
             : status.State is ExpertState.Ready or ExpertState.Unloaded && !routing.Current.Control.Experts.Admits(status.Id)
             ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "It serves only canary sessions.")
                 : ("quarantined", "It was quarantined by a vote. It answers nothing.")

@@ -79,9 +79,21 @@ public sealed record ExpertList(IReadOnlyList<ExpertView> Experts);
 /// <param name="Waiting">Completions in the queue.</param>
 /// <param name="Ensemble">How experts are chosen and mixed unless a request says otherwise.</param>
 /// <param name="GateReader">The expert that reads questions for the gate file in use; null where that chooses otherwise.</param>
+/// <param name="Pools">The default one first.</param>
 public sealed record MeshStatus(
     string Status, int ExpertsReady, int ExpertsKnown, int Running, int Waiting, int MaxConcurrent, int MaxQueued, long UptimeSeconds, string? TokenizerFingerprint, EnsembleOptions Ensemble,
-    GovernanceView Governance, string? GateReader);
+    GovernanceView Governance, string? GateReader, IReadOnlyList<PoolView> Pools);
+
+/// <summary>A family of experts with its settings.</summary>
+/// <param name="Family">Its hash, by which proposals name it.</param>
+/// <param name="Default">It answers for <c>mesh</c>, and proposals that name no pool mean it.</param>
+/// <param name="Experts">Their ids, loaded or not.</param>
+/// <param name="Sample">The experts that a test of its mixture asks.</param>
+/// <param name="Gate">SHA-256 of the gate file that people chose for it.</param>
+/// <param name="Canary">Null unless a change is tried in this pool.</param>
+public sealed record PoolView(
+    string Family, bool Default, IReadOnlyList<string> Experts, IReadOnlyList<string> Sample, string? TokenizerFingerprint, EnsembleOptions Ensemble, string? Gate,
+    string? GateReader, PhaseView Phase, CanaryView? Canary);
 
 /// <summary>What people decided, and how this router stands to it.</summary>
 /// <param name="Mesh">Its name, where there is a genesis.</param>

@@ -1,51 +1,67 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
-using Mesh.Ensemble.Experts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
-using Mesh.Governance.Phases;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;
-using Router.Api.Features.Governance.Canary;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Http;
 using Router.Api.Http.OpenApi;
 
 namespace Router.Api.Admin;
 
-/// <summary><c>GET /mesh/status</c>.</summary>
+/// <summary><c>GET /mesh/status</c> and <c>GET /mesh/pool</c>.</summary>
 internal static class StatusEndpoints
 {
-    public static void MapStatus(this IEndpointRouteBuilder app) =>
+    public static void MapStatus(this IEndpointRouteBuilder app)
+    {
         app.MapGet("/mesh/status", Get).Describe<MeshStatus>("Mesh", "Shows the mesh's components and load.");
+        app.MapGet("/mesh/pool", GetPool).Produces<PoolView>().Describe("Mesh", "Shows the pool that a model belongs to.", StatusCodes.Status404NotFound);
+    }
+
+    private static JsonHttpResult<PoolView> GetPool(string? model, IExpertDirectory experts, ModelDirectory models, PoolGovernance pools)
+    {
+        var member = models.Describe(models.Find(model ?? ModelDirectory.Mixture)).Members.FirstOrDefault(e => e is { Model: not null, State: not ExpertState.Refused })
+            ?? throw ApiErrors.NotFound("The model is in no pool, because none of its experts can answer. GET /mesh/experts says why.", "model", "pool_not_found");
+        return TypedResults.Json(View(models.PoolOf(member.Id), pools, experts.List(), models), MeshJson.Default.PoolView);
+    }
 
     /// <summary>Counts are of all pools; limits, tokenizer, gate and phase are those of the mixture's.</summary>
     private static JsonHttpResult<MeshStatus> Get(
         IExpertDirectory experts, ModelDirectory models, PoolGovernance pools, IMeshNode node, IOptions<GovernanceOptions> governance, RouterClock clock)
     {
         var (pool, ready, known) = (models.Default, models.Ready.Count(), experts.List());
-        var (routing, meter, tokenizer) = (pools.Of(pool).Routing, pools.Of(pool).Meter, pool.Tokenizers.Fingerprint);
+        var (main, routing) = (View(pool, pools, known, models), pools.Of(pool).Routing);
+        var view = new GovernanceView(
+            governance.Value.Enabled || node.IsGoverned, node.Configuration?.Mesh, routing.Current.Version, routing.Fault, node.Lease.ToString().ToLowerInvariant(),
+            node.IsHalted, HaltView.Of(node), main.Phase, CanaryOf(pools.Of(pools.Tried ?? pool)));
         return TypedResults.Json(
             new MeshStatus(
                 ready > 0 || known.Any(e => e.State == ExpertState.Unloaded && !experts.IsOffline(e.Id)) ? "ready" : "waiting", ready, known.Count,
                 models.Pools.Sum(p => p.Queue.Running), models.Pools.Sum(p => p.Queue.Waiting),
-                pool.Queue.Limits.MaxConcurrent, pool.Queue.Limits.MaxQueued, clock.UptimeSeconds, tokenizer,
-                View(routing.Current.Control.Options, routing.Current.Control.Gate is not null),
-                View(governance.Value.Enabled || node.IsGoverned, node, routing, meter, pool.Experts), routing.GateFor(routing.Current.Control, tokenizer)?.Question?.Reader),
+                pool.Queue.Limits.MaxConcurrent, pool.Queue.Limits.MaxQueued, clock.UptimeSeconds,
+                main.TokenizerFingerprint, main.Ensemble, view, main.GateReader,
+                [.. models.Pools.Where(p => p.Family.Length > 0).Select(p => p == pool ? main : View(p, pools, known, models))]),
             MeshJson.Default.MeshStatus);
     }
 
-    private static GovernanceView View(bool isEnabled, IMeshNode node, RoutingSource routing, CanaryMeter meter, IExpertPool pool)
+    private static PoolView View(ModelPool pool, PoolGovernance governance, IReadOnlyList<ExpertStatus> known, ModelDirectory models)
     {
-        var current = routing.Current;
-        var phase = PhaseTable.Of(current.Control.Phase, current.Thresholds, pool.Peers.Count(p => p.Writes && current.Control.Experts.Admits(p.Id)));
+        var (sessions, tokenizer) = (governance.Of(pool), pool.Tokenizers.Fingerprint);
+        var current = sessions.Routing.Current;
+        var (phase, gate) = (sessions.PhaseOf(current, current.Control), sessions.Routing.GateFor(current.Control, tokenizer));
+        var members = known.Where(e => e is { Model: not null, State: not ExpertState.Refused } && models.PoolOf(e.Id) == pool);
         return new(
-            isEnabled, node.Configuration?.Mesh, current.Version, routing.Fault, node.Lease.ToString().ToLowerInvariant(), node.IsHalted, HaltView.Of(node),
-            new(phase.Configured, phase.Effective, phase.IsDegraded, phase.Present, phase.Needed),
-            current.Canary is { } canary ? new(canary.Proposal, canary.Share, current.Candidate is not null, meter.Read()) : null);
+            pool.Family, current.Pool.IsDefault, [.. members.Select(e => e.Id.Value)], governance.SampleOf(pool), tokenizer, View(current.Control.Options, gate is not null),
+            governance.Decisions.Configuration?.For(pool.Family, current.Pool.IsDefault).Routing.Gate, gate?.Question?.Reader,
+            new(phase.Configured, phase.Effective, phase.IsDegraded, phase.Present, phase.Needed), governance.Tried == pool ? CanaryOf(sessions) : null);
     }
+
+    private static CanaryView? CanaryOf(MeshSessions pool) =>
+        pool.Routing.Current is { Canary: { } canary } current ? new(canary.Proposal, canary.Share, current.Candidate is not null, pool.Meter.Read()) : null;
 
     /// <summary>Without a trained gate the learned one is the evidence alone.</summary>
     private static EnsembleOptions View(EnsembleOptions options, bool isTrained) =>

@@ -11,9 +11,19 @@ namespace Router.Api.Features;
 internal sealed record SessionSnapshot(EnsembleOptions Options, GateModel? GateModel, long Version, Arm Arm, PhaseStatus Phase, LearningSettings? Learning)
     : RoutingSnapshot(Options, GateModel), IGovernedRouting
 {
+    public PoolKey Pool { get; init; }
+
     bool IGovernedRouting.IsCandidate => Arm == Arm.Candidate;
     int? IGovernedRouting.EffectivePhase => Phase.Effective;
     bool IGovernedRouting.IsDegraded => Phase.IsDegraded;
+}
+
+/// <summary>A pool as decisions and ratings name it.</summary>
+/// <param name="Family">Its hash; empty until the first header is read.</param>
+internal readonly record struct PoolKey(string Family, bool IsDefault)
+{
+    /// <param name="family">Null in what earlier releases stored, which belongs to the default pool.</param>
+    public bool Is(string? family) => family is null ? IsDefault : family == Family;
 }
 
 /// <summary>The sides of a canary.</summary>

@@ -114,7 +114,7 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
         _isCold |= _resident.IsLeaving;
         return last == ExpertState.Unknown ? with.Actors.InspectAsync(replica, spec, cancellationToken)
             : _resident.IsLeaving ? with.Actors.UnloadAsync(replica, cancellationToken)
-            : last == ExpertState.Unloaded && _resident.TryBeginLoad() ? with.Actors.ConfigureAsync(replica, spec, cancellationToken)
+            : last == ExpertState.Unloaded && !with.Transport.IsSuspended && _resident.TryBeginLoad() ? with.Actors.ConfigureAsync(replica, spec, cancellationToken)
             : with.Actors.DescribeAsync(replica, cancellationToken);
     }
 
@@ -131,6 +131,9 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
             case ExpertState.Unloaded when !_resident.IsIn:
                 (_isCold, _failures) = (true, 0);
                 return RestAsync(changed, cancellationToken);
+            // No model is loaded while the mesh is halted.
+            case ExpertState.Unloaded when with.Transport.IsSuspended:
+                return BackOffAsync(cancellationToken);
             case ExpertState.Unloaded when status.Reason is null:
                 return Task.CompletedTask;
             case ExpertState.Refused:

@@ -1,4 +1,6 @@
+using System.Text.Json.Serialization;
 using Mesh.Contracts.Labels;
+using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
 using Mesh.Statistics;
 
@@ -14,7 +16,21 @@ namespace SelfPrompt.Agent.Findings;
 /// <param name="Artifact">SHA-256 of what the operation needs beside itself (a gate file, test cases), kept with governance.</param>
 /// <param name="Label">Of what the operation says: numbers that code measured and names of a list are derived, words of users are external.</param>
 public sealed record Finding(
-    string Id, TaskKind Kind, string Text, Operation Operation, Estimate? Promise, double Confidence, double Rank, string? Artifact = null, Label Label = Label.Derived);
+    string Id, TaskKind Kind, string Text, Operation Operation, Estimate? Promise, double Confidence, double Rank, string? Artifact = null, Label Label = Label.Derived)
+{
+    /// <summary>The hash of the pool that it was found in, and is tested in; null: the default one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Pool { get; init; }
+
+    /// <summary>The same finding for another pool than the default one.</summary>
+    public Finding In(string family) => this with
+    {
+        Id = $"{Id}-{PoolSettings.Short(family)}",
+        Text = $"In the pool {PoolSettings.Short(family)}: {Text}",
+        Operation = Operation is PoolOperation named ? named with { Pool = family } : Operation,
+        Pool = family,
+    };
+}
 
 /// <summary>One measure without and with a change, paired over the same samples.</summary>
 /// <param name="Metric">As <c>perplexity</c>, <c>token_p99_ms</c>.</param>

@@ -22,10 +22,11 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
         var status = await ReadAsync("mesh/status");
         var settings = status.GetProperty("ensemble").Deserialize<EnsembleOptions>()!;
         var reader = status.TryGetProperty("gate_reader", out var named) ? named.GetString() : null;
+        var pools = status.TryGetProperty("pools", out var listed) ? listed.EnumerateArray().Select(Pool).ToArray() : null;
         var experts = (await ReadAsync("mesh/experts")).GetProperty("experts").EnumerateArray().Select(Seen).ToArray();
         var router = (await ReadAsync("mesh/observations")).Deserialize(ObservationJson.Default.RouterObservations)!;
         var proposals = await gate.CallAsync(ToolTable.ReadMesh, new { path = "governance/proposals" }, Label.Derived, 0, OwnAsync, cancellationToken);
-        return Fitted(new(time.GetUtcNow().ToUnixTimeMilliseconds(), configuration, settings, experts, router, proposals, reader));
+        return Fitted(new(time.GetUtcNow().ToUnixTimeMilliseconds(), configuration, settings, experts, router, proposals, reader) { Pools = pools });
 
         Task<JsonElement> ReadAsync(string path) => gate.CallAsync(ToolTable.ReadMesh, new { path }, Label.Derived, 0, stop => mesh.GetAsync(path, stop), cancellationToken);
     }
@@ -53,13 +54,20 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
         return seen;
     }
 
+    private static SeenPool Pool(JsonElement pool) => new(
+        pool.GetProperty("family").GetString()!, pool.GetProperty("default").GetBoolean(), pool.GetProperty("ensemble").Deserialize<EnsembleOptions>()!,
+        pool.GetProperty("tokenizer_fingerprint").GetString(), pool.GetProperty("gate_reader").GetString());
+
     private static SeenExpert Seen(JsonElement expert)
     {
         var (id, state) = (expert.GetProperty("id").GetString()!, expert.GetProperty("state").GetString()!);
         if (!expert.TryGetProperty("model", out var model) || model.ValueKind != JsonValueKind.Object)
             return new(id, state, null);
         var words = model.TryGetProperty("description", out var description) ? description.GetString() : null;
-        return new(id, state, words is { Length: > MostDescription } ? words[..MostDescription] : words, model.GetProperty("tokens_per_second").GetDouble());
+        return new(id, state, words is { Length: > MostDescription } ? words[..MostDescription] : words, model.GetProperty("tokens_per_second").GetDouble())
+        {
+            Pool = expert.TryGetProperty("pool", out var pool) ? pool.GetString() : null,
+        };
     }
 
     private static OwnProposal Own(JsonElement proposal) => new(

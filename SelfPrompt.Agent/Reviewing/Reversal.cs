@@ -10,8 +10,8 @@ internal static class Reversal
     /// <summary>Null: it cannot be taken back by one operation, or there is nothing to take back.</summary>
     public static Operation? Of(Operation operation, MeshObservation before) => operation switch
     {
-        SetEnsemble(var set) => new SetEnsemble(EnsembleSettings.Of(before.Settings, set.Named)),
-        SetGate => new SetGate(before.Configuration.Routing.Gate),
+        SetEnsemble set => set with { Ensemble = EnsembleSettings.Of(before.Settings, set.Ensemble.Named) },
+        SetGate set => set with { Hash = before.Configuration.Routing.Gate, Signature = null },
         QuarantineExpert(var expert, _) => new ReleaseExpert(expert),
         _ => null,
     };

@@ -3,13 +3,15 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Labels;
 using SelfPrompt.Agent.Client;
+using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Policy;
 
 namespace SelfPrompt.Agent.Sandboxing;
 
 /// <summary>The sandbox is the running mesh, asked as background work with settings of its own: nothing of it reaches a user, and users come first. Texts and files count
 /// as from outside, since some are users'.</summary>
-internal sealed class RouterSandbox(MeshClient mesh, ToolGate gate) : ISandbox
+/// <param name="scope">The pool that is asked; null: the default one, with all its experts.</param>
+internal sealed class RouterSandbox(MeshClient mesh, ToolGate gate, PoolScope? scope = null) : ISandbox
 {
     private const string Surplus = "surplus";   // it came, and others were enough
     private const int CharactersPerToken = 2;   // fewer than any tokenizer here makes of plain text, so that budgets are kept
@@ -20,7 +22,7 @@ internal sealed class RouterSandbox(MeshClient mesh, ToolGate gate) : ISandbox
         gate.CallAsync(ToolTable.ScoreText, new { text, settings, expert }, Label.External, text.Length / CharactersPerToken + 1, async stop =>
         {
             // An expert that is away may stay so: it is left out, not waited for.
-            if (await AnswerAsync("v1/completions", new { model = expert ?? "mesh", prompt = text, echo = true, max_tokens = 0, logprobs = 0, mesh = Mesh(settings) }, expert is not null, stop) is not { } answer)
+            if (await AnswerAsync("v1/completions", new { model = expert ?? "mesh", prompt = text, echo = true, max_tokens = 0, logprobs = 0, mesh = Mesh(settings, expert) }, expert is not null, stop) is not { } answer)
                 return [];
             return answer.GetProperty("choices")[0].GetProperty("logprobs").GetProperty("token_logprobs").EnumerateArray()
                 .Where(s => s.ValueKind == JsonValueKind.Number).Select(s => s.GetDouble()).ToArray();
@@ -29,9 +31,10 @@ internal sealed class RouterSandbox(MeshClient mesh, ToolGate gate) : ISandbox
     public Task<SandboxTokens> TokenizeAsync(string text, CancellationToken cancellationToken) =>
         gate.CallAsync(ToolTable.ReadMesh, new { text }, Label.External, 0, async stop =>
         {
-            if (await AnswerAsync("v1/tokenize", new { text, add_special = true }, false, stop) is not { } answer)
+            if (await AnswerAsync("v1/tokenize", new { model = scope?.Experts is [var first, ..] ? first : "mesh", text, add_special = true }, false, stop) is not { } answer)
                 return new SandboxTokens([], "", 0);
-            var model = (await mesh.GetAsync("mesh/experts", stop)).GetProperty("experts").EnumerateArray().Select(e => e.GetProperty("model")).First(m => m.ValueKind == JsonValueKind.Object);
+            var model = (await mesh.GetAsync("mesh/experts", stop)).GetProperty("experts").EnumerateArray().Select(e => e.GetProperty("model"))
+                .First(m => m.ValueKind == JsonValueKind.Object && (scope?.Pool.Tokenizer is not { } own || m.GetProperty("tokenizer_fingerprint").GetString() == own));
             return new SandboxTokens(
                 [.. answer.GetProperty("tokens").EnumerateArray().Select(t => t.GetInt32())], model.GetProperty("tokenizer_fingerprint").GetString()!, model.GetProperty("vocabulary_size").GetInt32());
         }, cancellationToken);
@@ -39,7 +42,7 @@ internal sealed class RouterSandbox(MeshClient mesh, ToolGate gate) : ISandbox
     public Task<SandboxAnswer?> AskAsync(string prompt, int mostTokens, long seed, JsonElement? settings, CancellationToken cancellationToken) =>
         gate.CallAsync(ToolTable.AskMesh, new { prompt, mostTokens, seed, settings }, Label.External, prompt.Length / CharactersPerToken + mostTokens, async stop =>
         {
-            var request = new { model = "mesh", messages = new[] { new { role = "user", content = prompt } }, max_tokens = mostTokens, seed, mesh = Mesh(settings, trace: true) };
+            var request = new { model = "mesh", messages = new[] { new { role = "user", content = prompt } }, max_tokens = mostTokens, seed, mesh = Mesh(settings, null, trace: true) };
             if (await AnswerAsync("v1/chat/completions", request, false, stop) is not { } answer)
                 return null;
             var choice = answer.GetProperty("choices")[0];
@@ -74,10 +77,12 @@ internal sealed class RouterSandbox(MeshClient mesh, ToolGate gate) : ISandbox
         }
     }
 
-    private static JsonObject Mesh(JsonElement? settings, bool trace = false)
+    private JsonObject Mesh(JsonElement? settings, string? expert, bool trace = false)
     {
         var mesh = settings is { ValueKind: JsonValueKind.Object } given ? JsonObject.Create(given)! : [];
         mesh["background"] = true;
+        if (expert is null && scope?.Experts is { } loaded)
+            mesh["experts"] ??= JsonSerializer.SerializeToNode(loaded);
         if (trace)
             mesh["trace"] = true;
         return mesh;

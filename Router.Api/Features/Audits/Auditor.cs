@@ -1,6 +1,5 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
-using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
@@ -18,16 +17,11 @@ namespace Router.Api.Features.Audits;
 /// </summary>
 internal sealed partial class Auditor(
     AuditOffice office, AuditBook book, AuditReporter reporter, EqualModels models, AuditMeter meter, IExpertDirectory directory, ModelDirectory pools,
-    IValueQuarantine answers, IOptions<FieldprintOptions> options, TimeProvider time, ILogger<Auditor> log) : BackgroundService
+    AuditStandings standings, IValueQuarantine answers, IOptions<FieldprintOptions> options, TimeProvider time, ILogger<Auditor> log) : BackgroundService
 {
     private readonly PrintLimits? _measured = options.Value.LimitsFile is { Length: > 0 } file ? PrintLimits.Load(file) : null;
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        foreach (var loop in pools.Pools.Select(pool => pool.Loop).OfType<EnsembleTokenLoop>())
-            loop.OnDisowned = Quarantine;
-        return Task.WhenAll([AuditAsync(stoppingToken), .. pools.Pools.Select(pool => FollowAsync(pool.Experts, stoppingToken))]);
-    }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(AuditAsync(stoppingToken), standings.FollowAsync(stoppingToken));
 
     /// <summary>What was made with the help of a false expert and cannot be undone any more is used by nobody without an override.</summary>
     private void Quarantine(ExpertId expert, IReadOnlyList<string> completions)
@@ -40,33 +34,16 @@ internal sealed partial class Auditor(
     {
         while (true)
         {
-            var next = office.Cases.WaitToReadAsync(cancellationToken).AsTask();
-            if (await Task.WhenAny(next, Task.Delay(models.Keep, time, cancellationToken)) != next)
+            if (models.Needed.IsCancellationRequested)
                 await TryAsync(() => models.CloseAsync(cancellationToken), cancellationToken);
+            var next = office.Cases.WaitToReadAsync(cancellationToken).AsTask();
+            using (var kept = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, models.Needed))
+                if (await Task.WhenAny(next, Task.Delay(models.Keep, time, kept.Token)) != next && !cancellationToken.IsCancellationRequested)
+                    await TryAsync(() => models.CloseAsync(cancellationToken), cancellationToken);
             if (!await next)
                 return;
             if (office.Cases.TryRead(out var drawn))
                 await TryAsync(() => AuditAsync(drawn, cancellationToken), cancellationToken, drawn.Expert);
-        }
-    }
-
-    /// <summary>An expert's standing outlives neither its connection nor this process; the book does.</summary>
-    private async Task FollowAsync(IExpertPool pool, CancellationToken cancellationToken)
-    {
-        var away = new HashSet<string>();
-        while (true)
-        {
-            var peers = pool.Peers;
-            foreach (var (name, audits) in book.Experts)
-                if (audits.Test.Verdict == AuditVerdict.Breach && peers.All(p => p.Id.Value != name))
-                    away.Add(name);
-            foreach (var peer in peers)
-            {
-                if (away.Remove(peer.Id.Value))
-                    book.Forgive(peer.Id);   // people let it in again
-                peer.Standing.Proven = book.ProvenOf(peer.Id);
-            }
-            await pool.WaitForChangeAsync(peers, cancellationToken);
         }
     }
 
@@ -77,9 +54,17 @@ internal sealed partial class Auditor(
             return;
         var equal = await models.OpenAsync(drawn.Expert, cancellationToken);
         var limits = _measured ?? PrintLimits.For(equal.Parameters);
-        await using var reading = new ReplayReader(equal.Connection).CompareAsync(replay, cancellationToken).GetAsyncEnumerator(cancellationToken);
-        while (await NextAsync(reading, pool.Queue.Background, cancellationToken))
-            comparisons.AddRange(reading.Current);
+        using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, models.Needed))
+            try
+            {
+                await using var reading = new ReplayReader(equal.Connection).CompareAsync(replay, stop.Token).GetAsyncEnumerator(stop.Token);
+                while (await NextAsync(reading, pool.Queue.Background, stop.Token))
+                    comparisons.AddRange(reading.Current);
+            }
+            catch (OperationCanceledException) when (models.Needed.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            {
+                throw EqualModels.GivenUp();
+            }
         var audits = book.Add(drawn.Expert, comparisons, limits);
         var verdict = audits.Test.Verdict;
         meter.OnAudit(drawn.Expert, verdict.ToString().ToLowerInvariant(), comparisons.Count, limits);
@@ -91,9 +76,12 @@ internal sealed partial class Auditor(
         try
         {
             await directory.SetOfflineAsync(drawn.Expert, offline: true, cancellationToken);
+            standings.OnOffline(drawn.Expert);
         }
         finally
         {
+            if (pool.Loop is EnsembleTokenLoop loop)
+                loop.OnDisowned = Quarantine;
             pool.Loop.Disown(drawn.Expert);
             LogBreach(drawn.Expert, audits.Sessions, book.Keep(drawn));
         }

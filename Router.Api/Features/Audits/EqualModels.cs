@@ -1,6 +1,7 @@
 using System.Globalization;
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
 using Microsoft.Extensions.Options;
 
 namespace Router.Api.Features.Audits;
@@ -18,7 +19,8 @@ internal readonly record struct EqualModel(IExpertConnection Connection, long Pa
 /// <summary>
 /// Has the model of an audited expert loaded on another worker, as one more replica that is in no mixture, and keeps it for the next audit. For one audit at a time.
 /// </summary>
-internal sealed class EqualModels(IExpertActors actors, IExpertTransport transport, IExpertDirectory directory, IOptions<FieldprintOptions> options, TimeProvider time) : IAsyncDisposable
+internal sealed class EqualModels(
+    IExpertActors actors, IExpertTransport transport, IExpertDirectory directory, Residency residency, IOptions<FieldprintOptions> options, TimeProvider time) : IAsyncDisposable
 {
     private const string Prefix = "audit.";
 
@@ -27,6 +29,8 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), Pause = TimeSpan.FromMilliseconds(100);
     private (ExpertId Audited, EqualModel Model)? _open;
+    private ReplicaId? _taken;
+    private IDisposable? _memory;
 
     public static bool IsAuditor(ExpertId expert) => expert.Value.StartsWith(Prefix, StringComparison.Ordinal);
 
@@ -34,9 +38,11 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
     /// <exception cref="ExpertUnreachableException">A worker did not answer.</exception>
     public async Task<EqualModel> OpenAsync(ExpertId audited, CancellationToken cancellationToken)
     {
-        if (_open is { } open && open.Audited == audited && !open.Model.Connection.Closed.IsCompleted)
+        if (_open is { } open && open.Audited == audited && !open.Model.Connection.Closed.IsCompleted && !Needed.IsCancellationRequested)
             return open.Model;
         await CloseAsync(cancellationToken);
+        if (transport.IsSuspended)
+            throw new NoEqualModelException("halted", "The mesh is halted, so no reference model is loaded.");
         var spec = directory.SpecOf(audited) ?? throw new NoEqualModelException("gone", $"The expert '{audited}' no longer exists.");
         var isJoined = MachineModel.MachineOf(spec.ModelPath) is not null;
         // A gateway only passes a machine's answers on, so it may audit them.
@@ -45,9 +51,9 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         var identity = await (isJoined ? IdentityOfJoinedAsync(replica, cancellationToken) : IdentityOfAsync(replica, cancellationToken));
         if (isJoined)
             spec = await OwnFilesAsync(audited, identity, cancellationToken);
-        var status = await LoadAsync(spec with { Id = audited }, host, cancellationToken);
         try
         {
+            var status = await LoadAsync(spec with { Id = audited }, host, cancellationToken);
             if (await IdentityOfAsync(new(status.Id), cancellationToken) != identity)
                 throw new NoEqualModelException("other-files", $"The worker '{status.Worker}' has different model files or a different llama.cpp build than '{audited}' declares.");
             var model = new EqualModel(await transport.ConnectAsync(status, cancellationToken), status.Model!.Parameters);
@@ -56,7 +62,7 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
         }
         catch
         {
-            await actors.RetireAsync(new(status.Id), CancellationToken.None);
+            await CloseAsync(CancellationToken.None);
             throw;
         }
     }
@@ -64,13 +70,19 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
     /// <summary>Unloads it, if one is there.</summary>
     public async Task CloseAsync(CancellationToken cancellationToken)
     {
-        if (_open is not { } open)
-            return;
-        _open = null;
-        var id = new ReplicaId(open.Model.Connection.Expert);
-        await open.Model.Connection.DisposeAsync();
-        await actors.RetireAsync(id, cancellationToken);
+        using var memory = _memory;
+        var (open, taken) = (_open, _taken);
+        (_open, _taken, _memory, Needed) = (null, null, null, default);
+        if (open is { Model.Connection: var connection })
+            await connection.DisposeAsync();
+        if (taken is { } id)
+            await actors.RetireAsync(id, cancellationToken);
     }
+
+    /// <summary>A request waits for the model's memory, so it must be closed at once.</summary>
+    public CancellationToken Needed { get; private set; }
+
+    public static NoEqualModelException GivenUp() => new("no-memory", "The reference model was unloaded, because a request needed its memory.");
 
     public TimeSpan Keep => options.Value.ReferenceKeepAlive;
 
@@ -91,7 +103,7 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
     {
         var experts = directory.List();
         var model = experts.FirstOrDefault(e => e.Id == audited)?.Model;
-        foreach (var like in experts.Where(e => e.State == ExpertState.Ready && e.Model?.Parameters == model?.Parameters))
+        foreach (var like in experts.Where(e => e.State is ExpertState.Ready or ExpertState.Unloaded && e.Model?.Parameters == model?.Parameters))
             if (directory.SpecOf(like.Id) is { } spec && MachineModel.MachineOf(spec.ModelPath) is null
                 && await IdentityOfAsync(directory.ReplicaOf(like.Id), cancellationToken) == identity)
                 return spec;
@@ -105,15 +117,43 @@ internal sealed class EqualModels(IExpertActors actors, IExpertTransport transpo
             var id = NameOf(spec.Id, number);
             if ((await actors.DescribeAsync(id, cancellationToken)).Worker is not { } worker || worker == host)
                 continue;
-            var status = await actors.ConfigureAsync(id, spec, cancellationToken);
-            for (var since = time.GetTimestamp(); status.State == ExpertState.Loading && time.GetElapsedTime(since) < Patience; status = await actors.DescribeAsync(id, cancellationToken))
-                await Task.Delay(Pause, time, cancellationToken);
-            if (status is { State: ExpertState.Ready, Model: not null })
-                return status;
-            await actors.RetireAsync(id, cancellationToken);
-            throw new NoEqualModelException("not-loaded", $"The worker '{worker}' failed to load the model of '{spec.Id}': {status.Reason ?? status.State.ToString()}");
+            _taken = id;
+            var status = await SettleAsync(id, await actors.InspectAsync(id, spec, cancellationToken), cancellationToken);
+            if (status is { State: ExpertState.Unloaded, Model: { } card })
+            {
+                Reserve(status, card);
+                status = await SettleAsync(id, await actors.ConfigureAsync(id, spec, cancellationToken), cancellationToken);
+            }
+            return status is { State: ExpertState.Ready, Model: not null }
+                ? status
+                : throw new NoEqualModelException("not-loaded", $"The worker '{worker}' failed to load the model of '{spec.Id}': {status.Reason ?? status.State.ToString()}");
         }
         throw new NoEqualModelException("one-worker", $"The only worker is '{host}', and a worker cannot audit itself.");
+    }
+
+    /// <summary>An audit takes only memory that is free.</summary>
+    private void Reserve(ExpertStatus status, ModelCard card)
+    {
+        if (status.Memory is not { } machine)
+            return;
+        // It has no timer and no wait handle, so there is nothing to dispose, and a late call does no harm.
+        var needed = new CancellationTokenSource();
+        _memory = residency.TryReserve(machine, card.MemoryBytes, needed.Cancel) ?? throw new NoEqualModelException(
+            "no-memory", $"The reference model needs {card.MemoryBytes >> 20} MiB, which are not free in the memory budget of {machine.BudgetBytes >> 20} MiB.");
+        Needed = needed.Token;
+    }
+
+    /// <summary>Waits while the replica reads its header or loads.</summary>
+    private async Task<ExpertStatus> SettleAsync(ReplicaId id, ExpertStatus status, CancellationToken cancellationToken)
+    {
+        for (var since = time.GetTimestamp(); status.State == ExpertState.Loading && time.GetElapsedTime(since) < Patience;)
+        {
+            if (Needed.IsCancellationRequested)
+                throw GivenUp();
+            await Task.Delay(Pause, time, cancellationToken);
+            status = await actors.DescribeAsync(id, cancellationToken);
+        }
+        return status;
     }
 
     private async Task<string> IdentityOfAsync(ReplicaId replica, CancellationToken cancellationToken)

@@ -17,7 +17,7 @@ internal static class FieldprintServices
     /// <summary>What needs workers.</summary>
     public static void AddAudits(this IServiceCollection services)
     {
-        services.AddSingleton<AuditOffice>().AddSingleton<EqualModels>();
+        services.AddSingleton<AuditOffice>().AddSingleton<EqualModels>().AddSingleton<AuditStandings>();
         services.AddSingleton<ISessionRecorder>(provider => provider.GetRequiredService<AuditOffice>());
         services.AddHostedService<Auditor>();
     }

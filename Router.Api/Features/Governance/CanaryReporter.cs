@@ -3,26 +3,60 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Canaries;
+using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
+using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Features.Governance;
 
-/// <summary>What governance hears of a canary. One whose new expert is refused gets no session, and would end after all its time with "too little traffic".</summary>
-internal sealed class CanaryReporter(MeshSessions pool, IExpertDirectory experts) : ICanaryReport
+/// <summary>
+/// What governance hears of a canary: the figures of the pool that it runs in, and how to ask that pool. A canary that can get no session says why at once, or it
+/// would end after all its time with "too little traffic".
+/// </summary>
+internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory models, IExpertDirectory experts, TrialLoad load) : ICanaryReport
 {
-    public JsonNode? Report() =>
-        pool.Meter.Read() is { } report ? JsonSerializer.SerializeToNode(report with { Refusal = RefusalOf(report.Proposal) }, CanaryJson.Default.CanaryReport) : null;
+    public JsonNode? Report() => Read() is { } report ? JsonSerializer.SerializeToNode(report, CanaryJson.Default.CanaryReport) : null;
 
-    private string? RefusalOf(string proposal)
+    private CanaryReport? Read()
     {
-        if (pool.Routing.Current is not { Candidate: { } candidate, Canary: { } canary } || canary.Proposal != proposal)
+        var (decisions, pool) = (governance.Decisions, governance.Tried);
+        if (governance.Of(pool ?? models.Default).Meter.Read() is not { } report || decisions.Configuration?.Canary is not { } canary || canary.Proposal != report.Proposal)
             return null;
+        if (decisions.Subject is { } expert)
+            return OfExpert(report, expert, decisions.Brought, pool);
+        if (pool is null || (pool != models.Default && governance.SampleOf(pool).Length == 0))
+            return experts.IsStarting ? report : report with { Refusal = $"No model of the pool {PoolSettings.Short(canary.Pool!.Family)} can answer." };
+        return report with { Refusal = GateRefusal(decisions, pool), Target = pool == models.Default ? null : new(ModelDirectory.Mixture, governance.SampleOf(pool)) };
+    }
+
+    /// <param name="brought">Null: the expert is removed, released or replaced.</param>
+    private CanaryReport OfExpert(CanaryReport report, ExpertId expert, ExpertSpec? brought, ModelPool? pool)
+    {
+        var progress = load.Of(report.Proposal);
         // Until the registry has followed, the name may still be that of the catalogue's expert.
-        var brought = canary.Routing.Experts.Admitted.Where(spec => candidate.Brings.Contains(spec.Id) && experts.SpecOf(spec.Id) == spec).Select(spec => spec.Id).ToArray();
-        return experts.List().FirstOrDefault(e => e.State == ExpertState.Refused && brought.Contains(e.Id)) is { } refused
-            ? $"The expert '{refused.Id}' was refused: {refused.Reason}"
+        var status = brought is null || experts.SpecOf(expert) == brought ? experts.List().FirstOrDefault(e => e.Id == expert) : null;
+        report = report with { DownloadSeconds = progress.Download.TotalSeconds };
+        if (brought is not null && status is { State: ExpertState.Refused })
+            return report with { Refusal = $"The expert '{expert}' was refused: {status.Reason}" };
+        if (brought is not null && !progress.HasLoaded)
+            return report with { Check = new(false, $"The expert '{expert}' is {(status is { IsDownloading: true } ? "being downloaded" : "not loaded yet")}.") };
+        // A new expert needs others to be compared with.
+        var ensemble = models.List().FirstOrDefault(m => m.Expert is null && m.Members.Count > (brought is null ? 0 : 1) && m.Members.Any(e => e.Id == expert));
+        if (ensemble is not null || (brought is null && pool == models.Default))
+            return report with { Target = ensemble is null or { Name: ModelDirectory.Mixture } ? null : new(ensemble.Name) };
+        return report with { Check = new(true, $"The expert '{expert}' {(brought is null ? "" : "was loaded. It ")}is in no mixture, so there are no answers to compare.") };
+    }
+
+    private static string? GateRefusal(Decisions decisions, ModelPool pool)
+    {
+        var (configuration, canary) = (decisions.Configuration!, decisions.Configuration!.Canary!);
+        var (before, after) = canary.Pool is { } named
+            ? (configuration.Pools?.GetValueOrDefault(named.Family)?.Gate, named.Settings.Gate)
+            : (configuration.Routing.Gate, canary.Routing.Gate);
+        return after is not null && after != before && decisions.Gates.GetValueOrDefault(after) is { } gate && pool.Tokenizers.Fingerprint is { } own && gate.Tokenizer != own
+            ? "The gate was trained for a different tokenizer than this pool's experts use. Name its pool with --pool."
             : null;
     }
 }

@@ -17,7 +17,7 @@ internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts 
         var gate = plan.Settings.Ensemble?.GateHash is { } hash ? await BringAsync(hash, plan.Model.Pool.Tokenizers.Fingerprint, cancellationToken) : null;
         if (plan.Settings.Kind == RequestKind.User)
         {
-            var session = governance.Of(plan.Model.Pool).Begin(plan);
+            var session = governance.Of(plan.Model.Pool).Begin(plan, isTried: governance.Tried == plan.Model.Pool);
             plan = plan.RoutedBy(session).ObservedBy(session);
         }
         await next(gate is null ? plan : plan.Amended(routing => routing with { GateModel = gate }), sink, cancellationToken);

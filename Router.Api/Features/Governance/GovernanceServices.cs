@@ -3,7 +3,6 @@ using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Members;
 using Mesh.Pools;
-using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Router.Api.Features.Governance.Forwarding;
 using Router.Api.Features.Governance.Routing;
@@ -21,8 +20,9 @@ internal static class GovernanceServices
         services.AddSingleton<PoolGovernance>();
         services.AddSingleton<IPoolRules>(provider => provider.GetRequiredService<PoolGovernance>());
         services.AddSingleton<IRatingListener>(provider => provider.GetRequiredService<PoolGovernance>());
-        services.AddSingleton<IAppliedVersion>(provider => DefaultPool(provider).Routing);
-        services.AddSingleton<ICanaryReport>(provider => new CanaryReporter(DefaultPool(provider), provider.GetRequiredService<IExpertDirectory>()));
+        services.AddSingleton<IAppliedVersion>(provider => provider.GetRequiredService<PoolGovernance>());
+        services.AddSingleton<ICanaryReport, CanaryReporter>();
+        services.AddSingleton<TrialLoad>().AddHostedService(provider => provider.GetRequiredService<TrialLoad>());
         services.AddSingleton<GateArtifacts>();
         services.AddHostedService<ConfigurationFollower>();
         services.AddHttpForwarder();
@@ -40,8 +40,4 @@ internal static class GovernanceServices
         app.MapMeshNode();
         app.MapForwarding();
     }
-
-    /// <summary>The signed configuration names no pool, so it is this one's.</summary>
-    private static MeshSessions DefaultPool(IServiceProvider provider) =>
-        provider.GetRequiredService<PoolGovernance>().Of(provider.GetRequiredService<ModelDirectory>().Default);
 }

@@ -50,7 +50,7 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
             _isFirst = false;
         }
 
-        public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) => window.OnVote(expert, weight, answered, tokens);
+        public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) => window.OnVote(expert, weight, answered, tokens, completion.Family);
 
         public void OnToken(in TokenEvent token)
         {
@@ -62,7 +62,7 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
             if (window.KeepsTexts && token.Finish != FinishReason.Stop && _tokens.Count < RouterObservations.MostText)
                 _tokens.Add(token.Token);
             if (choice.Finish != FinishReason.None)
-                window.OnAnswer(completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens), choice.MeanLogProbability, choice.Drawn);
+                window.OnAnswer(completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens), choice.MeanLogProbability, choice.Drawn, completion.Family);
         }
     }
 }

@@ -89,11 +89,13 @@ internal sealed class ObservationSlice(DateTimeOffset from)
 }
 
 /// <summary>One expert's part in tokens.</summary>
-internal sealed class ExpertCounts
+/// <param name="pool">The hash of its family.</param>
+internal sealed class ExpertCounts(string? pool)
 {
     private const double Unit = 1e6;   // of the weight, so that it adds up without a lock
     private long _asked, _dropped, _weight;
 
+    public string? Pool => pool;
     public LatencyCounts Times { get; } = new();
     public long Asked => Interlocked.Read(ref _asked);
     public long Dropped => Interlocked.Read(ref _dropped);

@@ -68,15 +68,16 @@ internal sealed class ObservationWindow(IOptions<RouterOptions> options, ApiKeys
             slice.TokenTimes.Add(elapsed / tokens, tokens);
     }
 
-    public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) => Current.Experts.GetOrAdd(expert, static _ => new()).Add(weight, answered, tokens);
+    public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens, string? pool = null) =>
+        Current.Experts.GetOrAdd(expert, static (_, family) => new(family), pool).Add(weight, answered, tokens);
 
     /// <param name="prompt">Tokens.</param>
     /// <param name="answer">Tokens, the first ones.</param>
-    public void OnAnswer(string id, ITokenizer tokenizer, ReadOnlySpan<int> prompt, ReadOnlySpan<int> answer, double logProbability, int tokens)
+    public void OnAnswer(string id, ITokenizer tokenizer, ReadOnlySpan<int> prompt, ReadOnlySpan<int> answer, double logProbability, int tokens, string? pool = null)
     {
         var slice = Current;
         if (KeepsTexts && tokens > 0 && double.IsFinite(logProbability) && slice.Wants(logProbability))
-            slice.Keep(new(id, time.GetUtcNow(), Text(prompt), Text(answer), logProbability, tokens));
+            slice.Keep(new(id, time.GetUtcNow(), Text(prompt), Text(answer), logProbability, tokens) { Pool = pool });
 
         string Text(ReadOnlySpan<int> part) => ObservedText.Cut(tokenizer.Decode(part[..Math.Min(part.Length, RouterObservations.MostText)]))!;
     }
@@ -120,12 +121,12 @@ internal sealed class ObservationWindow(IOptions<RouterOptions> options, ApiKeys
     private static IReadOnlyList<ExpertUse> ExpertsOf(ObservationSlice[] slices)
     {
         var parts = slices.SelectMany(s => s.Experts).ToLookup(e => e.Key, e => e.Value);
-        var all = parts.Sum(p => p.Sum(c => c.Weight));
+        var pools = parts.GroupBy(p => p.Last().Pool ?? "").ToDictionary(pool => pool.Key, pool => pool.Sum(p => p.Sum(c => c.Weight)));
         return
         [
             .. parts.OrderBy(p => p.Key.Value, StringComparer.Ordinal).Select(p => new ExpertUse(
-                p.Key.Value, all > 0 ? p.Sum(c => c.Weight) / all : 0, p.Sum(c => c.Asked), p.Sum(c => c.Dropped),
-                LatencyCounts.Percentile(p.Select(c => c.Times), 0.5), LatencyCounts.Percentile(p.Select(c => c.Times), 0.99))),
+                p.Key.Value, pools[p.Last().Pool ?? ""] is > 0 and var all ? p.Sum(c => c.Weight) / all : 0, p.Sum(c => c.Asked), p.Sum(c => c.Dropped),
+                LatencyCounts.Percentile(p.Select(c => c.Times), 0.5), LatencyCounts.Percentile(p.Select(c => c.Times), 0.99)) { Pool = p.Last().Pool }),
         ];
     }
 

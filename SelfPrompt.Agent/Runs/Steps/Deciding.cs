@@ -85,7 +85,9 @@ internal sealed class MeasureActivity(StepServices steps, TaskRegistry tasks) : 
 {
     public override Task<StepResult<Measurement>> RunAsync(WorkflowActivityContext context, MeasureInput input) => steps.RunAsync(input.Run.Run, "measure", input.Spent, async gate =>
     {
-        var (task, sandbox, seen) = (tasks.Of(input.Finding.Kind), steps.Sandbox(gate), await steps.SeenAsync(input.Observation));
+        var (task, seen) = (tasks.Of(input.Finding.Kind), await steps.SeenAsync(input.Observation, input.Finding));
+        var gone = (input.Finding.Operation as QuarantineExpert)?.Expert.Value;
+        var sandbox = steps.Sandbox(gate, seen.Scope is { Experts: { } experts } scope ? scope with { Experts = [.. experts.Where(e => e != gone)] } : seen.Scope);
         var effect = input.Promised is null ? null : await task.MeasureAsync(input.Finding, seen, sandbox, CancellationToken.None);
         var isKept = effect is null || input.Promised is null || effect.Keeps(input.Promised);
         var reason = input.Promised is null ? "The change is applied; it promised no measurable gain."
@@ -104,7 +106,7 @@ internal sealed class ProposeUndoActivity(StepServices steps, Submitting submitt
 {
     public override Task<StepResult<Submission>> RunAsync(WorkflowActivityContext context, UndoInput input) => steps.RunAsync(input.Run.Run, "undo", input.Spent, async gate =>
     {
-        var submitted = Reversal.Of(input.Finding.Operation, await steps.SeenAsync(input.Observation)) is { } back
+        var submitted = Reversal.Of(input.Finding.Operation, await steps.SeenAsync(input.Observation, input.Finding)) is { } back
             ? await submitting.SubmitAsync(input.Run, "undo", back, Label.Derived, $"It did not do what was promised. {input.Reason}", gate, CancellationToken.None)
             : new Submission(null, "No rollback can be proposed.");
         return (submitted, submitted.Hash is { } hash ? $"A rollback is proposed as {hash}." : submitted.Refusal!, submitted.Hash);

@@ -22,7 +22,7 @@ internal sealed class ObserveActivity(StepServices steps, Observer observer) : W
             var seen = await observer.ObserveAsync(gate, CancellationToken.None);
             var traffic = seen.Router.Traffic;
             return (seen, string.Create(CultureInfo.InvariantCulture,
-                $"Version {seen.Configuration.Version}, {seen.Experts.Count(e => e.State == "ready")} of {seen.Experts.Count} experts ready, "
+                $"Version {seen.Configuration.Version}, {seen.Experts.Count(e => e.State is "ready" or "unloaded")} of {seen.Experts.Count} experts ready, "
                 + $"{traffic.Completions} completions, {traffic.TokensPerSecond:0.#} tokens/s, p99 token latency {traffic.TokenP99:0.#} ms, "
                 + $"{seen.Router.Feedback.Count(f => !f.Up)} negative ratings, {seen.Router.Security.Count} refusals."), (string?)null);
         });
@@ -40,12 +40,15 @@ internal sealed class AnalyseActivity(StepServices steps, TaskRegistry tasks) : 
     public override Task<StepResult<IReadOnlyList<Finding>>> RunAsync(WorkflowActivityContext context, AnalyseInput input) => steps.RunAsync<IReadOnlyList<Finding>>(input.Run.Run, "analyse", input.Spent, async gate =>
     {
         if (input.Run is { Idea: { } idea, Kind: { } kind })
-            return ([new Finding("idea", kind, $"Submitted idea: {Fence.Line(Text(idea), 600)}.", idea, null, 0, 0)], "Testing the submitted idea instead of searching.", null);
+            return ([new Finding("idea", kind, $"Submitted idea: {Fence.Line(Text(idea), 600)}.", idea, null, 0, 0) { Pool = (idea as PoolOperation)?.Pool }],
+                    "Testing the submitted idea instead of searching.", null);
         var seen = await steps.SeenAsync(input.Observation);
         var asked = tasks.All.Where(t => input.Run.Kind is null || t.Kind == input.Run.Kind).ToArray();
         var found = new List<Finding>();
-        foreach (var task in asked)
-            found.AddRange(await task.AnalyseAsync(seen, steps.Sandbox(gate), CancellationToken.None));
+        foreach (var part in PoolParts.Of(seen))
+            foreach (var task in asked)
+                found.AddRange((await task.AnalyseAsync(part, steps.Sandbox(gate, part.Scope), CancellationToken.None))
+                    .Select(finding => part.Scope?.Pool is { IsDefault: false } pool ? finding.In(pool.Family) : finding));
         // What is asked for already is not asked for twice.
         var open = seen.Proposals.Where(p => p.IsOpen).Select(p => Text(p.Operation)).ToHashSet();
         Finding[] best = [.. found.Where(f => !open.Contains(Text(f.Operation))).OrderByDescending(f => f.Rank).Take(MostFindings)];
@@ -79,7 +82,8 @@ internal sealed class ValidateActivity(StepServices steps, TaskRegistry tasks) :
 {
     public override Task<StepResult<Validation>> RunAsync(WorkflowActivityContext context, ValidateInput input) => steps.RunAsync(input.Run.Run, $"validate-{input.Number}", input.Spent, async gate =>
     {
-        var validation = await tasks.Of(input.Finding.Kind).ValidateAsync(input.Finding, await steps.SeenAsync(input.Observation), steps.Sandbox(gate), CancellationToken.None);
+        var seen = await steps.SeenAsync(input.Observation, input.Finding);
+        var validation = await tasks.Of(input.Finding.Kind).ValidateAsync(input.Finding, seen, steps.Sandbox(gate, seen.Scope), CancellationToken.None);
         return (validation, $"{input.Finding.Id} {(validation.Holds ? "holds" : "does not hold")}: {validation.Reason}", (string?)null);
     });
 }

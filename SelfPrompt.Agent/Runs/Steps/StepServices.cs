@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Microsoft.Extensions.Options;
 using SelfPrompt.Agent.Client;
+using SelfPrompt.Agent.Findings;
 using SelfPrompt.Agent.Observing;
 using SelfPrompt.Agent.Policy;
 using SelfPrompt.Agent.RunState;
@@ -18,7 +19,7 @@ internal sealed partial class StepServices(
 
     public ToolGate Gate(string run, Spent spent) => new(_budget, progress.SpentBy(run, spent), standing, time, used => progress.Touch(run, used));
 
-    public RouterSandbox Sandbox(ToolGate gate) => new(mesh, gate);
+    public RouterSandbox Sandbox(ToolGate gate, PoolScope? scope = null) => new(mesh, gate, scope);
 
     /// <summary>
     /// Does a step once. What passes (a router that starts, a lease that is lost for a moment) is tried again by the workflow; a halt, a spent budget and whatever would fail the same way the
@@ -44,6 +45,9 @@ internal sealed partial class StepServices(
     public async Task<MeshObservation> SeenAsync(string artifact) =>
         (await runs.ResultAsync<MeshObservation>(artifact, CancellationToken.None))?.Result
             ?? throw new InvalidOperationException($"The observation {artifact} is no longer stored.");
+
+    /// <summary>What the run observed of a finding's pool.</summary>
+    public async Task<MeshObservation> SeenAsync(string artifact, Finding finding) => PoolParts.Of(await SeenAsync(artifact), finding.Pool);
 
     /// <summary>Whether a fault is of the moment.</summary>
     internal static bool Passes(Exception fault) => fault switch

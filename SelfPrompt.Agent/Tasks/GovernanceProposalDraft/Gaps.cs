@@ -13,7 +13,9 @@ internal static class Gaps
     private const int LeastLetters = 8;     // "bad" five times says nothing to act on
     private static readonly TimeSpan Long = TimeSpan.FromHours(1);
 
-    public static IEnumerable<string> Of(MeshObservation seen) => [.. Approvers(seen.Configuration), .. Offline(seen), .. Complaints(seen)];
+    /// <summary>They are about the whole mesh, so they come with the default pool's part.</summary>
+    public static IEnumerable<string> Of(MeshObservation seen) =>
+        seen.Scope is { Pool.IsDefault: false } ? [] : [.. Approvers(seen.Configuration), .. Offline(seen.Scope?.Whole ?? seen), .. Complaints(seen)];
 
     /// <summary>A complaint is in the words of users.</summary>
     public static Label LabelOf(string text, MeshObservation seen) => Complaints(seen).Contains(text) ? Label.External : Label.Derived;

@@ -17,7 +17,8 @@ internal sealed partial class TestGenerationTask(AcceptedCases accepted, ILogger
     public async Task<IReadOnlyList<Finding>> AnalyseAsync(MeshObservation seen, ISandbox sandbox, CancellationToken cancellationToken)
     {
         var known = accepted.Read().Select(c => c.Id).ToHashSet();
-        if (known.Count >= MostAccepted)
+        // Accepted cases are kept for the default pool.
+        if (known.Count >= MostAccepted || seen.Scope is { IsUnloaded: true } or { Pool.IsDefault: false })
             return [];
         var failing = new List<RegressionCase>();
         foreach (var candidate in CaseFinder.Find(seen).Where(c => !known.Contains(c.Id)))

@@ -17,6 +17,7 @@ internal static class TextTrial
 
     /// <summary>Why no text can be scored with the settings that an operation makes of the mesh's; null where they can be.</summary>
     public static string? WhyNot(MeshObservation seen, Operation? operation = null) =>
+        seen.Scope is { IsUnloaded: true } ? "Nothing can be scored: no expert of the pool is loaded." :
         // Perplexity would speak for a gate without the map, and against every branch that was trained on answers alone.
         seen.GateReader is not null ? "Nothing can be scored: the gate selects by the question, which text scores do not measure."
         : seen.Settings.Mix == MixMode.Arithmetic && (operation is not SetEnsemble set || set.Ensemble.Over(seen.Settings).Mix == MixMode.Arithmetic)

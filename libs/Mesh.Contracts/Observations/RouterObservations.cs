@@ -26,14 +26,22 @@ public sealed record RouterObservations(
 /// <param name="FirstTokenP99">Milliseconds from a turn's begin to its first token.</param>
 public sealed record Traffic(long Completions, long Errors, long Tokens, double TokensPerSecond, double TokenP50, double TokenP99, double FirstTokenP99);
 
-/// <param name="Share">Of the weight in all tokens, 0 to 1.</param>
+/// <param name="Share">Of the weight in all tokens of its pool, 0 to 1.</param>
 /// <param name="Asked">Tokens that it was asked for.</param>
 /// <param name="Dropped">Of those, the ones that were drawn without its answer.</param>
 /// <param name="P99">Milliseconds of an answer.</param>
-public sealed record ExpertUse(string Expert, double Share, long Asked, long Dropped, double P50, double P99);
+public sealed record ExpertUse(string Expert, double Share, long Asked, long Dropped, double P50, double P99)
+{
+    /// <summary>The hash of its family.</summary>
+    public string? Pool { get; init; }
+}
 
 /// <param name="LogProbability">Mean over its tokens, nats.</param>
-public sealed record ObservedAnswer(string Id, DateTimeOffset At, string Prompt, string Answer, double LogProbability, int Tokens);
+public sealed record ObservedAnswer(string Id, DateTimeOffset At, string Prompt, string Answer, double LogProbability, int Tokens)
+{
+    /// <summary>The hash of the family that answered.</summary>
+    public string? Pool { get; init; }
+}
 
 public sealed record ObservedFeedback(string Completion, DateTimeOffset At, bool Up, string? Prompt, string? Answer, string? Comment);
 

@@ -11,10 +11,36 @@ public sealed record CanaryReport(string Proposal, ArmReport Control, ArmReport 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Refusal { get; init; }
 
+    /// <summary>What test requests must ask to be measured. Null: the default ensemble.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ProbeTarget? Target { get; init; }
+
+    /// <summary>Set where no sessions can be compared; then it decides instead.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ExpertCheck? Check { get; init; }
+
+    /// <summary>How long the expert that is tried was being downloaded. That time is not held against it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public double DownloadSeconds { get; init; }
+
     /// <summary>Two routers' measurements together.</summary>
-    public static CanaryReport operator +(CanaryReport a, CanaryReport b) =>
-        new(a.Proposal, a.Control + b.Control, a.Candidate + b.Candidate) { Refusal = a.Refusal ?? b.Refusal };
+    public static CanaryReport operator +(CanaryReport a, CanaryReport b) => new(a.Proposal, a.Control + b.Control, a.Candidate + b.Candidate)
+    {
+        Refusal = a.Refusal ?? b.Refusal,
+        Target = a.Target ?? b.Target,
+        Check = a.Check is null || b.Check is null ? null : a.Check.HasPassed ? b.Check : a.Check,
+        DownloadSeconds = Math.Max(a.DownloadSeconds, b.DownloadSeconds),
+    };
 }
+
+/// <summary>A mixture as a request names it.</summary>
+/// <param name="Experts">For <c>mesh.experts</c>; null: all of the model's.</param>
+public sealed record ProbeTarget(string Model, IReadOnlyList<string>? Experts = null);
+
+/// <summary>The outcome of a canary whose expert is in no mixture: a new one only has to load.</summary>
+/// <param name="HasPassed">False: not yet.</param>
+/// <param name="Text">For people.</param>
+public sealed record ExpertCheck(bool HasPassed, string Text);
 
 /// <summary>One side of a canary.</summary>
 /// <param name="Sessions">That drew a token or ended with an error.</param>

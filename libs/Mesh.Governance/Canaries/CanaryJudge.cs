@@ -42,6 +42,8 @@ public static class CanaryJudge
     {
         if (report?.Refusal is { } refusal)
             return new(Verdict.Fail, refusal.Length <= MostRefusal ? refusal : refusal[..MostRefusal]);
+        if (report?.Check is { } check)
+            return check.HasPassed ? new(Verdict.Pass, check.Text) : isLast ? new(Verdict.Fail, $"The canary timed out. {check.Text}") : new(Verdict.Wait, check.Text);
         var (control, candidate) = (report?.Control ?? ArmReport.Empty, report?.Candidate ?? ArmReport.Empty);
         // A candidate that breaks is not kept until enough of it is broken.
         if (Worse(control, candidate, Math.Min(sessions, LeastForMeans), mayBeSlower) is { } fault)

@@ -47,6 +47,7 @@ public static class ConfigurationCheck
             CheckSecurity(faults, security);
         configuration.Labels?.Check(faults);
         CheckRouting(faults, configuration.Routing);
+        CheckPools(faults, configuration);
         if (configuration.Canary is { } canary)
         {
             CheckRouting(faults, canary.Routing);
@@ -66,11 +67,14 @@ public static class ConfigurationCheck
     private static bool HasHoles(MeshConfiguration configuration)
     {
         var admitted = configuration.Routing.Experts.Admitted.Concat(configuration.Canary?.Routing.Experts.Admitted ?? []);
-        return configuration.Security is { } security && (security.RevokedKeys.Contains(null) || security.RateLimits.Any(l => l?.Name is null))
+        return configuration.Pools?.Values.Contains(null) == true
+            || configuration.Security is { } security && (security.RevokedKeys.Contains(null) || security.RateLimits.Any(l => l?.Name is null))
             || configuration.Labels?.Promotions.Any(p => p?.Hash is null || p.Purpose is null) == true
             || configuration.Machines?.Any(m => m?.Experts is null) == true
             || configuration.Members.Contains(null) || configuration.Nodes.Contains(null) || admitted.Any(e => e?.Adapters is null || e.Adapters.Contains(null));
     }
+
+    internal const string PoolRule = "A pool must be given as the hash of its family, 64 lowercase hex digits. GET /mesh/status lists the pools.";
 
     private const string NameRule = "1 to 64 letters, digits, '.', '_', '@' or '-', starting with a letter or digit.";
 
@@ -146,6 +150,18 @@ public static class ConfigurationCheck
         faults.Unless(security.RevokedKeys.Concat(limited).All(ApiKeyFile.IsName), "The name of an API key must be 1 to 64 letters, digits, '.', '_', '-' or '@'.");
         faults.Unless(security.RateLimits.Select(l => l.PerMinute).Append(security.RateLimit
             ?? 1).All(n => n is >= 1 and <= SecuritySettings.MostPerMinute), $"A rate limit must be 1 to {SecuritySettings.MostPerMinute} requests per minute.");
+    }
+
+    private static void CheckPools(Faults faults, MeshConfiguration configuration)
+    {
+        faults.Unless(configuration.Pools is null or { Count: > 0 and <= PoolSettings.MostPools }, $"The section 'pools' must have 1 to {PoolSettings.MostPools} entries.");
+        var pools = configuration.Pools?.Select(pool => new TriedPool(pool.Key, pool.Value)) ?? [];
+        foreach (var (family, settings) in pools.Append(configuration.Canary?.Pool).OfType<TriedPool>())
+        {
+            faults.Unless(SignedAct.IsHash(family), PoolRule);
+            settings.Check(faults);
+            CheckRouting(faults, settings.With(new()));
+        }
     }
 
     private static void CheckRouting(Faults faults, RoutingSettings routing)

@@ -24,6 +24,9 @@ public sealed record MeshConfiguration
     [JsonRequired]
     public RoutingSettings Routing { get; init; } = new();
 
+    /// <summary>What other pools than the default one answer with, by the hash of their family and in that order; null: nothing was decided for any.</summary>
+    public IReadOnlyDictionary<string, PoolSettings>? Pools { get; init; }
+
     /// <summary>What a share of the sessions is answered with instead, while a change is tried.</summary>
     public CanarySettings? Canary { get; init; }
 
@@ -55,10 +58,25 @@ public sealed record MeshConfiguration
 
     public Machine? FindMachine(string name) => Machines?.FirstOrDefault(m => m.Name == name);
 
+    /// <summary>As one pool sees it: both routings are that pool's, and no other pool is named.</summary>
+    public MeshConfiguration For(string family, bool isDefault)
+    {
+        var own = Pools?.GetValueOrDefault(family);
+        var tried = Canary?.Pool?.Family == family ? Canary.Pool.Settings : own;
+        return this with { Pools = null, Routing = Of(Routing, own), Canary = Canary is null ? null : Canary with { Pool = null, Routing = Of(Canary.Routing, tried) } };
+
+        RoutingSettings Of(RoutingSettings routing, PoolSettings? pool) => isDefault ? pool?.Under(routing) ?? routing : (pool ?? new()).With(routing.Experts);
+    }
+
+    /// <summary>The hashes of the gate files of all pools and of the canary.</summary>
+    public IEnumerable<string> Gates() =>
+        new[] { Routing.Gate, Canary?.Routing.Gate, Canary?.Pool?.Settings.Gate }.Concat(Pools?.Values.Select(pool => pool.Gate) ?? []).OfType<string>().Distinct();
+
     public bool Equals(MeshConfiguration? other) => other is not null &&
         (Mesh, Version, Routing, Canary, Policy, Security, Labels) == (other.Mesh, other.Version, other.Routing, other.Canary, other.Policy, other.Security, other.Labels) &&
         Members.SequenceEqual(other.Members) && Nodes.SequenceEqual(other.Nodes) &&
-        (Machines ?? []).SequenceEqual(other.Machines ?? []);
+        (Machines ?? []).SequenceEqual(other.Machines ?? [])
+        && (Pools?.ToArray() ?? []).SequenceEqual(other.Pools?.ToArray() ?? []);
 
     public override int GetHashCode() => HashCode.Combine(Mesh, Version, Members.Count, Nodes.Count);
 }
@@ -97,16 +115,25 @@ public sealed record ExpertSettings
     [JsonRequired]
     public IReadOnlyList<ExpertId> Quarantined { get; init; } = [];
 
+    /// <summary>The experts that the two treat differently.</summary>
+    public IEnumerable<ExpertId> Differences(ExpertSettings other) => OnlyHere(other).Union(other.OnlyHere(this));
+
     public bool Equals(ExpertSettings? other) =>
         other is not null && Admitted.SequenceEqual(other.Admitted) && Removed.SequenceEqual(other.Removed) && Quarantined.SequenceEqual(other.Quarantined);
 
     public override int GetHashCode() => HashCode.Combine(Admitted.Count, Removed.Count, Quarantined.Count);
+
+    private IEnumerable<ExpertId> OnlyHere(ExpertSettings other) =>
+        Admitted.Except(other.Admitted).Select(spec => spec.Id).Concat(Removed.Except(other.Removed)).Concat(Quarantined.Except(other.Quarantined));
 }
 
 /// <param name="Share">Of the sessions, by the hash of their ids; above 0 to 1.</param>
 /// <param name="Proposal">The proposal that is tried, 64 hex digits.</param>
 public sealed record CanarySettings(double Share, string Proposal, RoutingSettings Routing)
 {
+    /// <summary>Null: the proposal names no pool.</summary>
+    public TriedPool? Pool { get; init; }
+
     /// <summary>Whether a session is answered with the candidate: the first eight bytes of SHA-256 of its id and the proposal, as a fraction, lie below the share.</summary>
     public bool Takes(string session) =>
         System.Buffers.Binary.BinaryPrimitives.ReadUInt64BigEndian(

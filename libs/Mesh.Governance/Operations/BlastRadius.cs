@@ -20,13 +20,15 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
             RemoveExpert o => [o.Expert.Value],
             _ => [],
         };
-        var share = change.Before.Routing == change.After.Routing ? 0 : 1.0;
+        var pool = (change.Operation as PoolOperation)?.Pool;
+        var share = change.Before.Routing == change.After.Routing && (pool is null || !change.IsDeployed) ? 0 : 1.0;
+        var all = pool is null ? "Every mixture" : $"The pool {PoolSettings.Short(pool)} only";
         var nodes = change.IsDeployed ? change.After.Nodes.Count : 0;
         var tried = TierTable.NeedsCanary(change.Operation) ? FormattableString.Invariant($"first {change.Before.Policy.CanaryShare:P1} of the sessions, then all") : "all sessions at once";
         return new(experts, share, nodes,
             !change.IsDeployed ? "No effect on answers."
             : (SecurityChanges.ReachOf(change.Operation) ?? LabelChanges.ReachOf(change.Operation)) is { } reached ? $"{reached}, at all routers at once; {nodes} nodes."
             : share == 0 ? $"No sessions; {nodes} nodes apply the new members or rules."
-            : $"{(experts.Length == 0 ? "Every mixture" : $"Mixtures with {string.Join(", ", experts)}")}: {tried}; {nodes} nodes.");
+            : $"{(experts.Length == 0 ? all : $"Mixtures with {string.Join(", ", experts)}")}: {tried}; {nodes} nodes.");
     }
 }

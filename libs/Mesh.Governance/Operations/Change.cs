@@ -35,6 +35,8 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
     {
         switch (operation)
         {
+            case PoolOperation { Pool: not null } named:
+                return PoolChanges.Apply(named, before, Applied);
             case SuggestText suggestion:
                 Require(suggestion.Text.Length is > 0 and <= MostText, $"A suggestion must have 1 to {MostText} characters.");
                 return before;

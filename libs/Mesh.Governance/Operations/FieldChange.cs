@@ -13,11 +13,16 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
     public static IReadOnlyList<FieldChange> Between(MeshConfiguration before, MeshConfiguration after)
     {
         var changes = new List<FieldChange>();
-        Compare(changes, "", Json(before with { Version = 0 }), Json(after with { Version = 0 }));
+        Compare(changes, "", Json(before, after), Json(after, before));
         return changes;
     }
 
-    private static JsonElement Json(MeshConfiguration configuration) => JsonSerializer.SerializeToElement(configuration, GovernanceJson.Default.MeshConfiguration);
+    private static JsonElement Json(MeshConfiguration configuration, MeshConfiguration other)
+    {
+        // A pool that only the other one names has no settings here, so that single settings are listed.
+        var pools = (configuration.Pools?.Keys ?? []).Union(other.Pools?.Keys ?? []).ToDictionary(family => family, family => configuration.Pools?.GetValueOrDefault(family) ?? new());
+        return JsonSerializer.SerializeToElement(configuration with { Version = 0, Pools = pools }, GovernanceJson.Default.MeshConfiguration);
+    }
 
     private static void Compare(List<FieldChange> changes, string path, JsonElement? before, JsonElement? after)
     {
@@ -25,7 +30,7 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
             return;
         if (Fields(before) is { } left && Fields(after) is { } right)
             foreach (var name in left.Keys.Union(right.Keys))
-                Compare(changes, path.Length == 0 ? name : $"{path}.{name}", Get(left, name), Get(right, name));
+                Compare(changes, path.Length == 0 ? name : $"{path}.{(path == "pools" ? PoolSettings.Short(name) : name)}", Get(left, name), Get(right, name));
         else
             changes.Add(new(path, before, after));
     }

@@ -52,23 +52,31 @@ public enum Domain
 [JsonDerivedType(typeof(LiftDomain), "lift_domain")]
 public abstract record Operation;
 
+/// <summary>An operation on the settings of one pool.</summary>
+public abstract record PoolOperation : Operation
+{
+    /// <summary>The hash of the pool's family; null: the default pool.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Pool { get; init; }
+}
+
 /// <summary>A text for people to use or not.</summary>
 public sealed record SuggestText(string Text) : Operation;
 
 /// <summary>Measures settings away from traffic: <c>k</c> and the kind of gate, which are what a router scores a text with.</summary>
-public sealed record EvaluateRouting(EnsembleSettings Ensemble) : Operation
+public sealed record EvaluateRouting(EnsembleSettings Ensemble) : PoolOperation
 {
     /// <summary>Whether a score follows all of its settings: the others would be compared with themselves.</summary>
     internal bool IsMeasurable => Ensemble.Named.All(s => s.Name is "k" or "gate");
 }
 
 /// <summary>Changes the named settings of the token loop; null leaves one as it is.</summary>
-public sealed record SetEnsemble(EnsembleSettings Ensemble) : Operation;
+public sealed record SetEnsemble(EnsembleSettings Ensemble) : PoolOperation;
 
 /// <summary>A gate file of the same experts.</summary>
 /// <param name="Hash">SHA-256 of the artifact in hex; null goes back to the routers' own.</param>
 /// <param name="Signature">A signer's note over <c>mesh-artifact/v1</c> and the hash, where the policy asks for it.</param>
-public sealed record SetGate(string? Hash = null, string? Signature = null) : Operation;
+public sealed record SetGate(string? Hash = null, string? Signature = null) : PoolOperation;
 
 public sealed record QuarantineExpert(ExpertId Expert, string Why) : Operation;
 
@@ -78,17 +86,17 @@ public sealed record AdmitExpert(ExpertSpec Spec) : Operation;
 
 public sealed record RemoveExpert(ExpertId Expert) : Operation;
 
-public sealed record SetPhase(int Phase) : Operation;
+public sealed record SetPhase(int Phase) : PoolOperation;
 
 /// <summary>Chooses what turns feedback into a preference for experts.</summary>
 /// <param name="Method">Null goes back to the routers' own.</param>
-public sealed record SetLearning(LearningMethod? Method = null) : Operation;
+public sealed record SetLearning(LearningMethod? Method = null) : PoolOperation;
 
 /// <summary>Undoes what the feedback of a <see cref="Period"/> taught. The feedback is kept.</summary>
-public sealed record IgnoreFeedback(long From, long Until) : Operation;
+public sealed record IgnoreFeedback(long From, long Until) : PoolOperation;
 
 /// <summary>Lets ignored feedback of a <see cref="Period"/> count again.</summary>
-public sealed record CountFeedback(long From, long Until) : Operation;
+public sealed record CountFeedback(long From, long Until) : PoolOperation;
 
 /// <summary>Has governance collect the members' sums, try them, and propose their pool. By itself it changes nothing.</summary>
 public sealed record StartRound : Operation;

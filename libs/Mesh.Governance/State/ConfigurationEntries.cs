@@ -89,7 +89,7 @@ internal static class ConfigurationEntries
             Require(row.HasCanary, ActCode.Invalid, "This operation does not use a canary.");
             Require(proposal.Status == ProposalStatus.Approved, ActCode.NotApproved, $"The proposal is {proposal.Status.ToString().ToLowerInvariant()}.");
             Require(now.Canary is null, ActCode.Conflict, $"The proposal {now.Canary?.Proposal} has a running canary; only one can run at a time.");
-            return now with { Version = now.Version + 1, Canary = new(now.Policy.CanaryShare, id, Change.Of(operation, now).After.Routing) };
+            return now with { Version = now.Version + 1, Canary = PoolChanges.CanaryOf(Change.Of(operation, now), id) };
         }
         Require(stage == Stage.Promoted || operation is LiftDomain, ActCode.Invalid, "Only a lift_domain operation can lift a domain's lock.");
         Require(isTried || (!TierTable.NeedsCanary(operation) && proposal.Status == ProposalStatus.Approved), ActCode.NotApproved,
@@ -123,7 +123,8 @@ internal static class ConfigurationEntries
         Require(state.IsUndoPending, ActCode.Conflict, "Nothing is left for this halt to undo.");
         var routing = Last(state) is [.., var oldest] ? LearningChanges.KeepExpelled(state.History[oldest].Before.Routing, now.Routing) : now.Routing;
         var quarantined = routing.Experts.Quarantined.Union(now.Routing.Experts.Quarantined).ToArray();
-        return now with { Version = now.Version + 1, Canary = null, Routing = routing with { Experts = routing.Experts with { Quarantined = quarantined } } };
+        var pools = Last(state) is [.., var first] ? state.History[first].Before.Pools : now.Pools;
+        return now with { Version = now.Version + 1, Canary = null, Pools = pools, Routing = routing with { Experts = routing.Experts with { Quarantined = quarantined } } };
     }
 
     private static GovernanceState AfterUndo(GovernanceState state, MeshConfiguration before, string halt)

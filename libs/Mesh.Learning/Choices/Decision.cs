@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Mesh.Learning.Questions;
 
 namespace Mesh.Learning.Choices;
@@ -15,6 +16,10 @@ public sealed record Part(string Expert, float Prior, float Gate, Belief Belief,
 public sealed record Decision(LearningMethod Method, Question Question, IReadOnlyList<Part> Parts, string? Note = null)
 {
     private const int Draws = 1024;
+
+    /// <summary>The hash of the family that answered. Null in decisions of earlier releases, which belong to the default pool.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Pool { get; init; }
 
     /// <summary>The choice: the number of the part that led at the first token.</summary>
     public int Lead() => Best(i => Parts[i].Bonus);

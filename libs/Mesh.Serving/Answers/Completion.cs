@@ -34,6 +34,9 @@ public sealed class Completion
     public CompletionSettings Settings => _plan.Settings;
     public ITokenizer Tokenizer => _plan.Model.Tokenizer;
 
+    /// <inheritdoc cref="Pools.ModelPool.Family"/>
+    public string Family => _plan.Model.Pool.Family;
+
     /// <inheritdoc cref="AnswerPlan.Prompts"/>
     public IReadOnlyList<int[]> Prompts => _plan.Prompts;
 

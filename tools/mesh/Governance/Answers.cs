@@ -21,6 +21,9 @@ internal sealed record ProposalAnswer(
 {
     public string Kind => Operation.ValueKind == JsonValueKind.Object && Operation.TryGetProperty("kind", out var kind) ? kind.GetString() ?? "?" : "?";
 
+    /// <summary>The hash of the pool that it names.</summary>
+    public string? Pool => Operation.ValueKind == JsonValueKind.Object && Operation.TryGetProperty("pool", out var pool) ? pool.ToString() : null;
+
     /// <summary>Whether nothing more becomes of it; a text or an evaluation ends with its approval, a round with its report.</summary>
     public bool IsOver => Status is "rejected" or "expired" or "withdrawn" or "promoted" or "undone" or "failed"
         || (Status == "approved" && (Kind is "suggest_text" or "evaluate_routing" || (Kind == "start_round" && Outcome is not null)));
@@ -101,6 +104,8 @@ internal sealed record ExpertsAnswer(IReadOnlyList<ExpertAnswer> Experts);
 [JsonSerializable(typeof(DryRunAnswer))]
 [JsonSerializable(typeof(ProposedAnswer))]
 [JsonSerializable(typeof(StatusAnswer))]
+[JsonSerializable(typeof(PoolsAnswer))]
+[JsonSerializable(typeof(PhaseAnswer))]
 [JsonSerializable(typeof(HistoryAnswer))]
 [JsonSerializable(typeof(ArtifactAnswer))]
 [JsonSerializable(typeof(ExpertsAnswer))]

@@ -68,6 +68,8 @@ internal sealed class ProposalFlow
         var raw = await client.PostAsync("governance/dry-run", $$"""{"operation":{{JsonSerializer.Serialize(operation, GovernanceJson.Default.Operation)}}}""", cancellationToken);
         var change = client.Read(raw, AnswerJson.Default.DryRunAnswer);
         _terminal.Say($"{(isDryRun ? "Would propose" : "Proposing")} {ProposalView.Text(operation)}");
+        if (await RouterPools.DescribeAsync(client, (operation as PoolOperation)?.Pool, cancellationToken) is { } pool)
+            _terminal.Say($"Pool: {pool}");
         Show(change, isResult: isDryRun && !Mesh.IsJson(arguments));
         if (isDryRun && Mesh.IsJson(arguments))
             _terminal.Print(raw.GetRawText());

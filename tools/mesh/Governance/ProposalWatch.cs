@@ -25,7 +25,7 @@ internal sealed class ProposalWatch(Terminal terminal, GovernanceClient client, 
             if (isJson)
                 terminal.Print(last.GetRawText());
             else
-                terminal.Out.Write(ProposalView.Standing(proposal, terminal.Now));
+                terminal.Out.Write(ProposalView.Standing(proposal, terminal.Now, await RouterPools.DescribeAsync(client, proposal.Pool, cancellationToken)));
             return proposal.IsGood ? ExitCode.Ok : ExitCode.Refused;
         }
         catch (OperationCanceledException) when (either.IsCancellationRequested)

@@ -8,10 +8,11 @@ const poolMember = { id: "member", label: "Contributing member", required: true,
 const period = [{ id: "from", label: "From", type: "datetime-local", required: true }, { id: "until", label: "Until", type: "datetime-local", required: true }];
 const seconds = ({ from, until }) => ({ from: Date.parse(from) / 1000, until: Date.parse(until) / 1000 });
 
-/** What the form offers: fields, and the operation that their values make. */
+/** What the form offers: fields, and the operation that their values make. One that `hasPool` may also name a pool. */
 export const forms = {
   set_ensemble: {
     label: "Change ensemble settings",
+    hasPool: true,
     fields: settings,
     make: values => ({ kind: "set_ensemble", ensemble: values }),
   },
@@ -30,16 +31,18 @@ export const forms = {
   remove_expert: { label: "Remove an expert", fields: [{ id: "expert", ...name }], make: values => ({ kind: "remove_expert", ...values }) },
   set_phase: {
     label: "Change the phase",
+    hasPool: true,
     fields: [{ id: "phase", label: "Phase (0 to 3)", number: { min: 0, max: 3, step: 1 }, required: true }],
     make: values => ({ kind: "set_phase", ...values }),
   },
   set_learning: {
     label: "Choose the learning method",
+    hasPool: true,
     fields: [{ id: "method", label: "Method", options: ["off", "regression", "memories", "swarm", "swarm_memories", "own"], required: true }],
     make: ({ method }) => ({ kind: "set_learning", ...(method === "own" ? {} : { method }) }),
   },
-  ignore_feedback: { label: "Ignore the feedback of a period", fields: period, make: values => ({ kind: "ignore_feedback", ...seconds(values) }) },
-  count_feedback: { label: "Count ignored feedback again", fields: period, make: values => ({ kind: "count_feedback", ...seconds(values) }) },
+  ignore_feedback: { label: "Ignore the feedback of a period", hasPool: true, fields: period, make: values => ({ kind: "ignore_feedback", ...seconds(values) }) },
+  count_feedback: { label: "Count ignored feedback again", hasPool: true, fields: period, make: values => ({ kind: "count_feedback", ...seconds(values) }) },
   start_round: { label: "Start a training round", fields: [], make: () => ({ kind: "start_round" }) },
   expel_from_pool: {
     label: "Expel a member from the shared model",

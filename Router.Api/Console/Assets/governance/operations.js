@@ -1,5 +1,6 @@
 // Operations in words.
 
+import { poolInWords } from "./pools.js";
 import { settings } from "./settings.js";
 
 const labels = new Map(settings.map(({ id, label }) => [id, label]));
@@ -38,4 +39,5 @@ const sayings = {
   lift_domain: ({ domain }) => `Lift the read-only domain ${domain}`,
 };
 
-export const inWords = operation => sayings[operation?.kind]?.(operation) ?? String(operation?.kind ?? "Unknown");
+export const inWords = operation =>
+  (sayings[operation?.kind]?.(operation) ?? String(operation?.kind ?? "Unknown")) + (operation?.pool ? ` in the pool ${poolInWords(operation.pool)}` : "");

@@ -9,6 +9,7 @@ import { canonical } from "./canonical.js";
 import { command, typed } from "./commands.js";
 import { forms } from "./forms.js";
 import { showPlan } from "./plan.js";
+import { otherPools, poolInWords } from "./pools.js";
 import { fill } from "./render.js";
 import { member, state } from "./state.js";
 import { sign } from "./note.js";
@@ -21,6 +22,7 @@ export function startPropose() {
   $("propose").addEventListener("input", event => { if (event.target.closest("#kind, #fields")) forgetPlan(); });
   $("propose").addEventListener("submit", event => { event.preventDefault(); (event.submitter === $("sign-proposal") ? submit : check)(); });
   document.addEventListener("governance", () => {
+    showPools();
     const isMember = member() !== null;
     $("sign-proposal").hidden = !isMember;
     fill($("propose-instead"), isMember, () => isMember ? [] : ["To propose from a terminal: ", typed(command("propose", "--help"))]);
@@ -45,6 +47,17 @@ export function offer(kind, values, reason) {
 function showFields() {
   forgetPlan();
   $("fields").replaceChildren(...forms[$("kind").value].fields.map(field => element("label", { title: field.help ?? "" }, field.label, input(field))));
+  showPools();
+}
+
+/** Pools come and go while the form is open. A mesh of one family has nothing to choose. */
+function showPools() {
+  const known = $("fields").querySelector("[name=pool]");
+  if (!forms[$("kind").value].hasPool || (!known && otherPools().length === 0)) return;
+  const select = known ?? element("select", { name: "pool" }, new Option("default", ""));
+  const listed = [...select.options].map(option => option.value);
+  select.append(...otherPools().filter(({ family }) => !listed.includes(family)).map(({ family }) => new Option(poolInWords(family), family)));
+  if (!known) $("fields").append(element("label", {}, "Pool", select));
 }
 
 function input({ id, options, number, list, type = "text", required = false, maxLength, placeholder = "" }) {
@@ -63,7 +76,8 @@ async function offerExperts() {
 
 function operation() {
   const values = [...$("fields").querySelectorAll("[name]")].filter(field => field.value.trim() !== "").map(field => [field.name, field.type === "number" ? Number(field.value) : field.value.trim()]);
-  return forms[$("kind").value].make(Object.fromEntries(values));
+  const { pool, ...rest } = Object.fromEntries(values);
+  return { ...forms[$("kind").value].make(rest), ...(pool && { pool }) };
 }
 
 function forgetPlan() {

@@ -2,6 +2,7 @@
 
 import { get, words } from "./api.js";
 import { isAble, load } from "./keys.js";
+import { readPools } from "./pools.js";
 
 export const state = { status: null, configuration: null, proposals: [], history: [], labels: null, audits: null, failure: "", signer: null, isAble: true };
 
@@ -37,7 +38,7 @@ export async function refresh() {
 
 async function ask() {
   try {
-    const [status, { proposals }, labels, audits] = await Promise.all(["status", "proposals", "labels", "audits"].map(part => get(`/governance/${part}`)));
+    const [status, { proposals }, labels, audits] = await Promise.all(["status", "proposals", "labels", "audits"].map(part => get(`/governance/${part}`)).concat(readPools()));
     if (state.configuration?.version !== status.version || state.history.length === 0) {
       const [configuration, { history }] = await Promise.all([get("/governance/configuration"), get("/governance/history")]);
       Object.assign(state, { configuration, history });

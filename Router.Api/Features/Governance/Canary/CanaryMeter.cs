@@ -7,7 +7,9 @@ namespace Router.Api.Features.Governance.Canary;
 internal sealed class CanaryMeter
 {
     private const int MostRemembered = 8192;
-    private readonly string _run = RandomNumberGenerator.GetHexString(16, lowercase: true);
+    /// <summary>The same for all pools: it tells a restart, and a canary moves to its expert's pool once the header is read.</summary>
+    private static readonly string Run = RandomNumberGenerator.GetHexString(16, lowercase: true);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Arm> _armOf = [];
     private readonly Queue<string> _order = [];
@@ -54,6 +56,6 @@ internal sealed class CanaryMeter
     public CanaryReport? Read()
     {
         lock (_gate)
-            return _proposal is { } proposal ? new(proposal, _control.Read(), _candidate.Read(), _run) : null;
+            return _proposal is { } proposal ? new(proposal, _control.Read(), _candidate.Read(), Run) : null;
     }
 }

@@ -1,18 +1,18 @@
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Gating;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
-using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Retries;
 
 namespace Router.Api.Features.Governance.Routing;
 
 /// <summary>
-/// Brings this router to the configuration that its node has: settings and quarantine at once, then the experts, gate files and pools, which take their time; a newer
+/// Brings this router to the configuration that its node has: settings and quarantine at once, then the experts, gate files and shared models, which take their time; a newer
 /// version does not wait for them.
 /// </summary>
 internal sealed partial class ConfigurationFollower(
-    IMeshNode node, ModelDirectory models, PoolGovernance governance, GateArtifacts gates, PoolArtifacts pools, IExpertDirectory experts, TimeProvider time,
+    IMeshNode node, PoolGovernance governance, GateArtifacts gates, PoolArtifacts pools, IExpertDirectory experts, TimeProvider time,
     ILogger<ConfigurationFollower> log) : BackgroundService
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
@@ -47,8 +47,8 @@ internal sealed partial class ConfigurationFollower(
         await Backoff.UntilAsync(async () =>
         {
             var done = await TryAsync(() => GovernAsync(configuration, cancellationToken), cancellationToken);
-            done &= await BringAsync(gates, [configuration.Routing.Gate, configuration.Canary?.Routing.Gate], configuration, cancellationToken);
-            // Every round makes a new pool, so old ones must go.
+            done &= await BringAsync(gates, configuration.Gates(), configuration, cancellationToken);
+            // Every round makes a new shared model, so old ones must go.
             done &= await TryAsync(() => Task.Run(() => pools.KeepOnly(named), cancellationToken), cancellationToken);
             done &= await BringAsync(pools, named, configuration, cancellationToken);
             return done;
@@ -56,11 +56,11 @@ internal sealed partial class ConfigurationFollower(
     }
 
     /// <returns>Whether all are here. Each is used as soon as it is.</returns>
-    private async Task<bool> BringAsync<T>(ArtifactCache<T> cache, IEnumerable<string?> hashes, MeshConfiguration configuration, CancellationToken cancellationToken)
+    private async Task<bool> BringAsync<T>(ArtifactCache<T> cache, IEnumerable<string> hashes, MeshConfiguration configuration, CancellationToken cancellationToken)
         where T : class
     {
         var done = true;
-        foreach (var hash in hashes.OfType<string>().Distinct())
+        foreach (var hash in hashes.Distinct())
         {
             var isNew = cache.Find(hash) is null;
             done &= await TryAsync(() => cache.EnsureAsync(hash, cancellationToken), cancellationToken);
@@ -70,8 +70,15 @@ internal sealed partial class ConfigurationFollower(
         return done;
     }
 
-    /// <summary>A routing that names no pool is the default pool's.</summary>
-    private void Apply(MeshConfiguration? configuration) => governance.Of(models.Default).Routing.Apply(configuration, gates.Find, hash => pools.Find(hash) is not null);
+    private void Apply(MeshConfiguration? configuration)
+    {
+        // The cache holds only a few, and a pool that comes later needs its gate at once.
+        var (earlier, here) = (governance.Decisions.Gates, new Dictionary<string, GateModel>());
+        foreach (var hash in configuration?.Gates() ?? [])
+            if ((earlier.GetValueOrDefault(hash) ?? gates.Find(hash)) is { } gate)
+                here[hash] = gate;
+        governance.Apply(new(configuration, here, [.. RoutingSource.PoolsOf(configuration).Where(hash => pools.Find(hash) is not null)]));
+    }
 
     /// <summary>Both sides' experts are loaded; who may vote for whom is the routing's.</summary>
     private Task GovernAsync(MeshConfiguration configuration, CancellationToken cancellationToken)

@@ -13,6 +13,11 @@ namespace Router.Api.Features.Governance.Routing;
 /// <param name="Thresholds">Least experts online of the phases 1, 2 and 3.</param>
 internal sealed record MeshRouting(long Version, ArmRouting Control, ArmRouting? Candidate, CanarySettings? Canary, IReadOnlyList<int> Thresholds)
 {
+    public PoolKey Pool { get; init; }
+
+    /// <summary>The canary admits, removes or releases an expert.</summary>
+    public bool ChangesExperts { get; init; }
+
     public ArmRouting Of(Arm arm) => arm == Arm.Candidate ? Candidate ?? Control : Control;
 
     /// <summary>Which side a session is on that begins now.</summary>

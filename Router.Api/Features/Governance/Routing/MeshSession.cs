@@ -3,7 +3,6 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
-using Mesh.Governance.Phases;
 using Mesh.Serving.Answers;
 using Router.Api.Features.Governance.Canary;
 
@@ -13,8 +12,7 @@ namespace Router.Api.Features.Governance.Routing;
 /// One session: which side of a canary it is on, from its beginning to its end, and what it is answered with, which follows the configuration. Safe for
 /// concurrent use: the answers of one request share it.
 /// </summary>
-internal sealed class MeshSession(Arm arm, CanarySession? meter, RoutingSource routing, IExpertPool pool, ExpertStandings standings, ExpertFilter wanted)
-    : IRoutingSource, IAnswerObserver, IChoiceObserver
+internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions pool, ExpertFilter wanted) : IRoutingSource, IAnswerObserver, IChoiceObserver
 {
     private Held? _held;
 
@@ -22,7 +20,7 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, RoutingSource r
     {
         get
         {
-            var (mesh, peers) = (routing.Current, pool.Peers);
+            var (mesh, peers) = (pool.Routing.Current, pool.Experts.Peers);
             return Volatile.Read(ref _held) is { } held && ReferenceEquals(held.Mesh, mesh) && held.Peers == peers ? held.Snapshot : Renew(mesh, peers);
         }
     }
@@ -37,7 +35,7 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, RoutingSource r
 
     public void OnRound(TimeSpan elapsed, int tokens) => meter?.OnRound(elapsed, tokens);
 
-    public void OnExpert(ExpertId expert, double sum, int tokens) => standings.Record(expert, sum, tokens);
+    public void OnExpert(ExpertId expert, double sum, int tokens) => pool.Standings.Record(expert, sum, tokens);
 
     public void OnEnd(Completion completion, Ending ending, TimeSpan held)
     {
@@ -48,7 +46,7 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, RoutingSource r
     private SessionSnapshot Renew(MeshRouting mesh, ImmutableArray<ExpertPeer> peers)
     {
         var side = mesh.Of(arm);
-        var phase = PhaseTable.Of(side.Phase, mesh.Thresholds, peers.Count(p => p.Writes && side.Experts.Admits(p.Id)));
+        var phase = side.Phase is null ? new(null, null, 0, 0) : pool.PhaseOf(mesh, side);
         var experts = side.Experts.And(wanted);
         if (phase.Effective == 0 && Alone(peers.Where(p => p.Writes && experts.Admits(p.Id))) is { } best)
             experts = experts.And(new([best]));
@@ -58,8 +56,13 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, RoutingSource r
             2 or 3 => side.Options with { Gate = GateKind.Learned },
             _ => side.Options,
         };
-        var gate = routing.GateFor(side, peers.FirstOrDefault(p => p.Writes)?.Tokenizer);
-        var snapshot = new SessionSnapshot(options, gate, mesh.Version, arm, phase, side.Learning) { Experts = experts, Prior = phase.Effective == 3 ? standings : null };
+        var gate = pool.Routing.GateFor(side, peers.FirstOrDefault(p => p.Writes)?.Tokenizer);
+        var snapshot = new SessionSnapshot(options, gate, mesh.Version, arm, phase, side.Learning)
+        {
+            Pool = mesh.Pool,
+            Experts = experts,
+            Prior = phase.Effective == 3 ? pool.Standings : null,
+        };
         Volatile.Write(ref _held, new(mesh, peers, snapshot));
         return snapshot;
     }
@@ -68,7 +71,7 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, RoutingSource r
     private ExpertId? Alone(IEnumerable<ExpertPeer> able)
     {
         var peers = able.ToList();
-        return _held?.Snapshot is { Phase.Effective: 0 } held && peers.Find(p => held.Experts.Admits(p.Id)) is { } known ? known.Id : standings.Best(peers)?.Id;
+        return _held?.Snapshot is { Phase.Effective: 0 } held && peers.Find(p => held.Experts.Admits(p.Id)) is { } known ? known.Id : pool.Standings.Best(peers)?.Id;
     }
 
     private sealed record Held(MeshRouting Mesh, ImmutableArray<ExpertPeer> Peers, SessionSnapshot Snapshot);

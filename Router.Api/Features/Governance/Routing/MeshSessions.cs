@@ -1,5 +1,7 @@
+using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
+using Mesh.Governance.Phases;
 using Mesh.Serving.Answers;
 using Router.Api.Features.Governance.Canary;
 
@@ -8,25 +10,41 @@ namespace Router.Api.Features.Governance.Routing;
 /// <summary>One pool under people's decisions. Begins its sessions, and says which side of a canary each is on.</summary>
 internal sealed class MeshSessions
 {
-    private readonly IExpertPool _experts;
+    private readonly Func<IEnumerable<ExpertId>> _unloaded;
 
     /// <param name="own">The pool's own settings and gate.</param>
-    public MeshSessions(IExpertPool experts, RoutingSnapshot own, ILogger<RoutingSource> log) => (_experts, Routing) = (experts, new(own, Meter, log));
+    /// <param name="unloaded">Its experts that would write after a load.</param>
+    public MeshSessions(IExpertPool experts, RoutingSnapshot own, Func<IEnumerable<ExpertId>> unloaded, ILogger<RoutingSource> log) =>
+        (Experts, _unloaded, Routing) = (experts, unloaded, new(own, Meter, log));
 
+    public IExpertPool Experts { get; }
     public RoutingSource Routing { get; }
     public CanaryMeter Meter { get; } = new();
     public ExpertStandings Standings { get; } = new();
 
     /// <summary>A user's session. Its side follows from the name that the request gives it, else from <c>user</c>, else from the answer's id.</summary>
-    public MeshSession Begin(AnswerPlan plan)
+    /// <param name="isTried">The canary, if there is one, runs in this pool.</param>
+    public MeshSession Begin(AnswerPlan plan, bool isTried)
     {
-        var (mesh, peers) = (Routing.Current, _experts.Peers);
+        var (mesh, peers) = (Routing.Current, Experts.Peers);
+        if (!isTried || mesh.Candidate is null)
+            return Peek(plan.Model.Wanted);
         var arm = mesh.ArmOf(plan.Request.Session ?? plan.Settings.User ?? plan.Id, id => peers.Any(p => p.Id == id));
-        // An expert that answers alone is no part of what is tried; who names settings has the same ones on both sides.
-        var isMeasured = plan.Model.Only is null && plan.Settings.Ensemble is null or { IsEmpty: true } && mesh.Candidate is not null;
-        return new(arm, isMeasured ? Meter.Begin(plan.Id, mesh.Canary!.Proposal, arm) : null, Routing, _experts, Standings, plan.Model.Wanted);
+        return new(arm, IsMeasured(plan, mesh) ? Meter.Begin(plan.Id, mesh.Canary!.Proposal, arm) : null, this, plan.Model.Wanted);
     }
 
     /// <summary>What a request would be answered with that is no user's session.</summary>
-    public MeshSession Peek(ExpertFilter wanted) => new(Arm.Control, null, Routing, _experts, Standings, wanted);
+    public MeshSession Peek(ExpertFilter wanted) => new(Arm.Control, null, this, wanted);
+
+    /// <summary>An expert counts whether it is loaded or not, or a phase would change with the memory.</summary>
+    public PhaseStatus PhaseOf(MeshRouting mesh, ArmRouting side) =>
+        PhaseTable.Of(side.Phase, mesh.Thresholds, Experts.Peers.Where(p => p.Writes).Select(p => p.Id).Union(_unloaded()).Count(side.Experts.Admits));
+
+    /// <summary>
+    /// Who names settings has the same ones on both sides. In the default pool, neither do experts that a request names say anything of the mixture. Other pools
+    /// are mostly asked that way, so there it counts, unless the change is about who may answer.
+    /// </summary>
+    private static bool IsMeasured(AnswerPlan plan, MeshRouting mesh) => mesh.Pool.IsDefault || mesh.ChangesExperts
+        ? plan.Model.Only is null && plan.Settings.Ensemble is null or { IsEmpty: true }
+        : plan.Settings.Ensemble is not { } own || (own with { Experts = null }).IsEmpty;
 }

@@ -1,20 +1,61 @@
-using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Routing;
 using Mesh.Governance.Http;
 using Mesh.Pools;
+using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
 
 namespace Router.Api.Features.Governance.Routing;
 
-/// <summary>People's decisions, for each pool.</summary>
-internal sealed class PoolGovernance(IMeshNode node, ILogger<RoutingSource> log) : IPoolRules, IRatingListener
+/// <summary>People's decisions, for each pool. A pool is brought up to date whenever it is looked at, so a new one obeys them from its first request on.</summary>
+internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, IExpertDirectory experts, ILogger<RoutingSource> log) : IPoolRules, IRatingListener, IAppliedVersion
 {
-    private readonly ConcurrentDictionary<ModelPool, MeshSessions> _pools = new();
+    private const int MostInSample = 8;
+
+    private readonly ConditionalWeakTable<ModelPool, Governed> _pools = [];
+    private readonly Lock _gate = new();
+    private volatile Decisions _newest = Decisions.None;
+
+    /// <summary>What a new pool falls back on when the newest version is refused.</summary>
+    private Decisions _sound = Decisions.None;
 
     public bool MaySpeak => node.MaySpeak;
     public CancellationToken Halted => node.Halted;
 
-    public MeshSessions Of(ModelPool pool) => _pools.GetOrAdd(pool, static (pool, log) => new(pool.Experts, pool.Settings, log), log);
+    public Decisions Decisions => _newest;
+
+    public long Applied => pools.All.Min(pool => Of(pool).Routing.Applied);
+
+    /// <summary>The pool that the canary runs in. Null: the mesh has no such pool, or the header of the expert that is tried is not read yet.</summary>
+    public ModelPool? Tried => _newest switch
+    {
+        { Configuration.Canary.Pool.Family: var family } => pools.All.FirstOrDefault(pool => pool.Family == family),
+        { Brought.Id: var expert } => pools.Of(expert),
+        { Subject: { } expert } => pools.Of(expert) ?? pools.All[0],
+        _ => pools.All[0],
+    };
+
+    public void Apply(Decisions decisions)
+    {
+        lock (_gate)
+        {
+            _newest = decisions;
+            // Answers that are running look at their pool's routing only.
+            foreach (var (pool, _) in _pools)
+                Of(pool);
+            if (Of(pools.All[0]).Routing.Fault is null)
+                _sound = decisions;
+        }
+    }
+
+    public MeshSessions Of(ModelPool pool)
+    {
+        var governed = _pools.GetOrAdd(pool, static (pool, self) => self.Create(pool), this);
+        if (governed.Runs != _newest || governed.Sessions.Routing.Current.Pool != KeyOf(pool))
+            Update(pool, governed);
+        return governed.Sessions;
+    }
 
     public bool Admits(ModelPool pool, ExpertId expert) => Of(pool).Routing.Current.Control.Experts.Admits(expert);
 
@@ -22,9 +63,46 @@ internal sealed class PoolGovernance(IMeshNode node, ILogger<RoutingSource> log)
 
     public IRoutingSource RoutingOf(ModelPool pool, ExpertFilter wanted) => Of(pool).Peek(wanted);
 
+    /// <summary>The pool's experts that write when they are asked, at once or after a load, whatever people decided.</summary>
+    public IEnumerable<ExpertStatus> Writers(ModelPool pool) => experts.List().Where(e => e.Model is { EmbeddingsOnly: false } && pools.Of(e.Id) == pool
+        && !experts.IsOffline(e.Id) && (e.State is ExpertState.Ready or ExpertState.Unloaded || experts.IsLoading(e.Id)));
+
+    /// <summary>The experts that a test of the pool's mixture asks: the loaded ones, or two if fewer are. A test should not push everybody's models out of memory.</summary>
+    public string[] SampleOf(ModelPool pool)
+    {
+        var able = Writers(pool).Where(e => Admits(pool, e.Id)).OrderBy(e => e.State != ExpertState.Ready).ToList();
+        return [.. Residency.Fitting([.. able.Take(Math.Clamp(able.Count(e => e.State == ExpertState.Ready), 2, MostInSample))], 0).Select(e => e.Id.Value)];
+    }
+
     public void OnRating(string completion, bool up)
     {
-        foreach (var sessions in _pools.Values)
-            sessions.Meter.OnFeedback(completion, up);
+        foreach (var (_, governed) in _pools)
+            governed.Sessions.Meter.OnFeedback(completion, up);
+    }
+
+    private Governed Create(ModelPool pool) => new(new(pool.Experts, pool.Settings, () => Unloaded(pool), log));
+
+    private PoolKey KeyOf(ModelPool pool) => new(pool.Family, pool == pools.All[0]);
+
+    private IEnumerable<ExpertId> Unloaded(ModelPool pool) => Writers(pool).Where(e => e.State != ExpertState.Ready).Select(e => e.Id);
+
+    private void Update(ModelPool pool, Governed governed)
+    {
+        lock (_gate)
+        {
+            if (governed.Runs is null && _sound != _newest)
+                _sound.ApplyTo(governed.Sessions.Routing, KeyOf(pool));
+            _newest.ApplyTo(governed.Sessions.Routing, KeyOf(pool));
+            governed.Runs = _newest;
+        }
+    }
+
+    private sealed class Governed(MeshSessions sessions)
+    {
+        private volatile Decisions? _runs;
+
+        public MeshSessions Sessions => sessions;
+
+        public Decisions? Runs { get => _runs; set => _runs = value; }
     }
 }

@@ -3,7 +3,6 @@ using Mesh.Ensemble;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
 using Mesh.Governance.Configurations;
-using Mesh.Governance.Http;
 using Mesh.Governance.Phases;
 using Mesh.Governance.Tiers;
 using Router.Api.Features.Governance.Canary;
@@ -14,7 +13,7 @@ namespace Router.Api.Features.Governance.Routing;
 /// What a pool answers with: its own settings, and over them the newest configuration that can be used. One that is out of range is refused as a whole; a
 /// gate file that is not here yet leaves the old one in place, and a candidate is not tried before all it needs is here.
 /// </summary>
-internal sealed partial class RoutingSource : IAppliedVersion
+internal sealed partial class RoutingSource
 {
     private readonly EnsembleOptions _own;
     private readonly GateModel? _gate;
@@ -41,9 +40,10 @@ internal sealed partial class RoutingSource : IAppliedVersion
 
     /// <summary>Takes over a configuration, or goes back to the router's own settings.</summary>
     /// <param name="gateOf">The gate file of that hash, where it is here.</param>
-    /// <param name="hasPool">Whether the pool of that hash is here.</param>
-    public void Apply(MeshConfiguration? configuration, Func<string, GateModel?> gateOf, Func<string, bool> hasPool)
+    /// <param name="hasPool">Whether the shared model of that hash is here.</param>
+    public void Apply(MeshConfiguration? configuration, PoolKey pool, Func<string, GateModel?> gateOf, Func<string, bool> hasPool)
     {
+        configuration = configuration?.For(pool.Family, pool.IsDefault);
         var fault = (string?)null;
         var next = configuration is null ? Ungoverned : Read(configuration, gateOf, out fault);
         var hasPools = PoolsOf(configuration).All(hasPool);
@@ -53,8 +53,8 @@ internal sealed partial class RoutingSource : IAppliedVersion
             LogRefused(configuration!.Version, fault);
         Fault = fault;
         _meter.Follow(next.Candidate is null ? null : next.Canary!.Proposal);
-        Volatile.Write(ref _current, next);
-        if (fault is null && hasPools && new[] { configuration?.Routing.Gate, configuration?.Canary?.Routing.Gate }.OfType<string>().All(gate => gateOf(gate) is not null))
+        Volatile.Write(ref _current, next with { Pool = pool });
+        if (fault is null && hasPools && (configuration?.Gates() ?? []).All(gate => gateOf(gate) is not null))
             Volatile.Write(ref _applied, next.Version);
     }
 
@@ -63,9 +63,9 @@ internal sealed partial class RoutingSource : IAppliedVersion
     /// </summary>
     /// <param name="tokenizer">Of the experts that answer; null: none does.</param>
     public GateModel? GateFor(ArmRouting side, string? tokenizer) =>
-        _gate is { } own && own.Tokenizer == tokenizer && side.Gate?.Tokenizer != tokenizer ? own : side.Gate;
+        tokenizer is null || side.Gate?.Tokenizer == tokenizer ? side.Gate : _gate?.Tokenizer == tokenizer ? _gate : null;
 
-    /// <summary>The hashes of both sides' pools.</summary>
+    /// <summary>The hashes of both sides' shared models.</summary>
     public static string[] PoolsOf(MeshConfiguration? configuration) =>
         [.. new[] { configuration?.Routing.Learning?.Pool, configuration?.Canary?.Routing.Learning?.Pool }.OfType<string>()];
 
@@ -79,7 +79,10 @@ internal sealed partial class RoutingSource : IAppliedVersion
         var tried = canary?.Routing.Experts.Admitted.Select(s => s.Id).Except(routing.Experts.Admitted.Select(s => s.Id)) ?? [];
         var control = new ArmRouting(
             routing.Ensemble.Over(_own), GateOf(routing.Gate, gateOf, otherwise: Current.Control.Gate), FilterOf(routing.Experts, tried), routing.Phase, [], routing.Learning);
-        return new(configuration.Version, control, canary is null ? null : Candidate(canary, routing, gateOf, ref fault), canary, configuration.Policy.PhaseThresholds);
+        return new(configuration.Version, control, canary is null ? null : Candidate(canary, routing, gateOf, ref fault), canary, configuration.Policy.PhaseThresholds)
+        {
+            ChangesExperts = canary is not null && canary.Routing.Experts != routing.Experts,
+        };
     }
 
     private ArmRouting? Candidate(CanarySettings canary, RoutingSettings control, Func<string, GateModel?> gateOf, ref string? fault)

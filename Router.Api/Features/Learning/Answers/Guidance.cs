@@ -37,6 +37,9 @@ internal sealed class Guidance : IGatePrior, IChoiceObserver
     /// <summary>Changes with the feedback that had a say; empty where none had.</summary>
     public string Basis { get; init; } = "";
 
+    /// <inheritdoc cref="Decision.Pool"/>
+    public string? Pool { get; init; }
+
     public bool IsNeutral => _experts.Values.All(expert => expert.Bonus == 0);
 
     /// <summary>The routing with these bonuses, while they count. The prior stays the same object, so a running answer keeps its gate.</summary>
@@ -74,7 +77,7 @@ internal sealed class Guidance : IGatePrior, IChoiceObserver
         var best = asked.Max(e => e.Score);
         var parts = asked.OrderByDescending(e => e.Score == best).ThenByDescending(e => e.Weight).ThenByDescending(e => e.Score).Take(MostParts)
             .Select(e => new Part(e.Tally.Expert.Expert, e.Tally.Expert.Prior, e.Score - e.Tally.Bonus, e.Tally.Belief, e.Tally.Bonus, e.Weight / total));
-        return new(_method, _question, [.. parts], _note);
+        return new(_method, _question, [.. parts], _note) { Pool = Pool };
     }
 
     private sealed record Tally(Candidate Expert, Belief Belief, float Bonus)

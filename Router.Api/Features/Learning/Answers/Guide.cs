@@ -18,7 +18,7 @@ using Router.Api.Features.Learning.Teaching;
 namespace Router.Api.Features.Learning.Answers;
 
 /// <summary>Asks the learner before an answer, and keeps the decision after it.</summary>
-internal sealed class Guide(Learners learners, LessonBook book, DecisionLog decisions) : IAnswerFilter
+internal sealed class Guide(Learners learners, Regressions regressions, DecisionLog decisions) : IAnswerFilter
 {
     private long _answers, _changed;
 
@@ -53,14 +53,15 @@ internal sealed class Guide(Learners learners, LessonBook book, DecisionLog deci
         // A preview tries nothing out: every expert gets the bonus that is expected.
         var sampling = plan.Settings.Kind == RequestKind.Preview ? null : plan.Settings.Sampling;
         var experts = Candidates([.. plan.Writers], routing, prompt);
-        var method = learners.MethodOf(routing.Learning);
+        var method = learners.MethodOf(routing);
         if (WhyIdle(method, routing) is not null)
             method = LearningMethod.Off;
         var advice = method == LearningMethod.Off || experts.Length < 2
             ? null
-            : await learners.AdviseAsync(routing.Learning, routing.Phase.Effective, question, experts, cancellationToken);
-        var basis = advice is null ? "" : $"|{method},{routing.Version},{book.Lessons.Count},{book.Lessons.LastOrDefault()?.At.UtcTicks}";
-        return new(method, question, experts, advice, Draw) { Settings = routing.Learning, Basis = basis };
+            : await learners.AdviseAsync(routing, question, experts, cancellationToken);
+        var lessons = regressions.LessonsOf(routing.Pool);
+        var basis = advice is null ? "" : $"|{method},{routing.Version},{lessons.Count},{(lessons is [.., var last] ? last.At.UtcTicks : null)}";
+        return new(method, question, experts, advice, Draw) { Settings = routing.Learning, Basis = basis, Pool = routing.Pool.Family };
 
         float Draw(Candidate expert, Belief belief) => sampling is null || belief.Spread == 0 ? belief.Expected() : belief.Draw(NoiseOf(sampling, prompt, expert));
     }

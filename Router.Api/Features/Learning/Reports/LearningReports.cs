@@ -21,16 +21,15 @@ internal sealed class LearningReports(
 
     private int _isEvaluating;
 
-    private SessionSnapshot Routing => (SessionSnapshot)rules.RoutingOf(models.Default, ExpertFilter.All).Current;
-
+    /// <summary>The method is the default pool's; the numbers are of all pools.</summary>
     public LearningStatus Status(string caller)
     {
-        var routing = Routing;
-        var (method, all) = (learners.MethodOf(routing.Learning), book.Lessons);
-        var (idle, counted) = (Guide.WhyIdle(method, routing), Regressions.Counted(all, routing.Learning));
-        var replayed = counted.Select(lesson => lesson.Decision).Where(decision => decision.Parts.Count > 1).TakeLast(MostReplayed).Select(Now).ToList();
+        var routing = RoutingOf(models.Default);
+        var (method, all) = (learners.MethodOf(routing), book.Lessons);
+        var (idle, counted) = (Guide.WhyIdle(method, routing), Counted());
+        var replayed = counted.Where(l => l.Lesson.Decision.Parts.Count > 1).TakeLast(MostReplayed).Select(l => Now(l.Lesson.Decision, l.Routing)).ToList();
         var leads = replayed.ConvertAll(d => (From: d.Parts[d.GateLead()].Expert, To: d.Parts[d.Lead()].Expert));
-        var rated = counted.ToLookup(lesson => lesson.Decision.Parts[lesson.Decision.Lead()].Expert);
+        var rated = counted.Select(l => l.Lesson).ToLookup(lesson => lesson.Decision.Parts[lesson.Decision.Lead()].Expert);
         var bonuses = replayed.SelectMany(d => d.Parts.Select(part => (part.Expert, Bonus: part.Bonus - d.Parts.Average(p => p.Bonus)))).ToLookup(b => b.Expert, b => b.Bonus);
         var experts = rated.Select(r => r.Key).Union(bonuses.Select(b => b.Key)).Order(StringComparer.Ordinal).Select(name => new ExpertLearning(
             name, rated[name].Count(l => l.Reward > 0), rated[name].Count(l => l.Reward < 0), Math.Round(bonuses[name].DefaultIfEmpty().Average(), 3),
@@ -40,17 +39,6 @@ internal sealed class LearningReports(
         return new(
             method, idle, options.Value.Member, all.Count, all.Count - counted.Count, book.Due.Count, all.DistinctBy(l => l.Person).Count(), all.Count(l => l.Person == caller),
             answers, changed, replayed.Count, [.. experts], [.. moves]);
-
-        // The regression is asked again. To ask the swarm so often would cost too much: what it said then is shown.
-        Decision Now(Decision then)
-        {
-            if (idle is null && method != LearningMethod.Regression && then.Method == method)
-                return then;
-            var beliefs = idle is null && method == LearningMethod.Regression
-                ? PastTraffic.BeliefsOf(regressions.For(routing.Learning, routing.Phase.Effective), then)
-                : new Belief[then.Parts.Count];
-            return then with { Parts = [.. then.Parts.Zip(beliefs, (part, belief) => part with { Bonus = belief.Expected() })] };
-        }
     }
 
     /// <param name="leftOut">The lessons that a candidate would not learn from; null for no candidate.</param>
@@ -61,7 +49,7 @@ internal sealed class LearningReports(
             throw ApiErrors.Busy("Another evaluation is running. Please try again later.", TimeSpan.FromSeconds(5));
         try
         {
-            var lessons = Regressions.Counted(book.Lessons, Routing.Learning);
+            var lessons = Counted().ConvertAll(l => l.Lesson);
             List<Lesson> judging = [.. lessons.Where(Judges)];
             return new(
                 PastTraffic.AsAnswered(judging), PastTraffic.GateAlone(judging), PastTraffic.Regression(lessons, _ => true, Judges, cancellationToken),
@@ -74,5 +62,25 @@ internal sealed class LearningReports(
 
         // Who is doubted does not judge their own case. A period does, as often nothing came after it.
         bool Judges(Lesson lesson) => leftOut?.Person is null || !leftOut.Holds(lesson);
+    }
+
+    /// <summary>The lessons that count, oldest first, each with its pool's routing. Those of a family that is gone do not.</summary>
+    private List<(Lesson Lesson, SessionSnapshot Routing)> Counted() =>
+    [
+        .. models.Pools.Select(RoutingOf)
+            .SelectMany(routing => Regressions.Counted(regressions.LessonsOf(routing.Pool), routing.Learning).Select(lesson => (lesson, routing))).OrderBy(l => l.lesson.At),
+    ];
+
+    private SessionSnapshot RoutingOf(ModelPool pool) => (SessionSnapshot)rules.RoutingOf(pool, ExpertFilter.All).Current;
+
+    /// <summary>The regression is asked again. To ask the swarm so often would cost too much: what it said then is shown.</summary>
+    private Decision Now(Decision then, SessionSnapshot routing)
+    {
+        var method = learners.MethodOf(routing);
+        var hasSay = Guide.WhyIdle(method, routing) is null;
+        if (hasSay && method != LearningMethod.Regression && then.Method == method)
+            return then;
+        var beliefs = hasSay && method == LearningMethod.Regression ? PastTraffic.BeliefsOf(regressions.For(routing), then) : new Belief[then.Parts.Count];
+        return then with { Parts = [.. then.Parts.Zip(beliefs, (part, belief) => part with { Bonus = belief.Expected() })] };
     }
 }

@@ -3,6 +3,7 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Http.Pooling;
 using Mesh.Learning;
 using Mesh.Learning.Pooling;
+using Mesh.Pools;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Learning.Settings;
 using Router.Api.Features.Learning.Storage;
@@ -10,8 +11,8 @@ using Router.Api.Features.Learning.Teaching;
 
 namespace Router.Api.Features.Learning.Sharing;
 
-/// <summary>This member's part in a round: the sums of the lessons that count. The node has checked before that governance asks, and in phase 3.</summary>
-internal sealed class Contributor(LessonBook book, IOptions<LearningOptions> learning, IOptions<SharingOptions> sharing) : IContributor
+/// <summary>This member's part in a round: the sums of the default pool's lessons that count. The node has checked before that governance asks, and in phase 3.</summary>
+internal sealed class Contributor(LessonBook book, Regressions regressions, ModelDirectory models, IOptions<LearningOptions> learning, IOptions<SharingOptions> sharing) : IContributor
 {
     public Pool? Contribute(LearningSettings? settings)
     {
@@ -20,6 +21,7 @@ internal sealed class Contributor(LessonBook book, IOptions<LearningOptions> lea
             return null;
         if (!book.IsLoaded)
             throw new NodeRefusedException(StatusCodes.Status503ServiceUnavailable, "not_loaded", "This router has not read its feedback yet.");
-        return Pool.Empty.With(learning.Value.Member, Contribution.Of(Regressions.Counted(book.Lessons, settings), sharing.Value.Noise));
+        var lessons = regressions.LessonsOf(new(models.Default.Family, IsDefault: true));
+        return Pool.Empty.With(learning.Value.Member, Contribution.Of(Regressions.Counted(lessons, settings), sharing.Value.Noise));
     }
 }

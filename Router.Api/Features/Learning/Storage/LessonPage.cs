@@ -10,7 +10,10 @@ internal sealed record KeptLesson(Lesson Lesson, bool IsDue);
 /// <summary>One value of the state store: the lessons whose answers hash to it, oldest first.</summary>
 internal sealed record LessonPage(int Format, IReadOnlyList<KeptLesson> Lessons)
 {
-    public const int Pages = 64, MostLessons = 128;
+    public const int Pages = 64;
+
+    /// <summary>Of one pool, and of all together. A page must stay below the size that every state store takes.</summary>
+    public const int MostLessons = 128, MostOfAllPools = 3 * MostLessons;
 
     /// <summary>The format that this build reads and writes. Format 1 of a mesh's data has no lessons.</summary>
     public const int OwnFormat = 2;
@@ -19,12 +22,13 @@ internal sealed record LessonPage(int Format, IReadOnlyList<KeptLesson> Lessons)
 
     public static int NumberOf(string answer) => SHA256.HashData(Encoding.UTF8.GetBytes(answer))[0] % Pages;
 
-    /// <summary>A full page drops the oldest lesson of whoever has most in it: a flood pushes out nobody else's.</summary>
+    /// <summary>A full page drops the oldest lesson of whoever has most in its largest pool: a flood pushes out nobody else's.</summary>
     public LessonPage With(KeptLesson added)
     {
         List<KeptLesson> lessons = [.. Lessons.Where(kept => !added.Lesson.Replaces(kept.Lesson)), added];
-        if (lessons.Count > MostLessons)
-            lessons.Remove(lessons.GroupBy(kept => kept.Lesson.Person).MaxBy(person => person.Count())!.First());
+        var largest = lessons.GroupBy(kept => kept.Lesson.Decision.Pool).MaxBy(pool => pool.Count())!;
+        if (largest.Count() > MostLessons || lessons.Count > MostOfAllPools)
+            lessons.Remove(largest.GroupBy(kept => kept.Lesson.Person).MaxBy(person => person.Count())!.First());
         return this with { Lessons = lessons };
     }
 }

@@ -1,4 +1,3 @@
-using Mesh.Governance.Configurations;
 using Mesh.Learning;
 using Mesh.Learning.Choices;
 using Mesh.Learning.Lessons;
@@ -13,19 +12,20 @@ internal sealed partial class Learners(Regressions regressions, IServiceProvider
 {
     private bool _isFailing;
 
-    /// <summary>What people voted for, else this router's own.</summary>
-    public LearningMethod MethodOf(LearningSettings? settings) => settings?.Method ?? options.Value.Method;
+    /// <summary>What people voted for, else this router's own. The other learners have one state each, so they serve the default pool only.</summary>
+    public LearningMethod MethodOf(SessionSnapshot routing) =>
+        (routing.Learning?.Method ?? options.Value.Method) is var method && (routing.Pool.IsDefault || method == LearningMethod.Off) ? method : LearningMethod.Regression;
 
     /// <summary>The learner that has to be told of lessons; null for a method that reads the book or nothing.</summary>
     public ILearner? Remote(LearningMethod method) => services.GetKeyedService<ILearner>(method);
 
     /// <summary>Null where the learner has nothing to say, or does not say it in time.</summary>
-    public async ValueTask<Advice?> AdviseAsync(LearningSettings? settings, int? phase, Question question, Candidate[] experts, CancellationToken cancellationToken)
+    public async ValueTask<Advice?> AdviseAsync(SessionSnapshot routing, Question question, Candidate[] experts, CancellationToken cancellationToken)
     {
-        var method = MethodOf(settings);
+        var method = MethodOf(routing);
         if (method != LearningMethod.Regression)
             return Remote(method) is { } learner ? await AskAsync(learner, question, experts, cancellationToken) : null;
-        if (regressions.For(settings, phase) is not { Sums.Experts.IsEmpty: false } model)
+        if (regressions.For(routing) is not { Sums.Experts.IsEmpty: false } model)
             return null;
         var beliefs = new Belief[experts.Length];
         model.Advise(question, experts, beliefs);

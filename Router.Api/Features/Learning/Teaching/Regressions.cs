@@ -11,13 +11,13 @@ using Router.Api.Features.Learning.Storage;
 namespace Router.Api.Features.Learning.Teaching;
 
 /// <summary>
-/// The regression of the book's lessons, as people's settings let them count. It is fitted anew from all lessons when they change, so a lesson that is forgotten or
-/// ignored leaves no trace. Answers use the old fit meanwhile. In phase 3 the other members' sums are added, once their pool is here.
+/// The regression of each pool's lessons, as people's settings let them count. It is fitted anew from all lessons when they change, so a lesson that is forgotten or
+/// ignored leaves no trace. Answers use the old fit meanwhile. In phase 3 the other members' sums are added, once the shared model is here.
 /// </summary>
 internal sealed class Regressions
 {
-    /// <summary>Both sides of a canary, before and after a change.</summary>
-    private const int MostKept = 4;
+    /// <summary>Both sides of a canary, before and after a change, for each pool.</summary>
+    private const int MostKept = 4, MostPools = 64;
 
     private static readonly LearningSettings None = new();
 
@@ -36,15 +36,20 @@ internal sealed class Regressions
     public static IReadOnlyList<Lesson> Counted(IReadOnlyList<Lesson> lessons, LearningSettings? settings) =>
         settings?.Ignored is null ? lessons : [.. lessons.Where(lesson => !settings.Ignores(lesson.At))];
 
-    /// <param name="phase">The effective one.</param>
-    public RegressionModel For(LearningSettings? settings, int? phase)
+    /// <summary>Oldest first.</summary>
+    public IReadOnlyList<Lesson> LessonsOf(PoolKey pool) => Volatile.Read(ref _fits).Of(pool);
+
+    public RegressionModel For(SessionSnapshot routing)
     {
+        var (settings, phase) = (routing.Learning, routing.Phase.Effective);
         var pool = phase == PhaseTable.Pooling && settings?.Pool is { } hash ? _pools.Find(hash) : null;
-        var (fits, key) = (Volatile.Read(ref _fits), new Key(settings ?? None, pool ?? Pool.Empty));
+        var (fits, key) = (Volatile.Read(ref _fits), new Key(routing.Pool, settings ?? None, pool ?? Pool.Empty));
         if (fits.Models.TryGetValue(key, out var model))
             return model;
-        if (fits.Models.Count >= MostKept)
+        if (fits.Models.Count >= MostKept * MostPools)
             fits.Models.Clear();
+        if (fits.Models.Keys.Where(other => other.Owner == key.Owner).ToArray() is { Length: >= MostKept } old)
+            Array.ForEach(old, other => fits.Models.TryRemove(other, out _));
         return fits.Models[key] = Fit(fits.Lessons, key);
     }
 
@@ -53,9 +58,16 @@ internal sealed class Regressions
 
     /// <summary>This member's own lessons count as they are now, without a cap, and not a second time through the pool.</summary>
     private RegressionModel Fit(IReadOnlyList<Lesson> lessons, Key key) =>
-        new(Sums.Of(Counted(lessons, key.Settings)).Plus(key.Pool.Without([_member, .. key.Settings.Expelled ?? []]).Total));
+        new(Sums.Of(Counted(Of(lessons, key.Owner), key.Settings)).Plus(key.Pool.Without([_member, .. key.Settings.Expelled ?? []]).Total));
 
-    private readonly record struct Key(LearningSettings Settings, Pool Pool);
+    private static IReadOnlyList<Lesson> Of(IReadOnlyList<Lesson> lessons, PoolKey pool) => [.. lessons.Where(lesson => pool.Is(lesson.Decision.Pool))];
 
-    private sealed record Fits(IReadOnlyList<Lesson> Lessons, ConcurrentDictionary<Key, RegressionModel> Models);
+    private readonly record struct Key(PoolKey Owner, LearningSettings Settings, Pool Pool);
+
+    private sealed record Fits(IReadOnlyList<Lesson> Lessons, ConcurrentDictionary<Key, RegressionModel> Models)
+    {
+        private readonly ConcurrentDictionary<PoolKey, IReadOnlyList<Lesson>> _byPool = new();
+
+        public IReadOnlyList<Lesson> Of(PoolKey pool) => _byPool.GetOrAdd(pool, static (key, all) => Regressions.Of(all, key), Lessons);
+    }
 }

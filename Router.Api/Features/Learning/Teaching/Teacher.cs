@@ -63,7 +63,7 @@ internal sealed partial class Teacher(DecisionLog decisions, LessonBook book, Le
     /// <summary>Such a learner knows no people, so each lesson of a flood comes with the weight that it has beside the others now.</summary>
     private Lesson Capped(Lesson lesson)
     {
-        List<Lesson> lessons = [.. book.Lessons.Where(kept => !kept.Replaces(lesson)), lesson];
+        List<Lesson> lessons = [.. book.Lessons.Where(kept => !kept.Replaces(lesson) && (kept.Decision.Pool ?? lesson.Decision.Pool) == lesson.Decision.Pool), lesson];
         return lesson with { Weight = Math.Max(float.Epsilon, (float)LessonWeights.Of(lessons)[^1]) };
     }
 

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Memory;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -12,6 +13,7 @@ namespace Router.Api.Tests.Features.Audits;
 public sealed class EqualModelsTests : IAsyncLifetime
 {
     private static readonly ExpertId Code = ExpertId.Parse("code"), Sam = ExpertId.Parse("sam");
+    private readonly Residency _residency = new(TimeProvider.System);
     private WorkerHost _worker = null!;
     private RegistryHost _router = null!;
 
@@ -26,6 +28,7 @@ public sealed class EqualModelsTests : IAsyncLifetime
     {
         await _router.DisposeAsync();
         await _worker.DisposeAsync();
+        _residency.Dispose();
     }
 
     [Fact]
@@ -38,6 +41,19 @@ public sealed class EqualModelsTests : IAsyncLifetime
         await JoinAsync();
         await _router.ReachesAsync("sam", ExpertState.Ready);
         Assert.Equal("audit.1.sam", (await OpenAsync(Sam)).Value);
+    }
+
+    [Fact]
+    public async Task A_reference_model_takes_only_free_memory_and_gives_it_back()
+    {
+        _router.Actors.Loads = spec => spec with { ModelPath = Checkout.Model("code") };
+        await JoinAsync();
+        await _router.ReachesAsync("sam", ExpertState.Ready);
+        var machine = _router.Registry.List().First(e => e.Id == Code).Memory!;
+        using (_residency.TryReserve(machine, machine.BudgetBytes))
+            Assert.Equal("no-memory", (await Assert.ThrowsAsync<NoEqualModelException>(() => OpenAsync(Sam))).Reason);
+        await OpenAsync(Sam);
+        Assert.NotNull(_residency.TryReserve(machine, machine.BudgetBytes));
     }
 
     [Fact]
@@ -57,7 +73,7 @@ public sealed class EqualModelsTests : IAsyncLifetime
     {
         using var metrics = new ExpertMetrics();
         var transport = new ActorTransport(_worker, metrics, NullLogger<ActorExpertChannel>.Instance);
-        await using var models = new EqualModels(_worker, transport, _router.Registry, Options.Create(new FieldprintOptions()), TimeProvider.System);
+        await using var models = new EqualModels(_worker, transport, _router.Registry, _residency, Options.Create(new FieldprintOptions()), TimeProvider.System);
         return (await models.OpenAsync(audited, CancellationToken.None)).Connection.Expert;
     }
 }

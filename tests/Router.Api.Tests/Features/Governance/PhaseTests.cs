@@ -14,12 +14,13 @@ public sealed class PhaseTests
 {
     private readonly ExpertStandings _standings;
     private readonly SimulatedPool _pool = new();
+    private readonly List<ExpertId> _unloaded = [];
     private readonly RoutingSource _routing;
     private readonly MeshSessions _sessions;
 
     public PhaseTests()
     {
-        _sessions = new(_pool, new(new() { K = 3, Gate = GateKind.Evidence }), NullLogger<RoutingSource>.Instance);
+        _sessions = new(_pool, new(new() { K = 3, Gate = GateKind.Evidence }), () => _unloaded, NullLogger<RoutingSource>.Instance);
         (_routing, _standings) = (_sessions.Routing, _sessions.Standings);
         Online("a", "b", "c", "d");
     }
@@ -46,6 +47,14 @@ public sealed class PhaseTests
         // The quarantined ones are not online.
         Apply(2, quarantined: "a");
         Assert.True(Session().Current.Phase.IsDegraded);
+    }
+
+    [Fact]
+    public void An_expert_that_is_not_loaded_counts_for_the_phase()
+    {
+        Online("a", "b", "c");
+        _unloaded.Add(ExpertId.Parse("d"));
+        Assert.Equal((GateKind.Learned, "abc", false), Seen(3));
     }
 
     [Fact]
@@ -134,7 +143,7 @@ public sealed class PhaseTests
         _pool.Peers = [.. names.Select(n => new ToyExpert(ExpertId.Parse(n), new(8, 1))).Select(t => new ExpertPeer(t.Card with { Parameters = t.Expert.Value[0] }, t))];
 
     private void Apply(int? phase, params string[] quarantined) =>
-        _routing.Apply(Configurations.Of(1, Configurations.Quarantine(quarantined) with { Phase = phase }), _ => null, _ => false);
+        _routing.Apply(Configurations.Of(1, Configurations.Quarantine(quarantined) with { Phase = phase }), new("", IsDefault: true), _ => null, _ => false);
 
     private MeshSession Session() => _sessions.Peek(ExpertFilter.All);
 

@@ -43,6 +43,9 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
     public async Task<(string Expert, double Weight)[]> SelectAsync(string question = Sum, bool learning = true) => WeightsOf(
         (await host.AskAsync("/mesh/select", new { messages = new[] { new { role = "user", content = question } }, mesh = new { learning } })).GetProperty("experts"));
 
+    public async Task<(string Expert, double Weight)[]> SelectAmongAsync(string[] experts) => WeightsOf(
+        (await host.AskAsync("/mesh/select", new { messages = new[] { new { role = "user", content = Sum } }, mesh = new { experts } })).GetProperty("experts"));
+
     /// <summary>Returns what became of it.</summary>
     public async Task<string> RateAsync(string id, string? vote, string? kind = null)
     {

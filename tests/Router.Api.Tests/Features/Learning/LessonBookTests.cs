@@ -49,6 +49,15 @@ public sealed class LessonBookTests
     }
 
     [Fact]
+    public void A_flood_in_one_pool_pushes_out_nothing_of_another()
+    {
+        var page = Enumerable.Range(0, LessonPage.MostLessons).Aggregate(LessonPage.Empty, (full, i) => full.With(new(LessonOf($"old{i}"), false)));
+        for (var i = 0; i < 3 * LessonPage.MostLessons; i++)
+            page = page.With(new(LessonOf($"flood{i}") with { Decision = LessonOf("").Decision with { Pool = "other" } }, false));
+        Assert.Equal([LessonPage.MostLessons, LessonPage.MostLessons], page.Lessons.CountBy(kept => kept.Lesson.Decision.Pool ?? "").Select(pool => pool.Value));
+    }
+
+    [Fact]
     public async Task A_page_of_a_later_format_is_left_as_it_is()
     {
         var store = new MemoryLearningStore();

@@ -21,7 +21,8 @@ internal static class ProposalView
     {
         var table = Table("proposal", "status", "tier", "operation", "by", "votes", "time left", "reason");
         foreach (var p in proposals)
-            table.AddRow(Cells(Short(p.Hash), p.Status, p.Tier, p.Kind, p.Proposer, $"{p.Votes.Count(v => v.Choice == "approve")}/{p.Needed}", p.Status == "open" ? Durations.Until(p.Deadline, now) : "", Cut(p.Reason)));
+            table.AddRow(Cells(Short(p.Hash), p.Status, p.Tier, p.Pool is { } pool ? $"{p.Kind} in {Short(pool)}" : p.Kind, p.Proposer,
+                $"{p.Votes.Count(v => v.Choice == "approve")}/{p.Needed}", p.Status == "open" ? Durations.Until(p.Deadline, now) : "", Cut(p.Reason)));
         return table;
     }
 
@@ -41,7 +42,8 @@ internal static class ProposalView
     }
 
     /// <summary>How it stands.</summary>
-    public static IRenderable Standing(ProposalAnswer proposal, long now)
+    /// <param name="pool">The one that it names, in words.</param>
+    public static IRenderable Standing(ProposalAnswer proposal, long now, string? pool = null)
     {
         var grid = Grid();
         Row(grid, "proposal", proposal.Hash);
@@ -50,6 +52,8 @@ internal static class ProposalView
             Row(grid, "effect", effect);
         Row(grid, "tier", proposal.Tier + (proposal.Domain is { } domain ? $", domain {domain}" : ""));
         Row(grid, "operation", Text(proposal.Operation));
+        if (proposal.Pool is { } family)
+            Row(grid, "pool", pool ?? Short(family));
         Row(grid, "by", $"{proposal.Proposer}: {proposal.Reason}");
         Row(grid, "votes", Votes(proposal));
         if (proposal.Status == "open")

@@ -6,7 +6,7 @@ namespace Mesh.Tool.Governance.Views;
 /// <summary>The state of governance for people.</summary>
 internal static class StatusView
 {
-    public static IRenderable Of(StatusAnswer status, IReadOnlyList<ProposalAnswer> open, DateTimeOffset now)
+    public static IRenderable Of(StatusAnswer status, IReadOnlyList<ProposalAnswer> open, IReadOnlyList<PoolAnswer> pools, DateTimeOffset now)
     {
         var grid = ProposalView.Grid();
         ProposalView.Row(grid, "mesh", $"{status.Mesh}, configuration {status.Version}");
@@ -19,6 +19,8 @@ internal static class StatusView
         foreach (var domain in status.Locked ?? [])
             ProposalView.Row(grid, "read-only", $"{domain.Domain}, since {ProposalView.Short(domain.Proposal)} was rejected");
         var parts = new List<IRenderable> { grid, Nodes(status, now) };
+        if (pools.Count > 1)
+            parts.Add(Pools(pools));
         if (open.Count > 0)
             parts.Add(ProposalView.List(open, now.ToUnixTimeSeconds()));
         return new Rows(parts);
@@ -31,6 +33,14 @@ internal static class StatusView
         { Threshold: { } needed } => $"{phase.Current}, {phase.Experts} experts online, {needed} needed",
         _ => $"{phase.Current}",
     };
+
+    private static Table Pools(IReadOnlyList<PoolAnswer> pools)
+    {
+        var table = ProposalView.Table("pool", "default", "phase", "canary");
+        foreach (var pool in pools)
+            table.AddRow(ProposalView.Cells(pool.Text, pool.Default ? "yes" : "no", Phase(pool.Phase.Answer), ProposalView.Short(pool.Canary?.Proposal ?? "-")));
+        return table;
+    }
 
     private static Table Nodes(StatusAnswer status, DateTimeOffset now)
     {

@@ -24,7 +24,11 @@ internal static class ProposeLearning
         var until = new Option<string?>("--until") { Description = "End of that period. Default: now.", HelpName = "time" };
         var command = new Verb("learning", "Change the learning method, or ignore a period's ratings.",
             "mesh propose learning --ignore-since 12h --reason 'a script sent ratings all night'") { method, ignore, count, until };
-        ProposalFlow.Attach(command, terminal, Operation (ParseResult arguments) =>
+        var pool = new PoolOption(command);
+        ProposalFlow.Attach(command, terminal, context => pool.ApplyAsync(Read(context.Arguments), context));
+        return command;
+
+        PoolOperation Read(ParseResult arguments)
         {
             var (now, end) = (terminal.Now, arguments.GetValue(until));
             return (arguments.GetValue(method), arguments.GetValue(ignore), arguments.GetValue(count)) switch
@@ -34,8 +38,7 @@ internal static class ProposeLearning
                 (null, null, { } since) => new CountFeedback(TimeOf(since, now), TimeOf(end, now)),
                 _ => throw ToolException.Usage("Specify exactly one of --method, --ignore-since and --count-since. --until requires one of the last two."),
             };
-        });
-        return command;
+        }
     }
 
     /// <returns>Unix time in seconds.</returns>

@@ -15,7 +15,8 @@ internal static class ProposeRouting
     {
         var command = new Verb("ensemble", "Change how experts are mixed.", "mesh propose ensemble --k 3 --evidence-decay 0.9 --reason 'faster, and as good'");
         var settings = new EnsembleArguments(command);
-        ProposalFlow.Attach(command, terminal, arguments => new SetEnsemble(settings.Read(arguments)));
+        var pool = new PoolOption(command);
+        ProposalFlow.Attach(command, terminal, context => pool.ApplyAsync(new SetEnsemble(settings.Read(context.Arguments)), context));
         return command;
     }
 
@@ -23,7 +24,8 @@ internal static class ProposeRouting
     {
         var command = new Verb("evaluate", "Test k or a gate without live traffic.", "mesh propose evaluate --k 2 --gate learned --reason 'is it worth a try?'");
         var settings = new EnsembleArguments(command, "k", "gate");
-        ProposalFlow.Attach(command, terminal, arguments => new EvaluateRouting(settings.Read(arguments)));
+        var pool = new PoolOption(command);
+        ProposalFlow.Attach(command, terminal, context => pool.ApplyAsync(new EvaluateRouting(settings.Read(context.Arguments)), context));
         return command;
     }
 
@@ -33,15 +35,16 @@ internal static class ProposeRouting
         var own = new Option<bool>("--own") { Description = "Return to each router's own gate." };
         var signature = new Option<string?>("--signature") { Description = "Output of `mesh sign`." };
         var command = new Verb("gate", "Replace the gate.", "mesh propose gate models/gate.json --reason 'trained on last month'") { file, own, signature };
+        var pool = new PoolOption(command);
         ProposalFlow.Attach(command, terminal, async context =>
         {
             var path = context.Arguments.GetValue(file);
             if (path is null != context.Arguments.GetValue(own))
                 throw ToolException.Usage("Specify either a gate file or --own.");
             if (path is null)
-                return new SetGate(null);
+                return await pool.ApplyAsync(new SetGate(null), context);
             var note = context.Arguments.GetValue(signature) is { } signed ? Files.ReadNote(signed) : null;
-            return new SetGate(await UploadAsync(path, context), note);
+            return await pool.ApplyAsync(new SetGate(await UploadAsync(path, context), note), context);
         });
         return command;
     }

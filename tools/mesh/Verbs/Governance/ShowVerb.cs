@@ -21,10 +21,11 @@ internal static class ShowVerb
             if (arguments.GetValue(wait))
                 return await new ProposalWatch(terminal, client, mesh.IsJson(arguments)).FollowAsync(whole, waiting.Timeout(arguments), cancellationToken);
             var raw = await client.GetAsync($"governance/proposals/{whole}", cancellationToken);
+            var proposal = client.Read(raw, AnswerJson.Default.ProposalAnswer);
             if (mesh.IsJson(arguments))
                 terminal.Print(raw.GetRawText());
             else
-                terminal.Out.Write(ProposalView.Standing(client.Read(raw, AnswerJson.Default.ProposalAnswer), terminal.Now));
+                terminal.Out.Write(ProposalView.Standing(proposal, terminal.Now, await RouterPools.DescribeAsync(client, proposal.Pool, cancellationToken)));
             return ExitCode.Ok;
         });
         return command;

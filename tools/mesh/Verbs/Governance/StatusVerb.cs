@@ -18,7 +18,9 @@ internal static class StatusVerb
             if (mesh.IsJson(arguments))
                 terminal.Print($$"""{"status":{{raw.GetRawText()}},"open":{{open.GetProperty("proposals").GetRawText()}}}""");
             else
-                terminal.Out.Write(StatusView.Of(client.Read(raw, AnswerJson.Default.StatusAnswer), client.Read(open, AnswerJson.Default.ProposalsAnswer).Proposals, terminal.Clock.GetUtcNow()));
+                terminal.Out.Write(StatusView.Of(
+                    client.Read(raw, AnswerJson.Default.StatusAnswer), client.Read(open, AnswerJson.Default.ProposalsAnswer).Proposals,
+                    await RouterPools.ListOrNoneAsync(client, cancellationToken), terminal.Clock.GetUtcNow()));
             return ExitCode.Ok;
         });
         return command;

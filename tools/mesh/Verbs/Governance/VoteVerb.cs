@@ -86,6 +86,8 @@ internal static class VoteVerb
     private static async Task ShowAsync(Terminal terminal, GovernanceClient client, SignedAct<Proposal> proposal, CancellationToken cancellationToken)
     {
         terminal.Error.Write(ProposalView.Signed(proposal, terminal.Now));
+        if (await RouterPools.DescribeAsync(client, (proposal.Act.Operation as PoolOperation)?.Pool, cancellationToken) is { } pool)
+            terminal.Say($"Pool: {pool}");
         var operation = proposal.Act.Operation;
         var tier = JsonSerializer.Serialize(TierTable.Of(proposal.Act), GovernanceJson.Default.Tier).Trim('"');
         try

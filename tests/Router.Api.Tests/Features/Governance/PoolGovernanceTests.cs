@@ -1,0 +1,121 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Mesh.Contracts.Experts;
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Governance.Configurations;
+using Mesh.Governance.Http;
+using Mesh.Learning;
+using Mesh.Pools.Experts;
+using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Router.Api.Tests.Features.Learning;
+using Router.Api.Workers;
+
+namespace Router.Api.Tests.Features.Governance;
+
+/// <summary>The default pool has alpha and beta, and a second one has one and two.</summary>
+public sealed class PoolGovernanceTests : IAsyncLifetime
+{
+    private static readonly string Second = new('e', 64);
+    private static readonly string[] Both = ["one", "two"];
+
+    private readonly FakeExperts _all = new(), _first = new(), _second = new() { Key = Second }, _third = new() { Key = new('d', 64) };
+    private LearningRouter _learning = null!;
+
+    private RouterHost Router => _learning.Host;
+
+    public async Task InitializeAsync()
+    {
+        foreach (var (family, name) in new[] { (_first, "alpha"), (_first, "beta"), (_second, "one"), (_second, "two") })
+            Put(family, name);
+        _learning = await LearningRouter.StartAsync(configure: builder => builder.Services
+            .AddSingleton<IExpertDirectory>(_all)
+            .AddSingleton<IExpertFamilies>(new FakeFamilies(_first, _second, _third))
+            .AddSingleton<TokenLoopFactory>((experts, _) => new EnsembleTokenLoop(experts, new(), TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance)));
+    }
+
+    public async Task DisposeAsync() => await _learning.DisposeAsync();
+
+    [Fact]
+    public async Task A_quarantine_holds_in_whatever_pool_its_expert_is()
+    {
+        await Router.GovernAsync(Configurations.Of(1, Configurations.Quarantine("one")));
+        var refused = await RouterHost.ErrorAsync(await Router.PostAsync("/v1/completions", """{"model": "one", "prompt": "Hi"}"""), 503);
+        Assert.Contains("quarantined", refused.GetProperty("message").GetString());
+        Assert.Equal(1, Router.Services.GetRequiredService<IAppliedVersion>().Applied);
+    }
+
+    [Fact]
+    public async Task Each_pool_runs_and_shows_its_own_settings()
+    {
+        await Router.GovernAsync(Configurations.Of(1, new() { Ensemble = new() { ["k"] = 3 } }) with { Pools = Of(new() { Phase = 0 }) });
+        Assert.Equal((2, 1), ((await _learning.AskAsync()).Weights.Length, (await _learning.AskAsync(mesh: new { trace = true, experts = Both })).Weights.Length));
+
+        var pool = await Router.Client.GetFromJsonAsync<JsonElement>("/mesh/pool?model=two");
+        Assert.Equal((Second, false, 0), (pool.GetProperty("family").GetString(), pool.GetProperty("default").GetBoolean(), pool.GetProperty("phase").GetProperty("set").GetInt32()));
+        Assert.NotEqual(3, pool.GetProperty("ensemble").GetProperty("k").GetInt32());
+        Assert.True(JsonElement.DeepEquals(pool, (await Router.StatusAsync()).GetProperty("pools")[1]));
+        await RouterHost.ErrorAsync(await Router.Client.GetAsync("/mesh/pool?model=none"), 404);
+    }
+
+    [Fact]
+    public async Task A_canary_measures_only_its_pool_and_there_also_experts_asked_by_name()
+    {
+        await Router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new()) { Pool = new(Second, new() { Phase = 0 }) }));
+        Assert.Equal(2, (await _learning.AskAsync(mesh: new { trace = true, experts = (string[]?)null })).Weights.Length);
+        Assert.Equal(0, Report()["candidate"]!["sessions"]!.GetValue<long>());
+
+        await _learning.AskAsync(model: "one");
+        Assert.Single((await _learning.AskAsync(mesh: new { trace = true, experts = Both })).Weights);
+        Assert.Equal(2, Report()["candidate"]!["sessions"]!.GetValue<long>());
+        Assert.Equal("""{"model":"mesh","experts":["one","two"]}""", Report()["target"]!.ToJsonString());
+    }
+
+    [Fact]
+    public async Task A_canary_for_a_pool_that_is_not_there_says_so()
+    {
+        await Router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new()) { Pool = new(new('c', 64), new() { Phase = 0 }) }));
+        Assert.Equal("No model of the pool cccccccccccc can answer.", (string?)Report()["refusal"]);
+    }
+
+    [Fact]
+    public async Task An_expert_of_a_new_family_passes_its_canary_when_it_is_loaded()
+    {
+        ExpertSpec spec = new() { Id = ExpertId.Parse("new"), ModelPath = "new.gguf" };
+        await Router.GovernAsync(Configurations.Of(1, null, new(0.5, Configurations.Proposal, new() { Experts = new() { Admitted = [spec] } })));
+        Assert.False((bool)Report()["check"]!["has_passed"]!);
+
+        Put(_third, "new");
+        await Eventually.HoldsAsync(() => (bool)Report()["check"]!["has_passed"]!, "it has passed");
+    }
+
+    [Fact]
+    public async Task Ratings_count_in_their_own_pool()
+    {
+        var before = await FingerprintAsync();
+        for (var round = 0; round < 3; round++)
+            foreach (var expert in Both)
+                Assert.Equal("yes", await _learning.RateAsync((await _learning.AskAsync(model: expert)).Id, expert == "two" ? "up" : "down"));
+
+        Assert.All(await _learning.ExportAsync(), lesson => Assert.Equal(Second, lesson.Decision.Pool));
+        Assert.Equal(before, await FingerprintAsync());
+        Assert.Equal("two", (await _learning.SelectAmongAsync(Both))[0].Expert);
+        await Router.GovernAsync(Configurations.Of(1) with { Pools = Of(new() { Learning = new() { Method = LearningMethod.Off } }) });
+        Assert.Equal(0.5, (await _learning.SelectAmongAsync(Both))[0].Weight, 3);
+        Assert.Equal(LearningMethod.Regression, (await _learning.StatusAsync()).Method);
+
+        async Task<string?> FingerprintAsync() => (await Router.AskAsync("/v1/completions", new { prompt = "Hi", max_tokens = 1 })).GetProperty("system_fingerprint").GetString();
+    }
+
+    private static Dictionary<string, PoolSettings> Of(PoolSettings second) => new() { [Second] = second };
+
+    private JsonNode Report() => Router.Services.GetRequiredService<ICanaryReport>().Report()!;
+
+    private void Put(FakeExperts family, string name)
+    {
+        family.PutToy(name, seed: 1);
+        _all.PutToy(name, seed: 1);
+    }
+}

@@ -1,0 +1,38 @@
+using System.CommandLine;
+using System.Text.Json;
+using Mesh.Governance.Operations;
+
+namespace Mesh.Tool.Governance;
+
+/// <summary><c>--pool</c>: the pool that a command is about, by one of its models or by its hash.</summary>
+internal sealed class PoolOption
+{
+    private const int LeastPrefix = 8;
+
+    private readonly Option<string?> _pool = new("--pool") { Description = "A model of the pool, or the pool's hash. Default: the pool of mesh.", HelpName = "model" };
+
+    public PoolOption(Command command) => command.Options.Add(_pool);
+
+    /// <summary>The operation for the pool that was named. The default pool is never named, so that a router of an earlier release can follow.</summary>
+    public async Task<Operation> ApplyAsync(PoolOperation operation, ProposalContext context) =>
+        await FindAsync(context.Arguments, context.Client, context.Cancellation) is { Default: false } pool ? operation with { Pool = pool.Family } : operation;
+
+    /// <returns>Null: the option was not given.</returns>
+    /// <exception cref="ToolException">The mesh has no such pool.</exception>
+    public async Task<PoolAnswer?> FindAsync(ParseResult arguments, GovernanceClient client, CancellationToken cancellationToken)
+    {
+        if (arguments.GetValue(_pool) is not { } name)
+            return null;
+        if (name.Trim('.', ' ').Length == 0)
+            throw ToolException.Usage("--pool needs the name of a model. `mesh status` lists the pools.");
+        var pools = await RouterPools.ListAsync(client, cancellationToken);
+        var byHash = pools.Where(pool => name.Length >= LeastPrefix && pool.Family.StartsWith(name, StringComparison.Ordinal)).ToArray();
+        if ((pools.FirstOrDefault(pool => pool.Experts.Contains(name)) ?? (byHash is [var only] ? only : null)) is { } known)
+            return known;
+        // Only the router knows its names and aliases.
+        var model = await client.FindBytesAsync($"mesh/pool?model={Uri.EscapeDataString(name)}", cancellationToken);
+        var family = model is null ? null : JsonElement.Parse(model).GetProperty("family").GetString();
+        return pools.FirstOrDefault(pool => pool.Family == family)
+            ?? throw ToolException.Usage($"There is no model or pool '{Plain.Of(name)}' that can answer. `mesh status` lists the pools.");
+    }
+}
