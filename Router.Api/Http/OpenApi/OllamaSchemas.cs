@@ -24,7 +24,8 @@ public record OllamaAnswerRequest : OllamaLoadingRequest
     [DefaultValue(true), Description("Drop the oldest turns of a conversation that is too long.")] public bool? Truncate { get; init; }
     public bool? Logprobs { get; init; }
     [Range(0, 20)] public int? TopLogprobs { get; init; }
-    [Description("temperature, top_k, top_p, min_p, typical_p, seed, stop, num_predict, repeat_penalty, repeat_last_n, presence_penalty and frequency_penalty. Others are ignored.")]
+    [Description("temperature, top_k, top_p, min_p, typical_p, seed, stop, num_predict, repeat_penalty, repeat_last_n, presence_penalty "
+        + "and frequency_penalty. Others are ignored.")]
     public JsonElement? Options { get; init; }
     public MeshRequest? Mesh { get; init; }
 }

@@ -14,7 +14,9 @@ public static class ModelLookup
     /// <summary>Ollama's clients add this tag to a name that has none, and its users leave it out.</summary>
     private const string Latest = ":latest";
 
-    /// <summary>By an id, a name or an alias of the catalogue, or a name on the hub. Upper and lower case count only between two such names. Null: no model has that name.</summary>
+    /// <summary>
+    /// By an id, a name or an alias of the catalogue, or a name on the hub. Upper and lower case count only between two such names. Null: no model has that name.
+    /// </summary>
     public static ModelTarget? Named(this IExpertDirectory experts, string model)
     {
         if (model == Mixture)

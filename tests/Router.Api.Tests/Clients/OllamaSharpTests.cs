@@ -37,7 +37,8 @@ public sealed class OllamaSharpTests
     {
         await using var router = await RouterHost.StartAsync(Roomy(), new() { Answer = Call });
         using var client = new OllamaApiClient(router.Address, "mesh");
-        var add = new Tool { Function = new() { Name = "add", Parameters = new() { Properties = new() { ["a"] = new() { Type = "integer" }, ["b"] = new() { Type = "integer" } } } } };
+        var number = new Property { Type = "integer" };
+        var add = new Tool { Function = new() { Name = "add", Parameters = new() { Properties = new() { ["a"] = number, ["b"] = number } } } };
         var parts = await client.ChatAsync(new() { Messages = [new(OllamaSharp.Models.Chat.ChatRole.User, Question)], Tools = [add] }).ToListAsync();
         Assert.Equal("25", parts.SelectMany(part => part!.Message.ToolCalls ?? []).Single().Function!.Arguments!["b"]!.ToString());
         Assert.DoesNotContain("null", FakeExperts.Tokenizer.Decode(router.Loop.Requests[0].Prompt.Span));

@@ -78,6 +78,15 @@ public sealed class OllamaPullTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_pull_ends_when_the_hub_keeps_failing_although_the_worker_would_try_on()
+    {
+        for (var i = 0; i < 100; i++)
+            _hub.Troubles.Enqueue(new() { Status = 503, RetryAfter = 1 });
+        Assert.Contains("503", (await _client.LinesAsync("pull", Pull))[^1].Text("error"));
+        Assert.Empty(_store.Stored.Specs);
+    }
+
+    [Fact]
     public async Task An_empty_request_loads_or_unloads_and_show_does_neither()
     {
         Assert.Equal("load", (await _client.OneAsync("chat", "{'model':'code'}")).Text("done_reason"));
