@@ -5,6 +5,7 @@ import { command } from "../governance/commands.js";
 import { post } from "../page/client.js";
 import { $ } from "../page/dom.js";
 import { change } from "./change.js";
+import { reveal } from "./list.js";
 import { idOf, readName } from "./names.js";
 
 export function startAdd() {
@@ -30,6 +31,7 @@ async function add() {
       command: command("propose", "admit-expert", id, "--model", name, "--reason", reason),
     };
   }
-  $("hub-name").value = "";
-  return `Added ${id}.`;
+  $("add-model").reset();   // an emptied field would be marked as invalid
+  reveal(id);
+  return `Added ${id}. The list below shows its state.`;
 }

@@ -11,6 +11,10 @@ import { change } from "./change.js";
 
 const facts = { family: "Family", size: "Size", memory: "Memory", speed: "Speed" };
 let shown = [];
+let added = null;   // an id whose row is yet to be seen
+
+/** Scrolls to an expert's row as soon as there is one: it is the last of a list that may be long. */
+export const reveal = id => { added = id; };
 
 export function showModels(experts) {
   shown = experts;
@@ -19,6 +23,10 @@ export function showModels(experts) {
   $("no-models").hidden = experts.length > 0;
   const loaded = experts.filter(expert => expert.loaded).length;
   set($("models-loaded"), experts.length === 0 ? "" : `${loaded} of ${count(experts.length, "model")} loaded. A model loads when it is asked, and leaves when memory is short.`);
+  const row = [...$("model-rows").children].find(({ dataset }) => dataset.id === added);
+  if (!row) return;
+  row.scrollIntoView({ block: "center" });
+  added = null;
 }
 
 function rowOf({ id }) {
