@@ -27,6 +27,8 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
 
     public int Failed => _experts.Values.Count(expert => expert.Status.State == "refused");
 
+    public int Unloaded => _experts.Values.Count(expert => expert.Status.State == "unloaded");
+
     /// <summary>Those that the start waits for; what makes progress comes first.</summary>
     public StatusLine[] Pending => [.. _experts.Values.Select(expert => expert.Status).Where(IsPending).OrderByDescending(status => status.Percent)];
 
@@ -89,7 +91,8 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
                 news.Add((name, "ready", null));
             else if (status.State == "quarantined" && IsNew(expert, "quarantined"))
                 news.Add((name, "quarantined", null));
-            expert.WasReady |= status.State == "ready";
+            // The load of one that was unloaded on purpose is no outage.
+            expert.WasReady = status.State == "ready" || (expert.WasReady && status.State != "unloaded");
         }
         foreach (var alike in news.GroupBy(item => item.What))
         {

@@ -71,6 +71,8 @@ internal sealed class MeshNews
             (_hasStarted, _saidUp, _saidHalted) = (true, _mesh!.State == "ready", _mesh.State == "halted");
             if (_saidUp && _experts.Failed > 0)
                 _write($"{_experts.Failed} of {_experts.Count} experts failed to load. {ToTheList}");
+            if (_saidUp && _experts.Unloaded is > 0 and var later)
+                _write($"{later} of {_experts.Count} experts will be loaded on demand. `mesh ps` shows what is loaded.");
             _write(_saidUp ? Up : _saidHalted ? Halted : $"The mesh cannot answer requests. {_mesh.Reason ?? WhyNoExpert()}");
             foreach (var line in addresses)
                 _write(line);

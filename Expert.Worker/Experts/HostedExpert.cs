@@ -116,7 +116,6 @@ internal sealed class HostedExpert : IProgress<float>
             Reason = _refusal ?? (_draining ? "Its worker is stopping." : _fetching ?? _shortage),
             Progress = _backend is null ? progress : 1f,
             Download = IsFetching ? Download : null,
-            LoadingPath = state == ExpertState.Loading && _fetching is null && progress > 0 ? _modelFile : null,
             Model = state == ExpertState.Refused || IsFetching ? null : Card,
             Speed = _backend?.Speed,
             Worker = worker,

@@ -56,6 +56,20 @@ public sealed class MeshNewsTests
     }
 
     [Fact]
+    public void An_expert_that_is_loaded_on_demand_neither_delays_the_start_nor_counts_as_an_outage()
+    {
+        Start("ready", new("a", "ready"), new("b", "unloaded"));
+        Assert.Equal(["1 of 2 experts will be loaded on demand. `mesh ps` shows what is loaded.", Up], _lines[^2..]);
+
+        Report("ready", new StatusLine("a", "unloaded"));
+        Report("ready", new StatusLine("a", "loading"));
+        _time.Advance(TimeSpan.FromMinutes(1));
+        _news.SayChanges();
+
+        Assert.Equal(Up, _lines[^1]);
+    }
+
+    [Fact]
     public void An_outage_is_said_once_and_only_if_it_lasts()
     {
         Start("ready", new("a", "ready"), new("b", "ready"), new("c", "ready"));

@@ -3,8 +3,8 @@ using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
-/// <summary>A real instruct model of another family, as three experts of one catalogue, beside a file that is none.</summary>
-public sealed class SmolMesh() : MeshFixture("--Mesh:Sidecar=embedded", $"--Mesh:Models={Catalogue.Value}", "--Mesh:Ensemble:K=2", "--Mesh:TokenizerGrace=00:05:00")
+/// <summary>A real instruct model as two experts of one catalogue, beside a model of another family and a file that is none.</summary>
+public sealed class SmolMesh() : MeshFixture("--Mesh:Sidecar=embedded", $"--Mesh:Models={Catalogue.Value}", "--Mesh:Ensemble:K=2")
 {
     private static readonly string Model = Path.GetFullPath(Path.Combine(Checkout.Shared, "models", "smollm2-135m-instruct.Q4_1.gguf"));
 
@@ -30,7 +30,7 @@ public sealed class SmolMesh() : MeshFixture("--Mesh:Sidecar=embedded", $"--Mesh
 
     protected override int ReadyExperts => 2;
 
-    protected override int RefusedExperts => 2;
+    protected override int RefusedExperts => 1;
 }
 
 [Trait("Tier", "Full")]
@@ -45,12 +45,13 @@ public sealed class OtherModelsTests(SmolMesh mesh) : IClassFixture<SmolMesh>
     }
 
     [SkippableFact]
-    public async Task Those_that_cannot_take_part_are_refused_with_the_reason_and_the_mesh_runs_on()
+    public async Task Another_family_is_loaded_when_it_is_asked_for_and_a_broken_file_is_refused_with_the_reason()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
-        await Eventually.AnswersAsync(async () => (await mesh.Router.ExpertsAsync()).Count(e => e.State == "refused") == 2, "two are refused", TimeSpan.FromMinutes(1));
-        var experts = await mesh.Router.ExpertsAsync();
-        Assert.Contains("tokenizer", experts.Single(e => e.Id == "arithmetic").Reason);
-        Assert.Contains("GGUF", experts.Single(e => e.Id == "broken").Reason);
+        await Eventually.AnswersAsync(
+            async () => (await mesh.Router.ExpertsAsync()).Select(e => e.State).SequenceEqual(["ready", "ready", "unloaded", "refused"]), "all headers are read", TimeSpan.FromMinutes(1));
+
+        Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?", model: "arithmetic"));
+        Assert.Contains("GGUF", (await mesh.Router.ExpertsAsync()).Single(e => e.Id == "broken").Reason);
     }
 }

@@ -30,7 +30,7 @@ public sealed record ExpertStatus
     /// <summary>Why it is refused or unreachable, or how far its download is; for people.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>Share of the model file that is downloaded, or then loaded, 0 to 1, while <see cref="ExpertState.Loading"/>.</summary>
+    /// <summary>Share of the model file that is downloaded, or then loaded, 0 to 1, while <see cref="ExpertState.Loading"/>. A load is above 0 once llama.cpp has accepted the vocabulary.</summary>
     public float Progress { get; init; }
 
     /// <summary>Set while its model is downloaded.</summary>
@@ -40,10 +40,6 @@ public sealed record ExpertStatus
     /// <summary>Bytes of its model are coming in.</summary>
     [JsonIgnore]
     public bool IsDownloading => State == ExpertState.Loading && Reason?.StartsWith("Downloading", StringComparison.Ordinal) == true;
-
-    /// <summary>The model file while its weights are read. llama.cpp has accepted its vocabulary by then, so a router may read that without risk.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? LoadingPath { get; init; }
 
     /// <summary>Set once the header of the model is read. The speeds in it are 0 until it is loaded.</summary>
     public ModelCard? Model { get; init; }

@@ -8,10 +8,10 @@ namespace Router.Api.Tests.Features.Audits;
 public sealed class AnswerPartsTests
 {
     [Fact]
-    public async Task A_model_that_still_loads_on_its_new_worker_is_waited_for_but_not_for_ever()
+    public async Task A_model_whose_header_its_new_worker_still_reads_is_waited_for_but_not_for_ever()
     {
-        var loaded = new TaskCompletionSource();
-        await using var worker = await WorkerHost.StartAsync(new InstantLoader { LoadGate = _ => loaded.Task });
+        using var read = new ManualResetEventSlim();
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader { Tokenizer = _ => $"{read.Wait(TimeSpan.FromMinutes(1))}" });
         var spec = WorkerHost.Spec("lexicon");
         await worker.ConfigureAsync(new(spec.Id), spec, default);
         var weights = new Dictionary<ExpertId, double> { [spec.Id] = 3 };
@@ -23,7 +23,7 @@ public sealed class AnswerPartsTests
         Assert.Equal(new(spec.Id, 10_000), Assert.Single(await givenUp));
 
         var waiting = parts.OfAsync(weights, default);
-        loaded.SetResult();
+        read.Set();
         await worker.LoadAsync(spec);
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.Matches("^[0-9a-f]{64}$", Assert.Single(await waiting).Model);

@@ -1,0 +1,100 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using Mesh.Testing;
+
+namespace Router.Api.Tests.Serving;
+
+/// <summary>Real models behind a whole router.</summary>
+[Trait("Tier", "CI")]
+public sealed class AnyModelTests
+{
+    private static readonly string Families = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "families"));
+    private static readonly string Three = string.Join(';', "arithmetic code unix".Split(' ').Select(Checkout.Model));
+
+    [SkippableFact]
+    public async Task Every_family_is_listed_before_it_is_loaded_and_answers_with_its_own_tokenizer()
+    {
+        Skip.IfNot(Directory.Exists(Families), "../shared/families is absent: no other families to test with.");
+        await using var mesh = await WholeRouter.StartAsync($"{Checkout.Model("arithmetic")};{Path.Combine(Families, "models")}");
+        const string AtTheStart = "ready ready unloaded unloaded unloaded unloaded unloaded unloaded";
+        await mesh.ReachesAsync(AtTheStart);
+
+        var listed = (await mesh.Client.GetFromJsonAsync<JsonElement>("/v1/models")).GetProperty("data").EnumerateArray().ToArray();
+        Assert.Equal("mesh arithmetic bert gemma3 llama3-1 mamba mistral qwen3 qwen3moe", string.Join(' ', listed.Select(model => model.GetProperty("id"))));
+        Assert.All(listed, model => Assert.InRange(model.GetProperty("context_length").GetInt32(), 256, int.MaxValue));
+        foreach (var known in File.ReadLines(Path.Combine(Families, "tokens.jsonl")).Select(line => JsonElement.Parse(line)).DistinctBy(line => $"{line.GetProperty("model")}"))
+        {
+            var tokens = await mesh.AskAsync("/v1/tokenize", new { model = $"{known.GetProperty("model")}".Replace('.', '-'), text = known.GetProperty("text") });
+            Assert.True(JsonElement.DeepEquals(known.GetProperty("ids"), tokens.GetProperty("tokens")), $"{known}: {tokens}");
+        }
+        await mesh.ReachesAsync(AtTheStart);
+
+        foreach (var model in "gemma3 llama3-1 mamba mistral qwen3 qwen3moe".Split(' '))
+        {
+            var counted = await mesh.AskAsync("/v1/tokenize", Chat(model));
+            Assert.Equal(counted.GetProperty("count").GetInt32(), (await mesh.AskAsync("/v1/chat/completions", Chat(model))).GetProperty("usage").GetProperty("prompt_tokens").GetInt32());
+        }
+        Assert.Equal("bert", (await mesh.AskAsync("/v1/embeddings", new { model = "bert", input = "Hello" })).GetProperty("model").GetString());
+        Assert.Contains("42", TextOf(await mesh.AskAsync("/v1/chat/completions", Chat("mesh"))));
+    }
+
+    [Fact]
+    public async Task With_room_for_one_model_all_answer_in_turn_and_mesh_has_the_first()
+    {
+        await using var mesh = await WholeRouter.StartAsync(Three, $"--Mesh:Worker:MemoryBudget={await BytesOfOneAsync() * 3 / 2}");
+        await mesh.ReachesAsync("ready unloaded unloaded");
+
+        await Task.WhenAll("code unix code arithmetic".Split(' ').Select(async model =>
+        {
+            for (var i = 0; i < 4; i++)
+            {
+                var answer = await mesh.AskAsync("/v1/completions", new { model, prompt = "The", max_tokens = 20, ignore_eos = true });
+                Assert.Equal(20, answer.GetProperty("usage").GetProperty("completion_tokens").GetInt32());
+            }
+        }));
+        await mesh.AskAsync("/v1/chat/completions", Chat("unix"));
+        await mesh.ReachesAsync("unloaded unloaded ready");
+
+        Assert.Contains("42", TextOf(await mesh.AskAsync("/v1/chat/completions", Chat("mesh"))));
+        await mesh.ReachesAsync("ready unloaded unloaded");
+        var together = await mesh.Client.PostAsJsonAsync("/v1/completions", new { prompt = "The", mesh = new { experts = "code unix".Split(' ') } });
+        Assert.Matches(@"need \d+ MiB together, .* is \d+ MiB", (await RouterHost.ErrorAsync(together, 503)).GetProperty("message").GetString());
+    }
+
+    [Fact]
+    public async Task Keep_alive_unloads_and_neither_a_prompt_that_is_too_long_nor_a_request_during_a_halt_loads()
+    {
+        await using var mesh = await WholeRouter.StartAsync(Checkout.Model("code"));
+        await mesh.AskAsync("/v1/completions", new { model = "code", prompt = "def", max_tokens = 1, keep_alive = "10ms" });
+        await mesh.ReachesAsync("unloaded");
+
+        var tooLong = await mesh.Client.PostAsJsonAsync("/v1/completions", new { model = "code", prompt = Enumerable.Repeat(40, 5000) });
+        Assert.Equal("context_length_exceeded", (await RouterHost.ErrorAsync(tooLong, 400)).GetProperty("code").GetString());
+        await mesh.Node.HaltAsync("halt", default);
+        var halted = await mesh.Client.PostAsJsonAsync("/v1/completions", new { model = "code", prompt = "def" });
+
+        Assert.Equal("mesh_halted", (await RouterHost.ErrorAsync(halted, 503)).GetProperty("code").GetString());
+        await mesh.ReachesAsync("unloaded");
+    }
+
+    [Fact]
+    public async Task A_model_that_cannot_fit_is_refused_with_both_numbers()
+    {
+        await using var mesh = await WholeRouter.StartAsync(Checkout.Model("code"), $"--Mesh:Worker:MemoryBudget={1 << 20}");
+
+        var refused = await mesh.Client.PostAsJsonAsync("/v1/chat/completions", Chat("code"));
+
+        Assert.Matches(@"\d MiB.*\b1(\.0)? MiB", (await RouterHost.ErrorAsync(refused, 503)).GetProperty("message").GetString());
+    }
+
+    private static async Task<long> BytesOfOneAsync()
+    {
+        await using var mesh = await WholeRouter.StartAsync(Checkout.Model("code"));
+        await mesh.ReachesAsync("ready");
+        return (await mesh.ExpertsAsync())[0].GetProperty("model").GetProperty("memory_bytes").GetInt64();
+    }
+
+    private static object Chat(string model) => new { model, messages = new[] { new { role = "user", content = "What is 17 + 25?" } }, max_tokens = 24, temperature = 0 };
+
+    private static string TextOf(JsonElement answer) => answer.GetProperty("choices")[0].GetProperty("message").GetProperty("content").GetString()!;
+}

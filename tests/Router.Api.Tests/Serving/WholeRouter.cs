@@ -1,0 +1,67 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using Mesh.Governance.Http;
+using Mesh.Pools.Experts;
+using Mesh.Testing;
+using Mesh.Testing.Governance;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Router.Api.Features.Learning.Storage;
+using Router.Api.Tests.Features.Learning;
+using Router.Api.Tests.Workers;
+using Router.Api.Workers;
+
+namespace Router.Api.Tests.Serving;
+
+/// <summary>A router with its registry, and a worker with llama.cpp, in this process. Only the sidecars are left out.</summary>
+internal sealed class WholeRouter(WorkerHost worker, WebApplication router, TemporaryFolder data) : IAsyncDisposable
+{
+    public HttpClient Client { get; } = new() { BaseAddress = new(router.Urls.First()), Timeout = TimeSpan.FromMinutes(3) };
+
+    public FakeNode Node => (FakeNode)router.Services.GetRequiredService<IMeshNode>();
+
+    /// <param name="settings">Of both.</param>
+    public static async Task<WholeRouter> StartAsync(string models, params string[] settings)
+    {
+        var data = new TemporaryFolder();
+        settings = [$"--Mesh:Models={models}", $"--Mesh:Data={data.Path}", "--Mesh:Worker:Standby=false", .. settings];
+        var worker = await WorkerHost.StartAsync(null, settings);
+        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", .. settings]);
+        builder.Services.AddSingleton<IExpertActors>(worker).AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
+        builder.AddExperts();
+        builder.AddRouterApi();
+        builder.Services.AddSingleton<IMeshNode>(new FakeNode());
+        builder.Logging.ClearProviders();
+        var router = builder.Build();
+        router.MapRouterApi();
+        await router.StartAsync();
+        return new(worker, router, data);
+    }
+
+    public async Task<JsonElement> AskAsync(string path, object body)
+    {
+        using var response = await Client.PostAsJsonAsync(path, body);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        return await response.Content.ReadFromJsonAsync<JsonElement>();
+    }
+
+    public async Task<JsonElement[]> ExpertsAsync() => [.. (await Client.GetFromJsonAsync<JsonElement>("/mesh/experts")).GetProperty("experts").EnumerateArray()];
+
+    /// <summary>Waits for the states of all experts, with a space between them.</summary>
+    public async Task ReachesAsync(string states)
+    {
+        var seen = "";
+        await Eventually.HoldsAsync(async () => (seen = string.Join(' ', (await ExpertsAsync()).Select(e => e.GetProperty("state")))) == states, states, seen: () => seen);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Client.Dispose();
+        await router.StopAsync();
+        await router.DisposeAsync();
+        await worker.StopAsync();
+        await worker.DisposeAsync();
+        data.Dispose();
+    }
+}
