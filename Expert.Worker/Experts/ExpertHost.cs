@@ -71,7 +71,7 @@ internal sealed partial class ExpertHost(
             else if (expert is { HoldsMemory: false })
                 expert.IsWanted = false;
             else if (expert is { IsInUse: false } && !_draining)
-                expert = Replace(expert, expert.Spec, isWanted: false);
+                (expert = Replace(expert, expert.Spec, isWanted: false)).WasEvicted = true;
         }
         if (expert is not null)
             await expert.SettleAsync(options.Value.StepTurn);

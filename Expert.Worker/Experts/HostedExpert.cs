@@ -53,6 +53,9 @@ internal sealed class HostedExpert : IProgress<float>
     /// <inheritdoc cref="ExpertStatus.KeepAlive"/>
     public TimeSpan? KeepAlive { get; init; }
 
+    /// <inheritdoc cref="ExpertStatus.WasEvicted"/>
+    public bool WasEvicted { get; set; }
+
     /// <summary>The paths of its models from the hub, by their names.</summary>
     public ConcurrentDictionary<string, string> Downloads { get; } = [];
 
@@ -125,6 +128,7 @@ internal sealed class HostedExpert : IProgress<float>
             Memory = Memory,
             UsedBytes = UsedBytes,
             KeepAlive = KeepAlive,
+            WasEvicted = WasEvicted && !IsWanted,
         };
     }
 

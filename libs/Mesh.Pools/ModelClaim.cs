@@ -10,7 +10,7 @@ namespace Mesh.Pools;
 internal sealed class ModelClaim(ModelChoice choice, TimeSpan? keepAlive, IExpertDirectory experts, IPoolRules rules, Residency residency, LoadingWait wait) : IDisposable
 {
     private readonly long _began = wait.Now;
-    private Hold? _hold;
+    private Hold? _hold, _ofGuests;
 
     public ModelChoice Choice => choice;
 
@@ -48,13 +48,23 @@ internal sealed class ModelClaim(ModelChoice choice, TimeSpan? keepAlive, IExper
             throw new NotReadyException("The experts are still loading. GET /mesh/experts shows their progress.", null);
     }
 
-    public void Dispose() => _hold?.Dispose();
+    public void Dispose()
+    {
+        _hold?.Dispose();
+        _ofGuests?.Dispose();
+    }
 
     private async ValueTask HoldAsync(long tokens, CancellationToken cancellationToken)
     {
         if (!rules.MaySpeak)
             throw ApiErrors.Halted();
-        var hold = _hold = residency.Hold(Members.Select(e => e.Id), tokens, keepAlive, _hold);
+        // A joined machine can keep its memory for ever, so an ensemble that has members of its own does not wait for it.
+        var guests = Members.Where(e => MachineModel.MachineOf(e.Model!.ModelPath) is not null).Select(e => e.Id).ToList();
+        if (guests.Count == Members.Count)
+            guests.Clear();
+        if (guests.Count > 0)
+            _ofGuests = residency.Hold(guests, tokens, keepAlive, _ofGuests);
+        var hold = _hold = residency.Hold(Members.Select(e => e.Id).Except(guests), tokens, keepAlive, _hold);
         if (!await wait.WhileAsync(() => !hold.IsGranted, Only, choice.Pool.Queue, _began, cancellationToken))
             throw new NotReadyException("The memory for this model is still in use by other answers. Please try again later. `mesh ps` shows what is loaded.", Only);
     }

@@ -67,6 +67,10 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long UsedBytes { get; init; }
 
+    /// <summary>A router had it unloaded. Other routers then leave it so, while they load one again that was lost with its worker.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasEvicted { get; init; }
+
     /// <summary>How long it stays loaded without a request, by its machine's settings. Null or negative: until memory is short.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TimeSpan? KeepAlive { get; init; }

@@ -56,6 +56,9 @@ public sealed class Resident : IDisposable
     /// <summary>A worker has it in memory, or was just told to load it.</summary>
     private bool IsAtWorker { get; set; }
 
+    /// <summary>Since memory was set aside for it.</summary>
+    private bool WasReady { get; set; }
+
     /// <summary>Of the requests that hold it.</summary>
     private long Tokens { get; set; }
 
@@ -108,11 +111,12 @@ public sealed class Resident : IDisposable
         // It was loaded before this router started, or by its own machine.
         if (isLoaded && _stay == Stay.Out)
             Enter();
-        else if (Facts is null || status.State == ExpertState.Refused || (IsLeaving && !IsAtWorker))
+        else if (Facts is null || status.State == ExpertState.Refused || (IsLeaving && !IsAtWorker) || (status.WasEvicted && !IsAtWorker && WasReady && !IsHeld))
             Become(Stay.Out);
         if (status.State == ExpertState.Ready && !IsReady)
             (OpenUntil, IdleSince) = (_residency.LastTicket, _residency.Now);
         IsReady = status.State == ExpertState.Ready;
+        WasReady |= IsReady;
         if (Holds == 0)
             PeakTokens = 0;
     }
@@ -123,7 +127,7 @@ public sealed class Resident : IDisposable
             return;
         _stay = stay;
         if (stay == Stay.Out)
-            (PeakTokens, AskedKeepAlive, IsReady) = (0, null, false);
+            (PeakTokens, AskedKeepAlive, IsReady, WasReady) = (0, null, false, false);
         Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 }

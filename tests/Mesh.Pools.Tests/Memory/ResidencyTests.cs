@@ -205,6 +205,18 @@ public sealed class ResidencyTests : IDisposable
         Assert.Equal("a", _machine.Loaded);
     }
 
+    [Theory, InlineData(true, ""), InlineData(false, "a")]
+    public void An_expert_that_was_lost_is_loaded_again_but_not_one_that_another_router_has_evicted(bool wasEvicted, string loaded)
+    {
+        _machine.Use("a");
+
+        _machine.Report("a", e => e with { State = ExpertState.Unreachable });
+        _machine.Report("a", e => e with { State = ExpertState.Unloaded, WasEvicted = wasEvicted });
+        _machine.Work();
+
+        Assert.Equal(loaded, _machine.Loaded);
+    }
+
     [Fact]
     public async Task A_second_copy_takes_only_free_memory_and_is_recalled_for_a_request()
     {

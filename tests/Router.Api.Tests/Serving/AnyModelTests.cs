@@ -14,7 +14,7 @@ public sealed class AnyModelTests
     [SkippableFact]
     public async Task Every_family_is_listed_before_it_is_loaded_and_answers_with_its_own_tokenizer()
     {
-        Skip.IfNot(Directory.Exists(Families), "../shared/families is absent: no other families to test with.");
+        Skip.IfNot(Directory.Exists(Families), "The shared folder with model families is not beside this repository.");
         await using var mesh = await WholeRouter.StartAsync($"{Checkout.Model("arithmetic")};{Path.Combine(Families, "models")}");
         const string AtTheStart = "ready ready unloaded unloaded unloaded unloaded unloaded unloaded";
         await mesh.ReachesAsync(AtTheStart);
