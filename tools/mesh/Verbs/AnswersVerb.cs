@@ -90,7 +90,8 @@ internal static class AnswersVerb
     {
         var all = await router.ExpertsAsync(cancellationToken);
         var tokenizer = (await router.GetAsync("mesh/status", AnswerJson.Default.RouterStatusAnswer, cancellationToken)).TokenizerFingerprint;
-        var pool = (all.FirstOrDefault(expert => expert.Pool is not null && expert.Model?.TokenizerFingerprint == tokenizer) ?? all.FirstOrDefault(expert => expert.CanWrite))?.Pool;
+        var pool = (all.FirstOrDefault(expert => expert.Pool is not null && expert.Model?.TokenizerFingerprint == tokenizer)
+            ?? all.FirstOrDefault(expert => expert.CanWrite))?.Pool;
         if (all.FirstOrDefault(expert => expert.State == "loading" && (expert.Pool ?? pool) == pool) is { } loading)
             throw new ToolException(ExitCode.Refused, $"The expert {loading.Id} is still loading. Wait until `mesh experts` shows that it is ready.");
         var available = all.Where(expert => expert.CanWrite).ToArray();
