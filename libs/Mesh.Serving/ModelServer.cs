@@ -41,10 +41,10 @@ public sealed class ModelServer
         var maxTokens = settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, _maxTokens);
         var loading = LoadAsync(request, model, prompts, maxTokens, cancellationToken);
         await TellIfWaitingAsync(loading, sink, cancellationToken);
-        await loading;
+        var overflow = await loading;
         try
         {
-            await _answer(new(request, model, prompts, maxTokens), sink, cancellationToken);
+            await _answer(new(request, model, prompts, maxTokens) { Overflow = overflow }, sink, cancellationToken);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && model.StopReason is { } reason)
         {
@@ -55,18 +55,16 @@ public sealed class ModelServer
     private static ValueTask TellIfWaitingAsync(Task work, IAnswerSink sink, CancellationToken cancellationToken) =>
         work.IsCompleted ? default : sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken);
 
-    private static async Task LoadAsync(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts, int maxTokens, CancellationToken cancellationToken)
+    /// <summary>No model is loaded or unloaded for a prompt that is too long. The token loop judges those of a loaded one.</summary>
+    /// <returns>The refusal of such a prompt.</returns>
+    private static async Task<ApiException?> LoadAsync(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts, int maxTokens, CancellationToken cancellationToken)
     {
         var (longest, widest) = (prompts.Max(p => p.Length), ContextWindow.Of(model.Cards));
-        var tokens = prompts.Sum(p => (long)p.Length + Math.Min(maxTokens, UsualAnswer)) * request.Settings.Candidates;
-        // No model is loaded or unloaded for a prompt that will be refused. The token loop judges those of a loaded one.
-        if (widest > 0 && longest > widest && Options(request, model).SlideAnchor is null)
-        {
-            if (!model.WasLoaded)
-                throw ApiErrors.ContextLength(request.Input.Field, longest, widest, model.Cards.First(card => card.ContextLength == widest).ContextLimit);
-            tokens = 0;
-        }
-        await model.LoadAsync(longest, tokens, cancellationToken);
+        var isTooLong = widest > 0 && longest > widest && Options(request, model).SlideAnchor is null;
+        if (isTooLong && !model.WasLoaded)
+            return ApiErrors.ContextLength(request.Input.Field, longest, widest, model.Cards.First(card => card.ContextLength == widest).ContextLimit);
+        await model.LoadAsync(longest, isTooLong ? 0 : prompts.Sum(p => (long)p.Length + Math.Min(maxTokens, UsualAnswer)) * request.Settings.Candidates, cancellationToken);
+        return null;
     }
 
     private static EnsembleOptions Options(AnswerRequest request, ModelLease model) =>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Mesh.Chat;
 using Mesh.Chat.Thoughts;
+using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
 using Mesh.Pools;
@@ -55,6 +56,9 @@ public sealed record AnswerPlan
 
     /// <summary>The experts that could answer now.</summary>
     public IEnumerable<ExpertPeer> Writers => Model.Pool.Writers(Routing.Current);
+
+    /// <summary>The prompt is too long, so the model was not loaded. It is thrown where the token loop would: some APIs tell it in their stream.</summary>
+    internal ApiException? Overflow { get; init; }
 
     /// <summary>A part of the system fingerprint.</summary>
     internal string Basis { get; private init; } = "";

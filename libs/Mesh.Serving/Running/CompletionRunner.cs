@@ -30,6 +30,8 @@ internal sealed class CompletionRunner(TimeProvider time, ILogger log)
             observer.OnStart(completion);
         try
         {
+            if (plan.Overflow is { } overflow)
+                throw overflow;
             await AllAsync([.. completion.Choices.Select(choice => GrowAsync(plan, completion, choice, outlet, stop.Token))], stop);
             ending = Ending.Finished;
         }

@@ -58,7 +58,7 @@ public sealed class AnyModelTests
         Assert.Contains("42", TextOf(await mesh.AskAsync("/v1/chat/completions", Chat("mesh"))));
         await mesh.ReachesAsync("ready unloaded unloaded");
         var together = await mesh.Client.PostAsJsonAsync("/v1/completions", new { prompt = "The", mesh = new { experts = "code unix".Split(' ') } });
-        Assert.Matches(@"need \d+ MiB together, .* is \d+ MiB", (await RouterHost.ErrorAsync(together, 503)).GetProperty("message").GetString());
+        Assert.Matches(@"need \d+ MB together, .* is \d+ MB", (await RouterHost.ErrorAsync(together, 503)).GetProperty("message").GetString());
     }
 
     [Fact]
@@ -70,6 +70,8 @@ public sealed class AnyModelTests
 
         var tooLong = await mesh.Client.PostAsJsonAsync("/v1/completions", new { model = "code", prompt = Enumerable.Repeat(40, 5000) });
         Assert.Equal("context_length_exceeded", (await RouterHost.ErrorAsync(tooLong, 400)).GetProperty("code").GetString());
+        using var streamed = await mesh.Client.PostAsJsonAsync("/v1/responses", new { model = "code", input = string.Concat(Enumerable.Repeat("a1 ", 5000)), stream = true });
+        Assert.Contains("event: response.failed", await streamed.Content.ReadAsStringAsync());
         await mesh.Node.HaltAsync("halt", default);
         var halted = await mesh.Client.PostAsJsonAsync("/v1/completions", new { model = "code", prompt = "def" });
 
@@ -84,7 +86,7 @@ public sealed class AnyModelTests
 
         var refused = await mesh.Client.PostAsJsonAsync("/v1/chat/completions", Chat("code"));
 
-        Assert.Matches(@"\d MiB.*\b1(\.0)? MiB", (await RouterHost.ErrorAsync(refused, 503)).GetProperty("message").GetString());
+        Assert.Matches(@"needs \d+ MB .* is 1(\.0)? MB", (await RouterHost.ErrorAsync(refused, 503)).GetProperty("message").GetString());
     }
 
     private static async Task<long> BytesOfOneAsync()
