@@ -22,6 +22,7 @@ internal static class Program
     private static readonly Verb[] Verbs =
     [
         new("peer", "[rounds] [model...] [--gpu]", "The mesh with one expert and llama-server with the same model, started in turns.", PeerBench.Help, PeerBench.RunAsync),
+        new("switch", "[rounds] [first] [second]", "Switching between two models, against starting llama-server on each.", SwitchBench.Help, SwitchBench.RunAsync),
         new("speculation", "[rounds] [models...]", "The same greedy answers with and without speculative decoding.", SpeculationBench.Help, SpeculationBench.RunAsync),
         new("ensemble", "[rounds] [model]", "Four experts that answer together, against four bare libllama loops.", EnsembleBench.Help, EnsembleBench.RunAsync),
         new("adapter", "[rounds]", "A model with a LoRA adapter, against the model alone.", AdapterBench.Help, AdapterBench.RunAsync),

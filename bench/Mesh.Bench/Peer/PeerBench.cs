@@ -39,7 +39,7 @@ internal static class PeerBench
         new(UserRound.Idle, "3", (ours, _) => ours <= 3),
     ];
 
-    private static string Command => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } command ? command : "llama-server";
+    public static string Command => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } command ? command : "llama-server";
 
     private sealed record Row(string Figure, string? Bound = null, Func<double, double, bool>? IsMet = null, string Ours = Mesh, string Theirs = Peer);
 
@@ -50,7 +50,7 @@ internal static class PeerBench
         var rounds = arguments.Number(0, "rounds", 1, 50, 3);
         var models = new List<string>();
         foreach (var name in arguments.Length > 1 ? arguments[1..] : [Models.Larger])
-            models.Add(Shapes.Contains(name) ? await FullSize.MakeAsync(name) : Arguments.File(name));
+            models.Add(await ModelAsync(name));
         await PeerServer.CheckAsync(Command);
         if (gpu)
             await PeerGpu.CheckAsync(Command);
@@ -60,6 +60,9 @@ internal static class PeerBench
             Print(model, rounds, await MeasureAsync(model, rounds, gpu));
         return 0;
     }
+
+    /// <param name="name">A file, or a size for random weights.</param>
+    public static async Task<string> ModelAsync(string name) => Shapes.Contains(name) ? await FullSize.MakeAsync(name) : Arguments.File(name);
 
     private static async Task<ILookup<(string Side, string Figure), double>> MeasureAsync(string model, int rounds, bool gpu)
     {
@@ -111,7 +114,7 @@ internal static class PeerBench
         Console.WriteLine();
     }
 
-    private static string Spread(double[] values)
+    public static string Spread(double[] values)
     {
         var format = values.Median() < 50 ? "0.0" : "0";
         return values.Median().ToString(format) + (values.Length > 1 ? $" ({values.Min().ToString(format)} to {values.Max().ToString(format)})" : "");

@@ -60,6 +60,10 @@ internal sealed class Server : IAsyncDisposable
     /// <summary>How many of the mesh's experts are ready.</summary>
     public async Task<int> ReadyExpertsAsync() => (await _client.GetFromJsonAsync<JsonElement>("/mesh/status")).GetProperty("experts_ready").GetInt32();
 
+    /// <summary>What each of the mesh's experts takes when it is loaded.</summary>
+    public async Task<long[]> MemoryBytesAsync() =>
+        [.. (await _client.GetFromJsonAsync<JsonElement>("/mesh/experts")).GetProperty("experts").EnumerateArray().Select(e => e.GetProperty("model").GetProperty("memory_bytes").GetInt64())];
+
     /// <summary>Seconds from its start to its first token.</summary>
     /// <exception cref="BenchException">It ends, or does not answer.</exception>
     public async Task<double> FirstAnswerAsync()
@@ -82,10 +86,15 @@ internal sealed class Server : IAsyncDisposable
 
     /// <summary>Seconds for a greedy answer of exactly so many tokens, its prompt included.</summary>
     /// <param name="drafts">False turns the mesh's speculation off.</param>
-    public async Task<double> AskAsync(string text, int tokens, string? system = null, bool drafts = true)
+    /// <param name="keepAlive">Seconds; negative is for ever.</param>
+    public async Task<double> AskAsync(string text, int tokens, string? system = null, bool drafts = true, string? model = null, int? keepAlive = null)
     {
         object[] messages = [.. system is null ? [] : new[] { new { role = "system", content = system } }, new { role = "user", content = text }];
         var request = new Dictionary<string, object> { ["temperature"] = 0, ["max_tokens"] = tokens, ["ignore_eos"] = true, ["messages"] = messages };
+        if (model is not null)
+            request["model"] = model;
+        if (keepAlive is not null)
+            request["keep_alive"] = keepAlive;
         if (!drafts)
             request["mesh"] = new { speculation = 0 };
         var clock = Stopwatch.StartNew();
