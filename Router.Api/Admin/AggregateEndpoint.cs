@@ -19,16 +19,18 @@ internal static class AggregateEndpoint
     public static void MapAggregate(this IEndpointRouteBuilder app) =>
         app.MapPost("/mesh/aggregate", AggregateAsync).Describe<AggregateRequest, AggregateResponse>("Mesh", "Mixes sparse distributions into one.");
 
-    private static async Task AggregateAsync(HttpContext context, ModelDirectory models, PoolGovernance governance)
+    private static async Task AggregateAsync(HttpContext context, SettingsReader reader, ModelDirectory models, PoolGovernance governance)
     {
         Mixture mixture;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            var mode = body.OneOf("mix", ("arithmetic", MixMode.Arithmetic), ("geometric", MixMode.Geometric)) ?? governance.Of(models.Default).Routing.Current.Control.Options.Mix;
+            var name = reader.ReadModel(body);
+            var pool = models.PoolOf(models.Describe(models.Find(name)));
+            var mode = body.OneOf("mix", ("arithmetic", MixMode.Arithmetic), ("geometric", MixMode.Geometric)) ?? governance.Of(pool).Routing.Current.Control.Options.Mix;
             var (size, padded) = body.Integer("vocabulary_size", 2, StepLimits.Vocabulary) is { } given
                 ? ((int)given, (int)given)
-                : await VocabularySizesAsync(models, context.RequestAborted);
+                : await VocabularySizesAsync(models, name, context.RequestAborted);
             var list = body.Array("distributions", Mixture.MostExperts, minimum: 1) ?? throw ApiErrors.Missing("distributions");
             var read = list.EnumerateArray().Select((element, i) => Read(JsonFields.Of(element, $"distributions[{i}]"), padded)).ToArray();
             if (read.All(d => d.Weight == 0))
@@ -40,9 +42,9 @@ internal static class AggregateEndpoint
     }
 
     /// <summary>Tokens that all members have, which are mixed, and tokens that any of them may list.</summary>
-    private static async Task<(int Common, int Padded)> VocabularySizesAsync(ModelDirectory models, CancellationToken cancellationToken)
+    private static async Task<(int Common, int Padded)> VocabularySizesAsync(ModelDirectory models, string name, CancellationToken cancellationToken)
     {
-        using var model = await models.LeaseAsync(null, new(ModelUse.Inspect), cancellationToken);
+        using var model = await models.LeaseAsync(name, new(ModelUse.Inspect), cancellationToken);
         int[] sizes = [model.Tokenizer.VocabularySize, .. model.Cards.Select(card => card.VocabularySize)];
         return (sizes.Min(), sizes.Max());
     }

@@ -48,16 +48,19 @@ internal static class ExpertEndpoints
     }
 
     private static async Task<NoContent> RemoveAsync(string id, IExpertDirectory experts, CancellationToken cancellationToken) =>
-        ExpertId.TryParse(id, out var expert) && await ReachAsync(() => experts.RemoveAsync(expert, cancellationToken)) ? TypedResults.NoContent() : throw Unknown(id);
+        IdOf(id, experts) is { } expert && await ReachAsync(() => experts.RemoveAsync(expert, cancellationToken)) ? TypedResults.NoContent() : throw Unknown(id);
 
     private static async Task<JsonHttpResult<ExpertView>> SetOfflineAsync(
         string id, bool offline, IExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken)
     {
-        if (!ExpertId.TryParse(id, out var expert) || !await ReachAsync(() => experts.SetOfflineAsync(expert, offline, cancellationToken)))
+        if (IdOf(id, experts) is not { } expert || !await ReachAsync(() => experts.SetOfflineAsync(expert, offline, cancellationToken)))
             throw Unknown(id);
         var status = experts.List().FirstOrDefault(e => e.Id == expert) ?? throw Unknown(id);
         return TypedResults.Json(views.Of(status), MeshJson.Default.ExpertView);
     }
+
+    /// <summary>By its id or by any of its names. The server leaves an escaped slash as it came.</summary>
+    private static ExpertId? IdOf(string name, IExpertDirectory experts) => experts.Named(name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase))?.Expert?.Id;
 
     private static ExpertSpec ReadSpec(in JsonFields body)
     {

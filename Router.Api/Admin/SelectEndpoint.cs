@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Chat;
 using Mesh.Contracts.Requests;
-using Mesh.Pools;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Router.Api.Http.Json;
@@ -19,15 +18,15 @@ internal static class SelectEndpoint
     public static void MapSelect(this IEndpointRouteBuilder app) =>
         app.MapPost("/mesh/select", SelectAsync).Describe<SelectRequest, SelectResponse>("Mesh", "Shows which experts would answer a text, and with which weights.");
 
-    private static async Task SelectAsync(HttpContext context, Responder responder) =>
-        await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => Read(body)), new SelectFormat());
+    private static async Task SelectAsync(HttpContext context, SettingsReader reader, Responder responder) =>
+        await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => Read(body, reader)), new SelectFormat());
 
-    private static AnswerRequest Read(in JsonFields body) => new(
+    private static AnswerRequest Read(in JsonFields body, SettingsReader reader) => new(
         "select-",
         body.Has("messages") ? new AnswerInput.Chat("messages", ChatMessages.Read(body)) : new AnswerInput.Text("text", [RawText.Of("text", body.RequiredText("text"))]),
         new()
         {
-            Model = ModelDirectory.Mixture,
+            Model = reader.ReadModel(body),
             Kind = RequestKind.Preview,
             Ensemble = body.Object("mesh") is { } mesh ? SettingsReader.ReadEnsemble(mesh) : null,
             MaxTokens = 1,

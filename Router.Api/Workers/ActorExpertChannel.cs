@@ -31,6 +31,7 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
     private readonly StepReply _scratch = new();
     private readonly Task _pumping;
     private List<SessionId> _released = [];
+    private volatile bool _isFinishing;
 
     public ActorExpertChannel(ReplicaId replica, IExpertActors actors, ExpertMetrics metrics, ILogger logger)
     {
@@ -73,8 +74,14 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
         _signal.Set();
     }
 
-    /// <summary>There is nothing to finish with one host: the next call goes to wherever the actor is.</summary>
-    public Task FinishAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
+    /// <summary>The worker must hear of the sessions that have ended, or it would not unload the expert.</summary>
+    public async Task FinishAsync(CancellationToken cancellationToken)
+    {
+        _isFinishing = true;
+        _signal.Set();
+        await _pumping.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await DisposeAsync();
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -90,10 +97,13 @@ internal sealed partial class ActorExpertChannel : IExpertConnection
         {
             while (_pending.Closed is null)
             {
+                var isLast = _isFinishing;
                 await ReleaseAsync();
                 batch.ResetWrittenCount();
                 if (_pending.Collect(batch, MostBatchSteps, MostBatchBytes) == 0)
                 {
+                    if (isLast)
+                        return;
                     await _signal.WaitAsync();
                     continue;
                 }

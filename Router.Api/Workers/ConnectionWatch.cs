@@ -47,7 +47,9 @@ internal sealed partial class ConnectionWatch(
         }
     }
 
-    public void Dispose() => _secondCopy?.Dispose();
+    public void Dispose() => ReleaseSecondCopy();
+
+    private void ReleaseSecondCopy() => Interlocked.Exchange(ref _secondCopy, null)?.Dispose();
 
     private async Task WaitAsync(TimeSpan pause, CancellationToken cancellationToken)
     {
@@ -80,6 +82,8 @@ internal sealed partial class ConnectionWatch(
     {
         var isHere = now.StreamUrl == connected.StreamUrl;
         _movingSince = isHere ? null : _movingSince ?? with.Time.GetTimestamp();
+        if (isHere || now.State == ExpertState.Refused)
+            ReleaseSecondCopy();
         if (isHere && now.State == ExpertState.Ready && now.Model == connected.Model)
         {
             _sessions = now.ActiveSessions;

@@ -42,11 +42,9 @@ internal sealed partial class ExpertRegistry(
     {
         using var turn = await TakeTurnAsync(cancellationToken);
         var same = experts.Find(spec.Id) is { } known && known.Spec == spec ? known.Status : null;
-        experts.LoadNext(spec.Id);
         if (same is null or { State: ExpertState.Refused })
             await StoreAsync(stored => stored.With(spec), cancellationToken, again: same?.Id);
-        else
-            await ApplyAsync(_layers, cancellationToken);
+        experts.LoadNext(spec.Id);
         return experts.Find(spec.Id)?.Status ?? new() { Id = spec.Id, State = ExpertState.Refused, Reason = "It was removed by a vote." };
     }
 

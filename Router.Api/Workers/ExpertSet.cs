@@ -54,6 +54,7 @@ internal sealed partial class ExpertSet
         {
             _registered.Add(id);
             _offered.RemoveWhere(e => e.Spec.Id == id);
+            Update();
         }
     }
 

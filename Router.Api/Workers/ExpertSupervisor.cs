@@ -16,12 +16,12 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     /// <summary>A connection that lasted this long was a sound one: its loss is followed up at once.</summary>
     private static readonly TimeSpan Sound = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Workers and sidecars start beside the router: for so long an expert that nobody hosts yet counts as loading.</summary>
-    private static readonly TimeSpan StartGrace = TimeSpan.FromSeconds(20);
+    /// <summary>Workers and sidecars start beside the router, and a load can outlast a call. For so long an expert that is awaited counts as loading without an answer.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(20);
 
     private readonly ILogger _logger = with.Logger;
     private readonly Resident _resident = with.Residency.Add(spec.Id, spec.KeepAlive);
-    private readonly long _made = with.Time.GetTimestamp();
+    private long _heard = with.Time.GetTimestamp();
     private readonly CancellationTokenSource _stop = new();
     private readonly ExpertStanding _standing = new() { IsOwn = isOwn };
     private int _failures;
@@ -57,7 +57,7 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     {
         { State: ExpertState.Unloaded } => _resident.IsIn,
         { State: ExpertState.Loading, Reason: null } status => !IsJoined || status.Model is not null,
-        { State: ExpertState.Unreachable or ExpertState.Unknown } => !IsJoined && !_wasReady && with.Time.GetElapsedTime(_made) < StartGrace,
+        { State: ExpertState.Unreachable or ExpertState.Unknown } => !IsJoined && (!_wasReady || (_isCold && _resident.IsIn)) && with.Time.GetElapsedTime(_heard) < Grace,
         _ => false,
     };
 
@@ -92,9 +92,9 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
             try
             {
                 var status = await AskAsync(last, cancellationToken) with { Id = spec.Id };
-                last = status.State;
+                (var before, last, _heard) = (last, status.State, with.Time.GetTimestamp());
                 Publish(status, status.State == ExpertState.Ready ? status with { State = ExpertState.Loading, Progress = 1 } : status);
-                await AdvanceAsync(status, cancellationToken);
+                await AdvanceAsync(status, before, cancellationToken);
             }
             catch (Exception fault) when (!cancellationToken.IsCancellationRequested)
             {
@@ -112,13 +112,17 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     private Task<ExpertStatus> AskAsync(ExpertState last, CancellationToken cancellationToken)
     {
         _isCold |= _resident.IsLeaving;
-        return last == ExpertState.Unknown ? with.Actors.InspectAsync(replica, spec, cancellationToken)
+        // It may have rested for long, and its worker may be gone.
+        if (_status.State == ExpertState.Unloaded)
+            _heard = with.Time.GetTimestamp();
+        // A model that has run before may have been refused for a passing reason, such as a disk that was away.
+        return last == ExpertState.Unknown || (last == ExpertState.Refused && _wasReady) ? with.Actors.InspectAsync(replica, spec, cancellationToken)
             : _resident.IsLeaving ? with.Actors.UnloadAsync(replica, cancellationToken)
             : last == ExpertState.Unloaded && !with.Transport.IsSuspended && _resident.TryBeginLoad() ? with.Actors.ConfigureAsync(replica, spec, cancellationToken)
             : with.Actors.DescribeAsync(replica, cancellationToken);
     }
 
-    private Task AdvanceAsync(ExpertStatus status, CancellationToken cancellationToken)
+    private Task AdvanceAsync(ExpertStatus status, ExpertState before, CancellationToken cancellationToken)
     {
         var changed = _resident.Changed;
         switch (status.State)
@@ -134,7 +138,7 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
             // No model is loaded while the mesh is halted.
             case ExpertState.Unloaded when with.Transport.IsSuspended:
                 return BackOffAsync(cancellationToken);
-            case ExpertState.Unloaded when status.Reason is null:
+            case ExpertState.Unloaded when before != ExpertState.Unloaded:
                 return Task.CompletedTask;
             case ExpertState.Refused:
                 LogRefused(spec.Id, status.Reason);
@@ -248,8 +252,8 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     /// <param name="shown">What the router makes of it.</param>
     private void Publish(ExpertStatus told, ExpertStatus shown)
     {
-        // No request may find it out of the accounts and still ready, or with a card and in no account.
-        if (shown.State != ExpertState.Ready && _status.State == ExpertState.Ready)
+        // No request may find it out of the accounts and still ready, or with a first card and in no account.
+        if (shown.State != ExpertState.Ready && _status.Model is not null)
             _status = shown;
         _resident.Report(told);
         Card = told.Model ?? Card;

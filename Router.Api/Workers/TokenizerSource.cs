@@ -28,7 +28,7 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
 
     /// <summary>Whether llama.cpp has accepted the expert's vocabulary in a worker of this mesh.</summary>
     public static bool IsProven(ExpertStatus expert) =>
-        expert is { Model: { } card } and ({ State: ExpertState.Ready } or { State: ExpertState.Loading, Reason: null, Progress: > 0 }) && MachineModel.MachineOf(card.ModelPath) is null;
+        expert is { Model: { } card } and ({ State: ExpertState.Ready } or { State: ExpertState.Loading, Reason: null, Progress: > 0 }) && !IsJoined(card);
 
     public ITokenizer Of(ExpertId expert, ModelCard card) =>
         HasOwn(card) && (_loaded.ContainsKey(Key.Of(card)) || card.EmbeddingsOnly && !card.Ranks || files.Find(card) is not null)
@@ -51,10 +51,15 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
         await Task.Run(() => expert is null ? Current : Of(expert.Id, expert.Model!), cancellationToken).WaitAsync(cancellationToken);
     }
 
-    /// <summary>A reranker's file may say how it reads a query and a document, which the common one does not.</summary>
+    /// <summary>
+    /// False for a model without a template, which reads the family's, and for a joined machine's that agrees with the mesh's own. A reranker's file may say how it
+    /// reads a query and a document, which the common one does not.
+    /// </summary>
     private bool HasOwn(ModelCard card) => family.Leader is not { Model: { } common } || card.Ranks || (card.EmbeddingsOnly
         ? card.TokenizerFingerprint != common.TokenizerFingerprint
-        : card.PromptFormat is not null && card.PromptFormat != common.PromptFormat);
+        : card.PromptFormat is not null && (card.PromptFormat != common.PromptFormat || !IsJoined(card) || IsJoined(common)));
+
+    private static bool IsJoined(ModelCard card) => MachineModel.MachineOf(card.ModelPath) is not null;
 
     private ModelTokenizer Load(ExpertId expert, ModelCard card, string named)
     {
@@ -104,8 +109,12 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
     [LoggerMessage(LogLevel.Error, "The tokenizer cannot be loaded from {Path}")]
     private partial void LogUnreadable(Exception e, string path);
 
-    private readonly record struct Key(string File, string Fingerprint, string? ChatTemplate)
+    /// <summary>The mesh's own models share a tokenizer where they read conversations alike. None of them uses a file that a joined machine chose.</summary>
+    private readonly record struct Key(string Source, string Fingerprint, string? ChatTemplate)
     {
-        public static Key Of(ModelCard card) => new(card.TokenizerFile ?? card.ModelPath, card.TokenizerFingerprint, card.ChatTemplate);
+        public static Key Of(ModelCard card) =>
+            card is { PromptFormat: { } format, Ranks: false } && !IsJoined(card)
+                ? new($"format {format}", card.TokenizerFingerprint, null)
+                : new($"file {card.TokenizerFile ?? card.ModelPath}", card.TokenizerFingerprint, card.ChatTemplate);
     }
 }

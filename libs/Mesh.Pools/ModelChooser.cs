@@ -36,8 +36,8 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
             return needs.Use == ModelUse.Write && expert.Model!.EmbeddingsOnly
                 ? throw ApiErrors.Invalid("model", $"The model '{expert.Id}' is for embeddings only. Use /v1/embeddings, or choose another model.", "model_not_supported")
                 : new(PoolOf(expert.Id), [expert], IsAlone: true);
-        if (needs.Use == ModelUse.Embed)
-            return Embedder(ensemble);
+        if (needs.Use is ModelUse.Embed or ModelUse.Rank)
+            return Embedder(ensemble, ranks: needs.Use == ModelUse.Rank);
         if (named is not null)
             return Together(named, "mesh.experts", "The experts in 'mesh.experts'");
         return ensemble is null ? new(pools.All[0], MembersOf(null), IsOpen: true)
@@ -61,8 +61,12 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
     }
 
     /// <summary>Whether it answers when it is asked by its name, at once or after a load.</summary>
-    public bool IsAvailable(ExpertStatus expert) =>
-        !experts.IsOffline(expert.Id) && (expert.State is ExpertState.Ready or ExpertState.Unloaded || experts.IsLoading(expert.Id));
+    public bool CanAnswer(ExpertStatus expert) =>
+        !experts.IsOffline(expert.Id) && (expert.State is ExpertState.Ready or ExpertState.Unloaded || experts.IsLoading(expert.Id)) && rules.Admits(PoolOf(expert.Id), expert.Id);
+
+    /// <summary>Whether it has a member that can answer, and no two of different families.</summary>
+    public bool CanAnswer(EnsembleSpec ensemble) =>
+        experts.List().Any(e => ensemble.Experts.Contains(e.Id) && CanAnswer(e)) && MembersOf(ensemble).DistinctBy(e => PoolOf(e.Id)).Count() <= 1;
 
     public static NotReadyException NotReady(ExpertStatus expert) =>
         new($"The expert '{expert.Id}' is {expert.State.ToString().ToLowerInvariant()}{(expert.Reason is { } why ? $": {why}" : ".")}", expert.Id);
@@ -73,7 +77,7 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
             throw ApiErrors.NoExperts($"The expert '{expert.Id}' was taken offline.");
         if (!rules.Admits(PoolOf(expert.Id), expert.Id))
             throw ApiErrors.NoExperts($"The expert '{expert.Id}' was quarantined or removed by a vote, or serves only canary sessions.");
-        if (expert.Model is null || !IsAvailable(expert))
+        if (expert.Model is null || !CanAnswer(expert))
             throw NotReady(expert);
     }
 
@@ -101,11 +105,11 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
     }
 
     /// <summary>Vectors of different models cannot be mixed. So it is the generalist, else an encoder, else the first, whichever of them happens to be loaded.</summary>
-    private ModelChoice Embedder(EnsembleSpec? ensemble)
+    private ModelChoice Embedder(EnsembleSpec? ensemble, bool ranks)
     {
         // A joined machine's encoder would read everybody's texts, so it embeds only under its own name.
         var encoders = experts.List().Where(e => e.Model is { EmbeddingsOnly: true } card && (ensemble?.Experts.Contains(e.Id) ?? MachineModel.MachineOf(card.ModelPath) is null));
-        var embedder = encoders.Concat(MembersOf(ensemble)).Where(e => IsAvailable(e) && rules.Admits(PoolOf(e.Id), e.Id)).OrderBy(e => e.Id != Generalist).FirstOrDefault();
+        var embedder = encoders.Concat(MembersOf(ensemble)).Where(CanAnswer).OrderBy(e => e.Id != Generalist).ThenBy(e => e.Model!.Ranks != ranks).FirstOrDefault();
         return embedder is null ? throw new NotReadyException("No expert is ready.", null) : new(PoolOf(embedder.Id), [embedder], IsAlone: true);
     }
 

@@ -75,10 +75,11 @@ internal sealed class ModelClaim(ModelChoice choice, TimeSpan? keepAlive, IExper
         return [.. experts.List().Where(e => ids.Contains(e.Id))];
     }
 
-    /// <summary>An ensemble goes on without a member that is moving, being tried or on a joined machine, as long as it has another.</summary>
+    /// <summary>An ensemble goes on without a member that is moving, being tried, short of memory or on a joined machine, as long as it has another.</summary>
     private bool IsAnyAwaited(List<ExpertStatus> members)
     {
         var isAnyReady = members.Exists(e => e.State == ExpertState.Ready);
-        return members.Exists(e => e.State != ExpertState.Ready && experts.IsLoading(e.Id) && (!isAnyReady || (experts.IsCold(e.Id) && rules.Admits(choice.Pool, e.Id))));
+        return members.Exists(e => e.State != ExpertState.Ready && experts.IsLoading(e.Id)
+            && (!isAnyReady || (e is not { State: ExpertState.Loading, Reason: not null } && experts.IsCold(e.Id) && rules.Admits(choice.Pool, e.Id))));
     }
 }

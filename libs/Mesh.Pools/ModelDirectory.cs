@@ -11,6 +11,8 @@ public enum ModelUse
 {
     Write,
     Embed,
+    /// <summary>As <see cref="Embed"/>, but an ensemble prefers its reranker.</summary>
+    Rank,
     /// <summary>Only the tokenizer and the facts of the model are used, so it is not loaded.</summary>
     Inspect,
 }
@@ -49,12 +51,15 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
     /// <summary>The pool of the expert's family, loaded or not; the default one until its header is read.</summary>
     public ModelPool PoolOf(ExpertId expert) => _chooser.PoolOf(expert);
 
+    /// <summary>That of its first member; the default one without members.</summary>
+    public ModelPool PoolOf(ServedModel model) => model.Members is [var first, ..] ? PoolOf(first.Id) : Default;
+
     /// <summary>The default ensemble, the catalogue's ensembles, and each expert that answers at once or after a load.</summary>
     public IReadOnlyList<ServedModel> List() =>
     [
         Describe(new ModelTarget(null, null)),
-        .. experts.Ensembles.Where(e => e.Name != Mixture).Select(ensemble => Describe(new ModelTarget(null, ensemble))),
-        .. experts.List().Where(_chooser.IsAvailable).Select(expert => Describe(new ModelTarget(expert, null))),
+        .. experts.Ensembles.Where(_chooser.CanAnswer).Select(ensemble => Describe(new ModelTarget(null, ensemble))),
+        .. experts.List().Where(_chooser.CanAnswer).Select(expert => Describe(new ModelTarget(expert, null))),
     ];
 
     /// <summary>What the name means, whatever the state of its experts.</summary>
@@ -87,14 +92,15 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
         {
             if (!needs.Waits && claim.IsLoading)
                 throw choice.IsAlone ? ModelChooser.NotReady(choice.Members[0]) : new("The experts are still loading. GET /mesh/experts shows their progress.", null);
-            var (tokenizers, alone) = (choice.Pool.Tokenizers, choice.IsAlone ? choice.Members[0] : null);
-            if (!tokenizers.IsPrepared(alone?.Model))
+            // Named experts are read as the first of them is, whoever leads their family.
+            var (tokenizers, first) = (choice.Pool.Tokenizers, choice is { IsOpen: false, Members: [var one, ..] } ? one : null);
+            if (!tokenizers.IsPrepared(first?.Model))
             {
                 if (needs.Use != ModelUse.Inspect)
                     await claim.BeginAsync(cancellationToken);
-                await tokenizers.PrepareAsync(alone is null ? null : experts.List().FirstOrDefault(e => e.Id == alone.Id && e.Model is not null) ?? alone, cancellationToken);
+                await tokenizers.PrepareAsync(first is null ? null : experts.List().FirstOrDefault(e => e.Id == first.Id && e.Model is not null) ?? first, cancellationToken);
             }
-            return new(claim, alone is null ? tokenizers.Current : tokenizers.Of(alone.Id, alone.Model!), rules);
+            return new(claim, first is null ? tokenizers.Current : tokenizers.Of(first.Id, first.Model!), rules);
         }
         catch
         {

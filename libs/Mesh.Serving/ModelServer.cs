@@ -33,15 +33,12 @@ public sealed class ModelServer
     public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
     {
         var settings = request.Settings;
-        var leasing = _models.LeaseAsync(settings.Model, new(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive), cancellationToken).AsTask();
-        await TellIfWaitingAsync(leasing, sink, cancellationToken);
-        using var model = await leasing;
+        var needs = new ModelNeeds(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive);
+        using var model = await AwaitModelAsync(_models.LeaseAsync(settings.Model, needs, cancellationToken).AsTask(), sink, cancellationToken);
         var prompts = PromptWriter.Write(request, model);
         Check(request, model, prompts);
         var maxTokens = settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, _maxTokens);
-        var loading = LoadAsync(request, model, prompts, maxTokens, cancellationToken);
-        await TellIfWaitingAsync(loading, sink, cancellationToken);
-        var overflow = await loading;
+        var overflow = await AwaitModelAsync(LoadAsync(request, model, prompts, maxTokens, cancellationToken), sink, cancellationToken);
         try
         {
             await _answer(new(request, model, prompts, maxTokens) { Overflow = overflow }, sink, cancellationToken);
@@ -52,8 +49,13 @@ public sealed class ModelServer
         }
     }
 
-    private static ValueTask TellIfWaitingAsync(Task work, IAnswerSink sink, CancellationToken cancellationToken) =>
-        work.IsCompleted ? default : sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken);
+    /// <summary>The work is awaited even if the reader has left: a lease that nobody disposes would keep its model loaded for ever.</summary>
+    private static async Task<T> AwaitModelAsync<T>(Task<T> work, IAnswerSink sink, CancellationToken cancellationToken)
+    {
+        if (!work.IsCompleted)
+            await sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await work;
+    }
 
     /// <summary>No model is loaded or unloaded for a prompt that is too long. The token loop judges those of a loaded one.</summary>
     /// <returns>The refusal of such a prompt.</returns>

@@ -79,7 +79,7 @@ public sealed class ModelDirectoryTests : IDisposable
 
     [Theory]
     [InlineData("pair", "alpha beta"), InlineData("PAIR:latest", "alpha beta"), InlineData("two", "alpha beta"), InlineData("gpt-4o", "alpha beta"), InlineData("mesh:latest", "alpha beta")]
-    [InlineData("far", "other"), InlineData("llama3", "other"), InlineData("llama3:latest", "other"), InlineData("other:latest", "other")]
+    [InlineData("far", "other"), InlineData("llama3", "other"), InlineData("llama3:latest", "other"), InlineData("other:latest", "other"), InlineData("library/llama3", "other")]
     public async Task Ensembles_and_aliases_lead_to_their_experts(string model, string writers)
     {
         _mesh.Ensembles = [Ensemble("pair", "alpha", "beta") with { Aliases = ["two"] }, Ensemble("far", "other"), Ensemble("mesh") with { Aliases = ["gpt-4o"] }];
@@ -100,6 +100,7 @@ public sealed class ModelDirectoryTests : IDisposable
         var ofRequest = await Assert.ThrowsAsync<ApiException>(() => LeaseAsync("mesh", Write with { Experts = ["alpha", "other"] }));
 
         Assert.All([ofCatalogue, ofRequest], error => Assert.EndsWith("'alpha' and 'other' are of different families.", error.Message));
+        Assert.DoesNotContain(_mesh.Models.List(), listed => listed.Name == "mixed");
     }
 
     [Fact]
@@ -111,6 +112,7 @@ public sealed class ModelDirectoryTests : IDisposable
         using var lease = await LeaseAsync("pair", Write);
 
         Assert.Equal("beta", Assert.Single(lease.Pool.Writers(lease.Routing.Current)).Id.Value);
+        Assert.DoesNotContain(_mesh.Models.List(), listed => listed.Name == "alpha");
     }
 
     private static EnsembleSpec Ensemble(string name, params string[] experts) => new(name, [.. experts.Select(ExpertId.Parse)]);

@@ -203,6 +203,7 @@ public sealed record TokenizeRequest
 
 public sealed record DetokenizeRequest
 {
+    [JsonPropertyName("model")] public string? Model { get; init; }
     [JsonPropertyName("tokens"), Required] public IReadOnlyList<int> Tokens { get; init; } = [];
 }
 
@@ -241,6 +242,7 @@ public sealed record FeedbackRequest
 
 public sealed record SelectRequest
 {
+    [JsonPropertyName("model")] public string? Model { get; init; }
     [JsonPropertyName("text")] public string? Text { get; init; }
     [JsonPropertyName("messages"), Description("A conversation, instead of a text.")] public IReadOnlyList<ChatMessageRequest>? Messages { get; init; }
     [JsonPropertyName("mesh")] public MeshRequest? Mesh { get; init; }
@@ -248,9 +250,10 @@ public sealed record SelectRequest
 
 public sealed record AggregateRequest
 {
+    [JsonPropertyName("model")] public string? Model { get; init; }
     [JsonPropertyName("distributions"), Required, MinLength(1), MaxLength(16)] public IReadOnlyList<SparseRequest> Distributions { get; init; } = [];
     [JsonPropertyName("mix"), AllowedValues("arithmetic", "geometric")] public string? Mix { get; init; }
-    [JsonPropertyName("vocabulary_size"), Range(2, 1 << 20), Description("Defaults to the mesh's vocabulary size.")] public int? VocabularySize { get; init; }
+    [JsonPropertyName("vocabulary_size"), Range(2, 1 << 20), Description("Defaults to the model's vocabulary size.")] public int? VocabularySize { get; init; }
 }
 
 public sealed record SparseRequest

@@ -5,7 +5,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Platform.Catalog;
-using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Router.Api.Http;
 using Router.Api.Http.Apps;
@@ -14,7 +13,7 @@ using Router.Api.Http.Security;
 namespace Router.Api.Protocols.Grpc;
 
 /// <summary><c>worldcompute.v1.MeshLlmService</c>. Wrong arguments are InvalidArgument, what the mesh refuses is in the answer or FailedPrecondition.</summary>
-internal sealed class MeshLlm(IExpertDirectory experts, ModelDirectory directory, IMeshNode node, MeshHalt halt, ModelNames models, AgentTaskClient tasks)
+internal sealed class MeshLlm(IExpertDirectory experts, IMeshNode node, MeshHalt halt, ModelNames models, AgentTaskClient tasks)
     : MeshLlmService.MeshLlmServiceBase
 {
     private const string HaltNote = "mesh-halt-bin";
@@ -46,7 +45,7 @@ internal sealed class MeshLlm(IExpertDirectory experts, ModelDirectory directory
 
     public override Task<GetRouterStatusResponse> GetRouterStatus(GetRouterStatusRequest request, ServerCallContext context)
     {
-        var peers = directory.Ready.ToArray();
+        var peers = experts.List().Where(e => e.State is ExpertState.Ready or ExpertState.Unloaded && !experts.IsOffline(e.Id)).ToArray();
         var answer = new GetRouterStatusResponse { OnlineExpertCount = (uint)peers.Length };
         answer.OnlineExpertIds.AddRange(peers.Select(p => p.Id.Value));
         return Task.FromResult(answer);

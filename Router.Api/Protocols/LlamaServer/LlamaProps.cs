@@ -43,11 +43,14 @@ internal static class LlamaProps
         });
     }
 
-    /// <summary>A slot is a place for an answer of the mixture.</summary>
-    public static Task ListSlotsAsync(HttpContext context, ModelDirectory models) => context.SendJsonAsync(json =>
+    /// <summary>A slot is a place for an answer in the model's pool.</summary>
+    public static Task ListSlotsAsync(HttpContext context, ModelDirectory models, string? model = null) =>
+        WriteSlotsAsync(context, models, models.Describe(models.Find(string.IsNullOrEmpty(model) ? ModelDirectory.Mixture : model)));
+
+    private static Task WriteSlotsAsync(HttpContext context, ModelDirectory models, ServedModel model) => context.SendJsonAsync(json =>
     {
-        var queue = models.Default.Queue;
-        var (length, running) = (models.Describe(default).ContextLength ?? 0, queue.Running);
+        var queue = models.PoolOf(model).Queue;
+        var (length, running) = (model.ContextLength ?? 0, queue.Running);
         json.WriteStartArray();
         for (var slot = 0; slot < queue.Limits.MaxConcurrent; slot++)
         {

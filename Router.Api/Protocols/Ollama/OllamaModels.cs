@@ -51,12 +51,17 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
         {
             json.WriteStartObject();
             json.WriteString("template"u8, lease.Card?.EmbeddingsOnly == true ? "" : lease.Tokenizer.ChatTemplate);
+            // The mesh has none of these, and some clients need them to be strings.
+            foreach (var absent in (string[])["license", "modelfile", "parameters"])
+                json.WriteString(absent, "");
             WriteDetails(json, model);
             json.WriteStartObject("model_info"u8);
             json.WriteString("general.architecture"u8, architecture);
             json.WriteString("general.basename"u8, model.Name);
             json.WriteNumber("general.parameter_count"u8, ParametersOf(model));
             json.WriteNumber($"{architecture}.context_length", model.ContextLength ?? 0);
+            if (FilesOf(model) is [{ Weights.Width: > 0 and var width }, ..])
+                json.WriteNumber($"{architecture}.embedding_length", width);
             json.WriteNumber($"{architecture}.vocab_size", lease.Tokenizer.VocabularySize);
             json.WriteEndObject();
             WriteTexts(json, "capabilities"u8, capabilities);

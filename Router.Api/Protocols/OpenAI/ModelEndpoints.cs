@@ -25,7 +25,7 @@ internal static class ModelEndpoints
         json.WriteString(Names.Object, Names.List);
         json.WriteStartArray(Names.Data);
         foreach (var model in models.List())
-            foreach (var name in model.Aliases.Prepend(model.Name))
+            foreach (var name in model.Aliases.Prepend(model.Name).DistinctBy(name => name.Contains(':') ? name : $"{name}:latest"))
                 WriteModel(json, name, model, clock);
         json.WriteEndArray();
         json.WriteEndObject();

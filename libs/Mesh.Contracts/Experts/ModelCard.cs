@@ -93,4 +93,5 @@ public sealed record ModelCard
 /// <param name="Bytes">Of all its parts.</param>
 /// <param name="Architecture">As llama.cpp names it, such as <c>qwen3</c>.</param>
 /// <param name="Quantization">Such as <c>Q4_K_M</c>; empty where it is not known.</param>
-public sealed record WeightsFile(string Id, long Bytes, DateTimeOffset Modified, string Architecture, string Quantization);
+/// <param name="Width">Numbers in a hidden state, and so in an embedding.</param>
+public sealed record WeightsFile(string Id, long Bytes, DateTimeOffset Modified, string Architecture, string Quantization, int Width = 0);

@@ -14,6 +14,9 @@ public static class ModelLookup
     /// <summary>Ollama's clients add this tag to a name that has none, and its users leave it out.</summary>
     private const string Latest = ":latest";
 
+    /// <summary>Ollama's default namespace, which its lists leave out.</summary>
+    private const string Library = "library/";
+
     /// <summary>
     /// By an id, a name or an alias of the catalogue, or a name on the hub. Upper and lower case count only between two such names. Null: no model has that name.
     /// </summary>
@@ -22,7 +25,10 @@ public static class ModelLookup
         if (model == Mixture)
             return new(null, null);
         var all = experts.List();
-        return Find(model) ?? Find(model.EndsWith(Latest, StringComparison.OrdinalIgnoreCase) ? model[..^Latest.Length] : model + Latest);
+        return FindTagged(model)
+            ?? (model.IndexOf(Library, StringComparison.Ordinal) is >= 0 and var at && (at == 0 || model[at - 1] == '/') ? FindTagged(model[(at + Library.Length)..]) : null);
+
+        ModelTarget? FindTagged(string name) => Find(name) ?? Find(name.EndsWith(Latest, StringComparison.OrdinalIgnoreCase) ? name[..^Latest.Length] : name + Latest);
 
         ModelTarget? Find(string name) => name == Mixture ? new(null, null)
             : all.FirstOrDefault(e => e.Id.Value == name) is { } expert ? new(expert, null)

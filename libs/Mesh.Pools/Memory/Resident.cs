@@ -108,8 +108,8 @@ public sealed class Resident : IDisposable
             Facts = status.Memory is null ? null : status;
         var isLoaded = status is { Model: not null, State: ExpertState.Ready } or { Model: not null, State: ExpertState.Loading, Reason: null };
         IsAtWorker = isLoaded || status.State == ExpertState.Draining;
-        // It was loaded before this router started, or by its own machine.
-        if (isLoaded && _stay == Stay.Out)
+        // It was loaded before this router started or by its own machine, or it has come back while a request holds it.
+        if (_stay == Stay.Out && (isLoaded || (status.State == ExpertState.Unloaded && IsHeld)))
             Enter();
         else if (Facts is null || status.State == ExpertState.Refused || (IsLeaving && !IsAtWorker) || (status.WasEvicted && !IsAtWorker && WasReady && !IsHeld))
             Become(Stay.Out);

@@ -39,9 +39,25 @@ public sealed class AnyModelTests
     }
 
     [Fact]
-    public async Task With_room_for_one_model_all_answer_in_turn_and_mesh_has_the_first()
+    public async Task A_named_ensemble_has_the_template_of_its_first_member_and_every_route_follows_the_model()
     {
-        await using var mesh = await WholeRouter.StartAsync(Three, $"--Mesh:Worker:MemoryBudget={await BytesOfOneAsync() * 3 / 2}");
+        using var folder = new TemporaryFolder();
+        var chat_template = folder.Write("own.jinja", "Own: {{ messages[0].content }}");
+        object[] experts = [new { path = Checkout.Model("arithmetic") }, new { path = Checkout.Model("code"), chat_template }, new { path = Checkout.Model("unix"), chat_template }];
+        var catalogue = folder.Write("experts.json", JsonSerializer.Serialize(new { experts, ensembles = new[] { new { name = "pair", experts = "code unix".Split(' ') } } }));
+        await using var mesh = await WholeRouter.StartAsync(catalogue);
+
+        Assert.StartsWith("Own: ", (await mesh.AskAsync("/apply-template", Chat("pair"))).GetProperty("prompt").GetString());
+        Assert.DoesNotContain("Own: ", (await mesh.AskAsync("/apply-template", Chat("mesh"))).GetProperty("prompt").GetString());
+        var voters = (await mesh.AskAsync("/mesh/select", Chat("pair"))).GetProperty("experts").EnumerateArray().Select(vote => vote.GetProperty("expert").GetString());
+        Assert.Equal(["code", "unix"], voters.Order());
+        await RouterHost.ErrorAsync(await mesh.Client.GetAsync("/slots?model=nobody"), 404);
+    }
+
+    [Theory, InlineData("Direct"), InlineData("Actor")]
+    public async Task With_room_for_one_model_all_answer_in_turn_and_mesh_has_the_first(string transport)
+    {
+        await using var mesh = await WholeRouter.StartAsync(Three, $"--Mesh:Transport={transport}", $"--Mesh:Worker:MemoryBudget={await BytesOfOneAsync() * 3 / 2}");
         await mesh.ReachesAsync("ready unloaded unloaded");
 
         await Task.WhenAll("code unix code arithmetic".Split(' ').Select(async model =>

@@ -77,6 +77,24 @@ public sealed class ExpertFamiliesTests
     }
 
     [Fact]
+    public async Task An_expert_that_has_run_before_is_tried_again_after_a_failed_load()
+    {
+        var loader = new InstantLoader();
+        await using var worker = await WorkerHost.StartAsync(loader);
+        await using var host = await RegistryHost.StartAsync(worker, Models("unix"));
+        var unix = await host.ReachesAsync("unix", ExpertState.Ready);
+        host.Residency.Unload([unix.Id]);
+        await host.HasPeersAsync();
+
+        loader.LoadGate = _ => throw new IOException("The disk is away.");
+        using var hold = host.Residency.Hold([unix.Id], 1, null);
+        await host.ReachesAsync("unix", ExpertState.Refused);
+        loader.LoadGate = _ => Task.CompletedTask;
+
+        await host.ReachesAsync("unix", ExpertState.Ready);
+    }
+
+    [Fact]
     public async Task An_expert_that_is_registered_is_loaded_even_if_another_has_to_make_room()
     {
         await using var worker = await WorkerHost.StartAsync(
@@ -88,5 +106,7 @@ public sealed class ExpertFamiliesTests
 
         await host.ReachesAsync("code", ExpertState.Ready);
         Assert.Equal(ExpertState.Unloaded, host.Status("unix").State);
+        await host.Registry.RegisterAsync(WorkerHost.Spec("code") with { Description = "replaced" }, default);
+        await host.ReachesAsync("code", ExpertState.Ready);
     }
 }
