@@ -22,7 +22,8 @@ internal sealed class RouterSandbox(MeshClient mesh, ToolGate gate, PoolScope? s
         gate.CallAsync(ToolTable.ScoreText, new { text, settings, expert }, Label.External, text.Length / CharactersPerToken + 1, async stop =>
         {
             // An expert that is away may stay so: it is left out, not waited for.
-            if (await AnswerAsync("v1/completions", new { model = expert ?? "mesh", prompt = text, echo = true, max_tokens = 0, logprobs = 0, mesh = Mesh(settings, expert) }, expert is not null, stop) is not { } answer)
+            var request = new { model = expert ?? "mesh", prompt = text, echo = true, max_tokens = 0, logprobs = 0, mesh = Mesh(settings, expert) };
+            if (await AnswerAsync("v1/completions", request, expert is not null, stop) is not { } answer)
                 return [];
             return answer.GetProperty("choices")[0].GetProperty("logprobs").GetProperty("token_logprobs").EnumerateArray()
                 .Where(s => s.ValueKind == JsonValueKind.Number).Select(s => s.GetDouble()).ToArray();
@@ -42,7 +43,8 @@ internal sealed class RouterSandbox(MeshClient mesh, ToolGate gate, PoolScope? s
     public Task<SandboxAnswer?> AskAsync(string prompt, int mostTokens, long seed, JsonElement? settings, CancellationToken cancellationToken) =>
         gate.CallAsync(ToolTable.AskMesh, new { prompt, mostTokens, seed, settings }, Label.External, prompt.Length / CharactersPerToken + mostTokens, async stop =>
         {
-            var request = new { model = "mesh", messages = new[] { new { role = "user", content = prompt } }, max_tokens = mostTokens, seed, mesh = Mesh(settings, null, trace: true) };
+            var messages = new[] { new { role = "user", content = prompt } };
+            var request = new { model = "mesh", messages, max_tokens = mostTokens, seed, mesh = Mesh(settings, null, trace: true) };
             if (await AnswerAsync("v1/chat/completions", request, false, stop) is not { } answer)
                 return null;
             var choice = answer.GetProperty("choices")[0];

@@ -62,7 +62,8 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
             if (window.KeepsTexts && token.Finish != FinishReason.Stop && _tokens.Count < RouterObservations.MostText)
                 _tokens.Add(token.Token);
             if (choice.Finish != FinishReason.None)
-                window.OnAnswer(completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens), choice.MeanLogProbability, choice.Drawn, completion.Family);
+                window.OnAnswer(
+                    completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens), choice.MeanLogProbability, choice.Drawn, completion.Family);
         }
     }
 }

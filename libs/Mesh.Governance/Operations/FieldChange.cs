@@ -20,7 +20,8 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
     private static JsonElement Json(MeshConfiguration configuration, MeshConfiguration other)
     {
         // A pool that only the other one names has no settings here, so that single settings are listed.
-        var pools = (configuration.Pools?.Keys ?? []).Union(other.Pools?.Keys ?? []).ToDictionary(family => family, family => configuration.Pools?.GetValueOrDefault(family) ?? new());
+        var pools = (configuration.Pools?.Keys ?? []).Union(other.Pools?.Keys ?? [])
+            .ToDictionary(family => family, family => configuration.Pools?.GetValueOrDefault(family) ?? new());
         return JsonSerializer.SerializeToElement(configuration with { Version = 0, Pools = pools }, GovernanceJson.Default.MeshConfiguration);
     }
 

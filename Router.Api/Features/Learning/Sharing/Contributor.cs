@@ -12,7 +12,8 @@ using Router.Api.Features.Learning.Teaching;
 namespace Router.Api.Features.Learning.Sharing;
 
 /// <summary>This member's part in a round: the sums of the default pool's lessons that count. The node has checked before that governance asks, and in phase 3.</summary>
-internal sealed class Contributor(LessonBook book, Regressions regressions, ModelDirectory models, IOptions<LearningOptions> learning, IOptions<SharingOptions> sharing) : IContributor
+internal sealed class Contributor(LessonBook book, Regressions regressions, ModelDirectory models, IOptions<LearningOptions> learning, IOptions<SharingOptions> sharing)
+    : IContributor
 {
     public Pool? Contribute(LearningSettings? settings)
     {

@@ -30,7 +30,11 @@ public sealed class PoolOptionTests : ServedTests
     private void HavePools()
     {
         var phase = new { degraded = false, experts_online = 1, needed = 0 };
-        var pools = new[] { new { family = new string('a', 64), @default = true, experts = new[] { "code" }, phase }, new { family = Qwen, @default = false, experts = new[] { "qwen" }, phase } };
+        var pools = new[]
+        {
+            new { family = new string('a', 64), @default = true, experts = new[] { "code" }, phase },
+            new { family = Qwen, @default = false, experts = new[] { "qwen" }, phase },
+        };
         Server.Instead = request => request.Path.Value switch
         {
             "/mesh/status" => Results.Json(new { pools }),

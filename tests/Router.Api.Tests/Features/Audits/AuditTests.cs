@@ -119,6 +119,16 @@ public sealed class AuditTests
     }
 
     [Fact]
+    public async Task An_expert_that_was_unloaded_since_is_audited_and_not_forgiven()
+    {
+        await using var mesh = await AuditedMesh.StartAsync(new FalseLoader(Checkout.Model("generalist")));
+        await mesh.AskAsync(1, keepAlive: 0);
+        await mesh.ReachesAsync("offline");
+        await Eventually.HoldsAsync(async () => !(await mesh.ExpertAsync()).GetProperty("loaded").GetBoolean(), "it is unloaded");
+        Assert.Equal("breach", (await mesh.AuditsAsync(sessions: 1)).GetProperty("verdict").GetString());
+    }
+
+    [Fact]
     public async Task People_can_let_it_in_again_and_it_is_audited_anew()
     {
         await using var mesh = await AuditedMesh.StartAsync(new FalseLoader(Checkout.Model("generalist")));

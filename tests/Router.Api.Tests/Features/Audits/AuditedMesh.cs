@@ -56,9 +56,9 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
     }
 
     /// <returns>The answer's id.</returns>
-    public async Task<string> AskAsync(int seed)
+    public async Task<string> AskAsync(int seed, int? keepAlive = null)
     {
-        using var answer = await SendAsync(seed);
+        using var answer = await SendAsync(seed, keepAlive);
         Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
         return (await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString()!;
     }
@@ -104,8 +104,9 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
         return found;
     }
 
-    private Task<HttpResponseMessage> SendAsync(int seed) => _client.PostAsJsonAsync(
-        "/v1/completions", new { model = "mesh", prompt = "def mean(values):\n    ", max_tokens = 40, seed, logit_bias = new Dictionary<string, int> { ["2"] = -100 } });
+    private Task<HttpResponseMessage> SendAsync(int seed, int? keepAlive = null) => _client.PostAsJsonAsync(
+        "/v1/completions",
+        new { model = "mesh", prompt = "def mean(values):\n    ", max_tokens = 40, seed, keep_alive = keepAlive, logit_bias = new Dictionary<string, int> { ["2"] = -100 } });
 
     /// <summary>What is kept for whoever disputes a breach.</summary>
     public async Task<SessionEvidence> EvidenceAsync()
@@ -136,6 +137,14 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
 
     Task<ExpertStatus> IExpertActors.ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
         WorkerOf(replica).ConfigureAsync(replica, spec, cancellationToken);
+
+    Task<ExpertStatus> IExpertActors.InspectAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
+        WorkerOf(replica).InspectAsync(replica, spec, cancellationToken);
+
+    Task<ExpertStatus> IExpertActors.UnloadAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).UnloadAsync(replica, cancellationToken);
+
+    Task<byte[]> IExpertActors.TokenizerAsync(ReplicaId replica, int offset, CancellationToken cancellationToken) =>
+        WorkerOf(replica).TokenizerAsync(replica, offset, cancellationToken);
 
     Task<ExpertStatus> IExpertActors.DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).DescribeAsync(replica, cancellationToken);
 

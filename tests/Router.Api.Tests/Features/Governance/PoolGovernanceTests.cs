@@ -54,7 +54,8 @@ public sealed class PoolGovernanceTests : IAsyncLifetime
         Assert.Equal((2, 1), ((await _learning.AskAsync()).Weights.Length, (await _learning.AskAsync(mesh: new { trace = true, experts = Both })).Weights.Length));
 
         var pool = await Router.Client.GetFromJsonAsync<JsonElement>("/mesh/pool?model=two");
-        Assert.Equal((Second, false, 0), (pool.GetProperty("family").GetString(), pool.GetProperty("default").GetBoolean(), pool.GetProperty("phase").GetProperty("set").GetInt32()));
+        Assert.Equal((Second, false), (pool.GetProperty("family").GetString(), pool.GetProperty("default").GetBoolean()));
+        Assert.Equal(0, pool.GetProperty("phase").GetProperty("set").GetInt32());
         Assert.NotEqual(3, pool.GetProperty("ensemble").GetProperty("k").GetInt32());
         Assert.True(JsonElement.DeepEquals(pool, (await Router.StatusAsync()).GetProperty("pools")[1]));
         await RouterHost.ErrorAsync(await Router.Client.GetAsync("/mesh/pool?model=none"), 404);
