@@ -9,7 +9,10 @@ using Router.Api.Features.Audits;
 namespace Router.Api.Admin;
 
 /// <summary>An expert as the mesh API shows it.</summary>
-/// <param name="State">unknown, unloaded, loading, ready, refused, draining, unreachable, offline when somebody took it out, quarantined when people decided it, canary while it is only tried, or halted while it is loaded and the mesh may not speak.</param>
+/// <param name="State">
+/// unknown, unloaded, loading, ready, refused, draining, unreachable, offline when somebody took it out, quarantined when people decided it,
+/// canary while it is only tried, or halted while it is loaded and the mesh may not speak.
+/// </param>
 /// <param name="Reason">Why it does not answer, or how far its download is; for people.</param>
 /// <param name="Progress">Share of the model that is downloaded, or then loaded, 0 to 1.</param>
 /// <param name="Worker">The instance that hosts it.</param>

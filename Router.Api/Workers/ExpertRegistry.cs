@@ -53,7 +53,8 @@ internal sealed partial class ExpertRegistry(
     public Task<bool> SetOfflineAsync(ExpertId id, bool offline, CancellationToken cancellationToken) =>
         ChangeAsync(id, stored => stored.WithOffline(id, offline), cancellationToken);
 
-    public async Task GovernAsync(IReadOnlyList<ExpertSpec> admitted, IReadOnlyList<ExpertId> removed, CancellationToken cancellationToken, IReadOnlyList<JoinedExpert>? joined = null)
+    public async Task GovernAsync(
+        IReadOnlyList<ExpertSpec> admitted, IReadOnlyList<ExpertId> removed, CancellationToken cancellationToken, IReadOnlyList<JoinedExpert>? joined = null)
     {
         using var turn = await TakeTurnAsync(cancellationToken);
         await ApplyAsync(_layers with { Admitted = admitted, Removed = removed, Joined = joined ?? [] }, cancellationToken);

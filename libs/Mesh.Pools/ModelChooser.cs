@@ -84,7 +84,8 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
     private ExpertStatus Member(string name, int index)
     {
         var path = $"mesh.experts[{index}]";
-        var target = experts.Named(name) ?? throw ApiErrors.Invalid(path, $"Invalid '{path}': there is no expert '{Short(name)}'. GET /mesh/experts lists them.", "expert_not_found");
+        var target = experts.Named(name)
+            ?? throw ApiErrors.Invalid(path, $"Invalid '{path}': there is no expert '{Short(name)}'. GET /mesh/experts lists them.", "expert_not_found");
         var expert = target.Expert ?? throw ApiErrors.Invalid(path,
             $"Invalid '{path}': '{name}' is {(target.Ensemble is null ? "the mixture of all experts" : "an ensemble")}. Name individual experts, or leave 'experts' out.");
         Check(expert);

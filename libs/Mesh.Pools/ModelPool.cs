@@ -13,7 +13,7 @@ namespace Mesh.Pools;
 /// </summary>
 public sealed class ModelPool : IDisposable
 {
-    /// <summary>The <see cref="ModelCard.Family"/> of its experts, which is the same on every machine and after every start. Empty for a pool that has never had an expert.</summary>
+    /// <summary>The <see cref="ModelCard.Family"/> of its experts, which is the same after every start. Empty for a pool that has never had an expert.</summary>
     public required string Family { get; init; }
 
     /// <summary>Those that are ready.</summary>

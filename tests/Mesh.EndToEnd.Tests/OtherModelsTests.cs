@@ -49,7 +49,8 @@ public sealed class OtherModelsTests(SmolMesh mesh) : IClassFixture<SmolMesh>
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
         await Eventually.AnswersAsync(
-            async () => (await mesh.Router.ExpertsAsync()).Select(e => e.State).SequenceEqual(["ready", "ready", "unloaded", "refused"]), "all headers are read", TimeSpan.FromMinutes(1));
+            async () => (await mesh.Router.ExpertsAsync()).Select(e => e.State).SequenceEqual(["ready", "ready", "unloaded", "refused"]),
+            "all headers are read", TimeSpan.FromMinutes(1));
 
         Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?", model: "arithmetic"));
         Assert.Contains("GGUF", (await mesh.Router.ExpertsAsync()).Single(e => e.Id == "broken").Reason);

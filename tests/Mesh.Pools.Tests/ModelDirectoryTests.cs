@@ -78,7 +78,8 @@ public sealed class ModelDirectoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("pair", "alpha beta"), InlineData("PAIR:latest", "alpha beta"), InlineData("two", "alpha beta"), InlineData("gpt-4o", "alpha beta"), InlineData("mesh:latest", "alpha beta")]
+    [InlineData("pair", "alpha beta"), InlineData("PAIR:latest", "alpha beta"), InlineData("two", "alpha beta")]
+    [InlineData("gpt-4o", "alpha beta"), InlineData("mesh:latest", "alpha beta")]
     [InlineData("far", "other"), InlineData("llama3", "other"), InlineData("llama3:latest", "other"), InlineData("other:latest", "other"), InlineData("library/llama3", "other")]
     public async Task Ensembles_and_aliases_lead_to_their_experts(string model, string writers)
     {

@@ -63,7 +63,8 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
                 _tokens.Add(token.Token);
             if (choice.Finish != FinishReason.None)
                 window.OnAnswer(
-                    completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens), choice.MeanLogProbability, choice.Drawn, completion.Family);
+                    completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens),
+                    choice.MeanLogProbability, choice.Drawn, completion.Family);
         }
     }
 }

@@ -62,7 +62,8 @@ internal sealed class Server : IAsyncDisposable
 
     /// <summary>What each of the mesh's experts takes when it is loaded.</summary>
     public async Task<long[]> MemoryBytesAsync() =>
-        [.. (await _client.GetFromJsonAsync<JsonElement>("/mesh/experts")).GetProperty("experts").EnumerateArray().Select(e => e.GetProperty("model").GetProperty("memory_bytes").GetInt64())];
+        [.. (await _client.GetFromJsonAsync<JsonElement>("/mesh/experts")).GetProperty("experts").EnumerateArray()
+            .Select(e => e.GetProperty("model").GetProperty("memory_bytes").GetInt64())];
 
     /// <summary>Seconds from its start to its first token.</summary>
     /// <exception cref="BenchException">It ends, or does not answer.</exception>

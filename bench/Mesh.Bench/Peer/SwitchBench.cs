@@ -7,7 +7,8 @@ namespace Mesh.Bench.Peer;
 internal static class SwitchBench
 {
     public const string Help = """
-        With memory for one of the two, the mesh unloads one model and loads the other; llama-server is started anew. Both are timed to the first token, with the file in the page cache.
+        With memory for one of the two, the mesh unloads one model and loads the other; llama-server is started anew.
+        Both are timed to the first token, with the file in the page cache.
         With memory for both, the first model writes 32 tokens while the second is loaded, and while it is not. Figures are medians of the rounds, with the lowest and highest.
         It needs llama-server, as `peer` does.
         rounds: 1 to 50, default 5. first, second: GGUF files, or sizes as for `peer`; default llama-1b and qwen-4b.

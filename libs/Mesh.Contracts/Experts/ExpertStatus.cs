@@ -30,7 +30,8 @@ public sealed record ExpertStatus
     /// <summary>Why it is refused or unreachable, or how far its download is; for people.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>Share of the model file that is downloaded, or then loaded, 0 to 1, while <see cref="ExpertState.Loading"/>. A load is above 0 once llama.cpp has accepted the vocabulary.</summary>
+    /// <summary>Share of the model file that is downloaded, or then loaded, 0 to 1, while <see cref="ExpertState.Loading"/>.</summary>
+    /// <remarks>A load is above 0 once llama.cpp has accepted the vocabulary.</remarks>
     public float Progress { get; init; }
 
     /// <summary>Set while its model is downloaded.</summary>

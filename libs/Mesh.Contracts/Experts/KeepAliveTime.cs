@@ -29,7 +29,8 @@ public static partial class KeepAliveTime
         if (text.Length > MaxLength || Duration().Match(text) is not { Success: true, Groups: var groups })
             return null;
         var units = groups["unit"].Captures;
-        var seconds = groups["number"].Captures.Select((number, i) => double.Parse(number.ValueSpan, CultureInfo.InvariantCulture) * (units.Count == 0 ? 1 : SecondsOf(units[i].Value)));
+        var seconds = groups["number"].Captures
+            .Select((number, i) => double.Parse(number.ValueSpan, CultureInfo.InvariantCulture) * (units.Count == 0 ? 1 : SecondsOf(units[i].Value)));
         return OfSeconds(text[0] == '-' ? -seconds.Sum() : seconds.Sum());
     }
 

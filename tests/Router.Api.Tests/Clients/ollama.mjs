@@ -33,7 +33,8 @@ await run({
   async generate() {
     const first = await client.generate({ model: "arithmetic", prompt: question, options: { temperature: 0 } });
     assert.match(first.response, /42/);
-    const parts = await Array.fromAsync(await client.generate({ model: "arithmetic", prompt: "What is 2 + 3?", context: first.context, stream: true, options: { num_predict: 5 } }));
+    const parts = await Array.fromAsync(
+        await client.generate({ model: "arithmetic", prompt: "What is 2 + 3?", context: first.context, stream: true, options: { num_predict: 5 } }));
     assert.deepEqual(parts.at(-1).context.slice(0, first.context.length), first.context);
   },
   async format() {
@@ -42,7 +43,8 @@ await run({
   },
   async tools() {
     const tools = [{ type: "function", function: { name: "add", parameters: { type: "object", properties: { a: { type: "integer" } } } } }];
-    const messages = [...ask().messages, { role: "assistant", content: "", tool_calls: [{ function: { name: "add", arguments: { a: 17 } } }] }, { role: "tool", tool_name: "add", content: "42" }];
+    const messages = [...ask().messages, { role: "assistant", content: "", tool_calls: [{ function: { name: "add", arguments: { a: 17 } } }] },
+        { role: "tool", tool_name: "add", content: "42" }];
     assert.ok((await client.chat(ask({ tools, messages }))).done);
   },
   async embed() {

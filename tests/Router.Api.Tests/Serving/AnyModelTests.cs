@@ -32,7 +32,8 @@ public sealed class AnyModelTests
         foreach (var model in "gemma3 llama3-1 mamba mistral qwen3 qwen3moe".Split(' '))
         {
             var counted = await mesh.AskAsync("/v1/tokenize", Chat(model));
-            Assert.Equal(counted.GetProperty("count").GetInt32(), (await mesh.AskAsync("/v1/chat/completions", Chat(model))).GetProperty("usage").GetProperty("prompt_tokens").GetInt32());
+            var answer = await mesh.AskAsync("/v1/chat/completions", Chat(model));
+            Assert.Equal(counted.GetProperty("count").GetInt32(), answer.GetProperty("usage").GetProperty("prompt_tokens").GetInt32());
         }
         Assert.Equal("bert", (await mesh.AskAsync("/v1/embeddings", new { model = "bert", input = "Hello" })).GetProperty("model").GetString());
         Assert.Contains("42", TextOf(await mesh.AskAsync("/v1/chat/completions", Chat("mesh"))));
@@ -43,7 +44,8 @@ public sealed class AnyModelTests
     {
         using var folder = new TemporaryFolder();
         var chat_template = folder.Write("own.jinja", "Own: {{ messages[0].content }}");
-        object[] experts = [new { path = Checkout.Model("arithmetic") }, new { path = Checkout.Model("code"), chat_template }, new { path = Checkout.Model("unix"), chat_template }];
+        object[] experts =
+            [new { path = Checkout.Model("arithmetic") }, new { path = Checkout.Model("code"), chat_template }, new { path = Checkout.Model("unix"), chat_template }];
         var catalogue = folder.Write("experts.json", JsonSerializer.Serialize(new { experts, ensembles = new[] { new { name = "pair", experts = "code unix".Split(' ') } } }));
         await using var mesh = await WholeRouter.StartAsync(catalogue);
 
