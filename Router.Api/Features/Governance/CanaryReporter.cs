@@ -40,6 +40,9 @@ internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory m
         report = report with { DownloadSeconds = progress.Download.TotalSeconds };
         if (brought is not null && status is { State: ExpertState.Refused })
             return report with { Refusal = $"The expert '{expert}' was refused: {status.Reason}" };
+        // It is in no mixture then, which must not count as a pass.
+        if (brought is not null && (experts.IsOffline(expert) || governance.Decisions.Configuration!.Routing.Experts.Quarantined.Contains(expert)))
+            return report with { Refusal = $"The expert '{expert}' is offline or in quarantine." };
         if (brought is not null && !progress.HasLoaded)
             return report with { Check = new(false, $"The expert '{expert}' is {(status is { IsDownloading: true } ? "being downloaded" : "not loaded yet")}.") };
         // A new expert needs others to be compared with.

@@ -34,7 +34,9 @@ public sealed record PoolSettings
         Ensemble = Ensemble.With(routing.Ensemble),
         Gate = routing.Gate ?? Gate,
         Phase = routing.Phase ?? Phase,
-        Learning = routing.Learning ?? Learning,
+        Learning = routing.Learning is { } first && Learning is { } own
+            ? first with { Method = first.Method ?? own.Method, Ignored = own.Ignored is null ? first.Ignored : [.. first.Ignored ?? [], .. own.Ignored] }
+            : routing.Learning ?? Learning,
     };
 
     internal void Check(Faults faults)

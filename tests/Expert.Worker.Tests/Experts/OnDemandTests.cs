@@ -25,7 +25,7 @@ public sealed class OnDemandTests
         Assert.Equal(inspected.Model, loaded.Model! with { TokensPerSecond = 0, PromptTokensPerSecond = 0 });
         Assert.Same(loading, worker.Experts.Inspect(Unix));
 
-        Assert.Equal(inspected, await SettledAsync(await worker.Experts.UnloadAsync(Unix.Id)));
+        Assert.Equal(inspected with { WasEvicted = true }, await SettledAsync(await worker.Experts.UnloadAsync(Unix.Id)));
         Assert.True(loading.Stopping.IsCancellationRequested);
     }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
 
 namespace Mesh.Tool.Governance;
@@ -13,9 +14,22 @@ internal sealed class PoolOption
 
     public PoolOption(Command command) => command.Options.Add(_pool);
 
-    /// <summary>The operation for the pool that was named. The default pool is never named, so that a router of an earlier release can follow.</summary>
-    public async Task<Operation> ApplyAsync(PoolOperation operation, ProposalContext context) =>
-        await FindAsync(context.Arguments, context.Client, context.Cancellation) is { Default: false } pool ? operation with { Pool = pool.Family } : operation;
+    /// <summary>The operation for the pool that was named. The default pool is named only where it must be, so that a router of an earlier release can follow.</summary>
+    public async Task<Operation> ApplyAsync(PoolOperation operation, ProposalContext context)
+    {
+        var pool = await FindAsync(context.Arguments, context.Client, context.Cancellation)
+            ?? (context.Configuration.Pools is null ? null : (await RouterPools.ListAsync(context.Client, context.Cancellation)).FirstOrDefault(one => one.Default));
+        return pool is not null && (!pool.Default || UndoesOwn(operation, context.Configuration, pool.Family)) ? operation with { Pool = pool.Family } : operation;
+    }
+
+    /// <summary>Whether it takes back what was decided for the family before that became the default one.</summary>
+    private static bool UndoesOwn(PoolOperation operation, MeshConfiguration all, string family) => all.Pools?.GetValueOrDefault(family) is { } own && operation switch
+    {
+        SetGate { Hash: null } => all.Routing.Gate is null && own.Gate is not null,
+        SetLearning { Method: null } => all.Routing.Learning?.Method is null && own.Learning?.Method is not null,
+        CountFeedback again => own.Learning?.Ignored?.Any(period => period.From <= again.Until && again.From <= period.Until) == true,
+        _ => false,
+    };
 
     /// <returns>Null: the option was not given.</returns>
     /// <exception cref="ToolException">The mesh has no such pool.</exception>

@@ -22,6 +22,8 @@ internal sealed class MeshSessions
     public CanaryMeter Meter { get; } = new();
     public ExpertStandings Standings { get; } = new();
 
+    private IEnumerable<ExpertId> Writers => Experts.Peers.Where(p => p.Writes).Select(p => p.Id).Union(_unloaded());
+
     /// <summary>A user's session. Its side follows from the name that the request gives it, else from <c>user</c>, else from the answer's id.</summary>
     /// <param name="isTried">The canary, if there is one, runs in this pool.</param>
     public MeshSession Begin(AnswerPlan plan, bool isTried)
@@ -37,14 +39,13 @@ internal sealed class MeshSessions
     public MeshSession Peek(ExpertFilter wanted) => new(Arm.Control, null, this, wanted);
 
     /// <summary>An expert counts whether it is loaded or not, or a phase would change with the memory.</summary>
-    public PhaseStatus PhaseOf(MeshRouting mesh, ArmRouting side) =>
-        PhaseTable.Of(side.Phase, mesh.Thresholds, Experts.Peers.Where(p => p.Writes).Select(p => p.Id).Union(_unloaded()).Count(side.Experts.Admits));
+    public PhaseStatus PhaseOf(MeshRouting mesh, ArmRouting side) => PhaseTable.Of(side.Phase, mesh.Thresholds, Writers.Count(side.Experts.Admits));
 
     /// <summary>
     /// Who names settings has the same ones on both sides. In the default pool, neither do experts that a request names say anything of the mixture. Other pools
-    /// are mostly asked that way, so there it counts, unless the change is about who may answer.
+    /// are mostly asked that way, so there it counts, unless the change is about who may answer. One expert alone counts only where it is the whole pool.
     /// </summary>
-    private static bool IsMeasured(AnswerPlan plan, MeshRouting mesh) => mesh.Pool.IsDefault || mesh.ChangesExperts
+    private bool IsMeasured(AnswerPlan plan, MeshRouting mesh) => mesh.Pool.IsDefault || mesh.ChangesExperts
         ? plan.Model.Only is null && plan.Settings.Ensemble is null or { IsEmpty: true }
-        : plan.Settings.Ensemble is not { } own || (own with { Experts = null }).IsEmpty;
+        : (plan.Settings.Ensemble is not { } own || (own with { Experts = null }).IsEmpty) && (plan.Model.Only is null || Writers.Count() < 2);
 }

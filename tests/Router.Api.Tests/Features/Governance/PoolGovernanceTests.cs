@@ -62,7 +62,7 @@ public sealed class PoolGovernanceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_canary_measures_only_its_pool_and_there_also_experts_asked_by_name()
+    public async Task A_canary_measures_only_its_pool_and_there_only_answers_that_mix()
     {
         await Router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new()) { Pool = new(Second, new() { Phase = 0 }) }));
         Assert.Equal(2, (await _learning.AskAsync(mesh: new { trace = true, experts = (string[]?)null })).Weights.Length);
@@ -70,7 +70,7 @@ public sealed class PoolGovernanceTests : IAsyncLifetime
 
         await _learning.AskAsync(model: "one");
         Assert.Single((await _learning.AskAsync(mesh: new { trace = true, experts = Both })).Weights);
-        Assert.Equal(2, Report()["candidate"]!["sessions"]!.GetValue<long>());
+        Assert.Equal(1, Report()["candidate"]!["sessions"]!.GetValue<long>());
         Assert.Equal("""{"model":"mesh","experts":["one","two"]}""", Report()["target"]!.ToJsonString());
     }
 
@@ -82,7 +82,7 @@ public sealed class PoolGovernanceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_expert_of_a_new_family_passes_its_canary_when_it_is_loaded()
+    public async Task An_expert_of_a_new_family_passes_its_canary_when_it_is_loaded_unless_it_is_taken_out()
     {
         ExpertSpec spec = new() { Id = ExpertId.Parse("new"), ModelPath = "new.gguf" };
         await Router.GovernAsync(Configurations.Of(1, null, new(0.5, Configurations.Proposal, new() { Experts = new() { Admitted = [spec] } })));
@@ -90,6 +90,22 @@ public sealed class PoolGovernanceTests : IAsyncLifetime
 
         Put(_third, "new");
         await Eventually.HoldsAsync(() => (bool)Report()["check"]!["has_passed"]!, "it has passed");
+        await _all.SetOfflineAsync(spec.Id, true, default);
+        Assert.Equal("The expert 'new' is offline or in quarantine.", (string?)Report()["refusal"]);
+    }
+
+    [Fact]
+    public void A_family_that_becomes_the_default_one_keeps_its_learning_settings_beside_those_of_the_default_pool()
+    {
+        var configuration = Configurations.Of(1, new() { Learning = new() { Ignored = [new(1, 2)] } }) with
+        {
+            Pools = Of(new() { Learning = new() { Method = LearningMethod.Off, Ignored = [new(5, 6)] } }),
+        };
+
+        var learning = configuration.For(Second, isDefault: true).Routing.Learning!;
+
+        Assert.Equal(LearningMethod.Off, learning.Method);
+        Assert.Equal([new(1, 2), new(5, 6)], learning.Ignored!);
     }
 
     [Fact]
