@@ -116,5 +116,6 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolSource, IPoolRules, IEmbe
     {
         public string? Fingerprint => tokenizer.Fingerprint;
         public ITokenizer Current => tokenizer;
-        public ITokenizer Of(ExpertId expert, ModelCard card) => tokenizer;    }
+        public ITokenizer Of(ExpertId expert, ModelCard card) => tokenizer;
+    }
 }

@@ -44,6 +44,9 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertFamily, IEmbedder
     /// <summary>Of the experts that are put after it was set.</summary>
     public int ContextLength { get; init; } = 512;
 
+    /// <inheritdoc cref="ContextLength"/>
+    public int VocabularySize { get; init; } = Tokenizer.VocabularySize;
+
     /// <summary>Of the tokenizer in <see cref="ModelPath"/>.</summary>
     public string Fingerprint { get; init; } = Tokenizer.Fingerprint;
 
@@ -212,7 +215,7 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertFamily, IEmbedder
         Name = name,
         ModelPath = Checkout.Model("generalist"),
         TokenizerFingerprint = Tokenizer.Fingerprint,
-        VocabularySize = Tokenizer.VocabularySize,
+        VocabularySize = VocabularySize,
         ContextLength = ContextLength,
         Parameters = 4_900_000,
         MemoryBytes = 9_000_000,

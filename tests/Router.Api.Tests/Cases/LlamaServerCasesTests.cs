@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Mesh.Contracts.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing;
 
@@ -46,7 +47,9 @@ public sealed class LlamaServerCasesTests
         if (!System.IO.File.Exists(OtherPath))
             return null;
         using var tokenizer = ModelTokenizer.Load(OtherPath);
-        return await RouterHost.StartAsync(new FakeExperts(OtherModel) { ModelPath = OtherPath, Fingerprint = tokenizer.Fingerprint });
+        var experts = new FakeExperts { ModelPath = OtherPath, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
+        experts.Put(OtherModel, ExpertState.Ready);
+        return await RouterHost.StartAsync(experts);
     }
 
     private static void Check(JsonElement body, string expect, JsonElement answer)

@@ -53,7 +53,8 @@ public sealed class AnyModelTests
         Assert.DoesNotContain("Own: ", (await mesh.AskAsync("/apply-template", Chat("mesh"))).GetProperty("prompt").GetString());
         var voters = (await mesh.AskAsync("/mesh/select", Chat("pair"))).GetProperty("experts").EnumerateArray().Select(vote => vote.GetProperty("expert").GetString());
         Assert.Equal(["code", "unix"], voters.Order());
-        await RouterHost.ErrorAsync(await mesh.Client.GetAsync("/slots?model=nobody"), 404);
+        using var slots = await mesh.Client.GetAsync("/slots?model=nobody");
+        Assert.Equal(404, (int)slots.StatusCode);
     }
 
     [Theory, InlineData("Direct"), InlineData("Actor")]
