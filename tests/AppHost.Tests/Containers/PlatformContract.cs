@@ -149,9 +149,9 @@ public abstract partial class PlatformContract(Podman podman, ITestOutputHelper 
         }
         foreach (var (container, address, port) in Closed)
             Assert.Contains("Connection refused", await ShellAsync(container, $"(exec 3<>/dev/tcp/{address}/{port}) 2>&1 || true"));
-        // The router reads the tokenizer from the file that a worker has downloaded.
+        // A worker can download models, and the router needs no view of them.
         await ShellAsync(Apps["worker-1"].Container, "mkdir -p $HF_HOME && echo here > $HF_HOME/download");
-        Assert.Equal("here\n", await ShellAsync(Apps["router"].Container, "cat $HF_HOME/download"));
+        Assert.Equal("absent\n", await ShellAsync(Apps["router"].Container, "test -e $HF_HOME/download || echo absent"));
     }
 
     private async Task JoinAsync(HttpClient router)
