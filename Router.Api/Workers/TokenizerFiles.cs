@@ -27,7 +27,7 @@ internal sealed partial class TokenizerFiles(
     private readonly SemaphoreSlim _trials = new(TrialsAtOnce);
 
     public string? Find(ModelCard card) => card.TokenizerFile is not { } hash
-        ? !IsJoined(card) && Path.IsPathFullyQualified(card.ModelPath) && File.Exists(card.ModelPath) ? card.ModelPath : null
+        ? !card.IsJoined && Path.IsPathFullyQualified(card.ModelPath) && File.Exists(card.ModelPath) ? card.ModelPath : null
         : IsHash(hash) && Look(hash, card) is { } known && known.Facts.Contradicts(card) is null ? known.Path : null;
 
     public async Task FetchAsync(ReplicaId replica, ModelCard card, bool isProven, CancellationToken cancellationToken)
@@ -37,7 +37,7 @@ internal sealed partial class TokenizerFiles(
         // It becomes a file's name.
         if (!IsHash(hash))
             throw new InvalidDataException($"The hash of its tokenizer must be {HashDigits} lowercase hex digits.");
-        var mine = new Fetch(IsJoined(card));
+        var mine = new Fetch(card.IsJoined);
         while (_fetches.GetOrAdd(hash, mine) is var other && other != mine)
         {
             // A slow machine must not hold up the mesh's own workers.
@@ -63,8 +63,6 @@ internal sealed partial class TokenizerFiles(
 
     public void Dispose() => _folder.Dispose();
 
-    private static bool IsJoined(ModelCard card) => MachineModel.MachineOf(card.ModelPath) is not null;
-
     private static bool IsHash(string text) => text.Length == HashDigits && text.All(char.IsAsciiHexDigitLower);
 
     private static void Check(VocabularyFacts facts, ModelCard card)
@@ -76,11 +74,11 @@ internal sealed partial class TokenizerFiles(
     private Known? Look(string hash, ModelCard card)
     {
         if (_known.TryGetValue(hash, out var known) && File.Exists(known.Path))
-            return known.IsOwn || IsJoined(card) ? known : _known[hash] = known with { IsOwn = true };
+            return known.IsOwn || card.IsJoined ? known : _known[hash] = known with { IsOwn = true };
         _known.TryRemove(hash, out _);
         try
         {
-            return _folder.Find(hash) is { } path ? _known[hash] = new(path, VocabularyFacts.Read(path), !IsJoined(card)) : null;
+            return _folder.Find(hash) is { } path ? _known[hash] = new(path, VocabularyFacts.Read(path), !card.IsJoined) : null;
         }
         catch (ModelLoadException)
         {
@@ -118,7 +116,7 @@ internal sealed partial class TokenizerFiles(
             Check(facts, card);
             if (!isProven && await FindFaultAsync(written, cancellationToken) is { } fault)
                 throw new ModelLoadException(fault);
-            _known[hash] = new(_folder.Keep(written, hash, Worth), facts, !IsJoined(card));
+            _known[hash] = new(_folder.Keep(written, hash, Worth), facts, !card.IsJoined);
             foreach (var (gone, _) in _known.Where(known => !File.Exists(known.Value.Path)))
                 _known.TryRemove(gone, out _);
         }

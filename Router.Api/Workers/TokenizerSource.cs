@@ -28,7 +28,7 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
 
     /// <summary>Whether llama.cpp has accepted the expert's vocabulary in a worker of this mesh.</summary>
     public static bool IsProven(ExpertStatus expert) =>
-        expert is { Model: { } card } and ({ State: ExpertState.Ready } or { State: ExpertState.Loading, Reason: null, Progress: > 0 }) && !IsJoined(card);
+        expert is { Model: { } card } and ({ State: ExpertState.Ready } or { State: ExpertState.Loading, Reason: null, Progress: > 0 }) && !card.IsJoined;
 
     public ITokenizer Of(ExpertId expert, ModelCard card) =>
         HasOwn(card) && (_loaded.ContainsKey(Key.Of(card)) || card.EmbeddingsOnly && !card.Ranks || files.Find(card) is not null)
@@ -57,9 +57,7 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
     /// </summary>
     private bool HasOwn(ModelCard card) => family.Leader is not { Model: { } common } || card.Ranks || (card.EmbeddingsOnly
         ? card.TokenizerFingerprint != common.TokenizerFingerprint
-        : card.PromptFormat is not null && (card.PromptFormat != common.PromptFormat || !IsJoined(card) || IsJoined(common)));
-
-    private static bool IsJoined(ModelCard card) => MachineModel.MachineOf(card.ModelPath) is not null;
+        : card.PromptFormat is not null && (card.PromptFormat != common.PromptFormat || !card.IsJoined || common.IsJoined));
 
     private ModelTokenizer Load(ExpertId expert, ModelCard card, string named)
     {
@@ -113,7 +111,7 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
     private readonly record struct Key(string Source, string Fingerprint, string? ChatTemplate)
     {
         public static Key Of(ModelCard card) =>
-            card is { PromptFormat: { } format, Ranks: false } && !IsJoined(card)
+            card is { PromptFormat: { } format, Ranks: false } && !card.IsJoined
                 ? new($"format {format}", card.TokenizerFingerprint, null)
                 : new($"file {card.TokenizerFile ?? card.ModelPath}", card.TokenizerFingerprint, card.ChatTemplate);
     }

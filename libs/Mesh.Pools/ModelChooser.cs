@@ -30,7 +30,7 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
         if (expert is not null)
             Check(expert);
         else if (IsPending(null))
-            throw new NotReadyException("The experts are still loading. GET /mesh/experts shows their progress.", null);
+            throw StillLoading();
         var named = needs.Experts?.Select(Member).ToList();
         if (expert is not null)
             return needs.Use == ModelUse.Write && expert.Model!.EmbeddingsOnly
@@ -67,6 +67,8 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
     /// <summary>Whether it has a member that can answer, and no two of different families.</summary>
     public bool CanAnswer(EnsembleSpec ensemble) =>
         experts.List().Any(e => ensemble.Experts.Contains(e.Id) && CanAnswer(e)) && MembersOf(ensemble).DistinctBy(e => PoolOf(e.Id)).Count() <= 1;
+
+    public static NotReadyException StillLoading() => new("The experts are still loading. GET /mesh/experts shows their progress.", null);
 
     public static NotReadyException NotReady(ExpertStatus expert) =>
         new($"The expert '{expert.Id}' is {expert.State.ToString().ToLowerInvariant()}{(expert.Reason is { } why ? $": {why}" : ".")}", expert.Id);
@@ -109,7 +111,7 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
     private ModelChoice Embedder(EnsembleSpec? ensemble, bool ranks)
     {
         // A joined machine's encoder would read everybody's texts, so it embeds only under its own name.
-        var encoders = experts.List().Where(e => e.Model is { EmbeddingsOnly: true } card && (ensemble?.Experts.Contains(e.Id) ?? MachineModel.MachineOf(card.ModelPath) is null));
+        var encoders = experts.List().Where(e => e.Model is { EmbeddingsOnly: true } card && (ensemble?.Experts.Contains(e.Id) ?? !card.IsJoined));
         var embedder = encoders.Concat(MembersOf(ensemble)).Where(CanAnswer).OrderBy(e => e.Id != Generalist).ThenBy(e => e.Model!.Ranks != ranks).FirstOrDefault();
         return embedder is null ? throw new NotReadyException("No expert is ready.", null) : new(PoolOf(embedder.Id), [embedder], IsAlone: true);
     }

@@ -10,7 +10,7 @@ namespace Mesh.Pools;
 internal sealed class ModelClaim(ModelChoice choice, TimeSpan? keepAlive, IExpertDirectory experts, IPoolRules rules, Residency residency, LoadingWait wait) : IDisposable
 {
     private readonly long _began = wait.Now;
-    private Hold? _hold, _ofGuests;
+    private Hold? _hold, _ofJoined;
 
     public ModelChoice Choice => choice;
 
@@ -42,16 +42,16 @@ internal sealed class ModelClaim(ModelChoice choice, TimeSpan? keepAlive, IExper
         Members = Residency.Fitting([.. Members.OrderBy(e => e.Model!.ContextLength <= longest)], tokens);
         await HoldAsync(tokens, cancellationToken);
         var isLoaded = await wait.WhileAsync(() => IsLoading, Only, choice.Pool.Queue, _began, cancellationToken);
-        if (choice.IsAlone && Current() is not [{ State: ExpertState.Ready }] and var alone)
-            throw alone is [var expert] ? ModelChooser.NotReady(expert) : ApiErrors.ModelNotFound(Members[0].Id.Value);
+        if (Only is { } only && (Current().FirstOrDefault() ?? throw ApiErrors.ModelNotFound(only.Value)) is { State: not ExpertState.Ready } expert)
+            throw ModelChooser.NotReady(expert);
         if (!isLoaded)
-            throw new NotReadyException("The experts are still loading. GET /mesh/experts shows their progress.", null);
+            throw ModelChooser.StillLoading();
     }
 
     public void Dispose()
     {
         _hold?.Dispose();
-        _ofGuests?.Dispose();
+        _ofJoined?.Dispose();
     }
 
     private async ValueTask HoldAsync(long tokens, CancellationToken cancellationToken)
@@ -59,14 +59,14 @@ internal sealed class ModelClaim(ModelChoice choice, TimeSpan? keepAlive, IExper
         if (!rules.MaySpeak)
             throw ApiErrors.Halted();
         // A joined machine can keep its memory for ever, so an ensemble that has members of its own does not wait for it.
-        var guests = Members.Where(e => MachineModel.MachineOf(e.Model!.ModelPath) is not null).Select(e => e.Id).ToList();
-        if (guests.Count == Members.Count)
-            guests.Clear();
-        if (guests.Count > 0)
-            _ofGuests = residency.Hold(guests, tokens, keepAlive, _ofGuests);
-        var hold = _hold = residency.Hold(Members.Select(e => e.Id).Except(guests), tokens, keepAlive, _hold);
+        var joined = Members.Where(e => e.Model!.IsJoined).Select(e => e.Id).ToList();
+        if (joined.Count == Members.Count)
+            joined.Clear();
+        if (joined.Count > 0)
+            _ofJoined = residency.Hold(joined, tokens, keepAlive, _ofJoined);
+        var hold = _hold = residency.Hold(Members.Select(e => e.Id).Except(joined), tokens, keepAlive, _hold);
         if (!await wait.WhileAsync(() => !hold.IsGranted, Only, choice.Pool.Queue, _began, cancellationToken))
-            throw new NotReadyException("The memory for this model is still in use by other answers. Please try again later. `mesh ps` shows what is loaded.", Only);
+            throw new NotReadyException("Other models are still using the memory that this one needs. Please try again later. `mesh ps` shows what is loaded.", Only);
     }
 
     private List<ExpertStatus> Current()

@@ -91,7 +91,7 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
         try
         {
             if (!needs.Waits && claim.IsLoading)
-                throw choice.IsAlone ? ModelChooser.NotReady(choice.Members[0]) : new("The experts are still loading. GET /mesh/experts shows their progress.", null);
+                throw choice.IsAlone ? ModelChooser.NotReady(choice.Members[0]) : ModelChooser.StillLoading();
             // Named experts are read as the first of them is, whoever leads their family.
             var (tokenizers, first) = (choice.Pool.Tokenizers, choice is { IsOpen: false, Members: [var one, ..] } ? one : null);
             if (!tokenizers.IsPrepared(first?.Model))

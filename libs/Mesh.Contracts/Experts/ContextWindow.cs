@@ -10,7 +10,7 @@ public static class ContextWindow
         foreach (var card in members)
         {
             all = Math.Max(all, card.ContextLength);
-            if (MachineModel.MachineOf(card.ModelPath) is null)
+            if (!card.IsJoined)
                 own = Math.Max(own, card.ContextLength);
         }
         return own > 0 ? own : all;

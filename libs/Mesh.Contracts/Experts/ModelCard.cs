@@ -8,6 +8,10 @@ public sealed record ModelCard
     public required string Name { get; init; }
     public required string ModelPath { get; init; }
 
+    /// <summary>It runs on a machine that joined, which can claim anything in this card.</summary>
+    [JsonIgnore]
+    public bool IsJoined => MachineModel.MachineOf(ModelPath) is not null;
+
     /// <summary>SHA-256, lower-case hex, over the ordered vocabulary, its merges and special ids.</summary>
     public required string TokenizerFingerprint { get; init; }
 

@@ -43,13 +43,13 @@ public static class ForgedModel
         var (tensors, values) = (reader.ReadUInt64(), reader.ReadUInt64());
         for (var i = 0ul; i < values; i++)
         {
-            Text();
-            Skip(reader.ReadUInt32());
+            reader.Text();
+            reader.Skip(reader.ReadUInt32());
         }
         var found = new List<(string Name, int Offset, int Blocks)>();
         for (var i = 0ul; i < tensors; i++)
         {
-            var (name, elements) = (Text(), 1L);
+            var (name, elements) = (reader.Text(), 1L);
             for (var dimensions = reader.ReadUInt32(); dimensions > 0; dimensions--)
                 elements *= reader.ReadInt64();
             var (type, offset) = (reader.ReadUInt32(), reader.ReadInt64());
@@ -58,18 +58,5 @@ public static class ForgedModel
         }
         var start = (int)((reader.BaseStream.Position + 31) / 32 * 32);
         return [.. found.Select(t => (t.Name, start + t.Offset, t.Blocks))];
-
-        string Text() => Encoding.UTF8.GetString(reader.ReadBytes((int)reader.ReadUInt64()));
-
-        void Skip(uint type)
-        {
-            if (type == 8)
-                Text();
-            else if (type == 9)
-                for (var (element, count) = (reader.ReadUInt32(), reader.ReadUInt64()); count > 0; count--)
-                    Skip(element);
-            else
-                reader.ReadBytes(type switch { 0 or 1 or 7 => 1, 2 or 3 => 2, 10 or 11 or 12 => 8, _ => 4 });
-        }
     }
 }

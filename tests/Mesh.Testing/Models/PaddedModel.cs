@@ -19,8 +19,8 @@ public static class PaddedModel
         var (tensors, values) = (reader.ReadInt64(), reader.ReadInt64());
         for (var i = 0; i < values; i++)
         {
-            var (key, type, at) = (Text(), reader.ReadUInt32(), At());
-            Skip(type);
+            var (key, type, at) = (reader.Text(), reader.ReadUInt32(), At());
+            reader.Skip(type);
             if (key is not ("llama.vocab_size" or "tokenizer.ggml.tokens" or "tokenizer.ggml.token_type"))
                 continue;
             // An array begins with the type of its elements.
@@ -38,7 +38,7 @@ public static class PaddedModel
         var (shift, grown) = (0L, new List<(int Offset, int RowBytes, int Rows)>());
         for (var i = 0; i < tensors; i++)
         {
-            var (name, dimensions, at) = (Text(), reader.ReadInt32(), At());
+            var (name, dimensions, at) = (reader.Text(), reader.ReadInt32(), At());
             reader.ReadBytes(dimensions * sizeof(long) + sizeof(uint));
             var offset = reader.ReadInt64();
             BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(At() - sizeof(long)), offset + shift);
@@ -60,8 +60,6 @@ public static class PaddedModel
 
         int At() => (int)reader.BaseStream.Position;
 
-        string Text() => Encoding.UTF8.GetString(reader.ReadBytes((int)reader.ReadUInt64()));
-
         void Flush()
         {
             writer.Write(bytes.AsSpan(copied..At()));
@@ -73,17 +71,6 @@ public static class PaddedModel
             var size = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(at));
             BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(at), size + padding);
             return size;
-        }
-
-        void Skip(uint type)
-        {
-            if (type == 8)
-                Text();
-            else if (type == 9)
-                for (var (element, count) = (reader.ReadUInt32(), reader.ReadUInt64()); count > 0; count--)
-                    Skip(element);
-            else
-                reader.ReadBytes(type switch { 0 or 1 or 7 => 1, 2 or 3 => 2, 10 or 11 or 12 => 8, _ => 4 });
         }
     }
 }
