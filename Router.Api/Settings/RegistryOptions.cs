@@ -28,6 +28,9 @@ public sealed class RegistryOptions
     /// <remarks>For workers that all run on one's own machines.</remarks>
     public bool OwnWorkers { get; set; }
 
+    /// <summary>Let untrusted machines answer as replicas of your own experts. They can read those prompts.</summary>
+    public bool UntrustedReplicas { get; set; }
+
     /// <summary>GGUF file whose tokenizer sets the family of <c>mesh</c>. Default: the first model that writes text.</summary>
     public string? Tokenizer { get; set; }
 

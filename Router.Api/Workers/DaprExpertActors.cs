@@ -53,6 +53,9 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
     public Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) =>
         CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<string>(ExpertActorContract.Identify, token), cancellationToken);
 
+    public Task<string> DigestAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<string>(ExpertActorContract.Digest, token), cancellationToken);
+
     public Task<byte[]> TokenizerAsync(ReplicaId replica, int offset, CancellationToken cancellationToken) =>
         CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<int, byte[]>(ExpertActorContract.Tokenizer, offset, token), cancellationToken);
 

@@ -57,6 +57,9 @@ public static class ExpertActorContract
     /// </summary>
     public const string Identify = "IdentifyAsync";
 
+    /// <summary><c>() -> string</c>: its <see cref="ModelCard.Digest"/>. Empty while its files are being read.</summary>
+    public const string Digest = "DigestAsync";
+
     /// <summary><c>string reason -> ()</c>: as <see cref="Retire"/>, and the machine that brought the expert is told why the mesh does not take it.</summary>
     public const string Reject = "RejectAsync";
 

@@ -22,6 +22,10 @@ public sealed record ExpertSpec
     [JsonIgnore]
     public TimeSpan? KeepAlive { get; init; }
 
+    /// <summary>Set where this is a further replica of that expert, on another worker. Neither sent, stored nor compared.</summary>
+    [JsonIgnore]
+    public ExpertId? ReplicaOf { get; init; }
+
     /// <summary>
     /// Absolute path of the GGUF file, which must lie under one of the worker's model roots; or the name of a hub's model
     /// (<c>hf:OWNER/REPO/FILE.gguf</c>), which the worker downloads unless it is there.

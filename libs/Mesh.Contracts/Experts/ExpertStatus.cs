@@ -72,6 +72,10 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasEvicted { get; init; }
 
+    /// <summary>Its joined machine is connected to no gateway.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAway { get; init; }
+
     /// <summary>How long it stays loaded without a request, by its machine's settings. Null or negative: until memory is short.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TimeSpan? KeepAlive { get; init; }

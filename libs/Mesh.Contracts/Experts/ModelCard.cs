@@ -27,6 +27,13 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? TokenizerFile { get; init; }
 
+    /// <summary>
+    /// SHA-256, lower-case hex, over the contents of its files, its adapters with their scales, and its template. Models that agree in it are replicas of each other.
+    /// Only a joined machine puts it here; a worker is asked for it (<see cref="ExpertActorContract.Digest"/>).
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Digest { get; init; }
+
     /// <summary>Null from a worker of an earlier release.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public WeightsFile? Weights { get; init; }

@@ -1,10 +1,33 @@
 namespace Mesh.Ensemble.Experts;
 
-/// <summary>What this router has under way at one expert. Sums of atomic additions: no step waits for another, in whatever order they begin and end.</summary>
+/// <summary>What is under way at one replica, for as long as a connection lasts. Sums of atomic additions: no step waits for another, in whatever order they begin and end.</summary>
 public sealed class ExpertLoad
 {
-    private int _outstanding;
-    private long _work;
+    private int _outstanding, _sessions;
+    private long _work, _tokens, _unread;
+    private volatile int _otherSessions;
+    private volatile bool _isLeaving, _isSilent;
+
+    /// <summary>This router's sessions that it takes part in now.</summary>
+    public int Sessions => Volatile.Read(ref _sessions);
+
+    /// <summary>The sessions of other routers, as its worker last said.</summary>
+    public int OtherSessions { get => _otherSessions; set => _otherSessions = value; }
+
+    /// <summary>Tokens of this router's answers that it has voted on.</summary>
+    public long Tokens => Interlocked.Read(ref _tokens);
+
+    /// <summary>Its worker is about to stop. It still answers, but sessions go to another replica if there is one.</summary>
+    public bool IsLeaving { get => _isLeaving; set => _isLeaving = value; }
+
+    /// <summary>A step is under way and several heartbeats are missing. Sessions do not wait for it if there is another replica.</summary>
+    public bool IsSilent { get => _isSilent; set => _isSilent = value; }
+
+    /// <summary>Through this router and through others.</summary>
+    public KnownPrompts Prompts { get; } = new();
+
+    /// <summary>Tokens of this router's prompts that it has yet to read.</summary>
+    internal long Unread => Interlocked.Read(ref _unread);
 
     /// <summary>Steps that were sent and have not ended.</summary>
     public int Outstanding => Volatile.Read(ref _outstanding);
@@ -22,6 +45,12 @@ public sealed class ExpertLoad
         Begin(time.GetElapsedTime(0).Ticks);
         return new(this, time);
     }
+
+    internal void AddSessions(int count) => Interlocked.Add(ref _sessions, count);
+
+    internal void AddTokens(int count) => Interlocked.Add(ref _tokens, count);
+
+    internal void AddUnread(int tokens) => Interlocked.Add(ref _unread, tokens);
 
     /// <param name="now">Ticks of the token loop's clock.</param>
     internal void Begin(long now)

@@ -3,7 +3,7 @@ using Mesh.Contracts.Experts;
 
 namespace Mesh.Ensemble.Experts;
 
-/// <summary>An admitted expert: what it is and how to reach it. A new object for every (re)registration.</summary>
+/// <summary>One replica of an admitted expert: what it is and how to reach it. A new object for every (re)registration.</summary>
 public sealed class ExpertPeer(ModelCard card, IExpertChannel channel)
 {
     /// <summary>Whose vote it gives. By default it is the expert's first replica.</summary>
@@ -14,7 +14,16 @@ public sealed class ExpertPeer(ModelCard card, IExpertChannel channel)
 
     public ModelCard Card { get; } = card;
     public IExpertChannel Channel { get; } = channel;
-    public ExpertLoad Load { get; } = new();
+    public ExpertLoad Load { get; init; } = new();
+
+    /// <summary>The name of the worker or the joined machine that computes; null where it is not known.</summary>
+    public string? Host { get; init; }
+
+    /// <summary>It is on a joined machine that was not invited as one of the mesh's own. That machine's owner can read what it is asked.</summary>
+    public bool IsUntrusted => Card.IsJoined && !Standing.IsOwn;
+
+    /// <summary>It may not answer for its expert, so only a request that names this replica gets it.</summary>
+    public bool OnlyByName { get; init; }
 
     /// <summary>Unless somebody says otherwise it is a stranger.</summary>
     public ExpertStanding Standing { get; init; } = new();
@@ -26,7 +35,7 @@ public sealed class ExpertPeer(ModelCard card, IExpertChannel channel)
     public bool Writes => !Card.EmbeddingsOnly;
 }
 
-/// <summary>The experts that may be asked now. Ready ones only: loading, busy-by-hand, refused and retired experts are not in it.</summary>
+/// <summary>The replicas that may be asked now. Those of one expert have the same <see cref="ExpertPeer.Id"/>. Loading, offline and refused ones are not in it.</summary>
 public interface IExpertPool
 {
     ImmutableArray<ExpertPeer> Peers { get; }

@@ -123,6 +123,12 @@ public interface IGenerationObserver
     /// <param name="tokens">The round's.</param>
     void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) { }
 
+    /// <summary>A replica gets the text. An expert has several in a session only if one took over from another.</summary>
+    void OnAsked(ExpertPeer replica) { }
+
+    /// <summary>As <see cref="OnVote"/>, for the replica that gave the vote.</summary>
+    void OnWeight(ExpertPeer replica, float weight, int tokens) { }
+
     /// <summary>At the end, for every expert that scored tokens of the text: by how much it foresaw them better than the mixture, in nats.</summary>
     void OnExpert(ExpertId expert, double sum, int tokens) { }
 }
@@ -173,7 +179,11 @@ public sealed record TokenTrace(double Milliseconds, IReadOnlyList<ExpertVote> V
 /// <param name="LogProbability">What it gave to the chosen token; null when it does not list it.</param>
 /// <param name="Bytes">Of its answer on the wire.</param>
 /// <param name="Dropped">Why its answer was not used (late, invalid, unreachable...), else null.</param>
-public sealed record ExpertVote(ExpertId Expert, float Weight, float? LogProbability, double Milliseconds, int Bytes, string? Dropped);
+public sealed record ExpertVote(ExpertId Expert, float Weight, float? LogProbability, double Milliseconds, int Bytes, string? Dropped)
+{
+    /// <summary>The one that was asked.</summary>
+    public ReplicaId Replica { get; init; } = ReplicaId.FirstOf(Expert);
+}
 
 public sealed class NoExpertException(string message) : Exception(message);
 

@@ -32,6 +32,10 @@ public interface IExpertActors
     Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) =>
         throw new ExpertUnreachableException(replica.Name, "It does not report its model files and build.");
 
+    /// <inheritdoc cref="ExpertActorContract.Digest"/>
+    Task<string> DigestAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        throw new ExpertUnreachableException(replica.Name, "It does not report the hash of its files.");
+
     /// <inheritdoc cref="ExpertActorContract.Tokenizer"/>
     Task<byte[]> TokenizerAsync(ReplicaId replica, int offset, CancellationToken cancellationToken) =>
         throw new ExpertUnreachableException(replica.Name, "It does not send its tokenizer.");

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
 
 namespace Mesh.Pools.Experts;
 
@@ -10,6 +11,9 @@ public interface IExpertConnection : IExpertChannel, IAsyncDisposable
 
     /// <summary>Completes when a step is under way: at once, or with the next one.</summary>
     Task Used { get; }
+
+    /// <summary>Where the connection notes what its worker tells of other routers, and that it leaves or is silent. Null: it notes nothing.</summary>
+    ExpertLoad? Load => null;
 
     /// <summary>True when steps go another way than the actor's calls, so that a lost sidecar does not end them.</summary>
     bool OutlivesSidecar { get; }

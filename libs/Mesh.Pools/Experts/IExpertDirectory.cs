@@ -5,8 +5,26 @@ namespace Mesh.Pools.Experts;
 /// <summary>The experts as people and the API see them: all of them, whatever their state. The ready ones are in <see cref="Mesh.Ensemble.Experts.IExpertPool"/>.</summary>
 public interface IExpertDirectory
 {
-    /// <summary>A snapshot of every known expert, in order of registration.</summary>
+    /// <summary>A snapshot of every known replica under its own name, in order of registration. An expert's first replica has the expert's name.</summary>
     IReadOnlyList<ExpertStatus> List();
+
+    /// <summary>One entry of <see cref="List"/>, without looking at the others.</summary>
+    ExpertStatus? Find(ExpertId name) => List().FirstOrDefault(e => e.Id == name);
+
+    /// <summary>The names of the experts, without their further replicas, in order of registration.</summary>
+    IReadOnlyList<ExpertId> Experts => [.. List().Select(e => e.Id).Where(name => ExpertOf(name) == name)];
+
+    /// <summary>The expert that the replica of this name is a copy of. Any other name is given back.</summary>
+    ExpertId ExpertOf(ExpertId name) => name;
+
+    /// <summary>All replicas of an expert, its first one first. For the name of a further replica, that one alone.</summary>
+    IReadOnlyList<ExpertId> ReplicasOf(ExpertId name) => [name];
+
+    /// <inheritdoc cref="Mesh.Ensemble.Experts.ExpertPeer.IsUntrusted"/>
+    bool IsUntrusted(ExpertId replica) => false;
+
+    /// <inheritdoc cref="Mesh.Ensemble.Experts.ExpertPeer.OnlyByName"/>
+    bool IsOnlyByName(ExpertId replica) => false;
 
     /// <summary>What clients call it: the name that the catalogue gives it, else its id.</summary>
     string NameOf(ExpertId id) => id.Value;

@@ -11,6 +11,9 @@ public sealed record EnsembleOverrides
     /// <summary>Names of the only experts that may take part; null is all.</summary>
     public IReadOnlyList<string>? Experts { get; init; }
 
+    /// <summary>No untrusted machine may read the request.</summary>
+    public bool OwnMachines { get; init; }
+
     /// <summary>The gate file it wants, of those that governance keeps.</summary>
     public string? GateHash { get; init; }
 

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
 
@@ -31,6 +32,18 @@ internal sealed class ChoiceObservers(IChoiceObserver[] all) : IChoiceObserver
     {
         foreach (var one in all)
             one.OnVote(expert, weight, answered, tokens);
+    }
+
+    public void OnAsked(ExpertPeer replica)
+    {
+        foreach (var one in all)
+            one.OnAsked(replica);
+    }
+
+    public void OnWeight(ExpertPeer replica, float weight, int tokens)
+    {
+        foreach (var one in all)
+            one.OnWeight(replica, weight, tokens);
     }
 
     public void OnExpert(ExpertId expert, double sum, int tokens)
