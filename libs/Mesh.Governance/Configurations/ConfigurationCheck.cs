@@ -21,7 +21,7 @@ public static class ConfigurationCheck
     /// <summary>Every one signs below a checkpoint, and the log does.</summary>
     public const int MostNodes = SignedNote.MostSignatures - 1;
 
-    public const int MostMachines = 128;
+    public const int MostMachines = 8192;
     private const double MostSeconds = 90 * 86_400.0;
 
     /// <summary>Everything that is wrong with it, as sentences; empty when all is well.</summary>

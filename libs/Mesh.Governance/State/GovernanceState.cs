@@ -34,7 +34,7 @@ public sealed record GovernanceState
     public const int MostOverrides = 256;
 
     /// <summary>Invitations that have not expired.</summary>
-    public const int MostInvitations = 256;
+    public const int MostInvitations = 2 * ConfigurationCheck.MostMachines;
 
     /// <summary>Before genesis.</summary>
     public static GovernanceState Empty { get; } = new();
