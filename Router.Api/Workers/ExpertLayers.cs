@@ -15,27 +15,58 @@ internal sealed record ExpertLayers
     public IReadOnlyList<ExpertId> Removed { get; init; } = [];
     public IReadOnlyList<JoinedExpert> Joined { get; init; } = [];
 
-    /// <summary>All that shall be there, in order; whoever replaces another takes its place.</summary>
+    /// <summary>The numbers of replicas that people have voted for. They go over those of the specifications.</summary>
+    public IReadOnlyDictionary<ExpertId, int> Replicas { get; init; } = new Dictionary<ExpertId, int>();
+
+    /// <summary>All that shall be there, in order; whoever replaces another takes its place. Further replicas follow their expert.</summary>
     public List<ExpertSpec> Wanted
     {
         get
         {
-            var wanted = new List<ExpertSpec>(Catalogue?.Experts ?? []);
-            wanted.RemoveAll(spec => Stored.Removed.Contains(spec.Id));
-            Put(wanted, Stored.Specs);
-            Put(wanted, Admitted);
-            wanted.AddRange(Joined.Select(j => j.Spec).Where(spec => wanted.All(w => w.Id != spec.Id)).ToArray());
-            wanted.RemoveAll(spec => Removed.Contains(spec.Id));
+            var (own, wanted, removed) = (Own, new List<ExpertSpec>(), Removed.ToHashSet());
+            HashSet<string>? names = null;
+            foreach (var spec in own.Values)
+            {
+                wanted.Add(spec);
+                for (var i = 1; i < spec.Replicas; i++)
+                    wanted.Add(spec with { Id = FreeName(spec.Id, names ??= Names(own.Keys)), ReplicaOf = spec.Id, Replicas = 1, GivenName = null, Aliases = [] });
+            }
+            var ids = wanted.Select(spec => spec.Id).ToHashSet();
+            wanted.AddRange(Joined.Select(j => j.Spec).Where(spec => !removed.Contains(spec.Id) && ids.Add(spec.Id)));
             return wanted;
         }
     }
 
-    private static void Put(List<ExpertSpec> wanted, IReadOnlyList<ExpertSpec> specs)
+    /// <summary>The experts of the workers, each with the number of replicas that holds.</summary>
+    public OrderedDictionary<ExpertId, ExpertSpec> Own
     {
-        foreach (var spec in specs)
-            if (wanted.FindIndex(w => w.Id == spec.Id) is >= 0 and var index)
-                wanted[index] = spec;
-            else
-                wanted.Add(spec);
+        get
+        {
+            var (own, deleted, removed) = (new OrderedDictionary<ExpertId, ExpertSpec>(), Stored.Removed.ToHashSet(), Removed.ToHashSet());
+            foreach (var spec in (Catalogue?.Experts ?? []).Where(spec => !deleted.Contains(spec.Id)).Concat(Stored.Specs).Concat(Admitted))
+                if (!removed.Contains(spec.Id))
+                    own[spec.Id] = spec with { Replicas = Math.Clamp(Replicas.GetValueOrDefault(spec.Id, spec.Replicas), 1, ExpertSpec.MaxReplicas) };
+            return own;
+        }
     }
+
+    /// <summary><c>code.2</c>, or the next number that is free, which it takes. A long name is cut to make room for the number.</summary>
+    private static ExpertId FreeName(ExpertId expert, HashSet<string> taken)
+    {
+        const int MaxLength = 64;
+        for (var number = 2; ; number++)
+        {
+            var suffix = FormattableString.Invariant($".{number}");
+            var name = expert.Value[..Math.Min(expert.Value.Length, MaxLength - suffix.Length)].TrimEnd('.') + suffix;
+            if (taken.Add(name))
+                return ExpertId.Parse(name);
+        }
+    }
+
+    /// <summary>All that mean something else. A name that was removed by a vote may not answer.</summary>
+    private HashSet<string> Names(IEnumerable<ExpertId> own) => new(
+        own.Concat(Removed).Select(id => id.Value)
+            .Concat((Catalogue?.Experts ?? []).SelectMany(spec => spec.Aliases.Append(spec.GivenName ?? spec.Id.Value)))
+            .Concat((Catalogue?.Ensembles ?? []).SelectMany(ensemble => ensemble.Aliases.Append(ensemble.Name))),
+        StringComparer.OrdinalIgnoreCase);
 }

@@ -8,6 +8,8 @@ public sealed record ExpertSpec
     /// <summary>The largest number that earlier releases accept, so that their tools can read, sign and verify it.</summary>
     public const int FittingLayers = 10_000;
 
+    public const int MaxReplicas = 64;
+
     public required ExpertId Id { get; init; }
 
     /// <summary>What a catalogue calls it, where that is no id: <c>Heron-4B:Q8_0</c>. Only the router's clients use it; it is neither sent, stored nor compared.</summary>
@@ -22,9 +24,21 @@ public sealed record ExpertSpec
     [JsonIgnore]
     public TimeSpan? KeepAlive { get; init; }
 
-    /// <summary>Set where this is a further replica of that expert, on another worker. Neither sent, stored nor compared.</summary>
+    /// <summary>Set where this is a further replica of that expert, on another worker. Neither sent nor stored.</summary>
     [JsonIgnore]
     public ExpertId? ReplicaOf { get; init; }
+
+    /// <summary>On how many workers it shall run, 1 to <see cref="MaxReplicas"/>. It is not compared, so another number reloads nothing.</summary>
+    [JsonIgnore]
+    public int Replicas
+    {
+        get => ReplicasUnlessOne ?? 1;
+        init => ReplicasUnlessOne = value == 1 ? null : value;
+    }
+
+    /// <summary><see cref="Replicas"/> in JSON. Leaving out 1 keeps stored and signed data readable for earlier releases.</summary>
+    [JsonPropertyName("replicas"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? ReplicasUnlessOne { get; init; }
 
     /// <summary>
     /// Absolute path of the GGUF file, which must lie under one of the worker's model roots; or the name of a hub's model
@@ -59,7 +73,7 @@ public sealed record ExpertSpec
     public bool Equals(ExpertSpec? other) =>
         other is not null && (Id, ModelPath, Threads, GpuLayers, ContextLength, Description, ChatTemplate, DraftModelPath) ==
         (other.Id, other.ModelPath, other.Threads, other.GpuLayers, other.ContextLength, other.Description, other.ChatTemplate, other.DraftModelPath)
-        && Adapters.SequenceEqual(other.Adapters);
+        && ReplicaOf == other.ReplicaOf && Adapters.SequenceEqual(other.Adapters);
 
     public override int GetHashCode() => HashCode.Combine(Id, ModelPath, Threads, GpuLayers, ContextLength, Description, Adapters.Count);
 }

@@ -4,8 +4,8 @@ namespace Mesh.Pools.Memory;
 internal static class Eviction
 {
     /// <summary>
-    /// The fewest of the oldest: idle experts before those that answer, each in the order of last use. The request's own experts come last. Loading one anew
-    /// frees a cache that earlier requests have grown.
+    /// The fewest of the oldest: idle experts before those that answer, further replicas before first ones, each in the order of last use. The request's own
+    /// experts come last. Loading one anew frees a cache that earlier requests have grown.
     /// </summary>
     /// <param name="staying">The machine's experts that are loaded and not leaving.</param>
     /// <param name="wanted">The request's experts on that machine.</param>
@@ -14,7 +14,7 @@ internal static class Eviction
     public static List<Resident> Choose(IReadOnlyList<Resident> staying, IReadOnlyList<Resident> wanted, long tokens, long budget)
     {
         var victims = new List<Resident>();
-        foreach (var next in staying.OrderBy(wanted.Contains).ThenBy(r => r.IsHeld).ThenBy(r => r.IsHeld ? 0 : r.IdleSince).ThenBy(r => r.LastTicket))
+        foreach (var next in staying.OrderBy(wanted.Contains).ThenBy(r => r.IsHeld).ThenBy(r => !r.IsFurther).ThenBy(r => r.IsHeld ? 0 : r.IdleSince).ThenBy(r => r.LastTicket))
         {
             if (Fits(victims))
                 break;

@@ -7,6 +7,9 @@ namespace Mesh.Pools.Memory;
 /// <param name="Worker">Experts share their weights only within a worker.</param>
 internal readonly record struct Footprint(long Bytes, string? Worker, WeightsFile? Weights)
 {
+    /// <summary>What it takes where another expert has its weights already.</summary>
+    public long BytesBesideWeights => Bytes - Math.Min(Weights?.Bytes ?? 0, Bytes);
+
     /// <param name="status">With a card.</param>
     /// <param name="tokens">Of all its sessions together.</param>
     public static Footprint Of(ExpertStatus status, long tokens)
@@ -20,7 +23,7 @@ internal readonly record struct Footprint(long Bytes, string? Worker, WeightsFil
     {
         var (sum, seen) = (0L, new HashSet<(string?, string)>());
         foreach (var expert in experts)
-            sum += expert.Bytes - (expert.Weights is { } weights && !seen.Add((expert.Worker, weights.Id)) ? Math.Min(weights.Bytes, expert.Bytes) : 0);
+            sum += expert.Weights is { } weights && !seen.Add((expert.Worker, weights.Id)) ? expert.BytesBesideWeights : expert.Bytes;
         return sum;
     }
 }

@@ -28,5 +28,10 @@ public sealed class Hold : IDisposable
     /// <summary>It only has its experts loaded, and ends when it is granted.</summary>
     internal bool OnlyLoads { get; init; }
 
+    internal bool IsWaiting { get; set; }
+
+    /// <summary>Those that list it as waiting.</summary>
+    internal List<MachineAccount> Accounts { get; } = [];
+
     public void Dispose() => _residency.End(this);
 }

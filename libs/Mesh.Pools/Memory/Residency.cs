@@ -4,21 +4,21 @@ namespace Mesh.Pools.Memory;
 
 /// <summary>
 /// Decides which experts are loaded, so that each machine stays within its memory budget. Requests get memory in the order of their arrival. An expert that has
-/// to make room takes no new requests, finishes those that it has, and is unloaded then. Safe for concurrent use.
+/// to make room takes no new requests, finishes those that it has, and is unloaded then. An expert's further replicas are loaded with it, into free memory only.
+/// Safe for concurrent use.
 /// </summary>
 public sealed class Residency : IDisposable
 {
-    /// <summary>A timer takes 49 days at most, and waking early does no harm.</summary>
-    private static readonly TimeSpan MaxSleep = TimeSpan.FromDays(1);
-
     private readonly TimeProvider _time;
-    private readonly ITimer _expiry;
+    private readonly Accounts _accounts;
     private readonly Dictionary<ExpertId, Resident> _residents = [];
-    private readonly List<Hold> _waiting = [];
-    private readonly List<Copy> _copies = [];
 
-    public Residency(TimeProvider time) =>
-        (_time, _expiry) = (time, time.CreateTimer(_ => Change(() => { }), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+    /// <summary>By the expert that they are replicas of.</summary>
+    private readonly Dictionary<ExpertId, List<Resident>> _further = [];
+
+    private long _added;
+
+    public Residency(TimeProvider time) => (_time, _accounts) = (time, new(time, OnExpiry, OnGranted));
 
     internal Lock Gate { get; } = new();
 
@@ -28,13 +28,21 @@ public sealed class Residency : IDisposable
 
     /// <summary>Takes the expert into the accounts, in the place of another of its name, until the result is disposed.</summary>
     /// <param name="keepAlive">See <see cref="ExpertSpec.KeepAlive"/>.</param>
-    public Resident Add(ExpertId expert, TimeSpan? keepAlive)
+    /// <param name="replicaOf">See <see cref="ExpertSpec.ReplicaOf"/>.</param>
+    public Resident Add(ExpertId expert, TimeSpan? keepAlive, ExpertId? replicaOf = null)
     {
         lock (Gate)
-            return _residents[expert] = new(this, expert, keepAlive);
+        {
+            if (_residents.TryGetValue(expert, out var old))
+                Remove(old);
+            var resident = _residents[expert] = new(this, expert, replicaOf ?? expert, keepAlive, ++_added);
+            if (resident.IsFurther && !_further.TryAdd(resident.Expert, [resident]))
+                _further[resident.Expert].Add(resident);
+            return resident;
+        }
     }
 
-    /// <summary>Claims memory for a request. Experts whose memory is not known are passed over.</summary>
+    /// <summary>Claims memory for a request. Experts whose memory is not known are passed over, and so are replicas that have no worker or no free memory.</summary>
     /// <param name="experts">They fit together, see <see cref="Fitting"/>.</param>
     /// <param name="tokens">That each of them will hold for the request.</param>
     /// <param name="keepAlive">How long they stay loaded afterwards. Negative: until memory is short. Null: as their entries or machines say.</param>
@@ -44,25 +52,39 @@ public sealed class Residency : IDisposable
         lock (Gate)
         {
             if (earlier is not null)
-                Withdraw(earlier);
-            return Enqueue(new(this, earlier?.Ticket ?? ++LastTicket, Find(experts), tokens, keepAlive));
+                _accounts.Withdraw(earlier);
+            var asked = Find(experts).FindAll(r => !r.IsBarred);
+            // Where the first replica is asked for too, it has the first right to free memory.
+            var held = asked.FindAll(r => !r.IsFurther || r.IsIn || (!asked.Exists(first => first.Id == r.Expert) && TryEnter(r)));
+            var hold = new Hold(this, earlier?.Ticket ?? ++LastTicket, held, tokens, keepAlive);
+            _accounts.Enqueue(hold);
+            _accounts.Settle();
+            return hold;
         }
     }
 
     /// <summary>Has it loaded before anybody asks for it.</summary>
-    /// <param name="evicts">False: only if the memory is free and nobody waits for any.</param>
+    /// <param name="evicts">False: only if the memory is free and nobody waits for any on its machine.</param>
     public void Preload(ExpertId expert, bool evicts) => Change(() =>
     {
-        if (Find([expert]) is not [{ Machine: { } machine, TakesMemory: false } resident])
+        if (Find([expert]) is not [{ CanLoad: true, TakesMemory: false } resident])
             return;
-        if (evicts)
-            _waiting.Add(new(this, ++LastTicket, [resident], 0, null) { OnlyLoads = true });
-        else if (_waiting.Count == 0 && Array.TrueForAll(BudgetsOver([machine]), budget => BytesOn(budget, [resident], 0) <= budget.BudgetBytes))
-            resident.Enter();
+        if (evicts && !resident.IsFurther)
+            _accounts.Enqueue(new(this, ++LastTicket, [resident], 0, null) { OnlyLoads = true });
+        else if (TryEnter(resident))
+            foreach (var replica in ReplicasBeside(resident))
+                TryEnter(replica);
     });
 
-    /// <summary>Unloads them as soon as they answer nothing.</summary>
-    public void Unload(IEnumerable<ExpertId> experts) => Change(() => Find(experts).FindAll(r => r.IsIn).ForEach(r => r.AskedKeepAlive = TimeSpan.Zero));
+    /// <summary>Unloads them, with their further replicas, as soon as they answer nothing.</summary>
+    public void Unload(IEnumerable<ExpertId> experts) => Change(() =>
+    {
+        foreach (var resident in Find(experts).SelectMany(r => (_further.GetValueOrDefault(r.Id) ?? []).Prepend(r)).Where(r => r.IsIn))
+        {
+            resident.AskedKeepAlive = TimeSpan.Zero;
+            _accounts.Open(resident);
+        }
+    });
 
     /// <summary>Sets free memory aside for a second copy of a model, until the result is disposed. Null: there is not enough.</summary>
     /// <param name="onNeeded">Is called on another thread when a request waits for this memory.</param>
@@ -72,16 +94,17 @@ public sealed class Residency : IDisposable
     {
         lock (Gate)
         {
+            var account = _accounts.Open(machine.Machine);
             if (gpuBytes > 0 && replaced?.Machine?.Machine == machine.Machine && replaced.OnGpu.Bytes > 0
-                && GpusOf(machine, []).Bytes + CopiesOnGpus(machine).Sum(c => c.GpuBytes) + gpuBytes > machine.GpuBytes)
+                && account.Gpus([]).Bytes + account.CopiesOnGpus.Sum(c => c.GpuBytes) + gpuBytes > machine.GpuBytes)
             {
                 replaced.MayMeetOldCopy = true;
                 return null;
             }
-            if (Array.Exists(BudgetsOver([machine]), budget => BytesOn(budget, [], 0) + bytes > budget.BudgetBytes))
+            if (Array.Exists(account.BudgetsOver([machine]), budget => account.BytesOn(budget, [], 0) + bytes > budget.BudgetBytes))
                 return null;
-            _copies.Add(new(this, machine, bytes, gpuBytes, onNeeded));
-            return _copies[^1];
+            account.Copies.Add(new(this, machine, bytes, gpuBytes, onNeeded));
+            return account.Copies[^1];
         }
     }
 
@@ -89,186 +112,107 @@ public sealed class Residency : IDisposable
     public DateTimeOffset? ExpiryOf(ExpertId expert)
     {
         lock (Gate)
-            return Find([expert]) is [{ IsIn: true, KeepAlive: { } time } resident] ? _time.GetUtcNow() + (resident.IsHeld ? time : Left(resident)) : null;
+            return Find([expert]) is [{ IsIn: true, KeepAlive: { } time, Account: { } account } resident]
+                ? _time.GetUtcNow() + (resident.IsHeld ? time : account.TimeLeft(resident))
+                : null;
     }
 
     /// <summary>Those of the experts, from the first on, that their machines can hold at the same time.</summary>
     /// <param name="tokens">That each of them will hold.</param>
     public static IReadOnlyList<ExpertStatus> Fitting(IReadOnlyList<ExpertStatus> experts, long tokens)
     {
-        if (Shortage(experts, tokens) is null)
-            return experts;
-        var fitting = new List<ExpertStatus>();
+        var (packing, fitting) = (new Packing(experts, tokens), new List<ExpertStatus>(experts.Count));
         foreach (var expert in experts)
-            if (fitting.Count == 0 || Shortage([.. fitting, expert], tokens) is null)
+            if (packing.Fits(expert))
+            {
+                packing.Add(expert);
                 fitting.Add(expert);
-        return fitting;
+            }
+            else if (fitting.Count == 0)
+                return [expert];
+        return fitting.Count == experts.Count ? experts : fitting;
     }
 
     /// <summary>Bytes that the experts need of a machine that cannot hold them at the same time, and its budget. Null: all fit.</summary>
     public static (long Needed, long Budget)? Shortage(IReadOnlyList<ExpertStatus> experts, long tokens)
     {
-        var known = experts.Where(e => e is { Model: not null, Memory: not null }).ToArray();
-        foreach (var machine in known.Select(e => e.Memory!).Distinct())
-            if (Footprint.Sum(known.Where(e => machine.Covers(e.Memory!)).Select(e => Footprint.Of(e, tokens))) is var needed && needed > machine.BudgetBytes)
-                return (needed, machine.BudgetBytes);
-        return null;
+        var packing = new Packing(experts, tokens);
+        foreach (var expert in experts)
+            packing.Add(expert);
+        return packing.Shortage;
     }
 
-    public void Dispose() => _expiry.Dispose();
+    public void Dispose()
+    {
+        lock (Gate)
+            _accounts.Dispose();
+    }
 
-    internal void Change(Action change)
+    /// <summary>Whether the loaded experts of its machine leave its GPUs too little for all of its layers.</summary>
+    internal bool IsCrowded(Resident resident) => resident.Machine is { GpuBytes: > 0 } && !_accounts.Open(resident)!.Gpus([resident]).FitsWhole;
+
+    internal void Report(Resident resident, ExpertStatus status) => Change(() =>
+    {
+        var (couldLoad, counts) = (resident.CanLoad, _residents.GetValueOrDefault(resident.Id) == resident);
+        _accounts.Open(resident);
+        resident.Take(status);
+        _accounts.Place(resident, counts);
+        if (counts && !couldLoad && ReplicasBeside(resident).Any(other => other.IsIn))
+            TryEnter(resident);
+    });
+
+    internal void End(Hold hold) => Change(() => _accounts.Withdraw(hold));
+
+    internal void Remove(Resident resident) => Change(() =>
+    {
+        if (_residents.GetValueOrDefault(resident.Id) != resident)
+            return;
+        _residents.Remove(resident.Id);
+        _accounts.Place(resident, counts: false);
+        if (_further.TryGetValue(resident.Expert, out var replicas) && replicas.Remove(resident) && replicas.Count == 0)
+            _further.Remove(resident.Expert);
+    });
+
+    internal void Remove(Copy copy) => Change(() => _accounts.Open(copy.Machine.Machine).Copies.Remove(copy));
+
+    private void Change(Action change)
     {
         lock (Gate)
         {
             change();
-            Settle();
+            _accounts.Settle();
         }
     }
 
-    /// <summary>Whether the loaded experts of its machine leave its GPUs too little for all of its layers.</summary>
-    internal bool IsCrowded(Resident resident) => resident.Machine is { GpuBytes: > 0 } machine && !GpusOf(machine, [resident]).FitsWhole;
+    private void OnExpiry(object? machine) => Change(() => _accounts.Open((string)machine!));
 
-    internal void End(Hold hold) => Change(() => Withdraw(hold));
-
-    internal void Remove(Resident resident) => Change(() =>
+    /// <summary>A request for one replica counts as a use of all, so they come and go together.</summary>
+    private void OnGranted(Hold hold)
     {
-        if (_residents.GetValueOrDefault(resident.Id) == resident)
-            _residents.Remove(resident.Id);
-    });
-
-    internal void Remove(Copy copy) => Change(() => _copies.Remove(copy));
+        if (_further.Count == 0)
+            return;
+        foreach (var replica in hold.Experts.DistinctBy(r => r.Expert).SelectMany(ReplicasBeside).Where(r => !r.IsHeld))
+            if (replica.IsIn || (replica.KeepAliveAfter(hold) != TimeSpan.Zero && TryEnter(replica)))
+            {
+                replica.Renew(hold);
+                _accounts.Open(replica);
+            }
+    }
 
     private List<Resident> Find(IEnumerable<ExpertId> experts) => [.. experts.Select(_residents.GetValueOrDefault).OfType<Resident>()];
 
-    private Hold Enqueue(Hold hold)
-    {
-        _waiting.Insert(_waiting.FindLastIndex(other => other.Ticket < hold.Ticket) + 1, hold);
-        Settle();
-        return hold;
-    }
+    private IEnumerable<Resident> ReplicasBeside(Resident resident) =>
+        _further.TryGetValue(resident.Expert, out var further) ? Find([resident.Expert]).Concat(further).Where(other => other != resident) : [];
 
-    private void Withdraw(Hold hold)
+    /// <summary>Has it loaded if that takes no other expert's memory.</summary>
+    private bool TryEnter(Resident resident)
     {
-        if (!_waiting.Remove(hold) && hold.IsGranted)
-            foreach (var resident in hold.Experts)
-                resident.Release(hold);
-        hold.IsGranted = false;
-    }
-
-    private void Settle()
-    {
-        // An expert that was never loaded leaves at once, which may be just what a request waits for.
-        while (Admit())
-        {
-        }
-        foreach (var machine in _residents.Values.Where(r => r.IsIn).Select(r => r.Machine!).Distinct().ToArray())
-            if (BytesOn(machine, [], 0) > machine.BudgetBytes)
-                Eviction.Choose(Staying(machine), [], 0, machine.BudgetBytes).FindAll(IsIdle).ForEach(r => r.Leave());
-        Expire();
-    }
-
-    /// <returns>Whether memory has become free.</returns>
-    private bool Admit()
-    {
-        // What an earlier request waits for is not given to a later one.
-        var (closed, claimed) = (new HashSet<Resident>(), new HashSet<MachineMemory>());
-        foreach (var hold in _waiting.ToArray())
-        {
-            var mustWait = hold.Experts.Any(r => closed.Contains(r) && hold.Ticket > r.OpenUntil);
-            foreach (var machine in mustWait ? [] : BudgetsOver([.. hold.Experts.Select(r => r.Machine).OfType<MachineMemory>().Distinct()]))
-            {
-                var wanted = hold.Experts.Where(r => r.Machine is { } own && machine.Covers(own)).ToArray();
-                var isFirst = !claimed.Contains(machine);
-                if (isFirst && GpuRoom.IsNeeded(wanted) && (RecallFromGpus(machine, wanted) || GpusOf(machine, wanted).Make(IsIdle, r => _time.GetElapsedTime(r.IdleSince))))
-                {
-                    claimed.Add(machine);
-                    mustWait = true;
-                    continue;
-                }
-                if (Array.TrueForAll(wanted, r => r.IsIn && r.With(hold.Tokens) == r.With(0)))
-                    continue;
-                var fits = !Array.Exists(wanted, r => r.IsLeaving) && BytesOn(machine, wanted, hold.Tokens) <= machine.BudgetBytes;
-                if (fits && (isFirst || Array.TrueForAll(wanted, r => r.IsIn && hold.Ticket <= r.OpenUntil)))
-                    continue;
-                var victims = isFirst ? MakeRoom(machine, wanted, hold.Tokens) : [];
-                if (victims.Exists(r => !r.TakesMemory))
-                    return true;
-                // With nothing left to wait for, the worker's own check has the last word.
-                if (isFirst && victims.Count == 0 && !IsFreeing(machine))
-                    continue;
-                closed.UnionWith(victims);
-                claimed.Add(machine);
-                mustWait = true;
-            }
-            if (!mustWait)
-                Grant(hold);
-        }
-        return false;
-    }
-
-    /// <returns>The experts that have to go. The idle ones are on their way.</returns>
-    private List<Resident> MakeRoom(MachineMemory machine, Resident[] wanted, long tokens)
-    {
-        foreach (var copy in _copies.Where(c => machine.Covers(c.Machine)))
-            copy.Recall();
-        var victims = Eviction.Choose(Staying(machine), wanted, tokens, machine.BudgetBytes);
-        victims.FindAll(r => !r.IsHeld).ForEach(r => r.Leave());
-        return victims;
-    }
-
-    /// <returns>Whether second copies are leaving the GPUs, because experts that are not loaded need the room.</returns>
-    private bool RecallFromGpus(MachineMemory machine, Resident[] wanted)
-    {
-        var copies = CopiesOnGpus(machine);
-        if (Array.TrueForAll(wanted, r => r.IsIn) || GpusOf(machine, wanted).Bytes + copies.Sum(c => c.GpuBytes) <= machine.GpuBytes)
+        if (resident is not { CanLoad: true, TakesMemory: false })
             return false;
-        copies.ForEach(c => c.Recall());
-        return copies.Exists(c => c.CanBeRecalled);
+        if (_accounts.Open(resident)!.HasRoomFor(resident))
+            resident.Enter();
+        else
+            resident.LacksMemory = true;
+        return resident.IsIn;
     }
-
-    private List<Copy> CopiesOnGpus(MachineMemory machine) => _copies.FindAll(c => c.GpuBytes > 0 && c.Machine.Machine == machine.Machine);
-
-    private void Grant(Hold hold)
-    {
-        _waiting.Remove(hold);
-        foreach (var resident in hold.Experts)
-            resident.Grant(hold);
-        hold.IsGranted = true;
-        if (hold.OnlyLoads)
-            Withdraw(hold);
-    }
-
-    private void Expire()
-    {
-        TimeSpan? next = null;
-        foreach (var resident in _residents.Values.Where(r => r is { IsIn: true, IsReady: true, KeepAlive: not null } && IsIdle(r)))
-            if (Left(resident) is { Ticks: > 0 } left)
-                next = left > (next ?? MaxSleep) ? next ?? MaxSleep : left;
-            else
-                resident.Leave();
-        _expiry.Change(next is { } due ? due + TimeSpan.FromMilliseconds(1) : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-    }
-
-    private TimeSpan Left(Resident resident) => resident.KeepAlive!.Value - _time.GetElapsedTime(resident.IdleSince);
-
-    private bool IsIdle(Resident resident) => !resident.IsHeld && !_waiting.Exists(hold => hold.Experts.Contains(resident));
-
-    private bool IsFreeing(MachineMemory machine) => On(machine).Any(r => r.IsLeaving) || _copies.Exists(c => machine.Covers(c.Machine));
-
-    private IEnumerable<Resident> On(MachineMemory machine) => _residents.Values.Where(r => r.Machine is { } own && machine.Covers(own));
-
-    /// <summary>These, and the larger ones of other workers on the same machines.</summary>
-    private MachineMemory[] BudgetsOver(MachineMemory[] machines) =>
-        [.. machines.Union(_residents.Values.Where(r => r is { TakesMemory: true, Machine: { } own } && Array.Exists(machines, own.Covers)).Select(r => r.Machine!))];
-
-    /// <summary>The workers of a machine share its GPUs, whatever their budgets are.</summary>
-    private GpuRoom GpusOf(MachineMemory machine, Resident[] wanted) => new(_residents.Values.Where(r => r.Machine?.Machine == machine.Machine), wanted);
-
-    private Resident[] Staying(MachineMemory machine) => [.. On(machine).Where(r => r.IsIn)];
-
-    /// <summary>What the machine holds now, and these experts with so many tokens more.</summary>
-    private long BytesOn(MachineMemory machine, Resident[] wanted, long tokens) =>
-        Footprint.Sum(On(machine).Where(r => r.TakesMemory).Except(wanted).Select(r => r.With(0)).Concat(wanted.Select(r => r.With(tokens))))
-        + _copies.Where(c => machine.Covers(c.Machine)).Sum(c => c.Bytes);
 }

@@ -9,8 +9,10 @@ public sealed class Resident : IDisposable
     private readonly TimeSpan? _keepAlive;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Stay _stay;
+    private volatile bool _isSurplus;
 
-    internal Resident(Residency residency, ExpertId id, TimeSpan? keepAlive) => (_residency, Id, _keepAlive) = (residency, id, keepAlive);
+    internal Resident(Residency residency, ExpertId id, ExpertId expert, TimeSpan? keepAlive, long number) =>
+        (_residency, Id, Expert, _keepAlive, Number) = (residency, id, expert, keepAlive, number);
 
     private enum Stay { Out, In, Leaving }
 
@@ -26,7 +28,43 @@ public sealed class Resident : IDisposable
     /// <summary>A request needs it.</summary>
     public bool IsHeld => Holds > 0;
 
+    /// <summary>It is a replica without a worker of its own, so it must not be loaded. This takes effect with the next report that has a card.</summary>
+    public bool IsSurplus
+    {
+        get => _isSurplus;
+        set => _isSurplus = value;
+    }
+
+    /// <summary>Why this replica is not loaded with the others, for people. Null: nothing keeps it from that.</summary>
+    public string? Obstacle => IsBarred ? "It needs another worker: each replica of an expert runs on a different one."
+        : IsFurther && LacksMemory ? "It needs more free memory: a further replica never unloads another expert."
+        : null;
+
     internal ExpertId Id { get; }
+
+    /// <summary>The one that it is a replica of.</summary>
+    internal ExpertId Expert { get; }
+
+    internal bool IsFurther => Id != Expert;
+
+    /// <summary>In the order of registration.</summary>
+    internal long Number { get; }
+
+    /// <summary>The one that it counts in.</summary>
+    internal MachineAccount? Account { get; set; }
+
+    /// <summary>The requests that wait for it.</summary>
+    internal HashSet<Hold> Waiting { get; } = [];
+
+    internal bool IsIdle => !IsHeld && Waiting.Count == 0;
+
+    /// <summary><see cref="IsSurplus"/> as of the last report.</summary>
+    internal bool IsBarred { get; private set; }
+
+    internal bool CanLoad => Facts is not null && !IsBarred;
+
+    /// <summary>The last attempt to load it found too little free memory.</summary>
+    internal bool LacksMemory { get; set; }
 
     /// <summary>The last status that told its size and its machine. Null: nothing is known of its memory, so it is in no account.</summary>
     internal ExpertStatus? Facts { get; private set; }
@@ -61,7 +99,7 @@ public sealed class Resident : IDisposable
     internal long IdleSince { get; private set; }
 
     /// <summary>By the last request; else by its entry or its machine. Null: for ever.</summary>
-    internal TimeSpan? KeepAlive => (AskedKeepAlive ?? _keepAlive ?? Facts?.KeepAlive) is { Ticks: >= 0 } time ? time : null;
+    internal TimeSpan? KeepAlive => KeepAliveBy(AskedKeepAlive);
 
     internal TimeSpan? AskedKeepAlive { get; set; }
 
@@ -77,7 +115,7 @@ public sealed class Resident : IDisposable
     /// <summary>A cache does not shrink, and the worker tells its size only a moment later.</summary>
     private long PeakTokens { get; set; }
 
-    public void Report(ExpertStatus status) => _residency.Change(() => Take(status));
+    public void Report(ExpertStatus status) => _residency.Report(this, status);
 
     /// <summary>False: it is no longer wanted. Otherwise its memory counts from now on, whatever is reported before the worker answers.</summary>
     public bool TryBeginLoad()
@@ -97,9 +135,9 @@ public sealed class Resident : IDisposable
 
     internal void Enter()
     {
-        if (IsIn || Facts is null)
+        if (IsIn || !CanLoad)
             return;
-        (OpenUntil, IdleSince) = (long.MaxValue, _residency.Now);
+        (OpenUntil, IdleSince, LacksMemory) = (long.MaxValue, _residency.Now, false);
         Become(Stay.In);
     }
 
@@ -114,21 +152,28 @@ public sealed class Resident : IDisposable
 
     internal void Release(Hold hold) => (Holds, Tokens, IdleSince) = (Holds - 1, Tokens - hold.Tokens, _residency.Now);
 
-    private void Take(ExpertStatus status)
+    /// <summary>Another replica of its expert got the request.</summary>
+    internal void Renew(Hold hold) => (AskedKeepAlive, IdleSince) = (hold.KeepAlive, _residency.Now);
+
+    internal TimeSpan? KeepAliveAfter(Hold hold) => KeepAliveBy(hold.KeepAlive);
+
+    internal void Take(ExpertStatus status)
     {
         if (status is { Model: not null, State: not ExpertState.Unreachable })
-            Facts = status.Memory is null ? null : status;
+            (Facts, IsBarred) = (status.Memory is null ? null : status, IsSurplus);
         var isLoaded = status is { Model: not null, State: ExpertState.Ready } or { Model: not null, State: ExpertState.Loading, Reason: null };
         IsAtWorker = isLoaded || status.State == ExpertState.Draining;
+        if (IsBarred && Facts is not null)
+            Leave();
         // It was loaded before this router started or by its own machine, or it has come back while a request holds it.
-        if (_stay == Stay.Out && (isLoaded || (status.State == ExpertState.Unloaded && IsHeld)))
+        else if (_stay == Stay.Out && (isLoaded || (status.State == ExpertState.Unloaded && IsHeld)))
             Enter();
         else if (Facts is null || status.State == ExpertState.Refused || (IsLeaving && !IsAtWorker) || (status.WasEvicted && !IsAtWorker && WasReady && !IsHeld))
             Become(Stay.Out);
         if (status.State == ExpertState.Ready && !IsReady)
         {
             (OpenUntil, IdleSince) = (_residency.LastTicket, _residency.Now);
-            WasCrowded = status.Model?.Offload is { Reason: not null } && (MayMeetOldCopy || _residency.IsCrowded(this));
+            WasCrowded = !IsFurther && status.Model?.Offload is { Reason: not null } && (MayMeetOldCopy || _residency.IsCrowded(this));
             MayMeetOldCopy = false;
         }
         IsReady = status.State == ExpertState.Ready;
@@ -136,6 +181,8 @@ public sealed class Resident : IDisposable
         if (Holds == 0)
             PeakTokens = 0;
     }
+
+    private TimeSpan? KeepAliveBy(TimeSpan? asked) => (asked ?? _keepAlive ?? Facts?.KeepAlive) is { Ticks: >= 0 } time ? time : null;
 
     private void Become(Stay stay)
     {

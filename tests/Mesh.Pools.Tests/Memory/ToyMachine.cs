@@ -31,7 +31,7 @@ internal sealed class ToyMachine : IDisposable
 
     public Resident ResidentOf(string name) => _experts[name].Resident;
 
-    public void Add(string name, long bytes, TimeSpan? keepAlive = null, Func<ExpertStatus, ExpertStatus>? change = null)
+    public void Add(string name, long bytes, TimeSpan? keepAlive = null, Func<ExpertStatus, ExpertStatus>? change = null, ExpertId? replicaOf = null)
     {
         var card = new ModelCard
         {
@@ -48,7 +48,7 @@ internal sealed class ToyMachine : IDisposable
             PromptTokensPerSecond = 0,
         };
         var status = new ExpertStatus { Id = ExpertId.Parse(name), State = ExpertState.Unloaded, Model = card, Memory = Memory, Worker = "worker" };
-        _experts[name] = (Residency.Add(status.Id, keepAlive), status);
+        _experts[name] = (Residency.Add(status.Id, keepAlive, replicaOf), status);
         Report(name, change ?? (same => same));
     }
 
