@@ -92,13 +92,9 @@ internal sealed partial class ExpertActor(
 
     public Task<byte[]> EmbedAsync(byte[] texts) => SpeakAsync(() => _embeddings.RunAsync(Hosted(), texts));
 
-    public async Task<string> IdentifyAsync()
-    {
-        // A large file takes longer than a turn may.
-        var found = identities.OfAsync(Hosted(loads: false));
-        await Task.WhenAny(found, Task.Delay(options.Value.StepTurn, time, CancellationToken.None));
-        return found.IsCompleted ? await found : "";
-    }
+    public Task<string> IdentifyAsync() => WithinTurnAsync(identities.OfAsync(Hosted(loads: false)));
+
+    public Task<string> DigestAsync() => WithinTurnAsync(identities.DigestAsync(Hosted(loads: false)));
 
     public Task<byte[]> TokenizerAsync(int offset) => tokenizers.TurnAsync(Hosted(loads: false), offset);
 
@@ -127,6 +123,13 @@ internal sealed partial class ExpertActor(
         if (_spec is not null)
             await experts.RemoveAsync(_spec.Id);
         _spec = null;
+    }
+
+    /// <summary>Hashing a large file takes longer than a turn may.</summary>
+    private async Task<string> WithinTurnAsync(Task<string> hash)
+    {
+        await Task.WhenAny(hash, Task.Delay(options.Value.StepTurn, time, CancellationToken.None));
+        return hash.IsCompleted ? await hash : "";
     }
 
     /// <summary>What was computed while the mesh was being halted is not told.</summary>

@@ -33,6 +33,9 @@ public interface IExpertActor : IActor
     /// <inheritdoc cref="ExpertActorContract.Identify"/>
     Task<string> IdentifyAsync();
 
+    /// <inheritdoc cref="ExpertActorContract.Digest"/>
+    Task<string> DigestAsync();
+
     /// <inheritdoc cref="ExpertActorContract.Tokenizer"/>
     Task<byte[]> TokenizerAsync(int offset);
 

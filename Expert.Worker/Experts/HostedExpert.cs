@@ -59,6 +59,9 @@ internal sealed class HostedExpert : IProgress<float>
     /// <summary>The paths of its models from the hub, by their names.</summary>
     public ConcurrentDictionary<string, string> Downloads { get; } = [];
 
+    /// <summary>Null until <see cref="ModelIdentities"/> is asked for it.</summary>
+    public Task<string>? Digest { get; set; }
+
     public bool IsRefused => _refusal is not null;
 
     /// <summary>Null until it is inspected.</summary>
@@ -191,7 +194,7 @@ internal sealed class HostedExpert : IProgress<float>
     }
 
     /// <summary>By now the one before it has freed its memory. Unless it is wanted, it stays unloaded.</summary>
-    public void Inspected(ModelCard card, string modelFile) => (_card, _modelFile, _unloaded, _freeing) = (card, modelFile, !IsWanted, false);
+    public void Inspected(ModelCard card, string modelFile) => (_card, _modelFile, _unloaded, _freeing, Digest) = (card, modelFile, !IsWanted, false, null);
 
     /// <param name="shortage">Why it was not loaded although it is wanted.</param>
     public void StayUnloaded(string shortage) => (_shortage, _unloaded) = (shortage, true);

@@ -1,17 +1,15 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Mesh.Contracts.Experts;
 using Mesh.Inference;
 using Mesh.Platform.Catalog;
 
 namespace Expert.Worker.Experts;
 
-/// <summary>What experts compute with, as hashes. Each file is read once, in the background, as long as it stays the same.</summary>
-internal sealed class ModelIdentities(ModelRoots roots)
+/// <summary>What experts compute with, as hashes.</summary>
+internal sealed class ModelIdentities(ModelRoots roots, FileHashes files)
 {
-    private readonly ConcurrentDictionary<string, Lazy<Task<string>>> _files = new();
-
     /// <summary>
     /// SHA-256 over the library's version and the hashes of the model's files and adapters; empty until it is inspected.
     /// Experts that share it give the same answers but for rounding.
@@ -20,23 +18,30 @@ internal sealed class ModelIdentities(ModelRoots roots)
     {
         if (expert.Machine is { } machine)
             return await machine.IdentifyAsync(expert.Stopping);
-        if (expert.Card is not { } card)
-            return "";
-        var facts = new StringBuilder(LlamaExpert.Library);
-        foreach (var part in SplitFile.All(card.ModelPath))
-            facts.Append(' ').Append(await HashAsync(part));
-        foreach (var adapter in roots.Resolve(expert.Spec with { DraftModelPath = null }, card.ModelPath).Spec.Adapters)
-            facts.Append(CultureInfo.InvariantCulture, $" {adapter.Scale:r} {await HashAsync(adapter.Path)}");
-        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts.ToString())));
+        return expert.Card is { } card ? Hash(LlamaExpert.Library + await ListFilesAsync(expert.Spec, card)) : "";
     }
 
-    private Task<string> HashAsync(string path)
+    /// <summary>Its <see cref="ModelCard.Digest"/>; empty until it is inspected. The first call begins to read the files.</summary>
+    /// <remarks>It is kept with the expert, because a loaded model stays what it is when its file is replaced.</remarks>
+    public Task<string> DigestAsync(HostedExpert expert) => expert switch
     {
-        var file = new FileInfo(path);
-        return _files.GetOrAdd($"{path} {file.Length} {file.LastWriteTimeUtc.Ticks}", _ => new(() => Task.Run(async () =>
-        {
-            await using var stream = File.OpenRead(path);
-            return Convert.ToHexStringLower(await SHA256.HashDataAsync(stream));
-        }))).Value;
+        { Machine: { } machine } => Task.FromResult(machine.Card.Digest ?? ""),
+        { Digest: { IsFaulted: false } known } => known,
+        { Card: { } card } => expert.Digest = DigestAsync(expert.Spec, card),
+        _ => Task.FromResult(""),
+    };
+
+    private async Task<string> DigestAsync(ExpertSpec spec, ModelCard card) => Hash($"{await ListFilesAsync(spec, card)}\n{spec.ChatTemplate}");
+
+    private async Task<string> ListFilesAsync(ExpertSpec spec, ModelCard card)
+    {
+        var facts = new StringBuilder();
+        foreach (var part in SplitFile.All(card.ModelPath))
+            facts.Append(' ').Append(await files.OfAsync(part));
+        foreach (var adapter in roots.Resolve(spec with { DraftModelPath = null }, card.ModelPath).Spec.Adapters)
+            facts.Append(CultureInfo.InvariantCulture, $" {adapter.Scale:r} {await files.OfAsync(adapter.Path)}");
+        return facts.ToString();
     }
+
+    private static string Hash(string facts) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts)));
 }

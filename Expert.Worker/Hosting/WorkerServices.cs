@@ -11,6 +11,7 @@ using Mesh.Governance.Members;
 using Mesh.Inference.Gpus;
 using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
+using Mesh.Platform.Paths;
 using Mesh.Swarm.Dapr.Hosted;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -64,6 +65,8 @@ internal static partial class WorkerServices
         builder.Services.AddSingleton(GpuSettings.Read(name => builder.Configuration[name], HardwareSearch.Probe))
             .AddSingleton(services => ActivatorUtilities.CreateInstance<HardwareSearch>(services, Console.Out));
         builder.Services.AddSingleton<IHardwareSource>(services => services.GetRequiredService<HardwareSearch>());
+        builder.Services.AddSingleton(_ => new FileHashes(
+            builder.Configuration[PathSettings.Data] is { Length: > 0 } data ? Path.GetFullPath(Path.Combine(data, "hashes"), builder.Environment.ContentRootPath) : null));
         builder.Services.AddSingleton<ModelIdentities>().AddSingleton<TokenizerSender>();
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<HubModels>(services, Console.Out));
         builder.Services.AddSingleton(services => new MemoryBudget(services.GetRequiredService<IOptions<WorkerOptions>>().Value.MemoryBudget));

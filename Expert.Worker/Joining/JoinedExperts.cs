@@ -8,8 +8,11 @@ using Mesh.Platform.Catalog;
 namespace Expert.Worker.Joining;
 
 /// <summary>The experts that this machine brings: named after it, and after their models where it has several.</summary>
-internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> specs, ExpertHost host)
+internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> specs, ExpertHost host, ModelIdentities identities)
 {
+    /// <summary>The reason in the status of an expert whose digest is not known yet.</summary>
+    public const string Hashing = "Its machine is computing the hash of its files.";
+
     private readonly ConcurrentDictionary<ExpertId, string> _rejected = [];
     private volatile bool _isOrdered;
 
@@ -47,7 +50,21 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
     /// <summary>Asked for all the time, they never count as forgotten.</summary>
     public IReadOnlyList<HostedExpert> All => [.. specs.Select(spec => host.Inspect(spec, again: false))];
 
-    public IReadOnlyList<ExpertStatus> Describe() => [.. All.Select(e => e.Describe(machine, null))];
+    public IReadOnlyList<ExpertStatus> Describe() => [.. All.Select(Describe)];
+
+    /// <summary>The mesh knows a replica by the digest in its first card, so no card is told before the files are hashed.</summary>
+    public ExpertStatus Describe(HostedExpert expert)
+    {
+        var status = expert.Describe(machine, null);
+        if (status.Model is not { } card)
+            return status;
+        var digest = identities.DigestAsync(expert);
+        if (digest.IsCompletedSuccessfully)
+            return status with { Model = card with { Digest = digest.Result } };
+        return digest.Exception is { } fault
+            ? status with { State = ExpertState.Refused, Reason = $"Its files cannot be read: {fault.GetBaseException().Message}", Model = null }
+            : status with { State = ExpertState.Loading, Reason = Hashing, Model = null };
+    }
 
     /// <exception cref="CatalogException">A model is not there.</exception>
     /// <exception cref="JoinRefusedException">There are too many.</exception>

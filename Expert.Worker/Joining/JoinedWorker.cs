@@ -100,7 +100,7 @@ public static class JoinedWorker
         builder.AddMeshNode(NodeKind.Worker);
         builder.AddExperts();
         builder.Services.AddSingleton<IStreamGuard, DialledGuard>().AddSingleton<IConnectionListenerFactory>(listener);
-        builder.Services.AddSingleton(services => new JoinedExperts(joined.Machine, specs, services.GetRequiredService<ExpertHost>()));
+        builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<JoinedExperts>(services, joined.Machine, specs));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -128,6 +128,7 @@ public static class JoinedWorker
         var told = new Dictionary<ExpertId, string>();
         var asked = new HashSet<ExpertId>();
         var hadLease = false;   // every machine starts without one, which is no news
+        var started = time.GetTimestamp();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100), time);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
@@ -136,7 +137,7 @@ public static class JoinedWorker
             var isHopeless = experts.All.All(e => e.IsRefused);   // before the reasons are said, so that none is missed
             foreach (var expert in experts.All)
             {
-                var status = expert.Describe("", null);
+                var status = experts.Describe(expert);
                 if (status.State == ExpertState.Unloaded)
                     asked.Remove(status.Id);
                 else if (expert.HasStreams)
@@ -152,6 +153,8 @@ public static class JoinedWorker
                     { State: ExpertState.Ready } when asked.Contains(status.Id) => $"{status.Id} is waiting for the mesh.",
                     { State: ExpertState.Ready } => $"{status.Id} is loaded.",
                     { State: ExpertState.Unloaded } when hadLease => $"{status.Id} is available in the mesh '{mesh}' and is loaded on demand. Press Ctrl+C to leave.",
+                    { Reason: JoinedExperts.Hashing } when time.GetElapsedTime(started) > TimeSpan.FromSeconds(2) =>
+                        $"Computing the hash of the files of {status.Id}. This is done only once for each file.",
                     { State: ExpertState.Loading, Model: not null } when told.ContainsKey(status.Id) => $"{status.Id} is loading.",
                     _ => null,
                 };

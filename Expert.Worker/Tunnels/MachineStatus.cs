@@ -38,6 +38,7 @@ internal static class MachineStatus
     private static ModelCard Clean(ModelCard card, string machine) => card with
     {
         ModelPath = MachineModel.Of(machine),
+        Digest = card.Digest is { Length: 64 } digest && digest.All(char.IsAsciiHexDigit) ? digest.ToLowerInvariant() : null,
         Weights = card.Weights is { } weights ? weights with { Bytes = Math.Clamp(Math.Min(weights.Bytes, card.MemoryBytes), 0, MostBytes) } : null,
         VocabularySize = Math.Clamp(card.VocabularySize, 1, StepLimits.Vocabulary),
         ContextLength = Math.Clamp(card.ContextLength, 1, StepLimits.Tokens),

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Expert.Worker.Experts;
 using Expert.Worker.Joining;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
@@ -43,6 +44,23 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_first_card_of_a_machine_has_the_digest_that_a_worker_finds_for_the_same_file()
+    {
+        var (unix, code) = (await ReachAsync(Unix), await ReachAsync(Code));
+        var atWorker = await _gateway.LoadAsync(Unix with { Id = ExpertId.Parse("other"), ContextLength = 64 });
+        Assert.Equal(await _gateway.Services.GetRequiredService<ModelIdentities>().DigestAsync(atWorker), unix.Model!.Digest);
+        Assert.Matches("^[0-9a-f]{64}$", code.Model!.Digest);
+        Assert.NotEqual(unix.Model.Digest, code.Model.Digest);
+    }
+
+    [Fact]
+    public async Task A_digest_that_is_none_is_dropped()
+    {
+        _says = status => status.Model is { } card ? status with { Model = card with { Digest = new('x', 64) } } : status;
+        Assert.Null((await ReachAsync(Unix)).Model!.Digest);
+    }
+
+    [Fact]
     public async Task A_machine_of_the_earlier_release_is_never_unloaded()
     {
         _says = status => status with { Memory = null };
@@ -63,8 +81,9 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
     {
         _machine = await WorkerApp.StartAsync(_loader, $"--Mesh:Worker:MemoryBudget={Budget}", "--Mesh:Worker:KeepAlive=5m");
         _gateway = await WorkerApp.StartAsync(new ScriptedLoader());
-        var experts = new JoinedExperts("sam", [Unix, Code], _machine.Experts);
+        var experts = new JoinedExperts("sam", [Unix, Code], _machine.Experts, _machine.Services.GetRequiredService<ModelIdentities>());
         await experts.LoadAsync();
+        await Eventually.HoldsAsync(() => experts.Describe().All(status => status.Model is not null));
         var builder = WebApplication.CreateBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton(experts);
