@@ -35,11 +35,12 @@ internal static class DryRunEndpoint
             if (state.Locked.TryGetValue(row.Domain, out var rejected))
                 throw new ActRefusedException(ActCode.DomainReadOnly, $"The domain is read-only because the proposal {rejected} was rejected.");
             var change = Change.Of(operation, state.Configuration!);
-            return TypedResults.Ok(new DryRun(row.Tier, row.Domain, TierTable.NeedsCanary(change.Operation), change.Before, change.After, change.Diff, change.BlastRadius, null));
+            var (before, after) = (change.Before.WithoutMachines(), change.After.WithoutMachines());
+            return TypedResults.Ok(new DryRun(row.Tier, row.Domain, TierTable.NeedsCanary(change.Operation), before, after, change.Diff, change.BlastRadius, null));
         }
         catch (ActRefusedException refused)
         {
-            return TypedResults.Ok(new DryRun(row.Tier, row.Domain, row.HasCanary, state.Configuration, null, [], null, refused.Message));
+            return TypedResults.Ok(new DryRun(row.Tier, row.Domain, row.HasCanary, state.Configuration!.WithoutMachines(), null, [], null, refused.Message));
         }
     }
 

@@ -41,7 +41,7 @@ internal sealed record LedgerView(GovernanceState State, ImmutableList<WitnessSe
     {
         var next = view.State.Reduce(entry);
         var configuration = next.Configuration!;
-        var versions = configuration == view.State.Configuration ? view.Versions : view.Versions.Add((configuration.Version, view.State.Size));
+        var versions = configuration.Version == view.State.Configuration?.Version ? view.Versions : view.Versions.Add((configuration.Version, view.State.Size));
         return new(
             next, view.Witnesses is [.., var last] && last.IsOf(configuration) ? view.Witnesses : view.Witnesses.Add(new(view.State.Size, configuration.Nodes, configuration.Witnesses, configuration.Version)),
             versions.Count > MostVersions ? versions.RemoveAt(0) : versions, view.FollowUps.After(entry));
@@ -126,13 +126,17 @@ internal sealed class GovernanceLedger(IOptions<ServiceOptions> options, TimePro
     /// <exception cref="ActRefusedException">The rules refuse it; nothing is written.</exception>
     /// <exception cref="QuorumUnavailableException">It is written, and not committed yet.</exception>
     /// <exception cref="LedgerAwayException">The store did not take it; the same may be asked again.</exception>
-    public async Task<Recorded> AppendAsync<T>(string type, string id, T body, JsonTypeInfo<T> json, CancellationToken cancellationToken)
+    public Task<Recorded> AppendAsync<T>(string type, string id, T body, JsonTypeInfo<T> json, CancellationToken cancellationToken) =>
+        AppendAsync(new(type, id, JsonSerializer.SerializeToElement(body, json)), cancellationToken);
+
+    /// <inheritdoc cref="AppendAsync{T}"/>
+    public async Task<Recorded> AppendAsync(EntryDraft draft, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
         Appended appended;
         try
         {
-            appended = await Log.AppendAsync(new(type, id, JsonSerializer.SerializeToElement(body, json), Sent()), cancellationToken);
+            appended = await Log.AppendAsync(draft with { Lamport = Sent() }, cancellationToken);
         }
         catch (Exception fault) when (fault is TimeoutException or ObjectDisposedException)
         {

@@ -35,7 +35,7 @@ internal static class MachineEndpoints
     public static void MapMachines(this IEndpointRouteBuilder app)
     {
         var group = app.MapGroup("/governance").WithTags("Machines");
-        group.MapGet("machines", ListAsync).WithSummary("Lists joined machines, valid invitations and gateways.").Refuses();
+        group.MapGet("machines", ListAsync).WithSummary("Lists joined machines, valid invitations and gateways; with name, only that machine and its invitations.").Refuses();
         group.MapPost("machines/invitations", InviteAsync).AcceptsNote().WithSummary("Creates a single-use invitation for a machine. Requires the role admin.").Refuses();
         group.MapPost("machines", JoinAsync).AcceptsNote()
             .WithSummary("Adds a machine or updates its experts. Signed by the machine, and the first time also with the invitation's key.").Refuses();
@@ -44,13 +44,15 @@ internal static class MachineEndpoints
         group.MapPost("gateways", Report).AcceptsNote().WithSummary("Records a gateway's address and machines. Returns the addresses of all gateways.").Refuses();
     }
 
-    private static async Task<Ok<MachineRecords>> ListAsync(GovernanceLedger ledger, MachineOffice office, Gateways gateways, TimeProvider time, CancellationToken cancellationToken)
+    private static async Task<Ok<MachineRecords>> ListAsync(
+        GovernanceLedger ledger, MachineOffice office, Gateways gateways, TimeProvider time, string? name, CancellationToken cancellationToken)
     {
         var state = await ledger.RefreshAsync(cancellationToken);
         var now = time.GetUtcNow().ToUnixTimeSeconds();
         return TypedResults.Ok(new MachineRecords(
-            [.. (state.Configuration!.Machines ?? []).Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name)))],
-            [.. state.Invitations.Values.Where(i => i.Act.Expires > now).OrderBy(i => i.Act.Expires).Select(i => new InvitationView(i.Act.Machine, i.Act.Member, i.Act.Expires, i.Act.Own, i.UsedBy is not null))],
+            [.. (state.Configuration!.Machines ?? []).Where(m => name is null || m.Name == name).Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name)))],
+            [.. state.Invitations.Values.Where(i => i.Act.Expires > now && (name is null || i.Act.Machine == name)).OrderBy(i => i.Act.Expires)
+                .Select(i => new InvitationView(i.Act.Machine, i.Act.Member, i.Act.Expires, i.Act.Own, i.UsedBy is not null))],
             [.. gateways.Known.Select(g => new GatewayView(g.Gateway, g.Address))], office.Authority.Fingerprint));
     }
 

@@ -10,7 +10,7 @@ using Mesh.Ledger.Signing;
 namespace Governance.Workflows.Machines;
 
 /// <summary>Lets machines in and puts them out: each is an entry of the ledger. It also signs certificates, of nodes and machines alike.</summary>
-internal sealed class MachineOffice(GovernanceLedger ledger, ConfigurationWriter writer, IConfiguration configuration, TimeProvider time) : IDisposable
+internal sealed class MachineOffice(GovernanceLedger ledger, IConfiguration configuration, TimeProvider time) : IDisposable
 {
     private readonly Lock _opening = new();
     private MeshAuthority? _authority;
@@ -38,9 +38,10 @@ internal sealed class MachineOffice(GovernanceLedger ledger, ConfigurationWriter
     {
         var signed = SignedAct.Parse<MachineRequest>(note);
         var act = signed.Act;
-        var isThere = (await ledger.RefreshAsync(cancellationToken)).Configuration!.FindMachine(act.Machine) is { } known && known.Key == act.Key && known.Experts.SequenceEqual(act.Experts);
+        var state = await ledger.RefreshAsync(cancellationToken);
+        var isThere = state.Configuration!.FindMachine(act.Machine) is { } known && known.Key == act.Key && known.Experts.SequenceEqual(act.Experts);
         if (!isThere || !signed.Note.IsSignedBy(VerifierKey.Parse(act.Key)))
-            await writer.WriteAsync(Stage.Joined, note, signed.Hash, cancellationToken);
+            await ledger.AppendAsync(Drafts.Join(signed, state.IsOwn(act)), cancellationToken);
         return act;
     }
 
@@ -48,7 +49,7 @@ internal sealed class MachineOffice(GovernanceLedger ledger, ConfigurationWriter
     public async Task<MachineRevocation> RevokeAsync(string note, CancellationToken cancellationToken)
     {
         var signed = SignedAct.Parse<MachineRevocation>(note);
-        await writer.WriteAsync(Stage.Revoked, note, signed.Hash, cancellationToken);
+        await ledger.AppendAsync(Drafts.Revocation(signed), cancellationToken);
         return signed.Act;
     }
 

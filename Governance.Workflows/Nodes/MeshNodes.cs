@@ -7,6 +7,7 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Http.Client;
 using Mesh.Governance.Http.Configurations;
 using Mesh.Governance.Http.Hosting;
+using Mesh.Governance.Http.Machines;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Clocks;
@@ -83,6 +84,10 @@ internal sealed class MeshNodes(GovernanceLedger ledger, Gateways gateways, IHtt
 
     public async Task<bool> ConfigureAsync(string name, ConfigurationReceipt receipt, CancellationToken cancellationToken) =>
         await TryAsync(name, (client, url) => client.ConfigureAsync(url, receipt, cancellationToken), cancellationToken) is not null;
+
+    /// <returns>How many entries the node has then; null: it did not take them.</returns>
+    public async Task<long?> GiveAsync(string name, LedgerPage page, CancellationToken cancellationToken) =>
+        (await TryAsync(name, (client, url) => client.GiveAsync(url, page, cancellationToken), cancellationToken))?.Entries;
 
     /// <summary>The orders that a node knows; null: it did not answer. A router with API keys tells only their holders who halted the mesh, and why.</summary>
     public Task<ActsSnapshot?> ActsAsync(string name, CancellationToken cancellationToken)

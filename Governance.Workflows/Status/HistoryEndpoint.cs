@@ -42,6 +42,9 @@ internal static class HistoryEndpoint
     {
         var body = entry.Body.Deserialize(GovernanceJson.Default.ConfigurationBody)!;
         var proposal = body.Proposal is { } hash ? state.Proposals.GetValueOrDefault(hash) : null;
+        // Only versions of earlier formats list machines. The first one that does not has removed none.
+        if (body.Configuration.Machines is null && body.Stage != Stage.Revoked)
+            before = before.WithoutMachines();
         return new(
             entry.Id, index, body.Configuration.Version, body.Stage, entry.Time, body.Proposal, body.Halt, proposal?.Act.Proposer, proposal?.Act.Reason,
             proposal?.Votes.OrderBy(v => v.Key, StringComparer.Ordinal).Select(v => new VoteView(v.Key, v.Value.Choice, v.Value.Reason)).ToArray(), before, body.Configuration);

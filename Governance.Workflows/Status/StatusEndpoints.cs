@@ -56,8 +56,7 @@ internal static class StatusEndpoints
     {
         var group = app.MapGroup("/governance").WithTags("Governance");
         group.MapGet("status", StatusAsync).WithSummary("Returns the lease, quorum, nodes, halts and work in progress.").Refuses();
-        group.MapGet("configuration", async (GovernanceLedger ledger, CancellationToken stop) => TypedResults.Ok((await ledger.RefreshAsync(stop)).Configuration))
-            .WithSummary("Returns the latest configuration.").Refuses();
+        group.MapGet("configuration", ConfigurationAsync).WithSummary("Returns the latest configuration, with the joined machines unless machines=false.").Refuses();
         group.MapGet("configuration/{version:long}", VersionAsync).WithSummary("Returns one version of the configuration.").Refuses();
         group.MapGet("members", (GovernanceLedger ledger) => TypedResults.Ok(ledger.State.Configuration!.Members.Select(m => new MemberView(m.Name, m.Key, m.Roles))))
             .WithSummary("Lists the members and their roles.");
@@ -86,6 +85,12 @@ internal static class StatusEndpoints
             return null;
         var status = PhaseTable.Of(phase, configuration.Policy.PhaseThresholds, online);
         return new(phase, status.Effective ?? phase, online, status.Needed, status.Reason);
+    }
+
+    private static async Task<Ok<MeshConfiguration>> ConfigurationAsync(GovernanceLedger ledger, bool? machines, CancellationToken cancellationToken)
+    {
+        var configuration = (await ledger.RefreshAsync(cancellationToken)).Configuration!;
+        return TypedResults.Ok(machines == false ? configuration.WithoutMachines() : configuration);
     }
 
     private static async Task<Ok<MeshConfiguration>> VersionAsync(long version, GovernanceLedger ledger, CancellationToken cancellationToken)

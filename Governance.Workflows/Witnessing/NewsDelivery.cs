@@ -84,6 +84,10 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
                 return;
             }
         }
+        // Whatever a joined machine says of itself, it gets no entries: they name other machines.
+        if (status.Entries is { } read && nodes.Known.Any(n => n.Name == to.Name)
+            && !await EntryDelivery.SendAsync(ledger, read, head, page => nodes.GiveAsync(to.Name, page, cancellationToken), cancellationToken))
+            LogNotRead(to.Name, read);
     }
 
     /// <summary>The head that the witnesses of the version before cosigned: the newest one, or the one that committed the change of witnesses which came next.</summary>
@@ -119,6 +123,9 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
 
     [LoggerMessage(LogLevel.Warning, "Node {Node} did not accept version {Version} of the configuration; retrying.")]
     private partial void LogNotConfigured(string node, long version);
+
+    [LoggerMessage(LogLevel.Warning, "Node {Node} did not accept the ledger's entries from {First} on; retrying.")]
+    private partial void LogNotRead(string node, long first);
 
     [LoggerMessage(LogLevel.Warning, "Failed to send the latest checkpoint to node {Node}; it will get the next one: {Fault}")]
     private partial void LogNotHandedOut(string node, string fault);

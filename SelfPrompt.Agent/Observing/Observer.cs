@@ -18,7 +18,7 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
 
     public async Task<MeshObservation> ObserveAsync(ToolGate gate, CancellationToken cancellationToken)
     {
-        var configuration = (await ReadAsync("governance/configuration")).Deserialize(GovernanceJson.Default.MeshConfiguration)!;
+        var configuration = (await ReadAsync("governance/configuration?machines=false")).Deserialize(GovernanceJson.Default.MeshConfiguration)!;
         var status = await ReadAsync("mesh/status");
         var settings = status.GetProperty("ensemble").Deserialize<EnsembleOptions>()!;
         var reader = status.TryGetProperty("gate_reader", out var named) ? named.GetString() : null;

@@ -28,7 +28,7 @@ internal sealed class Submitting(MeshClient mesh, AgentKeys keys, Observer obser
 
     private async Task<Submission> SubmitAsync(RunInput run, string finding, Operation operation, Label label, string reason, CancellationToken cancellationToken)
     {
-        var name = (await mesh.GetAsync("governance/configuration", cancellationToken)).GetProperty("mesh").GetString()!;
+        var name = (await mesh.GetAsync("governance/configuration?machines=false", cancellationToken)).GetProperty("mesh").GetString()!;
         var nonce = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{run.Run}/{finding}")).AsSpan(0, 16));
         try
         {

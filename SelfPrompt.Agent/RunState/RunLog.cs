@@ -56,7 +56,7 @@ internal sealed class RunLog(MeshClient mesh, AgentKeys keys, TimeProvider time)
     /// <summary>Written and committed when this returns; one that is there already stays as it is, and is answered.</summary>
     public async Task<LoggedStep> WriteAsync(string run, string step, string summary, string? artifact, string? proposal, CancellationToken cancellationToken)
     {
-        var name = (await mesh.GetAsync("governance/configuration", cancellationToken)).GetProperty("mesh").GetString()!;
+        var name = (await mesh.GetAsync("governance/configuration?machines=false", cancellationToken)).GetProperty("mesh").GetString()!;
         using var key = keys.Load();
         var act = new SelfStep(name, keys.Member, run, step, summary.Length <= MostSummary ? summary : summary[..MostSummary], time.GetUtcNow().ToUnixTimeSeconds(), artifact, proposal);
         var standing = await mesh.PostNoteAsync("governance/self", SignedAct.Sign(act, key).Note.ToString(), cancellationToken);

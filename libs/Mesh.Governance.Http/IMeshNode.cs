@@ -10,7 +10,7 @@ public interface IMeshNode
 {
     string Name { get; }
 
-    /// <summary>What runs: the newest version with a receipt that this node verified; null until there is a genesis.</summary>
+    /// <summary>What runs: the newest version with a receipt that this node verified, and the machines of now; null until there is a genesis.</summary>
     MeshConfiguration? Configuration { get; }
 
     /// <summary>The trust root; null until there is one, and where people do not govern.</summary>

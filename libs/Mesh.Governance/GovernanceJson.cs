@@ -48,6 +48,7 @@ namespace Mesh.Governance;
 [JsonSerializable(typeof(RefusalBody))]
 [JsonSerializable(typeof(DecisionBody))]
 [JsonSerializable(typeof(ConfigurationBody))]
+[JsonSerializable(typeof(MachineBody))]
 [JsonSerializable(typeof(ReportBody))]
 [JsonSerializable(typeof(FieldChange))]
 [JsonSerializable(typeof(BlastRadius))]

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Configurations;
+using Mesh.Governance.Http.Machines;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Http.Pooling;
 using Mesh.Ledger.Checkpoints;
@@ -32,6 +33,7 @@ internal static class ChorusEndpoints
         chorus.MapPost("/add-checkpoint", AddCheckpointAsync);
         chorus.MapPost("/head", HeadAsync);
         chorus.MapPost("/configuration", ConfigureAsync);
+        chorus.MapPost("/entries", ReadAsync);
         chorus.MapPost("/contribution", ContributionEndpoint.AnswerAsync);
     }
 
@@ -99,6 +101,21 @@ internal static class ChorusEndpoints
         catch (FormatException fault)
         {
             throw Bodies.Invalid(fault.Message);
+        }
+        return Status(node, services);
+    }
+
+    private static async Task<JsonHttpResult<NodeStatus>> ReadAsync(HttpRequest request, GovernedNode node, TimeProvider clock, IServiceProvider services)
+    {
+        var body = await Bodies.ReadAsync(request, LedgerPage.MostBytes, clock);
+        try
+        {
+            if (node.Read(JsonSerializer.Deserialize(body, MachinesJson.Default.LedgerPage) ?? throw new JsonException("It is null.")))
+                LamportFilter.Believe(request);
+        }
+        catch (Exception fault) when (fault is JsonException or FormatException)
+        {
+            throw Bodies.Invalid($"The body is not a valid page of entries: {(fault is FormatException ? fault.Message : JsonFault.Of(fault))}");
         }
         return Status(node, services);
     }

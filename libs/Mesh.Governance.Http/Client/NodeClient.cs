@@ -7,6 +7,7 @@ using System.Text.Json.Serialization.Metadata;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Chorus;
 using Mesh.Governance.Http.Configurations;
+using Mesh.Governance.Http.Machines;
 using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Http.Pooling;
 using Mesh.Ledger.Checkpoints;
@@ -57,6 +58,10 @@ public sealed class NodeClient(HttpClient http, TimeSpan deadline, TimeProvider 
     /// <summary>Gives a node a version and the proof of it; it runs it when this returns.</summary>
     public Task<NodeStatus> ConfigureAsync(Uri node, ConfigurationReceipt receipt, CancellationToken cancellationToken) =>
         AskAsync(HttpMethod.Post, node, "configuration", Bytes(receipt.ToJson()), NodeJson.Default.NodeStatus, cancellationToken);
+
+    /// <summary>Gives a node the next entries of the ledger; it knows their machines when this returns.</summary>
+    public Task<NodeStatus> GiveAsync(Uri node, LedgerPage page, CancellationToken cancellationToken) =>
+        AskAsync(HttpMethod.Post, node, "entries", Bytes(JsonSerializer.SerializeToUtf8Bytes(page, MachinesJson.Default.LedgerPage)), NodeJson.Default.NodeStatus, cancellationToken);
 
     /// <summary>The halts in force at a node and the resumes that it remembers.</summary>
     public Task<ActsSnapshot> ActsAsync(Uri node, CancellationToken cancellationToken) =>

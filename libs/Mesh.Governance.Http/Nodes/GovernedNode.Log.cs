@@ -29,6 +29,12 @@ internal sealed partial class GovernedNode
     [LoggerMessage(LogLevel.Critical, "Two committed checkpoints have size {Size}: {Root} and the earlier {Known}. More witnesses are dishonest than the quorum tolerates.")]
     private partial void LogForked(long size, string root, string known);
 
+    [LoggerMessage(LogLevel.Warning, "{File} is damaged, so this node accepts no machine until governance has sent the ledger again: {Fault}")]
+    private partial void LogMachinesLost(string file, string fault);
+
+    [LoggerMessage(LogLevel.Warning, "This node has only {Read} of {Committed} committed entries, so it may not know of a revoked machine. Check the log of governance.")]
+    private partial void LogEntriesMissing(long read, long committed);
+
     [LoggerMessage(LogLevel.Error, "A halt handler failed; all handlers were still notified.")]
     private partial void LogStreamFault(Exception fault);
 }

@@ -91,7 +91,10 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
             if (_genesis is not null)
                 return;
             Keep(genesis);
-            var configuration = Path.Exists(_files.Configuration) ? Kept(genesis) : genesis.Configuration;
+            _journal = new(_files.Machines);
+            if (_journal.Fault is { } fault)
+                LogMachinesLost(_files.Machines, fault);
+            var configuration = WithMachines(Path.Exists(_files.Configuration) ? Kept(genesis) : genesis.Configuration);
             _follower = new(genesis.LogKey, configuration.Witnesses, _lease);
             try
             {
@@ -138,9 +141,11 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         {
             case HeadOutcome.Accepted:
                 WatchLease();
+                WatchEntries(head.Checkpoint.Size);
                 return true;
             case HeadOutcome.Renewed:
                 WatchLease();
+                WatchEntries(head.Checkpoint.Size);
                 return false;
             case HeadOutcome.WrongSignature:
                 throw new NodeRefusedException(403, ActCode.WrongSignature, "The log of this mesh did not sign the checkpoint.");
@@ -167,12 +172,12 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
                 return false;
             lock (_configuring)
             {
-                if (configuration != _configuration)
+                if (configuration.Version != _configuration!.Version)
                     continue;   // another one came first
                 Durably(() => _files.Write(_files.Configuration, receipt.ToJson()));
                 Lamport.Raise(proven.Lamport);
                 lock (_changing)
-                    _configuration = proven.Configuration;
+                    _configuration = WithMachines(proven.Configuration);
                 _follower!.Follow(proven.Configuration.Witnesses);
                 _follower.Accept(proven.Head);
             }
@@ -185,7 +190,8 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
 
     public NodeStatus Status(ICanaryReport? canary = null, IAppliedVersion? applied = null) => new(
         Name, _files.Key.Verifier.As(KeyKind.Cosignature).Text, _kind, _configuration?.Mesh, Lease, IsGoverned ? (long)_lease.Remaining.TotalMilliseconds : 0,
-        _configuration?.Version ?? 0, IsHalted, Halts, Lamport.Now, IsGoverned ? _witness?.SizeOf(_genesis!.LogKey.Name) : 0, canary?.Report(), applied?.Applied);
+        _configuration?.Version ?? 0, IsHalted, Halts, Lamport.Now, IsGoverned ? _witness?.SizeOf(_genesis!.LogKey.Name) : 0, canary?.Report(), applied?.Applied,
+        EntriesRead);
 
     public void Dispose() => _leaseTimer.Dispose();
 

@@ -54,6 +54,8 @@ internal sealed class NodeFiles : IDisposable
 
     public string Configuration => PathOf("configuration.json");
 
+    public string Machines => PathOf("machines.jsonl");
+
     public string Genesis => PathOf("genesis.json");
 
     /// <summary>Replaces a file of this folder; durable when it returns. Tests make it slow.</summary>

@@ -13,10 +13,12 @@ namespace Mesh.Governance.Http.Nodes;
 /// <param name="WitnessSize">Of the last tree that it cosigned; null where it lost what it signed and signs no more.</param>
 /// <param name="Canary">What the service measures while a change is tried there.</param>
 /// <param name="Applied">The version that its service has applied; null where nothing has to be.</param>
+/// <param name="Entries">The entries of the ledger that it has read to know the machines; null where it reads none.</param>
 public sealed record NodeStatus(
     string Name, string Key, NodeKind Kind, string? Mesh, LeaseState Lease, long LeaseRemainingMs, long Configuration, bool Halted, IReadOnlyList<string> Halts,
     long Lamport, long? WitnessSize, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JsonNode? Canary = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Applied = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Applied = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Entries = null)
 {
     /// <summary>The version that runs.</summary>
     [JsonIgnore]

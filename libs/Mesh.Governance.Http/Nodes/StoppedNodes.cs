@@ -44,6 +44,7 @@ public sealed class StoppedNodes : IDisposable
         foreach (var node in _nodes)
         {
             File.Delete(node.Configuration);
+            File.Delete(node.Machines);
             DurableFile.FlushFolder(node.Folder);
             node.Witness.Create();
         }

@@ -15,13 +15,15 @@ namespace Mesh.Governance.Configurations;
 /// <summary>What every configuration keeps to, the first one and each that follows.</summary>
 public static class ConfigurationCheck
 {
-    /// <summary>Of its JSON: an entry of the ledger has 64 KiB, and its canary has the routing once more.</summary>
+    /// <summary>Of its JSON without the machines: an entry of the ledger has 64 KiB, and its canary has the routing once more.</summary>
     public const int MostBytes = 56 * 1024;
 
     /// <summary>Every one signs below a checkpoint, and the log does.</summary>
     public const int MostNodes = SignedNote.MostSignatures - 1;
 
     public const int MostMachines = 8192;
+
+    internal const string SharedKey = "Two members, nodes or machines have the same key.";
     private const double MostSeconds = 90 * 86_400.0;
 
     /// <summary>Everything that is wrong with it, as sentences; empty when all is well.</summary>
@@ -36,10 +38,7 @@ public static class ConfigurationCheck
         CheckNodes(faults, configuration.Nodes);
         CheckMachines(faults, configuration);
         if (faults.Count == 0)
-        {
-            var keys = configuration.Members.Select(m => m.Verifier).Concat(configuration.Nodes.Select(n => n.Verifier)).Concat((configuration.Machines ?? []).Select(m => m.Verifier)).Select(k => k.PublicKeyBytes).ToArray();
-            faults.Unless(keys.Select(Convert.ToHexString).Distinct().Count() == keys.Length, "Two members, nodes or machines have the same key.");
-        }
+            faults.Unless(HasOwnKeys(configuration), SharedKey);
         CheckPolicy(faults, configuration.Policy);
         faults.Unless(configuration.Policy.WitnessLiars == 0 || (configuration.Policy.WitnessLiars > 0 && configuration.Policy.WitnessLiars <= configuration.Nodes.Count - 2),
             $"witness_liars is {configuration.Policy.WitnessLiars}; it must be from 0 to the number of nodes ({configuration.Nodes.Count}) minus 2.");
@@ -54,7 +53,7 @@ public static class ConfigurationCheck
             faults.Unless(canary.Share is > 0 and <= 1 && SignedAct.IsHash(canary.Proposal), "A canary must have a share above 0 and at most 1, and the hash of its proposal.");
         }
         if (faults.Count == 0)
-            faults.Unless(Bytes(configuration) + JsonSerializer.SerializeToUtf8Bytes(configuration.Routing, GovernanceJson.Default.RoutingSettings).Length <= MostBytes,
+            faults.Unless(Bytes(configuration.WithoutMachines()) + JsonSerializer.SerializeToUtf8Bytes(configuration.Routing, GovernanceJson.Default.RoutingSettings).Length <= MostBytes,
                 $"The configuration is too large. The limit is {MostBytes} bytes of JSON, with the routing counted twice.");
         return faults;
     }
@@ -70,7 +69,7 @@ public static class ConfigurationCheck
         return configuration.Pools?.Values.Contains(null) == true
             || configuration.Security is { } security && (security.RevokedKeys.Contains(null) || security.RateLimits.Any(l => l?.Name is null))
             || configuration.Labels?.Promotions.Any(p => p?.Hash is null || p.Purpose is null) == true
-            || configuration.Machines?.Any(m => m?.Experts is null) == true
+            || Unchecked(configuration).Any(m => m?.Experts is null)
             || configuration.Members.Contains(null) || configuration.Nodes.Contains(null) || admitted.Any(e => e?.Adapters is null || e.Adapters.Contains(null));
     }
 
@@ -114,10 +113,11 @@ public static class ConfigurationCheck
 
     private static void CheckMachines(Faults faults, MeshConfiguration configuration)
     {
-        if (configuration.Machines is not { } machines)
+        if (configuration.Machines is not { Count: var count })
             return;
-        faults.Unless(machines.Count is > 0 and <= MostMachines, $"The section 'machines' must have 1 to {MostMachines} entries, not {machines.Count}.");
-        faults.Unless(machines.Select(m => m.Name).Concat(configuration.Nodes.Select(n => n.Name)).Distinct().Count() == machines.Count + configuration.Nodes.Count,
+        faults.Unless(count is > 0 and <= MostMachines, $"The section 'machines' must have 1 to {MostMachines} entries, not {count}.");
+        var machines = Unchecked(configuration);
+        faults.Unless(machines.DistinctBy(m => m.Name).Count() == machines.Count && configuration.Nodes.All(n => configuration.FindMachine(n.Name) is null),
             "Two machines, or a machine and a node, have the same name.");
         foreach (var machine in machines)
         {
@@ -126,6 +126,16 @@ public static class ConfigurationCheck
             faults.Unless(machine.Experts.Count is > 0 and <= Machine.MostExperts && machine.Experts.Distinct().Count() == machine.Experts.Count && machine.Experts.All(e => Machine.IsOf(machine.Name, e)),
                 $"The machine '{machine.Name}' must have 1 to {Machine.MostExperts} distinct experts whose names begin with its own.");
         }
+    }
+
+    /// <summary>The machines of a roster were checked one by one as they joined.</summary>
+    private static IReadOnlyList<Machine> Unchecked(MeshConfiguration configuration) => configuration.Machines is null or MachineRoster ? [] : configuration.Machines;
+
+    private static bool HasOwnKeys(MeshConfiguration configuration)
+    {
+        VerifierKey[] keys = [.. configuration.Members.Select(m => m.Verifier), .. configuration.Nodes.Select(n => n.Verifier), .. Unchecked(configuration).Select(m => m.Verifier)];
+        return keys.DistinctBy(key => Convert.ToHexString(key.PublicKeyBytes)).Count() == keys.Length
+            && !(configuration.Machines is MachineRoster roster && keys.Any(key => roster.HasKey(key.As(KeyKind.Note).Text)));
     }
 
     private static void CheckPolicy(Faults faults, TierPolicy policy)

@@ -46,7 +46,10 @@ public sealed record MeshConfiguration
     [JsonRequired]
     public IReadOnlyList<MeshNode> Nodes { get; init; } = [];
 
-    /// <summary>Machines that joined; null: none, as in versions from before any could.</summary>
+    /// <summary>
+    /// Machines that joined, in that order; null: none. They come and go by entries of their own and make no new version.
+    /// So a version is stored without them; only those of formats 3 and 4 list them.
+    /// </summary>
     public IReadOnlyList<Machine>? Machines { get; init; }
 
     /// <summary>Who commits what comes after this version: so many of its nodes that two different heads of one size cannot both be committed.</summary>
@@ -56,7 +59,12 @@ public sealed record MeshConfiguration
 
     public Member? Find(string member) => Members.FirstOrDefault(m => m.Name == member);
 
-    public Machine? FindMachine(string name) => Machines?.FirstOrDefault(m => m.Name == name);
+    public Machine? FindMachine(string name) => Machines is MachineRoster roster ? roster.Find(name) : Machines?.FirstOrDefault(m => m.Name == name);
+
+    public MeshConfiguration With(MachineRoster machines) => this with { Machines = machines.Count > 0 ? machines : null };
+
+    /// <summary>What people voted on, as it is stored.</summary>
+    public MeshConfiguration WithoutMachines() => Machines is null ? this : this with { Machines = null };
 
     /// <summary>As one pool sees it: both routings are that pool's, and no other pool is named.</summary>
     public MeshConfiguration For(string family, bool isDefault)
@@ -75,7 +83,7 @@ public sealed record MeshConfiguration
     public bool Equals(MeshConfiguration? other) => other is not null &&
         (Mesh, Version, Routing, Canary, Policy, Security, Labels) == (other.Mesh, other.Version, other.Routing, other.Canary, other.Policy, other.Security, other.Labels) &&
         Members.SequenceEqual(other.Members) && Nodes.SequenceEqual(other.Nodes) &&
-        (Machines ?? []).SequenceEqual(other.Machines ?? [])
+        (ReferenceEquals(Machines, other.Machines) || (Machines ?? []).SequenceEqual(other.Machines ?? []))
         && (Pools?.ToArray() ?? []).SequenceEqual(other.Pools?.ToArray() ?? []);
 
     public override int GetHashCode() => HashCode.Combine(Mesh, Version, Members.Count, Nodes.Count);

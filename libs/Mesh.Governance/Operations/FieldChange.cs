@@ -9,7 +9,7 @@ namespace Mesh.Governance.Operations;
 /// <param name="After">Null where there is none any more.</param>
 public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? After)
 {
-    /// <summary>Every field of two configurations that differs, but the version.</summary>
+    /// <summary>Every field of two configurations that differs, but the version and the machines, which no vote changes.</summary>
     public static IReadOnlyList<FieldChange> Between(MeshConfiguration before, MeshConfiguration after)
     {
         var changes = new List<FieldChange>();
@@ -22,7 +22,7 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
         // A pool that only the other one names has no settings here, so that single settings are listed.
         var pools = (configuration.Pools?.Keys ?? []).Union(other.Pools?.Keys ?? [])
             .ToDictionary(family => family, family => configuration.Pools?.GetValueOrDefault(family) ?? new());
-        return JsonSerializer.SerializeToElement(configuration with { Version = 0, Pools = pools }, GovernanceJson.Default.MeshConfiguration);
+        return JsonSerializer.SerializeToElement(configuration with { Version = 0, Pools = pools, Machines = null }, GovernanceJson.Default.MeshConfiguration);
     }
 
     private static void Compare(List<FieldChange> changes, string path, JsonElement? before, JsonElement? after)

@@ -29,19 +29,20 @@ internal static class ConfigurationEntries
         if (!IsLogKey(body.Log, body.Configuration.Mesh))
             faults.Add($"The log's key must be named 'mesh/{body.Configuration.Mesh}'.");
         Require(faults.Count == 0, ActCode.Invalid, string.Join(' ', faults));
-        return (state with { Log = body.Log }).Governing(body.Configuration, entry.Time);
+        return (state with { Log = body.Log }).Governing(body.Configuration.With(MachineRoster.Of(body.Configuration.Machines)), entry.Time);
     }
 
     public static GovernanceState Configure(GovernanceState state, LedgerEntry entry)
     {
         var body = entry.Read(GovernanceJson.Default.ConfigurationBody);
         if (body.Stage is Stage.Joined or Stage.Revoked)
-            return MachineEntries.Change(state, entry, body);
+            return MachineEntries.ChangeAsVersion(state, entry, body);
         var id = (body.Stage == Stage.HaltUndo ? (body.Halt, body.Proposal) : (body.Proposal, body.Halt)) is ({ } named, null)
             ? named : throw new ActRefusedException(ActCode.Invalid, "A version must name its proposal, or the halt if a halt caused it.");
         entry.RequireId(EntryIds.Configuration(body.Stage, id));
         var (before, after) = (state.Governed, Next(state, body.Stage, id));
-        RequireSame(body.Configuration, after);
+        // Formats 3 and 4 repeated the machines in every version.
+        RequireSame(body.Configuration, body.Configuration.Machines is null ? after.WithoutMachines() : after);
 
         state = state.Governing(after, entry.Time);
         if (body.Stage == Stage.HaltUndo)

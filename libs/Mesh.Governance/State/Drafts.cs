@@ -31,8 +31,8 @@ public static class Drafts
 
     /// <param name="id">The proposal's hash, for <see cref="Stage.HaltUndo"/> the halt's id.</param>
     /// <param name="configuration">What <see cref="GovernanceState.Next"/> says.</param>
-    public static EntryDraft Configuration(Stage stage, string id, MeshConfiguration configuration) => Of(EntryTypes.Configuration, EntryIds.Configuration(stage, id),
-        stage == Stage.HaltUndo ? new(stage, configuration, Halt: id) : new(stage, configuration, Proposal: id), GovernanceJson.Default.ConfigurationBody);
+    public static EntryDraft Configuration(Stage stage, string id, MeshConfiguration configuration) =>
+        Of(EntryTypes.Configuration, EntryIds.Configuration(stage, id), ConfigurationBody.Of(stage, id, configuration), GovernanceJson.Default.ConfigurationBody);
 
     /// <param name="step">Names the report among those about the same.</param>
     public static EntryDraft Report(ReportBody report, string step) =>
@@ -53,10 +53,12 @@ public static class Drafts
 
     public static EntryDraft Invitation(SignedAct<Invitation> act) => Note(EntryTypes.Invitation, EntryIds.Invitation(act.Hash), act.Note.ToString());
 
-    /// <param name="stage"><see cref="Stage.Joined"/> or <see cref="Stage.Revoked"/>.</param>
-    /// <param name="hash">The act's.</param>
-    public static EntryDraft Machine(Stage stage, string note, string hash, MeshConfiguration configuration) =>
-        Of(EntryTypes.Configuration, EntryIds.Configuration(stage, hash), new(stage, configuration, Machine: note), GovernanceJson.Default.ConfigurationBody);
+    /// <param name="isOwn">What <see cref="GovernanceState.IsOwn"/> says.</param>
+    public static EntryDraft Join(SignedAct<MachineRequest> act, bool isOwn) =>
+        Of(EntryTypes.Machine, EntryIds.Machine(act.Hash), new(Stage.Joined, act.Note.ToString(), isOwn), GovernanceJson.Default.MachineBody);
+
+    public static EntryDraft Revocation(SignedAct<MachineRevocation> act) =>
+        Of(EntryTypes.Machine, EntryIds.Machine(act.Hash), new(Stage.Revoked, act.Note.ToString(), Own: false), GovernanceJson.Default.MachineBody);
 
     /// <param name="id">Of the override's entry.</param>
     /// <param name="answer">SHA-256 of the answer's id.</param>

@@ -23,6 +23,7 @@ public static class EntryTypes
     public const string Override = "override";
     public const string OverrideUsed = "override_used";
     public const string Invitation = "invitation";
+    public const string Machine = "machine";
 }
 
 /// <summary>Ids of the ledger's entries. An id follows from what the entry says, so that it cannot be there twice.</summary>
@@ -45,7 +46,7 @@ public static class EntryIds
 
     public static string Decision(string proposal) => $"decision/{proposal}";
 
-    /// <param name="id">The proposal's hash, for <see cref="Stage.HaltUndo"/> the halt's id, for machines the hash of the act.</param>
+    /// <param name="id">The proposal's hash, for <see cref="Stage.HaltUndo"/> the halt's id.</param>
     public static string Configuration(Stage stage, string id) => stage switch
     {
         Stage.HaltUndo => $"configuration/halt/{id}",
@@ -53,7 +54,6 @@ public static class EntryIds
         Stage.Promoted => $"configuration/{id}/promoted",
         Stage.Undone => $"configuration/{id}/undone",
         Stage.Lifted => $"configuration/{id}/lifted",
-        Stage.Joined or Stage.Revoked => $"configuration/machine/{id}",
         _ => throw new ArgumentOutOfRangeException(nameof(stage)),
     };
 
@@ -69,6 +69,10 @@ public static class EntryIds
     public static string Audits(AuditReport act) => $"audits/{act.Router}/{act.Created}";
 
     public static string Invitation(string hash) => $"invitation/{hash}";
+
+    /// <summary>The same as when these acts made versions of the configuration, so that none of them can be handed in again.</summary>
+    /// <param name="hash">Of the request or the revocation.</param>
+    public static string Machine(string hash) => $"configuration/machine/{hash}";
 
     public static string Ruling(string hash) => $"ruling/{hash}";
 
@@ -88,7 +92,7 @@ public enum Outcome
     Withdrawn,
 }
 
-/// <summary>Why there is a new version of the configuration.</summary>
+/// <summary>Why there is a new version of the configuration, or what became of a machine.</summary>
 public enum Stage
 {
     /// <summary>A share of the sessions tries a change.</summary>
@@ -124,8 +128,18 @@ public sealed record RefusalBody(string Note, string Reason);
 
 public sealed record DecisionBody(string Proposal, Outcome Outcome, string? Reason = null);
 
-/// <param name="Machine">The note of the act by which a machine joined or was put out.</param>
-public sealed record ConfigurationBody(Stage Stage, MeshConfiguration Configuration, string? Proposal = null, string? Halt = null, string? Machine = null);
+/// <param name="Stage"><see cref="Stage.Joined"/> or <see cref="Stage.Revoked"/>.</param>
+/// <param name="Note">The machine's request, or a member's revocation.</param>
+/// <param name="Own">What the invitation of a machine that joins says, so that a node needs no invitations; false for a revocation.</param>
+public sealed record MachineBody(Stage Stage, string Note, bool Own);
+
+/// <param name="Machine">In formats 3 and 4: the note of the act by which a machine joined or was revoked.</param>
+public sealed record ConfigurationBody(Stage Stage, MeshConfiguration Configuration, string? Proposal = null, string? Halt = null, string? Machine = null)
+{
+    /// <param name="id">The proposal's hash, for <see cref="Stage.HaltUndo"/> the halt's id.</param>
+    public static ConfigurationBody Of(Stage stage, string id, MeshConfiguration next) =>
+        stage == Stage.HaltUndo ? new(stage, next.WithoutMachines(), Halt: id) : new(stage, next.WithoutMachines(), Proposal: id);
+}
 
 /// <param name="Artifact">SHA-256 of a longer one.</param>
 /// <param name="Failed">What was approved could not be done, and nothing of it is left.</param>

@@ -25,7 +25,7 @@ public sealed record GovernanceState
     public const int MostSelfSteps = 64;
 
     /// <summary>Experts that were found wrong and not released since.</summary>
-    public const int MostBreaches = 1024;
+    public const int MostBreaches = ConfigurationCheck.MostMachines;
 
     /// <summary>Rulings on disputes that it remembers; older ones are in the ledger alone.</summary>
     public const int MostRulings = 1024;
@@ -52,7 +52,7 @@ public sealed record GovernanceState
     /// <summary>The log's verifier key.</summary>
     public string Log { get; init; } = "";
 
-    /// <summary>The newest version; null before genesis.</summary>
+    /// <summary>The newest version, with the machines of now; null before genesis.</summary>
     public MeshConfiguration? Configuration { get; init; }
 
     public ImmutableDictionary<string, ProposalState> Proposals { get; init; } = ImmutableDictionary<string, ProposalState>.Empty;
@@ -104,6 +104,9 @@ public sealed record GovernanceState
     /// <summary>Every public key (hex) that a member has or had, and whose it was: nobody gets it under another name.</summary>
     internal ImmutableDictionary<string, string> Keys { get; init; } = ImmutableDictionary<string, string>.Empty;
 
+    /// <summary>The hashes of <see cref="Invitations"/>, the first to expire first.</summary>
+    internal ImmutableSortedSet<(long Expires, string Hash)> Expiries { get; init; } = [];
+
     internal ImmutableQueue<string> Closed { get; init; } = [];
 
     internal MeshConfiguration Governed => Configuration ?? throw new ActRefusedException(ActCode.NotFound, "This ledger has no genesis.");
@@ -152,10 +155,9 @@ public sealed record GovernanceState
     /// <exception cref="ActRefusedException">The stage is against the rules now.</exception>
     public MeshConfiguration Next(Stage stage, string id) => ConfigurationEntries.Next(this, stage, id);
 
-    /// <summary>The next version of the configuration after a machine's act, at a time (unix ms).</summary>
-    /// <param name="stage"><see cref="Stage.Joined"/> or <see cref="Stage.Revoked"/>.</param>
-    /// <exception cref="ActRefusedException">The act is against the rules now.</exception>
-    public MeshConfiguration Next(Stage stage, string note, long time) => (stage == Stage.Joined ? MachineEntries.Join(this, note, time) : MachineEntries.Revoke(this, note, time)).After;
+    /// <summary>Whether the machine that asks is, or was invited as, one of the mesh's own.</summary>
+    public bool IsOwn(MachineRequest request) =>
+        Governed.FindMachine(request.Machine)?.Own ?? (request.Invitation is { } hash && Invitations.GetValueOrDefault(hash)?.Act.Own == true);
 
     /// <summary>The state with one more entry.</summary>
     /// <exception cref="ActRefusedException">The entry breaks a rule.</exception>
@@ -180,6 +182,7 @@ public sealed record GovernanceState
             EntryTypes.Override => OverrideEntries.Allow(this, entry),
             EntryTypes.OverrideUsed => OverrideEntries.Use(this, entry),
             EntryTypes.Invitation => MachineEntries.Invite(this, entry),
+            EntryTypes.Machine => MachineEntries.Change(this, entry),
             _ => throw new ActRefusedException(ActCode.Invalid, $"Unknown entry type '{entry.Type}'."),
         };
         return next with { Size = Size + 1, Time = entry.Time };

@@ -25,55 +25,73 @@ internal static class MachineEntries
         Require(act.Expires * 1000 > entry.Time, ActCode.Late, "This invitation has already expired.");
         Require(state.Governed.Nodes.All(n => n.Name != act.Machine), ActCode.Conflict, $"'{act.Machine}' is one of the mesh's own nodes. Give the machine another name.");
         Require(state.Governed.FindMachine(act.Machine) is null, ActCode.Conflict, $"A machine named '{act.Machine}' already exists. Choose another name, or revoke it first.");
-        var valid = state.Invitations.RemoveRange(state.Invitations.Values.Where(i => i.Act.Expires * 1000 <= entry.Time).Select(i => i.Hash));
+        var expired = state.Expiries.TakeWhile(i => i.Expires * 1000 <= entry.Time).ToArray();
+        var valid = state.Invitations.RemoveRange(expired.Select(i => i.Hash));
         Require(valid.Count < GovernanceState.MostInvitations, ActCode.TooLarge,
             $"The limit of {GovernanceState.MostInvitations} valid invitations is reached. Wait until some expire.");
-        return state with { Invitations = valid.SetItem(signed.Hash, new(signed.Hash, act)) };
+        return state with { Invitations = valid.SetItem(signed.Hash, new(signed.Hash, act)), Expiries = state.Expiries.Except(expired).Add((act.Expires, signed.Hash)) };
     }
 
-    /// <summary>A version of the configuration that a machine's act makes.</summary>
-    public static GovernanceState Change(GovernanceState state, LedgerEntry entry, ConfigurationBody body)
+    /// <summary>The entry says nothing of other machines, so any number can be on their way at once.</summary>
+    public static GovernanceState Change(GovernanceState state, LedgerEntry entry)
+    {
+        var body = entry.Read(GovernanceJson.Default.MachineBody);
+        Require(body.Stage is Stage.Joined or Stage.Revoked, ActCode.Invalid, "The stage of a machine's entry must be 'joined' or 'revoked'.");
+        var (after, isOwn) = body.Stage == Stage.Joined ? Join(state, entry, body.Note) : (Revoke(state, entry, body.Note), false);
+        Require(body.Own == isOwn, ActCode.Conflict, "The entry and the invitation disagree on whether the machine is one of the mesh's own.");
+        return after;
+    }
+
+    /// <summary>In formats 3 and 4 a machine's act made a version of the configuration, with all machines in it.</summary>
+    public static GovernanceState ChangeAsVersion(GovernanceState state, LedgerEntry entry, ConfigurationBody body)
     {
         var note = body.Machine ?? throw new ActRefusedException(ActCode.Invalid, "A version that changes machines must include the signed request.");
-        var (after, id, used) = body.Stage == Stage.Joined ? Join(state, note, entry.Time) : Revoke(state, note, entry.Time);
-        entry.RequireId(EntryIds.Configuration(body.Stage, id));
+        state = body.Stage == Stage.Joined ? Join(state, entry, note).After : Revoke(state, entry, note);
+        var after = state.Governed with { Version = state.Governed.Version + 1 };
         ConfigurationEntries.RequireSame(body.Configuration, after);
-        if (used is not null)
-            state = state with { Invitations = state.Invitations.SetItem(used.Hash, used) };
         return state.Governing(after, entry.Time);
     }
 
-    /// <param name="time">Unix ms.</param>
-    /// <returns>The next version, the act's hash, and the invitation that it uses up.</returns>
-    public static (MeshConfiguration After, string Id, InvitationState? Used) Join(GovernanceState state, string note, long time)
+    private static (GovernanceState After, bool IsOwn) Join(GovernanceState state, LedgerEntry entry, string note)
     {
         var (now, signed) = (state.Governed, SignedAct.Parse<MachineRequest>(note).Of(state.Governed));
-        var act = signed.Act;
-        Require(signed.Note.IsSignedBy(VerifierKey.Parse(act.Key)), ActCode.WrongSignature, "This request is not signed with the machine's key.");
+        var (act, roster) = (signed.Act, MachineRoster.Of(now.Machines));
+        entry.RequireId(EntryIds.Machine(signed.Hash));
+        var machine = new Machine(act.Machine, act.Key, act.Experts, state.IsOwn(act));
+        Require(signed.Note.IsSignedBy(machine.Verifier), ActCode.WrongSignature, "This request is not signed with the machine's key.");
         state.RequireRunning();
-        var known = now.FindMachine(act.Machine);
+        var known = roster.Find(act.Machine);
         var isOther = known is not null && known.Key != act.Key;
         // Whoever shows a token hears first whether it is any good.
-        var used = known is null || isOther && act.Invitation is not null ? Invited(state, signed, time) : null;
+        var used = known is null || isOther && act.Invitation is not null ? Invited(state, signed, entry.Time) : null;
         Require(!isOther, ActCode.Conflict, $"Another machine has the name '{act.Machine}'.");
-        var machine = new Machine(act.Machine, act.Key, act.Experts, known?.Own ?? used!.Act.Own);
-        var others = now.Machines ?? [];
-        var after = now with { Version = now.Version + 1, Machines = known is null ? [.. others, machine] : [.. others.Select(m => m.Name == machine.Name ? machine : m)] };
-        Require(ConfigurationCheck.Faults(after) is { Count: 0 } || ConfigurationCheck.Faults(now).Count > 0, ActCode.Invalid, string.Join(' ', ConfigurationCheck.Faults(after)));
-        return (after, signed.Hash, used);
+        if (used is not null)
+        {
+            RequireRoom(now, roster, machine);
+            state = state with { Invitations = state.Invitations.SetItem(used.Hash, used) };
+        }
+        return (state with { Configuration = now.With(roster.With(machine)) }, machine.Own);
     }
 
-    /// <inheritdoc cref="Join"/>
-    public static (MeshConfiguration After, string Id, InvitationState? Used) Revoke(GovernanceState state, string note, long time)
+    private static void RequireRoom(MeshConfiguration now, MachineRoster roster, Machine machine)
+    {
+        Require(roster.Count < ConfigurationCheck.MostMachines, ActCode.TooLarge, $"The limit of {ConfigurationCheck.MostMachines} machines is reached. Revoke one first.");
+        Require(now.Nodes.All(n => n.Name != machine.Name), ActCode.Invalid, $"'{machine.Name}' is one of the mesh's own nodes. Ask for an invitation with another name.");
+        var key = machine.Verifier.PublicKeyBytes;
+        var others = now.Members.Select(m => m.Verifier).Concat(now.Nodes.Select(n => n.Verifier));
+        Require(!roster.HasKey(machine.Key) && !others.Any(other => other.PublicKeyBytes.AsSpan().SequenceEqual(key)), ActCode.Invalid, ConfigurationCheck.SharedKey);
+    }
+
+    private static GovernanceState Revoke(GovernanceState state, LedgerEntry entry, string note)
     {
         var (now, signed) = (state.Governed, SignedAct.Parse<MachineRevocation>(note).Of(state.Governed));
         var act = signed.Act;
+        entry.RequireId(EntryIds.Machine(signed.Hash));
         var member = signed.SignedBy(act.Member, now);
         Require(member.Has(Role.Admin) || member.Has(Role.Oncall), ActCode.WrongRole, $"'{member.Name}' may not revoke a machine: that requires the role admin or oncall.");
-        SignedAct.CheckNotAhead<MachineRevocation>(act.Created, time / 1000.0);
+        SignedAct.CheckNotAhead<MachineRevocation>(act.Created, entry.Time / 1000.0);
         Require(now.FindMachine(act.Machine) is not null, ActCode.NotFound, $"There is no machine '{act.Machine}'.");
-        var rest = now.Machines!.Where(m => m.Name != act.Machine).ToArray();
-        return (now with { Version = now.Version + 1, Machines = rest.Length > 0 ? rest : null }, signed.Hash, null);
+        return state with { Configuration = now.With(MachineRoster.Of(now.Machines).Without(act.Machine)) };
     }
 
     private static InvitationState Invited(GovernanceState state, SignedAct<MachineRequest> signed, long time)

@@ -24,6 +24,7 @@ public sealed class LedgerLog<TState> : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _pump;
     private volatile LedgerReplica<TState> _replica;
+    private long _refreshesAsked, _refreshesDone;
 
     private LedgerLog(ILedgerStore store, LedgerLogOptions options, LedgerReplica<TState> replica, Func<TState, LedgerEntry, TState> reduce, TimeProvider time)
     {
@@ -74,13 +75,18 @@ public sealed class LedgerLog<TState> : IAsyncDisposable
         return await waiting.Outcome.Task.WaitAsync(stop);
     }
 
-    /// <summary>Reads what others appended.</summary>
+    /// <summary>Reads what others appended. Callers that wait together share one read.</summary>
     public async Task RefreshAsync(CancellationToken stop)
     {
+        var asked = Interlocked.Increment(ref _refreshesAsked);
         await _turn.WaitAsync(stop);
         try
         {
+            if (_refreshesDone >= asked)
+                return;
+            var covered = Volatile.Read(ref _refreshesAsked);
             _replica = await _replica.CatchUpAsync(_store, _reduce, stop);
+            _refreshesDone = covered;
         }
         finally
         {
@@ -91,6 +97,14 @@ public sealed class LedgerLog<TState> : IAsyncDisposable
     /// <returns>Null when there is no entry of this index.</returns>
     public async Task<LedgerEntry?> ReadEntryAsync(long index, CancellationToken stop) =>
         await _store.ReadAsync(LedgerKeys.Entry(index), stop) is { } stored ? StoredEntry.Read(LedgerKeys.Entry(index), stored.Value) : null;
+
+    /// <summary>Entries that the log has, as they are hashed.</summary>
+    /// <exception cref="LedgerDamagedException">One is missing.</exception>
+    public async Task<IReadOnlyList<byte[]>> ReadEntriesAsync(long first, int count, CancellationToken stop)
+    {
+        string[] keys = [.. Enumerable.Range(0, count).Select(i => LedgerKeys.Entry(first + i))];
+        return [.. keys.Zip(await _store.ReadManyAsync(keys, stop), (key, bytes) => bytes ?? throw new LedgerDamagedException($"{key}: the entry is missing."))];
+    }
 
     /// <returns>Null when there is no entry of this id.</returns>
     public async Task<Appended?> FindAsync(string id, CancellationToken stop)

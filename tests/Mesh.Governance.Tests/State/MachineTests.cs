@@ -29,7 +29,7 @@ public sealed class MachineTests
         Join(invitation, Sam, Token);
         var machine = Assert.Single(Now.Machines!);
         Assert.Equal(("sam", Sam.Verifier.Text, false), (machine.Name, machine.Key, machine.Own));
-        Assert.Equal(2, Now.Version);
+        Assert.Equal(1, Now.Version);
     }
 
     [Fact]
@@ -95,6 +95,26 @@ public sealed class MachineTests
         Assert.Single(Now.Machines!);
         _ledger.Configure(Stage.HaltUndo, _ledger.Halt(Fay));
         Assert.Single(Now.Machines!);
+        Assert.DoesNotContain(_ledger.Entries, entry => entry.Type == EntryTypes.Configuration && entry.ToString().Contains("\"machines\"", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_machine_is_trusted_only_if_its_invitation_says_so()
+    {
+        var signed = SignedAct.Sign(Request(Invite(Ada), Sam, "sam"), Sam, Token);
+        _ledger.Refused(ActCode.Conflict, () => _ledger.Append(Drafts.Join(signed, isOwn: true)));
+    }
+
+    [Fact]
+    public void No_key_belongs_to_both_a_machine_and_a_member()
+    {
+        var seed = new byte[32];
+        using SigningKey machine = SigningKey.FromSeed("sam", seed), member = SigningKey.FromSeed("zoe", seed);
+        Join(Invite(Ada), machine, Token);
+        _ledger.Refused(ActCode.Invalid, () => _ledger.Propose(Ada, new AddMember(new("zoe", member.Verifier.Text, []))));
+        Revoke(Fay);
+        _ledger.Apply(Ada, new AddMember(new("zoe", member.Verifier.Text, [])));
+        _ledger.Refused(ActCode.Invalid, () => Join(Invite(Ada), machine, Token));
     }
 
     private string Invite(SigningKey member, long? expires = null, string machine = "sam")
@@ -115,18 +135,11 @@ public sealed class MachineTests
         return request;
     }
 
-    private void Append(MachineRequest request, params SigningKey[] signers)
-    {
-        var signed = SignedAct.Sign(request, signers);
-        Append(Stage.Joined, signed.Note.ToString(), signed.Hash);
-    }
+    private void Append(MachineRequest request, params SigningKey[] signers) => _ledger.Append(Drafts.Join(SignedAct.Sign(request, signers), _ledger.State.IsOwn(request)));
 
     private void Revoke(SigningKey member)
     {
         var signed = SignedAct.Sign(new MachineRevocation(People.Mesh, member.Name, "sam", "It left.", (long)_ledger.Now, $"{++_nonce:x16}"), member);
-        Append(Stage.Revoked, signed.Note.ToString(), signed.Hash);
+        _ledger.Append(Drafts.Revocation(signed));
     }
-
-    private void Append(Stage stage, string note, string hash) =>
-        _ledger.Append(Drafts.Machine(stage, note, hash, _ledger.State.Next(stage, note, (long)(_ledger.Now * 1000))));
 }

@@ -55,7 +55,11 @@ internal sealed class GovernanceClient : IDisposable
     /// <returns>Null when there is no such thing.</returns>
     public Task<byte[]?> FindBytesAsync(string path, CancellationToken cancellationToken) => SendAsync(HttpMethod.Get, path, null, default, cancellationToken, isOptional: true);
 
+    /// <summary>Without the machines, of which there may be thousands.</summary>
     public Task<MeshConfiguration> ConfigurationAsync(CancellationToken cancellationToken) =>
+        GetAsync("governance/configuration?machines=false", GovernanceJson.Default.MeshConfiguration, cancellationToken);
+
+    public Task<MeshConfiguration> ConfigurationWithMachinesAsync(CancellationToken cancellationToken) =>
         GetAsync("governance/configuration", GovernanceJson.Default.MeshConfiguration, cancellationToken);
 
     public async Task<IReadOnlyList<ExpertAnswer>> ExpertsAsync(CancellationToken cancellationToken) =>

@@ -40,7 +40,7 @@ async function ask() {
   try {
     const [status, { proposals }, labels, audits] = await Promise.all(["status", "proposals", "labels", "audits"].map(part => get(`/governance/${part}`)).concat(readPools()));
     if (state.configuration?.version !== status.version || state.history.length === 0) {
-      const [configuration, { history }] = await Promise.all([get("/governance/configuration"), get("/governance/history")]);
+      const [configuration, { history }] = await Promise.all([get("/governance/configuration?machines=false"), get("/governance/history")]);
       Object.assign(state, { configuration, history });
     }
     Object.assign(state, { status, proposals, labels, audits, failure: "" });

@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
+using Mesh.Governance.Members;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Retries;
 
@@ -9,18 +10,21 @@ namespace Router.Api.Features.Governance.Routing;
 
 /// <summary>
 /// Brings this router to the configuration that its node has: settings and quarantine at once, then the experts, gate files and shared models, which take their time; a newer
-/// version does not wait for them.
+/// version does not wait for them. A machine that joins or leaves changes the experts alone.
 /// </summary>
 internal sealed partial class ConfigurationFollower(
     IMeshNode node, PoolGovernance governance, GateArtifacts gates, PoolArtifacts pools, IExpertDirectory experts, TimeProvider time,
     ILogger<ConfigurationFollower> log) : BackgroundService
 {
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5), LongestRest = TimeSpan.FromSeconds(1);
+
+    /// <summary>What the directory of experts was last given; null: nothing, or it may not have taken it.</summary>
+    private Given? _given;
 
     /// <summary>What the node knows at start holds from the first request on.</summary>
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        Apply(node.Configuration);
+        Apply(node.Configuration?.WithoutMachines());
         return base.StartAsync(cancellationToken);
     }
 
@@ -28,26 +32,44 @@ internal sealed partial class ConfigurationFollower(
     {
         while (!stoppingToken.IsCancellationRequested)
         {
-            var revision = node.Revision;
-            var configuration = node.Configuration;
+            var configuration = node.Configuration?.WithoutMachines();
             Apply(configuration);
             using var superseded = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-            var work = configuration is null ? Task.CompletedTask : BringAsync(configuration, superseded.Token);
-            Task change = node.WaitForChangeAsync(revision, stoppingToken);
+            var work = configuration is null ? Task.CompletedTask : Task.WhenAll(FollowExpertsAsync(configuration, superseded.Token), BringAsync(configuration, superseded.Token));
+            var change = WaitForOtherAsync(configuration, stoppingToken);
             await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await superseded.CancelAsync();
             await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <summary>Tries until everything is here.</summary>
+    private async Task WaitForOtherAsync(MeshConfiguration? configuration, CancellationToken cancellationToken)
+    {
+        for (var revision = node.Revision; node.Configuration?.WithoutMachines() == configuration;)
+            revision = await node.WaitForChangeAsync(revision, cancellationToken);
+    }
+
+    /// <summary>Goes on until it is cancelled. Machines that come during one call, or the rest after it, are all in the next.</summary>
+    private async Task FollowExpertsAsync(MeshConfiguration configuration, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var (revision, started) = (node.Revision, time.GetTimestamp());
+            await Backoff.UntilAsync(() => TryAsync(() => GovernAsync(configuration, cancellationToken), cancellationToken), LongestPause, time, cancellationToken);
+            // A call costs more with every machine. In a burst of joins, most of the time stays for answers.
+            var rest = time.GetElapsedTime(started) * 4;
+            await Task.Delay(rest < LongestRest ? rest : LongestRest, time, cancellationToken);
+            await node.WaitForChangeAsync(revision, cancellationToken);
+        }
+    }
+
+    /// <summary>Tries until every file is here.</summary>
     private async Task BringAsync(MeshConfiguration configuration, CancellationToken cancellationToken)
     {
         var named = RoutingSource.PoolsOf(configuration);
         await Backoff.UntilAsync(async () =>
         {
-            var done = await TryAsync(() => GovernAsync(configuration, cancellationToken), cancellationToken);
-            done &= await BringAsync(gates, configuration.Gates(), configuration, cancellationToken);
+            var done = await BringAsync(gates, configuration.Gates(), configuration, cancellationToken);
             // Every round makes a new shared model, so old ones must go.
             done &= await TryAsync(() => Task.Run(() => pools.KeepOnly(named), cancellationToken), cancellationToken);
             done &= await BringAsync(pools, named, configuration, cancellationToken);
@@ -81,13 +103,19 @@ internal sealed partial class ConfigurationFollower(
     }
 
     /// <summary>Both sides' experts are loaded; who may vote for whom is the routing's.</summary>
-    private Task GovernAsync(MeshConfiguration configuration, CancellationToken cancellationToken)
+    private async Task GovernAsync(MeshConfiguration configuration, CancellationToken cancellationToken)
     {
         var (control, tried) = (configuration.Routing.Experts, configuration.Canary?.Routing.Experts.Admitted ?? []);
         // One name is one expert: a candidate that would replace another stands back until it is promoted.
         var brought = tried.Where(t => control.Admitted.All(a => a.Id != t.Id)).ToList();
-        var joined = (configuration.Machines ?? []).SelectMany(m => m.Experts.Select(id => new JoinedExpert(new() { Id = id, ModelPath = MachineModel.Of(m.Name) }, m.Own)));
-        return experts.GovernAsync([.. control.Admitted, .. brought], [.. control.Removed.Where(r => brought.All(b => b.Id != r))], cancellationToken, [.. joined]);
+        var next = new Given(
+            new() { Admitted = [.. control.Admitted, .. brought], Removed = [.. control.Removed.Where(r => brought.All(b => b.Id != r))] }, node.Configuration?.Machines);
+        if (next == _given)
+            return;
+        _given = null;
+        var joined = (next.Machines ?? []).SelectMany(m => m.Experts.Select(id => new JoinedExpert(new() { Id = id, ModelPath = MachineModel.Of(m.Name) }, m.Own)));
+        await experts.GovernAsync(next.Experts.Admitted, next.Experts.Removed, cancellationToken, [.. joined]);
+        _given = next;
     }
 
     private async Task<bool> TryAsync(Func<Task> step, CancellationToken cancellationToken)
@@ -106,4 +134,7 @@ internal sealed partial class ConfigurationFollower(
 
     [LoggerMessage(LogLevel.Warning, "Failed to load part of the configuration, will retry: {Reason}")]
     private partial void LogBehind(string reason);
+
+    /// <param name="Machines">Compared by reference: a node keeps its list until a machine changes.</param>
+    private sealed record Given(ExpertSettings Experts, IReadOnlyList<Machine>? Machines);
 }

@@ -28,12 +28,19 @@ internal static class VerifyVerb
                 terminal.Say($"[yellow]No genesis was given, so the ledger's own first entry is trusted.[/]");
             var audit = new LedgerAudit(source, genesis);
             var (head, cosigned) = await RunAsync(terminal, source, audit, cancellationToken);
-            var inForce = client is null ? null : await client.ConfigurationAsync(cancellationToken);
-            for (var tries = 0; inForce is not null && inForce.Version != audit.State.Configuration!.Version && tries < MostTries; tries++)
+            var inForce = client is null ? null : await client.ConfigurationWithMachinesAsync(cancellationToken);
+            var size = head.Checkpoint.Size;
+            for (var tries = 0; inForce is not null && IsAhead(inForce, audit.State.Configuration!) && tries < MostTries; tries++)
             {
+                size = head.Checkpoint.Size;
                 await Task.Delay(Pause, terminal.Clock, cancellationToken);   // a version may be there a moment before it is committed
                 (head, cosigned) = await RunAsync(terminal, source, audit, cancellationToken);
-                inForce = await client!.ConfigurationAsync(cancellationToken);
+                inForce = await client!.ConfigurationWithMachinesAsync(cancellationToken);
+            }
+            if (inForce is not null && head.Checkpoint.Size > size && !HaveSameMachines(inForce, audit.State.Configuration!))
+            {
+                terminal.Say($"[yellow]Machines keep joining or leaving, so the mesh's list of them was not compared with the ledger.[/]");
+                inForce = inForce with { Machines = audit.State.Configuration!.Machines };
             }
             if (inForce is not null)
                 Compare(inForce, audit.State.Configuration!);
@@ -59,6 +66,10 @@ internal static class VerifyVerb
     {
         public void Report(long entries) => task.Value = entries;
     }
+
+    private static bool IsAhead(MeshConfiguration inForce, MeshConfiguration decided) => inForce.Version != decided.Version || !HaveSameMachines(inForce, decided);
+
+    private static bool HaveSameMachines(MeshConfiguration one, MeshConfiguration other) => (one.Machines ?? []).SequenceEqual(other.Machines ?? []);
 
     private static void Compare(MeshConfiguration inForce, MeshConfiguration decided)
     {

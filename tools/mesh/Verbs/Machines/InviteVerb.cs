@@ -27,14 +27,14 @@ internal static class InviteVerb
             using var client = mesh.Open(arguments);
             var configuration = await client.ConfigurationAsync(cancellationToken);
             using var key = keys.LoadWith(arguments, configuration, Role.Admin);
-            var known = client.Read(await client.GetAsync("governance/machines", cancellationToken), AnswerJson.Default.MachinesAnswer);
+            var (machine, seed) = (arguments.GetValue(name)!, RandomNumberGenerator.GetBytes(32));
+            var known = client.Read(await client.GetAsync($"governance/machines?name={Uri.EscapeDataString(machine)}", cancellationToken), AnswerJson.Default.MachinesAnswer);
             if (known.Gateways.Count == 0)
                 throw new ToolException(ExitCode.Refused,
                     "This mesh has no gateway for machines to join. Start it with Mesh__Gateway__Address set to an address that the other machine can reach.");
-            var (machine, seed) = (arguments.GetValue(name)!, RandomNumberGenerator.GetBytes(32));
             // A machine replaces nobody's expert, so it would join and never be asked.
             var experts = await client.ExpertsAsync(cancellationToken);
-            if (configuration.FindMachine(machine) is null && experts.Any(e => e.IsCalled(machine)))
+            if (known.Machines.All(m => m.Name != machine) && experts.Any(e => e.IsCalled(machine)))
                 throw new ToolException(ExitCode.Refused, $"The mesh already has an expert '{machine}'. Give the machine another name.");
             var until = terminal.Now + (long)(arguments.GetValue(expires) ?? DefaultValidity).TotalSeconds;
             var signed = SignedAct.Sign(new Invitation(configuration.Mesh, key.Name, machine, KeyOf(machine, seed), terminal.Now, until, arguments.GetValue(own)), key);

@@ -1,0 +1,32 @@
+using Governance.Workflows.Ledger;
+using Mesh.Governance.Http.Machines;
+using Mesh.Ledger.Checkpoints;
+
+namespace Governance.Workflows.Witnessing;
+
+/// <summary>Gives a router or a worker the committed entries that it lacks. From them it learns who joined and who was revoked.</summary>
+internal static class EntryDelivery
+{
+    /// <param name="read">The entries that the node has.</param>
+    /// <param name="send">Returns how many it has then; null: it did not take the page.</param>
+    /// <returns>Whether it has all entries of the head.</returns>
+    public static async Task<bool> SendAsync(GovernanceLedger ledger, long read, SignedCheckpoint head, Func<LedgerPage, Task<long?>> send, CancellationToken cancellationToken)
+    {
+        var size = head.Checkpoint.Size;
+        IReadOnlyList<byte[]> waiting = [];
+        while (read >= 0 && read < size)
+        {
+            if (waiting.Count == 0)
+                waiting = await ledger.Log.ReadEntriesAsync(read, (int)Math.Min(LedgerPage.MostEntries, size - read), cancellationToken);
+            var bytes = 0;
+            byte[][] entries = [.. waiting.TakeWhile(entry => (bytes += entry.Length) <= LedgerPage.MostEntryBytes)];
+            var end = read + entries.Length;
+            var proof = end == size ? [] : await ledger.Log.ProveConsistencyAsync(end, size, cancellationToken);
+            if (await send(new(read, entries, [.. proof.Select(hash => hash.Base64)], head.ToString())) is not { } now || now <= read)
+                return false;
+            // Another governance process may have been first.
+            (waiting, read) = (now == end ? [.. waiting.Skip(entries.Length)] : [], now);
+        }
+        return read >= size;
+    }
+}
