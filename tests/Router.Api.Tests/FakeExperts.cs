@@ -182,8 +182,11 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertFamily, IEmbedder
     public Task GovernAsync(IReadOnlyList<ExpertSpec> admitted, IReadOnlyList<ExpertId> removed, CancellationToken cancellationToken, IReadOnlyList<JoinedExpert>? joined = null)
     {
         Governed = (admitted, removed);
+        JoinedAtEachCall.Enqueue(joined?.Count ?? 0);
         return Task.CompletedTask;
     }
+
+    public System.Collections.Concurrent.ConcurrentQueue<int> JoinedAtEachCall { get; } = [];
 
     public Task WaitForChangeAsync(ImmutableArray<ExpertPeer> seen, CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
 
