@@ -20,7 +20,11 @@ public enum ModelUse
 /// <param name="Experts">Names of the only experts that may take part; null is all.</param>
 /// <param name="Waits">False: the request is refused while its model is being loaded.</param>
 /// <param name="KeepAlive">How long the model stays loaded after the request. Negative: until memory is short. Null: as its entry or its machine says.</param>
-public readonly record struct ModelNeeds(ModelUse Use, IReadOnlyList<string>? Experts = null, bool Waits = true, TimeSpan? KeepAlive = null);
+public readonly record struct ModelNeeds(ModelUse Use, IReadOnlyList<string>? Experts = null, bool Waits = true, TimeSpan? KeepAlive = null)
+{
+    /// <summary>No untrusted machine may read the request.</summary>
+    public bool OwnMachines { get; init; }
+}
 
 /// <summary>All models that clients can name: the default ensemble, the ensembles of the catalogue, and each expert. Safe for concurrent use.</summary>
 /// <param name="loadTimeout">Longest wait for a model that is being loaded.</param>

@@ -33,7 +33,7 @@ public sealed class ModelServer
     public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
     {
         var settings = request.Settings;
-        var needs = new ModelNeeds(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive);
+        var needs = new ModelNeeds(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive) { OwnMachines = settings.Ensemble is { OwnMachines: true } };
         using var model = await AwaitModelAsync(_models.LeaseAsync(settings.Model, needs, cancellationToken).AsTask(), sink, cancellationToken);
         var prompts = PromptWriter.Write(request, model);
         Check(request, model, prompts);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Observations;
+using Router.Api.Http;
 
 namespace Router.Api.Features.Observations;
 
@@ -44,6 +45,7 @@ internal static class FeedbackTail
         {
             using var document = JsonDocument.Parse(line);
             var root = document.RootElement;
+            withTexts &= !root.TryGetProperty(OwnMachines.Field, out _);
             return new(root.GetProperty("completion_id").GetString()!, root.GetProperty("at").GetDateTimeOffset(), root.GetProperty("vote").GetString() == "up", Text("prompt"), Text("answer"), Text("comment"));
 
             string? Text(string name) => withTexts ? ObservedText.Cut(root.GetProperty(name).GetString()) : null;

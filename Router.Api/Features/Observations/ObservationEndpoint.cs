@@ -8,7 +8,7 @@ namespace Router.Api.Features.Observations;
 /// <summary><c>GET /mesh/observations</c>.</summary>
 internal static class ObservationEndpoint
 {
-    public static void AddObservations(this IServiceCollection services) => services.AddSingleton<ObservationWindow>().AddSingleton<RouterMeter>();
+    public static void AddObservations(this IServiceCollection services) => services.AddSingleton<ObservationWindow>().AddSingleton<RouterMeter>().AddSingleton<HomeAnswers>();
 
     public static void MapObservations(this IEndpointRouteBuilder app) =>
         app.MapGet("/mesh/observations", ReadAsync).ForAdmins().Describe<RouterObservations>("Mesh",

@@ -2,6 +2,9 @@ using System.Runtime.InteropServices;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Observations;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Governance.Configurations;
+using Mesh.Governance.Http;
+using Mesh.Pools;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
@@ -9,8 +12,10 @@ using Mesh.Serving.Requests;
 namespace Router.Api.Features.Observations;
 
 /// <summary>Tells the window what users' answers were like, and the meter how much work they and the mesh's own requests were.</summary>
-internal sealed class ObservationFilter(ObservationWindow window, RouterMeter meter, TimeProvider time) : IAnswerFilter, IAnswerObserver
+internal sealed class ObservationFilter(ObservationWindow window, RouterMeter meter, HomeAnswers atHome, IMeshNode node, TimeProvider time) : IAnswerFilter, IAnswerObserver
 {
+    private volatile Strangers _strangers = new(null, false);
+
     public Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken) =>
         next(plan.Settings.Kind == RequestKind.Preview ? plan : plan.ObservedBy(this), sink, cancellationToken);
 
@@ -18,10 +23,12 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
     {
         if (completion.Settings.Kind == RequestKind.User)
             window.OnBegin();
+        if (StaysAtHome(completion.Settings))
+            atHome.Add(completion.Id);
     }
 
     public IChoiceObserver? Observe(Completion completion, CompletionChoice choice) =>
-        completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(window, completion, choice, time) : null;
+        completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(window, completion, choice, !atHome.Contains(completion.Id), time) : null;
 
     public void OnEnd(Completion completion, Ending ending, TimeSpan held)
     {
@@ -36,7 +43,25 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
         meter.OnCompletion(completion.PromptTokens, completion.CompletionTokens, held);
     }
 
-    private sealed class ChoiceObserver(ObservationWindow window, Completion completion, CompletionChoice choice, TimeProvider time) : IChoiceObserver
+    /// <summary>
+    /// The agent puts observed texts to the whole mesh again. So it gets none of a request that demanded own machines, and, where the mesh has untrusted machines, none
+    /// that was meant for some experts only.
+    /// </summary>
+    private bool StaysAtHome(CompletionSettings settings)
+    {
+        if (settings.Ensemble is { OwnMachines: true })
+            return true;
+        if (settings is { Model: ModelDirectory.Mixture, Ensemble: null or { Experts: null } })
+            return false;
+        var (now, known) = (node.Configuration, _strangers);
+        if (!ReferenceEquals(known.Configuration, now))
+            _strangers = known = new(now, now?.Machines?.Any(machine => !machine.Own) == true);
+        return known.AreThere;
+    }
+
+    private sealed record Strangers(MeshConfiguration? Configuration, bool AreThere);
+
+    private sealed class ChoiceObserver(ObservationWindow window, Completion completion, CompletionChoice choice, bool showsText, TimeProvider time) : IChoiceObserver
     {
         private readonly long _begun = time.GetTimestamp();
         private readonly List<int> _tokens = [];   // the first ones, where texts are kept
@@ -61,7 +86,7 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
             }
             if (window.KeepsTexts && token.Finish != FinishReason.Stop && _tokens.Count < RouterObservations.MostText)
                 _tokens.Add(token.Token);
-            if (choice.Finish != FinishReason.None)
+            if (showsText && choice.Finish != FinishReason.None)
                 window.OnAnswer(
                     completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens),
                     choice.MeanLogProbability, choice.Drawn, completion.Family);

@@ -17,7 +17,8 @@ internal static class MeshDocument
             Title = "Mesh router",
             Version = "v1",
             Description = "Serves many small language models as one. The OpenAI and Anthropic APIs are under /v1, Ollama's is under /api, and the mesh's own is under /mesh. "
-                + "Errors use OpenAI's format, Anthropic's under /v1/messages, and Ollama's under /api.",
+                + "Errors use OpenAI's format, Anthropic's under /v1/messages, and Ollama's under /api. "
+                + "In every API, the header `x-mesh-own-machines: true` keeps a request off all untrusted machines.",
         };
         // The server is relative, because a proxy changes scheme and host. It is the proxy's prefix, or else the folder above the document's.
         var prefix = Uri.TryCreate(document.Servers?.FirstOrDefault()?.Url, UriKind.Absolute, out var asked) ? asked.AbsolutePath.TrimEnd('/') : "";

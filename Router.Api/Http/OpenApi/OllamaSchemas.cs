@@ -50,11 +50,13 @@ public sealed record OllamaEmbedRequest : OllamaLoadingRequest
     [Description("A string, or an array of up to 2,048 strings.")] public JsonElement? Input { get; init; }
     [DefaultValue(true), Description("Cut a text that is longer than the context.")] public bool? Truncate { get; init; }
     public int? Dimensions { get; init; }
+    public MachinesRequest? Mesh { get; init; }
 }
 
 public sealed record OllamaEmbeddingRequest : OllamaLoadingRequest
 {
     public string? Prompt { get; init; }
+    public MachinesRequest? Mesh { get; init; }
 }
 
 public sealed record OllamaPullRequest

@@ -58,6 +58,7 @@ public sealed record StreamOptions
 [Description("Mesh settings that override the defaults for this request.")]
 public sealed record MeshRequest
 {
+    [JsonPropertyName("own_machines"), DefaultValue(false), Description(MachinesRequest.Help)] public bool? OwnMachines { get; init; }
     [JsonPropertyName("trace"), Description("Report each token's experts and weights.")] public bool? Trace { get; init; }
     [JsonPropertyName("background"), Description("Run as a background request: user requests go first, and it is left out of the traffic statistics.")]
     public bool? Background { get; init; }
@@ -237,6 +238,7 @@ public sealed record FeedbackRequest
     [JsonPropertyName("prompt")] public string? Prompt { get; init; }
     [JsonPropertyName("answer")] public string? Answer { get; init; }
     [JsonPropertyName("comment")] public string? Comment { get; init; }
+    [JsonPropertyName("mesh")] public MachinesRequest? Mesh { get; init; }
     [JsonPropertyName("weights"), Description("Mean share of each expert, 0 to 1.")] public IReadOnlyDictionary<string, double>? Weights { get; init; }
 }
 
@@ -278,6 +280,7 @@ public sealed record RerankRequest
     public bool? RawScores { get; init; }
     [JsonPropertyName("top_n"), Description("Number of top results to return. Defaults to all.")] public int? TopN { get; init; }
     [JsonPropertyName("return_documents"), DefaultValue(true)] public bool? ReturnDocuments { get; init; }
+    [JsonPropertyName("mesh")] public MachinesRequest? Mesh { get; init; }
 }
 
 public sealed record EmbeddingRequest
@@ -286,4 +289,5 @@ public sealed record EmbeddingRequest
     [JsonPropertyName("input"), Required, Description("A string, an array of strings, an array of tokens, or an array of arrays of tokens.")] public JsonElement Input { get; init; }
     [JsonPropertyName("encoding_format"), AllowedValues("float", "base64")] public string? EncodingFormat { get; init; }
     [JsonPropertyName("dimensions"), Description("Truncate the vectors to this many dimensions and normalise them again.")] public int? Dimensions { get; init; }
+    [JsonPropertyName("mesh")] public MachinesRequest? Mesh { get; init; }
 }

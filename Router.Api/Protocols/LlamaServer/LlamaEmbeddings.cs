@@ -13,12 +13,12 @@ internal static class LlamaEmbeddings
 
     public static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
-        var (name, field, inputs, keepAlive) = await RequestBody.ReadAsync(context, body =>
+        var (name, field, inputs, needs) = await RequestBody.ReadAsync(context, body =>
         {
             var given = body.Has("input") ? "input" : "content";
-            return (reader.ReadModel(body), given, TextInputs.Read(body, given, MaxInputs, mayBeEmpty: false), SettingsReader.ReadKeepAlive(body));
+            return (reader.ReadModel(body), given, TextInputs.Read(body, given, MaxInputs, mayBeEmpty: false), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request));
         });
-        using var model = await models.LeaseAsync(name, new(ModelUse.Embed, KeepAlive: keepAlive), context.RequestAborted);
+        using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
         int[][] texts = [.. inputs.Select(input => input.Encode(model.Tokenizer))];
         model.CheckInputs(texts, field);
         var vectors = await model.EmbedAsync(texts, context.RequestAborted);

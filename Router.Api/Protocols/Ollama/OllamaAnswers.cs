@@ -2,6 +2,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
 using Microsoft.Extensions.Options;
+using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Protocols.Reading;
 using Router.Api.Protocols.Writing;
@@ -38,7 +39,9 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
             await responder.AnswerAsync(context, request, format);
             return;
         }
-        using (var lease = await models.LeaseAsync(settings.Model, new(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive), context.RequestAborted))
+        var atHome = OwnMachines.AreDemanded(context.Request) || settings.Ensemble is { OwnMachines: true };
+        var needs = new ModelNeeds(ModelUse.Write, settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive) { OwnMachines = atHome };
+        using (var lease = await models.LeaseAsync(settings.Model, needs, context.RequestAborted))
             await lease.LoadAsync(0, 0, context.RequestAborted);
         await context.SendJsonAsync(json => format.WriteEmpty(json, "load"));
     }

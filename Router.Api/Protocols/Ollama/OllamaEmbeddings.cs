@@ -2,6 +2,7 @@ using System.Numerics.Tensors;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
+using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
 
@@ -15,7 +16,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
     public async Task EmbedAsync(HttpContext context)
     {
         var began = time.GetTimestamp();
-        var request = await RequestBody.ReadAsync(context, body => Read(body, "input"));
+        var request = await RequestBody.ReadAsync(context, body => Read(body, "input", context.Request));
         var result = await EmbedAsync(request, context.RequestAborted);
         await buffers.SendWholeAsync(context, json =>
         {
@@ -37,7 +38,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
         var request = await RequestBody.ReadAsync(context, body =>
         {
             _ = body.Text("prompt");
-            return Read(body, "prompt");
+            return Read(body, "prompt", context.Request);
         });
         var result = await EmbedAsync(request, context.RequestAborted);
         await buffers.SendWholeAsync(context, json =>
@@ -49,18 +50,19 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
         }, result.Halted);
     }
 
-    private Request Read(in JsonFields body, string field)
+    private Request Read(in JsonFields body, string field, HttpRequest request)
     {
         string[] texts = !body.HasSome(field) || !body.TryGet(field, out var input) ? []
             : input.ValueKind != JsonValueKind.Array ? [JsonFields.TextOf(input, field)]
             : [.. body.Array(field, MaxInputs)!.Value.EnumerateArray().Select((text, i) => JsonFields.TextOf(text, $"{field}[{i}]"))];
         return new(OllamaFields.ReadModel(body, models).Name, field, texts, body.Flag("truncate", otherwise: true),
-            (int)(body.Integer("dimensions", int.MinValue, int.MaxValue) ?? 0), OllamaFields.ReadKeepAlive(body));
+            (int)(body.Integer("dimensions", int.MinValue, int.MaxValue) ?? 0),
+            new(ModelUse.Embed, KeepAlive: OllamaFields.ReadKeepAlive(body)) { OwnMachines = OwnMachines.AreDemanded(body, request) });
     }
 
     private async Task<Result> EmbedAsync(Request request, CancellationToken cancellationToken)
     {
-        using var model = await models.LeaseAsync(request.Model, new(ModelUse.Embed, KeepAlive: request.KeepAlive), cancellationToken);
+        using var model = await models.LeaseAsync(request.Model, request.Needs, cancellationToken);
         int[][] texts = [.. request.Texts.Select(text => Encode(text, model, request))];
         model.CheckInputs(texts, request.Field);
         var longest = texts.Select(text => text.Length).DefaultIfEmpty().Max();
@@ -99,7 +101,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
         json.WriteEndArray();
     }
 
-    private sealed record Request(string Model, string Field, string[] Texts, bool Truncates, int Dimensions, TimeSpan? KeepAlive);
+    private sealed record Request(string Model, string Field, string[] Texts, bool Truncates, int Dimensions, ModelNeeds Needs);
 
     private sealed record Result(IReadOnlyList<float[]> Vectors, int Tokens, long LoadedAt, CancellationToken Halted);
 }

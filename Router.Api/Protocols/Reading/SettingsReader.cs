@@ -9,6 +9,7 @@ using Mesh.Ensemble.Sampling;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
 using Microsoft.Extensions.Options;
+using Router.Api.Http;
 using Router.Api.Settings;
 
 namespace Router.Api.Protocols.Reading;
@@ -82,8 +83,12 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
         return model;
     }
 
+    /// <summary>Of a request that embeds or ranks.</summary>
+    public static ModelNeeds ReadNeeds(ModelUse use, in JsonFields body, HttpRequest request) =>
+        new(use, KeepAlive: ReadKeepAlive(body)) { OwnMachines = OwnMachines.AreDemanded(body, request) };
+
     /// <summary>See <see cref="ModelNeeds.KeepAlive"/>. A value that is not a valid time is ignored, as it is by the APIs that have no such field.</summary>
-    public static TimeSpan? ReadKeepAlive(in JsonFields body) => body.TryGet("keep_alive", out var value) ? KeepAliveTime.Read(value) : null;
+    private static TimeSpan? ReadKeepAlive(in JsonFields body) => body.TryGet("keep_alive", out var value) ? KeepAliveTime.Read(value) : null;
 
     /// <summary>The most tokens of an answer that a request may ask for, under the name its API has for it; -1 is as many as there is room for, and so is Ollama's -2.</summary>
     public int? ReadMaxTokens(in JsonFields body, string name, int least = 1) =>
@@ -133,6 +138,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
         {
             Settings = settings,
             Experts = ReadExperts(mesh),
+            OwnMachines = mesh.Flag(OwnMachines.Field),
             GateHash = gate,
             SkipsLearning = !mesh.Flag("learning", otherwise: true),
         };

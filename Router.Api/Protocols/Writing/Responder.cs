@@ -23,6 +23,8 @@ internal sealed class Responder(ModelServer server, AnswerBuffers buffers, ILogg
         if (request.Settings.Kind != RequestKind.Preview && context.Request.Headers[SessionHeader].ToString() is { Length: > 0 } session)
             request = session.Length <= MaxSession ? request with { Session = session } : throw ApiErrors.Invalid(SessionHeader,
                 $"Invalid '{SessionHeader}': string too long. Expected at most {MaxSession} characters, but got {session.Length} instead.", "string_above_max_length");
+        if (OwnMachines.AreDemanded(context.Request))
+            request = request with { Settings = request.Settings with { Ensemble = (request.Settings.Ensemble ?? new()) with { OwnMachines = true } } };
         if (request.Settings.Kind == RequestKind.Background)
             BackgroundRequests.Mark(context);
         var reply = request.Settings.Stream ? new StreamedReply(context, format, buffers, log) : new Reply(context, format, buffers);

@@ -20,8 +20,8 @@ public sealed record EnsembleOverrides
     /// <summary>Feedback has no say in its answer, and nothing is kept to learn from.</summary>
     public bool SkipsLearning { get; init; }
 
-    /// <summary>The request leaves everything to the mesh.</summary>
-    public bool IsEmpty => this == new EnsembleOverrides();
+    /// <summary>The request leaves everything to the mesh, except perhaps on which machines it is computed.</summary>
+    public bool IsEmpty => this with { OwnMachines = false } == new EnsembleOverrides();
 
     public EnsembleOptions Over(EnsembleOptions mesh) => Settings.Over(mesh);
 }

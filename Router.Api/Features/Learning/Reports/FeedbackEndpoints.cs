@@ -3,6 +3,7 @@ using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Router.Api.Features.Learning.Storage;
 using Router.Api.Features.Learning.Teaching;
+using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
@@ -23,7 +24,7 @@ internal static class FeedbackEndpoints
         app.MapPost("/mesh/feedback", KeepAsync).Accepts<FeedbackRequest>("application/json").Produces(StatusCodes.Status204NoContent)
             .Describe("Mesh", $"Stores a rating of an answer and learns from it. The header {Teacher.Header} says whether it was used for learning.");
 
-    private static async Task KeepAsync(HttpContext context, FeedbackStore store, IRatingListener canary, Teacher teacher, TimeProvider time)
+    private static async Task KeepAsync(HttpContext context, FeedbackStore store, IRatingListener canary, Teacher teacher, HomeAnswers atHome, TimeProvider time)
     {
         var line = new ArrayBufferWriter<byte>();
         string completion;
@@ -46,6 +47,8 @@ internal static class FeedbackEndpoints
             json.WriteString("answer", body.Text("answer", MaxText));
             json.WriteString("comment", body.Text("comment", MaxComment));
             json.WriteString("key", Authentication.KeyName(context));
+            if (OwnMachines.AreDemanded(body, context.Request) || atHome.Contains(completion))
+                json.WriteBoolean(OwnMachines.Field, true);
             WriteWeights(json, body);
             json.WriteEndObject();
         }

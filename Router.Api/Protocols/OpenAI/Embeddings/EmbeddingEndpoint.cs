@@ -23,10 +23,10 @@ internal static class EmbeddingEndpoint
 
     private static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
-        var (base64, dimensions, name, inputs, keepAlive) = await RequestBody.ReadAsync(context, body => (
+        var (base64, dimensions, name, inputs, needs) = await RequestBody.ReadAsync(context, body => (
             body.OneOf("encoding_format", ("float", false), ("base64", true)) ?? false, (int?)body.Integer("dimensions", 1, 1 << 16), reader.ReadModel(body),
-            TextInputs.Read(body, "input", MaxInputs, mayBeEmpty: false), SettingsReader.ReadKeepAlive(body)));
-        using var model = await models.LeaseAsync(name, new(ModelUse.Embed, KeepAlive: keepAlive), context.RequestAborted);
+            TextInputs.Read(body, "input", MaxInputs, mayBeEmpty: false), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
+        using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
         int[][] texts = [.. inputs.Select(input => input.Encode(model.Tokenizer))];
         model.CheckInputs(texts, "input");
         float[][] vectors = [.. (await model.EmbedAsync(texts, context.RequestAborted)).Select(vector => Shorten(vector, dimensions))];

@@ -27,12 +27,12 @@ internal static class RerankEndpoint
         string name, query, field;
         string[] documents;
         int most;
-        TimeSpan? keepAlive;
+        ModelNeeds needs;
         bool repeat, isTei, raw;
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            (name, keepAlive) = (reader.ReadModel(body), SettingsReader.ReadKeepAlive(body));
+            (name, needs) = (reader.ReadModel(body), SettingsReader.ReadNeeds(ModelUse.Rank, body, context.Request));
             query = body.RequiredText("query");
             isTei = body.Has("texts") && !body.Has("documents");
             field = isTei ? "texts" : "documents";
@@ -41,7 +41,7 @@ internal static class RerankEndpoint
             repeat = isTei ? body.Flag("return_text") : body.Flag("return_documents", otherwise: true);
             raw = isTei && body.Flag("raw_scores");
         }
-        using var model = await models.LeaseAsync(name, new(ModelUse.Rank, KeepAlive: keepAlive), context.RequestAborted);
+        using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
         var ranks = model.Card!.Ranks;
         int[][] texts = ranks
             ? [.. documents.Select(text => model.Tokenizer.EncodePair(query, text))]
