@@ -23,9 +23,9 @@ internal sealed partial class ExpertSet
 
     public ExpertSet(
         IExpertActors actors, IExpertTransport transport, ITokenizerFiles files, Residency residency, IOptions<RegistryOptions> options, IdlePace pace, TimeProvider time,
-        ILoggerFactory loggers)
+        ILoggerFactory loggers, IReplicaStandings? standings = null)
     {
-        _with = new(actors, transport, residency, options.Value, pace, time, loggers.CreateLogger<ExpertSupervisor>(), RejectsAsync, Update);
+        _with = new(actors, transport, residency, options.Value, pace, time, loggers.CreateLogger<ExpertSupervisor>(), RejectsAsync, Update) { Standings = standings };
         (_files, _logger, Families) = (files, loggers.CreateLogger<ExpertRegistry>(), new(options.Value.TokenizerGrace, time));
     }
 

@@ -24,7 +24,7 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     private readonly Resident _resident = with.Residency.Add(spec.Id, spec.KeepAlive);
     private long _heard = with.Time.GetTimestamp();
     private readonly CancellationTokenSource _stop = new();
-    private readonly ExpertStanding _standing = new() { IsOwn = isOwn };
+    private readonly ExpertStanding _standing = with.Standings?.StandingOf(replica, isOwn) ?? new() { IsOwn = isOwn };
     private int _failures;
     private bool _started;
     private volatile bool _wasReady, _isCold = isCold;

@@ -16,6 +16,9 @@ internal sealed record Supervision(
     /// <summary>Null where the actors tell nothing of their workers.</summary>
     public Placer? Placer { get; } = Actors is IWorkerActors workers ? new(workers, Residency, Time) : null;
 
+    /// <summary>Null where nobody is audited.</summary>
+    public IReplicaStandings? Standings { get; init; }
+
     /// <summary>Between questions to an expert that loads; each is answered when it is loaded, or after a quarter of a second.</summary>
     public static readonly TimeSpan LoadingPause = TimeSpan.FromMilliseconds(20);
 }

@@ -1,4 +1,7 @@
+using System.Runtime.CompilerServices;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Labels;
+using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Retries;
@@ -6,32 +9,86 @@ using Mesh.Pools.Retries;
 namespace Router.Api.Features.Audits;
 
 /// <summary>Who had a part in an answer, and what each says to compute with.</summary>
-internal sealed class AnswerParts(IExpertDirectory experts, TimeProvider time, IExpertActors? actors = null)
+internal sealed class AnswerParts(TimeProvider time, IExpertActors? actors = null)
 {
+    private const int MostNameCharacters = 128;
+
     /// <summary>An answer waits so long for the hash of a model; then its receipt goes without.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <summary>Most weight first.</summary>
-    public async Task<AnswerPart[]> OfAsync(IReadOnlyDictionary<ExpertId, double> weights, CancellationToken cancellationToken)
+    /// <summary>A replica whose connection has ended may only have moved. Most are dead, so it gets no more than this.</summary>
+    private static readonly TimeSpan LastChance = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A peer lasts as long as its connection, and has one model.</summary>
+    private readonly ConditionalWeakTable<ExpertPeer, string> _models = [];
+
+    /// <summary>Those of untrusted machines first, because a statement may lack room for all; then most weight first.</summary>
+    /// <param name="weights">Of every replica that was given the text. One that reconnected is in it twice.</param>
+    public static AnswerMachine[] MachinesOf(IReadOnlyDictionary<ExpertPeer, double> weights)
     {
-        using var deadline = new CancellationTokenSource(Patience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var sum = weights.Values.Sum();
-        var experts = weights.Where(w => w.Value > 0).OrderByDescending(w => w.Value).Take(AnswerStatement.MostExperts);
-        return await Task.WhenAll(experts.Select(async e => new AnswerPart(e.Key, (int)Math.Round(10_000 * e.Value / sum), await ModelAsync(e.Key, either.Token))));
+        return [.. weights
+            .GroupBy(w => new AnswerMachine(w.Key.Replica.Name, w.Key.Id, w.Key.IsUntrusted, 0, Cut(w.Key.Host)), w => w.Value)
+            .Select(same => same.Key with { Share = ShareOf(same.Sum(), sum) })
+            .OrderByDescending(m => m.Untrusted).ThenByDescending(m => m.Share).ThenBy(m => m.Replica.Value, StringComparer.Ordinal)];
+
+        static string? Cut(string? name) => name is null ? null : string.Concat(name.EnumerateRunes().Take(MostNameCharacters));
     }
 
-    private async Task<string?> ModelAsync(ExpertId expert, CancellationToken cancellationToken)
+    /// <summary>The experts, most weight first.</summary>
+    public async Task<AnswerPart[]> OfAsync(IReadOnlyDictionary<ExpertPeer, double> weights, CancellationToken cancellationToken)
     {
+        var sum = weights.Values.Sum();
+        var experts = weights.Where(w => w.Value > 0).OrderByDescending(w => w.Value).GroupBy(w => w.Key.Id)
+            .OrderByDescending(replicas => replicas.Sum(w => w.Value)).Take(AnswerStatement.MostExperts);
+        return await Task.WhenAll(experts.Select(async replicas =>
+            new AnswerPart(replicas.Key, ShareOf(replicas.Sum(w => w.Value), sum), await ModelAsync(replicas.Select(w => w.Key), cancellationToken))));
+    }
+
+    private static int ShareOf(double weight, double sum) => sum > 0 ? (int)Math.Round(10_000 * weight / sum) : 0;
+
+    /// <summary>Of the first of these replicas that tells it. They have the same files, but may differ in their builds.</summary>
+    private async Task<string?> ModelAsync(IEnumerable<ExpertPeer> replicas, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(Patience, time);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        string? model = null;
+        await foreach (var asked in Task.WhenEach(replicas.Select(replica => ModelAsync(replica, stop.Token))))
+            if ((model ??= await asked) is not null)
+                await stop.CancelAsync();
+        return model;
+    }
+
+    private async Task<string?> ModelAsync(ExpertPeer replica, CancellationToken cancellationToken)
+    {
+        if (_models.TryGetValue(replica, out var known) || actors is null)
+            return known;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var gone = GiveUpAsync(replica, stop);
         try
         {
-            var replica = experts.ReplicaOf(expert);
-            return actors is null ? null : await PatientCall.AskAsync(
-                async () => await actors.IdentifyAsync(replica, cancellationToken) is { Length: > 0 } identity ? identity : null, Patience, time, cancellationToken);
+            var model = await PatientCall.AskAsync(
+                async () => await actors.IdentifyAsync(replica.Replica, stop.Token) is { Length: > 0 } identity ? identity : null, Patience, time, stop.Token);
+            return ValueHash.IsHash(model) ? _models.GetOrAdd(replica, model) : null;
         }
         catch (Exception fault) when (fault is ExpertUnreachableException or OperationCanceledException)
         {
             return null;
         }
+        finally
+        {
+            await stop.CancelAsync();
+            await gone.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task GiveUpAsync(ExpertPeer replica, CancellationTokenSource asking)
+    {
+        if (replica.Channel is not IExpertConnection connection)
+            return;
+        if (!replica.Load.IsSilent)
+            await connection.Closed.WaitAsync(asking.Token);
+        await Task.Delay(LastChance, time, asking.Token);
+        await asking.CancelAsync();
     }
 }

@@ -1,19 +1,22 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Texts;
+using Mesh.Ensemble.Experts;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Files;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 
 namespace Router.Api.Features.Audits;
 
-/// <summary>What the audits of one expert have shown so far.</summary>
+/// <summary>What the audits of one replica have shown so far.</summary>
 /// <param name="Sessions">Audited ones.</param>
 /// <param name="Passed">Of those, the ones since it was last found wrong.</param>
 public sealed record ExpertAudits(int Sessions, int Passed, AuditTest Test)
@@ -22,28 +25,36 @@ public sealed record ExpertAudits(int Sessions, int Passed, AuditTest Test)
 }
 
 /// <summary>
-/// The audits of all experts and the secret seed that says which sessions come next, kept over restarts in the data folder: <c>nodes/ROUTER/audits.json</c>, version 1. Safe for concurrent use.
+/// The audits of all replicas, by their own names, and the secret seed that says which sessions come next. They are kept over restarts in the data folder:
+/// <c>nodes/ROUTER/audits.json</c>, version 1. A breach, its end and a seed are saved at once, all else within <see cref="SaveDelay"/>. Safe for concurrent use.
 /// </summary>
-internal sealed partial class AuditBook
+internal sealed partial class AuditBook : IReplicaStandings, IDisposable
 {
     private const int Version = 1;
-    private const int MostExperts = 8192;
-    private static readonly TimeSpan SeedTime = TimeSpan.FromDays(1);
+    private const int MostExperts = 100_000, MostBytes = 64 << 20;
+    private static readonly TimeSpan SeedTime = TimeSpan.FromDays(1), SaveDelay = TimeSpan.FromSeconds(30);
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web);
-    private readonly Lock _gate = new();
+    private readonly Lock _gate = new(), _saving = new();
+    private readonly ConcurrentDictionary<ExpertId, ExpertStanding> _standings = new();
+    private readonly ConcurrentDictionary<ExpertId, bool> _suspects = new();
+    private readonly ITimer _save;
     private readonly FieldprintOptions _options;
     private readonly string _path;
     private readonly ILogger _log;
     private ImmutableSortedDictionary<string, ExpertAudits> _experts;
     private DrawSeed _seed;
     private DrawSeed? _next;
+    private ImmutableHashSet<ExpertId> _wrong;
+    private bool _isChanged, _isSeedSaved;
 
     public AuditBook(IConfiguration configuration, IMeshNode node, IOptions<FieldprintOptions> options, TimeProvider time, ILogger<AuditBook> log)
     {
         (_options, _log) = (options.Value, log);
         _path = Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", node.Name, "audits.json");
         (_experts, _seed) = Read(_path, time);
-        Draw = _seed.Draw;
+        (Draw, _isSeedSaved) = (_seed.Draw, Path.Exists(_path));
+        _wrong = [.. _experts.Where(e => e.Value.Test.Verdict == AuditVerdict.Breach).Select(e => ExpertId.Parse(e.Key))];
+        _save = time.CreateTimer(static book => ((AuditBook)book!).Save(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Says which sessions are audited.</summary>
@@ -54,13 +65,31 @@ internal sealed partial class AuditBook
     public ExpertAudits Of(ExpertId expert) => _experts.GetValueOrDefault(expert.Value, ExpertAudits.None);
 
     /// <summary>Whether it answered otherwise than the model that it declares.</summary>
-    public bool IsWrong(ExpertId expert) => Of(expert).Test.Verdict == AuditVerdict.Breach;
+    public bool IsWrong(ExpertId expert) => _wrong.Contains(expert);
+
+    /// <summary>All of whom <see cref="IsWrong"/> holds.</summary>
+    public IReadOnlyCollection<ExpertId> Wrong => _wrong;
 
     /// <summary>The share of an expert's sessions that are audited now.</summary>
-    public double ShareOf(ExpertId expert) => Of(expert).Sessions < _options.FirstAudits || IsWrong(expert) ? 1 : _options.AuditShare;
+    public double ShareOf(ExpertId expert) => Of(expert).Sessions < _options.FirstAudits || IsWrong(expert) || _suspects.ContainsKey(expert) ? 1 : _options.AuditShare;
 
     /// <summary>Of the audits that a new expert has to pass, the share that it has passed.</summary>
     public float ProvenOf(ExpertId expert) => Math.Min(1, (float)Of(expert).Passed / _options.FirstAudits);
+
+    public ExpertStanding StandingOf(ReplicaId replica, bool isOwn)
+    {
+        lock (_gate)
+            return _standings[replica.Name] = new() { IsOwn = isOwn, Proven = ProvenOf(replica.Name) };
+    }
+
+    /// <summary>While a breach waits for its second reading, all sessions of the replica are audited.</summary>
+    public void SetSuspect(ExpertId expert, bool isSuspect)
+    {
+        if (isSuspect)
+            _suspects[expert] = true;
+        else
+            _suspects.TryRemove(expert, out _);
+    }
 
     /// <summary>An audit has ended.</summary>
     public ExpertAudits Add(ExpertId expert, IReadOnlyCollection<PrintComparison> session, PrintLimits limits) => Change(expert, known =>
@@ -87,6 +116,9 @@ internal sealed partial class AuditBook
     /// <summary>The seed's commitment, and once a day another one with the seed before it, which is no secret any more when <see cref="OnTold"/> says so.</summary>
     public (string Draw, string? Seed) Turn(DateTimeOffset now)
     {
+        // The ledger takes no further report from a router that has lost the seed which it committed to.
+        if (!Interlocked.Exchange(ref _isSeedSaved, true))
+            Save(always: true);
         lock (_gate)
         {
             if (_next is null && now - _seed.Made > SeedTime)
@@ -103,25 +135,53 @@ internal sealed partial class AuditBook
             if (_next is not { } next || next.Draw.Commitment != draw)
                 return;
             (_seed, _next, Draw) = (next, null, next.Draw);
-            Keep();
         }
+        Save(always: true);
+    }
+
+    public void Dispose()
+    {
+        _save.Dispose();
+        Save();
     }
 
     private ExpertAudits Change(ExpertId expert, Func<ExpertAudits, ExpertAudits> change)
     {
+        ExpertAudits next;
         lock (_gate)
         {
-            var next = change(Of(expert));
-            if (_experts.Count >= MostExperts && !_experts.ContainsKey(expert.Value))
+            var known = Of(expert);
+            next = change(known);
+            if (next == known || (_experts.Count >= MostExperts && !_experts.ContainsKey(expert.Value)))
                 return next;
             _experts = _experts.SetItem(expert.Value, next);
-            Keep();
-            return next;
+            _standings.GetValueOrDefault(expert)?.Proven = ProvenOf(expert);
+            if (!_isChanged)
+                _save.Change(SaveDelay, Timeout.InfiniteTimeSpan);
+            _isChanged = true;
+            if (IsWrong(expert) == (next.Test.Verdict is AuditVerdict.Breach))
+                return next;
+            _wrong = IsWrong(expert) ? _wrong.Remove(expert) : _wrong.Add(expert);
         }
+        Save();
+        return next;
     }
 
-    /// <summary>To be called under the lock.</summary>
-    private void Keep() => Write(_path, JsonSerializer.SerializeToUtf8Bytes(new BookFile(Version, _seed, _experts), Json));
+    /// <param name="always">False: only if an entry has changed.</param>
+    private void Save(bool always = false)
+    {
+        lock (_saving)
+        {
+            BookFile file;
+            lock (_gate)
+            {
+                if (!_isChanged && !always)
+                    return;
+                (file, _isChanged) = (new(Version, _seed, _experts), false);
+            }
+            Write(_path, JsonSerializer.SerializeToUtf8Bytes(file, Json));
+        }
+    }
 
     private void Write(string file, byte[] content)
     {
@@ -143,7 +203,7 @@ internal sealed partial class AuditBook
         string? text = null;
         try
         {
-            text = TextFile.Read(path);
+            text = TextFile.Read(path, MostBytes);
             var file = JsonFile.Parse<BookFile>(text, Json) ?? throw new JsonException("It is empty.");
             return file.Version == Version
                 ? (file.Experts.ToImmutableSortedDictionary(), file.Seed)

@@ -5,7 +5,7 @@ using Router.Api.Http.OpenApi;
 
 namespace Router.Api.Features.Audits;
 
-/// <param name="Expert">Its name.</param>
+/// <param name="Expert">The name of the replica.</param>
 /// <param name="Verdict"><c>honest</c>, <c>undecided</c> or <c>breach</c>.</param>
 /// <param name="Sessions">Audited ones.</param>
 /// <param name="Passed">Audits passed since it was last found wrong.</param>
@@ -23,7 +23,7 @@ public sealed record AuditList(IReadOnlyList<AuditView> Data);
 internal static class AuditEndpoint
 {
     public static void MapAudits(this IEndpointRouteBuilder app) =>
-        app.MapGet("/mesh/audits", List).Describe<AuditList>("Experts", "Lists the audit results of each audited expert.");
+        app.MapGet("/mesh/audits", List).Describe<AuditList>("Experts", "Lists the audit results of each audited replica.");
 
     private static JsonHttpResult<AuditList> List(AuditBook book) =>
         TypedResults.Json(new AuditList([.. book.Experts.Select(e => AuditView.Of(ExpertId.Parse(e.Key), e.Value, book))]), AuditListJson.Default.AuditList);

@@ -18,14 +18,40 @@ internal sealed partial class AuditOffice(IOptions<RegistryOptions> registry, Au
     /// <summary>Sessions that wait for their audit; others drawn meanwhile are left out.</summary>
     private const int MostWaiting = 64;
 
-    private readonly Channel<SessionEvidence> _cases = Channel.CreateBounded<SessionEvidence>(new BoundedChannelOptions(MostWaiting) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<SessionEvidence> _cases = Channel.CreateBounded<SessionEvidence>(
+        new BoundedChannelOptions(MostWaiting) { FullMode = BoundedChannelFullMode.DropWrite }, dropped => meter.OnAudit(dropped.Expert, "busy"));
+
+    private ulong _audit;
+
+    /// <summary>Whether the mesh has a reference for a replica. The auditor sets it, because the directory that knows is built on this office.</summary>
+    public Func<ExpertId, bool> CanAudit { get; set; } = _ => true;
 
     public ChannelReader<SessionEvidence> Cases => _cases.Reader;
 
     /// <summary>Null: nobody checks this one, for it is one's own, or makes an audit itself.</summary>
-    public ISessionRecords? RecordsOf(ExpertId expert) => IsOwn(expert) || EqualModels.IsAuditor(expert) ? null : new SessionRecords(expert, this);
+    public ISessionRecords? RecordsOf(ExpertId expert) =>
+        (MachineOf(expert)?.Own ?? (registry.Value.OwnWorkers || ReferenceCopy.IsName(expert))) ? null : new SessionRecords(expert, this);
 
-    public bool Takes(ExpertId expert, SessionId session) => book.Draw.Takes(session, book.ShareOf(expert));
+    /// <summary>Whether the session is kept for an audit. Those that nothing could read again must not fill the queue.</summary>
+    public bool Takes(ExpertId expert, SessionId session)
+    {
+        if (!book.Draw.Takes(session, book.ShareOf(expert)))
+            return false;
+        if (CanAudit(expert))
+            return true;
+        meter.OnAudit(expert, EqualModels.NoFiles);
+        return false;
+    }
+
+    /// <summary>A session in which a reference reads another one again. It is not recorded, even where the reference is audited itself. For one at a time.</summary>
+    public SessionId BeginAudit()
+    {
+        var session = SessionId.New();
+        Volatile.Write(ref _audit, session.Value);
+        return session;
+    }
+
+    public bool IsAudit(SessionId session) => session.Value == Volatile.Read(ref _audit);
 
     /// <param name="head">What this router has seen.</param>
     /// <param name="note">What the worker has signed.</param>
@@ -51,10 +77,9 @@ internal sealed partial class AuditOffice(IOptions<RegistryOptions> registry, Au
         Audit(new(expert, session, null, steps ?? []));
     }
 
-    private bool IsOwn(ExpertId expert) => MachineOf(expert)?.Own ?? registry.Value.OwnWorkers;
-
     /// <summary>Null: it is on a worker.</summary>
-    private Machine? MachineOf(ExpertId expert) => node.Configuration?.Machines?.FirstOrDefault(m => m.Experts.Contains(expert));
+    private Machine? MachineOf(ExpertId expert) =>
+        node.Configuration?.FindMachine(expert.Value.Split('.')[0]) is { } machine && machine.Experts.Contains(expert) ? machine : null;
 
     private void Audit(SessionEvidence session)
     {

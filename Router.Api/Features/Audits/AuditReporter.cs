@@ -1,5 +1,4 @@
 using System.Text;
-using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.State;
@@ -30,7 +29,7 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
     private readonly Lock _gate = new();
     private readonly List<Hash> _heads = [];
     private readonly Dictionary<int, TaskCompletionSource<ReportedNote>> _waiting = [];   // by the index of the head
-    private readonly Dictionary<ExpertId, AuditFinding> _findings = [];
+    private readonly UntoldFindings _findings = new();
     private readonly SemaphoreSlim _urgent = new(0, 1);
 
     /// <param name="note">What a worker has signed.</param>
@@ -63,8 +62,7 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
     {
         lock (_gate)
         {
-            var known = _findings.GetValueOrDefault(finding.Expert, new(finding.Expert, 0, 0, false));
-            _findings[finding.Expert] = new(finding.Expert, known.Sessions + finding.Sessions, known.Positions + finding.Positions, known.Breach || finding.Breach);
+            _findings.Add(finding);
             if (finding.Breach)
                 Hurry();
         }
@@ -94,7 +92,7 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
         get
         {
             lock (_gate)
-                return _heads.Count > 0 || _findings.Count > 0;
+                return _heads.Count > 0 || !_findings.IsEmpty;
         }
     }
 
@@ -103,7 +101,7 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
         Hash[] heads;
         AuditFinding[] findings;
         lock (_gate)
-            (heads, findings) = ([.. _heads], [.. _findings.Values.OrderByDescending(f => f.Breach).Take(AuditReport.MostFindings)]);
+            (heads, findings) = ([.. _heads], _findings.Next());
         var (draw, seed) = book.Turn(time.GetUtcNow());
         var act = new AuditReport(
             node.Configuration!.Mesh, node.Name, time.GetUtcNow().ToUnixTimeMilliseconds(), heads.Length, MerkleTree.Root(heads).Hex, draw, findings, seed);
@@ -122,9 +120,9 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
         {
             Answer(heads, EntryIds.Audits(act));
             _heads.RemoveRange(0, heads.Length);
-            foreach (var told in findings)
-                if (_findings[told.Expert] == told)
-                    _findings.Remove(told.Expert);
+            _findings.OnTold(findings);
+            if (_findings.HasBreach)
+                Hurry();
         }
         return true;
     }

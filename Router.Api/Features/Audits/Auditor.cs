@@ -6,97 +6,119 @@ using Mesh.Fieldprint.Records;
 using Mesh.Governance.Acts;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
-using Mesh.Pools.Queueing;
-using Microsoft.Extensions.Options;
 
 namespace Router.Api.Features.Audits;
 
 /// <summary>
-/// Has the drawn sessions read again by an equal model on another worker, one after the other, where users leave time for it. An expert that answered otherwise
-/// than its model does is taken out of the mixture; people can put it back.
+/// Has the drawn sessions read again by an equal model on another machine, one after the other. A replica that answered otherwise than its model does is taken offline
+/// once a second reading has confirmed that. The other replicas of its expert go on, and people can put it back.
 /// </summary>
 internal sealed partial class Auditor(
-    AuditOffice office, AuditBook book, AuditReporter reporter, EqualModels models, AuditMeter meter, IExpertDirectory directory, ModelDirectory pools,
-    AuditStandings standings, IValueQuarantine answers, IOptions<FieldprintOptions> options, TimeProvider time, ILogger<Auditor> log) : BackgroundService
+    AuditOffice office, AuditBook book, AuditReporter reporter, EqualModels models, ReferenceCopy copy, AuditReading readings, AuditMeter meter, IExpertDirectory directory,
+    ModelDirectory pools, AuditStandings standings, IValueQuarantine answers, TimeProvider time, ILogger<Auditor> log) : BackgroundService
 {
-    private readonly PrintLimits? _measured = options.Value.LimitsFile is { Length: > 0 } file ? PrintLimits.Load(file) : null;
+    /// <summary>Sessions that are kept for a second reading. Earlier suspects are judged by their next sessions.</summary>
+    private const int MostUnconfirmed = 16;
+
+    private readonly OrderedDictionary<ExpertId, SessionEvidence> _unconfirmed = [];
+
+    /// <summary>Why the last session of an expert was not audited. The log has only the changes.</summary>
+    private readonly Dictionary<ExpertId, string> _skipped = [];
+
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        office.CanAudit = models.CanAudit;
+        return base.StartAsync(cancellationToken);
+    }
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(AuditAsync(stoppingToken), standings.FollowAsync(stoppingToken));
 
-    /// <summary>What was made with the help of a false expert and cannot be undone any more is used by nobody without an override.</summary>
-    private void Quarantine(ExpertId expert, IReadOnlyList<string> completions)
+    /// <summary>What was made with the help of a false replica and cannot be undone any more is used by nobody without an override.</summary>
+    private void Quarantine(ExpertId replica, IReadOnlyList<string> completions)
     {
         foreach (var completion in completions)
-            answers.Quarantine(completion, $"The expert '{expert}' contributed to it and later failed an audit.");
+            answers.Quarantine(completion, $"The expert '{replica}' contributed to it and later failed an audit.");
     }
 
     private async Task AuditAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
-            if (models.Needed.IsCancellationRequested)
-                await TryAsync(() => models.CloseAsync(cancellationToken), cancellationToken);
+            // Audits by replicas must not keep a copy loaded.
+            if (copy.Needed.IsCancellationRequested || copy.IsIdle)
+                await TryAsync(() => copy.CloseAsync(cancellationToken), cancellationToken);
             var next = office.Cases.WaitToReadAsync(cancellationToken).AsTask();
-            using (var kept = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, models.Needed))
-                if (await Task.WhenAny(next, Task.Delay(models.Keep, time, kept.Token)) != next && !cancellationToken.IsCancellationRequested)
-                    await TryAsync(() => models.CloseAsync(cancellationToken), cancellationToken);
+            using (var kept = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, copy.Needed))
+            {
+                if (await Task.WhenAny(next, Task.Delay(copy.Keep, time, kept.Token)) != next && !cancellationToken.IsCancellationRequested)
+                    await TryAsync(() => copy.CloseAsync(cancellationToken), cancellationToken);
+                await kept.CancelAsync();
+            }
             if (!await next)
                 return;
-            if (office.Cases.TryRead(out var drawn))
-                await TryAsync(() => AuditAsync(drawn, cancellationToken), cancellationToken, drawn.Expert);
+            if (!office.Cases.TryRead(out var drawn))
+                continue;
+            if (_unconfirmed.GetValueOrDefault(drawn.Expert) is { } earlier)
+                await TryAsync(() => AuditAsync(earlier, cancellationToken), cancellationToken, drawn.Expert);
+            await TryAsync(() => AuditAsync(drawn, cancellationToken), cancellationToken, drawn.Expert);
         }
     }
 
     private async Task AuditAsync(SessionEvidence drawn, CancellationToken cancellationToken)
     {
-        var (pool, comparisons) = (pools.PoolOf(drawn.Expert), new List<PrintComparison>());
-        if (Read(drawn) is not { } replay)
+        var replica = drawn.Expert;
+        if (standings.IsOut(replica) || Read(drawn) is not { } replay)
             return;
-        var equal = await models.OpenAsync(drawn.Expert, cancellationToken);
-        var limits = LimitsFor(drawn.Expert, equal);
-        using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, models.Needed))
-            try
-            {
-                await using var reading = new ReplayReader(equal.Connection).CompareAsync(replay, stop.Token).GetAsyncEnumerator(stop.Token);
-                while (await NextAsync(reading, pool.Queue.Background, stop.Token))
-                    comparisons.AddRange(reading.Current);
-            }
-            catch (OperationCanceledException) when (models.Needed.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
-            {
-                throw EqualModels.GivenUp();
-            }
-        var audits = book.Add(drawn.Expert, comparisons, limits);
+        var audited = models.Find(replica);
+        var reading = await readings.ReadAsync(audited, replay, null, cancellationToken);
+        if (!book.IsWrong(replica) && Accuses(replica, reading))
+            reading = await ConfirmAsync(audited, drawn, replay, reading.Reference, cancellationToken);
+        var audits = book.Add(replica, reading.Comparisons, reading.Limits);
         var verdict = audits.Test.Verdict;
-        meter.OnAudit(drawn.Expert, verdict.ToString().ToLowerInvariant(), comparisons.Count, limits);
-        reporter.Add(new AuditFinding(drawn.Expert, 1, comparisons.Count, verdict == AuditVerdict.Breach));
-        if (pool.Experts.Peers.FirstOrDefault(p => p.Id == drawn.Expert) is { } peer)
-            peer.Standing.Proven = book.ProvenOf(drawn.Expert);
-        if (verdict != AuditVerdict.Breach)
-            return;
+        if (verdict == AuditVerdict.Breach || ReferenceEquals(_unconfirmed.GetValueOrDefault(replica), drawn))
+            _unconfirmed.Remove(replica);
+        book.SetSuspect(replica, _unconfirmed.ContainsKey(replica));
+        _skipped.Remove(directory.ExpertOf(replica));
+        meter.OnAudit(replica, verdict.ToString().ToLowerInvariant(), reading.Comparisons.Count, reading.Limits);
+        reporter.Add(new AuditFinding(replica, 1, reading.Comparisons.Count, verdict == AuditVerdict.Breach));
+        if (verdict == AuditVerdict.Breach)
+            await TakeOutAsync(drawn, audits.Sessions, cancellationToken);
+    }
+
+    private bool Accuses(ExpertId replica, Reading reading) => book.Of(replica).Test.Add(reading.Comparisons, reading.Limits).Verdict == AuditVerdict.Breach;
+
+    /// <summary>The second reading, which counts in place of the first. Until it is made, the replica is only a suspect.</summary>
+    private async Task<Reading> ConfirmAsync(Hosted audited, SessionEvidence drawn, SessionReplay replay, Hosted first, CancellationToken cancellationToken)
+    {
+        book.SetSuspect(audited.Name, true);
+        if (_unconfirmed.TryAdd(audited.Name, drawn) && _unconfirmed.Count > MostUnconfirmed)
+            _unconfirmed.RemoveAt(0);
+        var second = await readings.ReadAsync(audited, replay, first, cancellationToken);
+        if (!Accuses(audited.Name, second))
+        {
+            meter.OnAudit(audited.Name, "unconfirmed");
+            LogUnconfirmed(audited.Name, first.Name, first.Host, second.Reference.Name, second.Reference.Host);
+        }
+        return second;
+    }
+
+    private async Task TakeOutAsync(SessionEvidence drawn, int sessions, CancellationToken cancellationToken)
+    {
+        var (replica, loop) = (drawn.Expert, pools.PoolOf(drawn.Expert).Loop);
         try
         {
-            await directory.SetOfflineAsync(drawn.Expert, offline: true, cancellationToken);
-            standings.OnOffline(drawn.Expert);
+            await directory.SetOfflineAsync(replica, offline: true, cancellationToken);
+            standings.OnOffline(replica);
         }
         finally
         {
-            if (pool.Loop is EnsembleTokenLoop loop)
-                loop.OnDisowned = Quarantine;
-            pool.Loop.Disown(drawn.Expert);
-            LogBreach(drawn.Expert, audits.Sessions, book.Keep(drawn));
+            (loop as EnsembleTokenLoop)?.OnDisowned = Quarantine;
+            loop.Disown(replica);
+            LogBreach(replica, sessions, book.Keep(drawn));
         }
     }
 
-    private PrintLimits LimitsFor(ExpertId expert, EqualModel equal)
-    {
-        if (_measured is null)
-            return PrintLimits.For(equal.Parameters);
-        // The expert may have been unloaded since it answered, so a GPU on its machine counts too.
-        var hasGpu = directory.List().FirstOrDefault(e => e.Id == expert) is { Model.Offload.GpuLayers: > 0 } or { Memory.GpuBytes: > 0 };
-        return hasGpu || equal.IsOnGpu ? _measured.OnGpu(equal.Parameters) : _measured;
-    }
-
-    /// <summary>Null: what the expert answered cannot be read, which is as good as a refused audit.</summary>
+    /// <summary>Null: what the replica answered cannot be read, which is as good as a refused audit.</summary>
     private SessionReplay? Read(SessionEvidence drawn)
     {
         try
@@ -106,20 +128,13 @@ internal sealed partial class Auditor(
         catch (InvalidDataException fault)
         {
             book.OnRefused(drawn.Expert);
-            meter.OnAudit(drawn.Expert, "unreadable");
-            LogSkipped(drawn.Expert, fault.Message);
+            Skip(drawn.Expert, "unreadable", fault.Message);
             return null;
         }
     }
 
-    private static async Task<bool> NextAsync(IAsyncEnumerator<IReadOnlyList<PrintComparison>> reading, BackgroundPace pace, CancellationToken cancellationToken)
-    {
-        using (await pace.EnterAsync(ReplayReader.MostStepTokens, cancellationToken))
-            return await reading.MoveNextAsync();
-    }
-
-    /// <summary>An audit that cannot be made says nothing of the expert.</summary>
-    private async Task TryAsync(Func<Task> work, CancellationToken cancellationToken, ExpertId? expert = null)
+    /// <summary>An audit that cannot be made says nothing of the replica.</summary>
+    private async Task TryAsync(Func<Task> work, CancellationToken cancellationToken, ExpertId? replica = null)
     {
         try
         {
@@ -128,16 +143,27 @@ internal sealed partial class Auditor(
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested &&
             fault is NoEqualModelException or ExpertUnreachableException or ReplayException or InvalidDataException or SpecStoreException or ApiException)
         {
-            if (expert is not { } audited)
-                return;
-            meter.OnAudit(audited, fault is NoEqualModelException none ? none.Reason : "failed");
-            LogSkipped(audited, fault.Message);
+            if (replica is { } audited)
+                Skip(audited, fault is NoEqualModelException none ? none.Reason : "failed", fault.Message);
         }
     }
 
+    private void Skip(ExpertId replica, string reason, string message)
+    {
+        meter.OnAudit(replica, reason);
+        var expert = directory.ExpertOf(replica);
+        if (_skipped.GetValueOrDefault(expert) != reason)
+            LogSkipped(replica, message);
+        _skipped[expert] = reason;
+    }
+
     [LoggerMessage(LogLevel.Error,
-        "Expert {Expert} does not match its declared model after {Sessions} audits and was taken offline. To recheck the last audit: mesh fieldprint judge {File}")]
+        "Replica {Expert} does not match its declared model after {Sessions} audits and was taken offline. To recheck the last audit: mesh fieldprint judge {File}")]
     private partial void LogBreach(ExpertId expert, int sessions, string file);
+
+    [LoggerMessage(LogLevel.Warning,
+        "Two readings of a session of {Expert} disagree: {First} on {FirstHost} found a breach, and {Second} on {SecondHost} did not. No breach was recorded. Check the first machine")]
+    private partial void LogUnconfirmed(ExpertId expert, ExpertId first, string? firstHost, ExpertId second, string? secondHost);
 
     [LoggerMessage(LogLevel.Information, "A session of {Expert} was not audited: {Reason}")]
     private partial void LogSkipped(ExpertId expert, string reason);

@@ -1,179 +1,130 @@
-using System.Globalization;
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
+using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
-using Microsoft.Extensions.Options;
 
 namespace Router.Api.Features.Audits;
 
-/// <summary>No equal model can be had, so an expert cannot be audited now; this says nothing of it.</summary>
-/// <param name="reason">In a word, for metrics.</param>
-internal sealed class NoEqualModelException(string reason, string message) : Exception(message)
-{
-    public string Reason { get; } = reason;
-}
-
-/// <param name="Parameters">Of the loaded file, which the audited expert cannot choose.</param>
-internal readonly record struct EqualModel(IExpertConnection Connection, long Parameters, bool IsOnGpu);
-
 /// <summary>
-/// Has the model of an audited expert loaded on another worker, as one more replica that is in no mixture, and keeps it for the next audit. For one audit at a time.
+/// Finds the reference for an audit: a ready replica of the same expert elsewhere, else a copy of a worker's model. It gets users' text, so it is never on an untrusted machine.
+/// For one audit at a time, except for <see cref="CanAudit"/>.
 /// </summary>
 internal sealed class EqualModels(
-    IExpertActors actors, IExpertTransport transport, IExpertDirectory directory, Residency residency, IOptions<FieldprintOptions> options, TimeProvider time) : IAsyncDisposable
+    IExpertDirectory directory, ModelDirectory pools, IPoolRules rules, IExpertTransport transport, Residency residency, AuditBook book, ReferenceCopy copy, ModelHashes hashes,
+    TimeProvider time)
 {
-    private const string Prefix = "audit.";
+    public const string NoFiles = "no-files";
 
-    /// <summary>Dapr places an expert by its name: one of so many names lies on another worker, if there is any.</summary>
-    private const int MostNames = 12;
+    /// <summary>A copy that could not be loaded is not tried again for so long.</summary>
+    private static readonly TimeSpan CopyPause = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), Pause = TimeSpan.FromMilliseconds(100);
-    private (ExpertId Audited, string? Worker, EqualModel Model)? _open;
-    private ReplicaId? _taken;
-    private IDisposable? _memory;
+    /// <summary>For so long it holds which expert has the files of a machine of an earlier release.</summary>
+    private static readonly TimeSpan TwinTime = TimeSpan.FromMinutes(1);
 
-    public static bool IsAuditor(ExpertId expert) => expert.Value.StartsWith(Prefix, StringComparison.Ordinal);
+    /// <summary>An expert may have thousands of untrusted replicas. They are looked at once for each list of them.</summary>
+    private readonly ConditionalWeakTable<IReadOnlyList<ExpertId>, ExpertId[]> _trusted = [];
+    private readonly ConcurrentDictionary<ExpertId, (ExpertId? Expert, long At)> _twins = new();
+    private readonly Dictionary<(ExpertId Model, string? Beside), (string Reason, string Message, long At)> _failedCopies = [];
 
+    /// <summary>False where it is known that no trusted machine has its model. It asks no actor.</summary>
+    public bool CanAudit(ExpertId replica) =>
+        TrustedOf(directory.ExpertOf(replica)).Length > 0 || (directory.Find(replica)?.Model?.Digest is null && (!TryGetTwin(replica, out var twin) || twin is not null));
+
+    /// <exception cref="NoEqualModelException">It no longer exists.</exception>
+    public Hosted Find(ExpertId replica)
+    {
+        var spec = directory.SpecOf(replica) ?? throw new NoEqualModelException("gone", $"The replica '{replica}' no longer exists.");
+        var (machine, status) = (MachineModel.MachineOf(spec.ModelPath), directory.Find(replica));
+        return new(replica, machine is not null, machine ?? status?.Worker, status?.Model);
+    }
+
+    /// <param name="tokens">That it must hold at once.</param>
+    /// <param name="first">The reference of the first reading. It is taken again only if no other machine has a ready replica.</param>
     /// <exception cref="NoEqualModelException">There is none.</exception>
     /// <exception cref="ExpertUnreachableException">A worker did not answer.</exception>
-    public async Task<EqualModel> OpenAsync(ExpertId audited, CancellationToken cancellationToken)
+    public async Task<EqualModel> OpenAsync(Hosted audited, int tokens, Hosted? first, CancellationToken cancellationToken)
     {
-        var isJoined = directory.SpecOf(audited) is { } known && MachineModel.MachineOf(known.ModelPath) is not null;
-        // A gateway only passes a machine's answers on, so it may audit them.
-        var host = isJoined ? null : directory.List().FirstOrDefault(e => e.Id == audited)?.Worker;
-        if (_open is { } open && open.Audited == audited && open.Worker != host && !open.Model.Connection.Closed.IsCompleted && !Needed.IsCancellationRequested)
-            return open.Model;
-        await CloseAsync(cancellationToken);
         if (transport.IsSuspended)
-            throw new NoEqualModelException("halted", "The mesh is halted, so no reference model is loaded.");
-        var spec = directory.SpecOf(audited) ?? throw new NoEqualModelException("gone", $"The expert '{audited}' no longer exists.");
-        var replica = directory.ReplicaOf(audited);
-        var identity = await (isJoined ? IdentityOfJoinedAsync(replica, cancellationToken) : IdentityOfAsync(replica, cancellationToken));
-        if (isJoined)
-            spec = await OwnFilesAsync(audited, identity, cancellationToken);
+            throw new NoEqualModelException("halted", "The mesh is halted, so no session is audited.");
+        var trusted = TrustedOf(await ExpertOfAsync(audited, cancellationToken));
+        var ready = trusted.Select(ReadyOf).OfType<EqualModel>()
+            .Where(one => one.Replica.Name != audited.Name && !one.Replica.IsBeside(audited) && one.Replica.Card!.ContextLength >= tokens)
+            .OrderBy(one => first is not null && one.Replica.IsBeside(first)).ThenBy(one => one.Load!.Sessions + one.Load.OtherSessions);
+        foreach (var one in ready)
+            if (await hashes.AreEqualAsync(audited, one.Replica, cancellationToken))
+                return one;
+        var specs = (audited.IsJoined ? trusted : [audited.Name]).Select(directory.SpecOf).OfType<ExpertSpec>();
+        if (specs.FirstOrDefault(spec => MachineModel.MachineOf(spec.ModelPath) is null) is { } own)
+            return await CopyAsync(own, audited, cancellationToken);
+        if (trusted.Length == 0)
+            throw new NoEqualModelException(NoFiles, $"No trusted machine of this mesh has the files of '{audited.Name}'.");
+        // Only its own machine can load it. The next session finds it ready.
+        residency.Preload(trusted[0], evicts: false);
+        throw new NoEqualModelException("not-loaded", $"No trusted replica that can read the session of '{audited.Name}' is ready.");
+    }
+
+    private ExpertId[] TrustedOf(ExpertId expert) => _trusted.GetValue(directory.ReplicasOf(expert), all => [.. all.Where(replica => !directory.IsUntrusted(replica))]);
+
+    private EqualModel? ReadyOf(ExpertId replica)
+    {
+        var pool = pools.PoolOf(replica);
+        return PeerIndex.Of(pool.Experts.Peers).Find(new(replica)) is { IsUntrusted: false, Load: { IsLeaving: false, IsSilent: false } } peer
+            && rules.Admits(pool, replica) && !book.IsWrong(replica)
+            ? new(new(replica, peer.Card.IsJoined, peer.Host, peer.Card), peer.Channel, peer.Load)
+            : null;
+    }
+
+    private async Task<EqualModel> CopyAsync(ExpertSpec spec, Hosted audited, CancellationToken cancellationToken)
+    {
+        var key = (spec.Id, audited.IsJoined ? null : audited.Host);
+        if (_failedCopies.TryGetValue(key, out var last) && time.GetElapsedTime(last.At) < CopyPause)
+            throw new NoEqualModelException(last.Reason, last.Message);
         try
         {
-            var status = await LoadAsync(spec with { Id = audited }, host, cancellationToken);
-            if (await IdentityOfAsync(new(status.Id), cancellationToken) != identity)
-                throw new NoEqualModelException("other-files", $"The worker '{status.Worker}' has different model files or a different llama.cpp build than '{audited}' declares.");
-            var model = new EqualModel(await transport.ConnectAsync(status, cancellationToken), status.Model!.Parameters, status.Model.Offload?.GpuLayers > 0);
-            _open = (audited, status.Worker, model);
-            return model;
+            var model = copy.Find(spec, audited) ?? await copy.OpenAsync(spec, audited, cancellationToken);
+            _failedCopies.Remove(key);
+            return await hashes.AreEqualAsync(audited, model.Replica, cancellationToken)
+                ? model
+                : throw new NoEqualModelException("other-files", $"The worker '{model.Replica.Host}' has different model files than '{audited.Name}' declares.");
         }
-        catch
+        // A fault of a machine must not keep other machines from being audited.
+        catch (NoEqualModelException none) when (!audited.IsJoined || copy.Find(spec, audited) is null)
         {
-            await CloseAsync(CancellationToken.None);
+            _failedCopies[key] = (none.Reason, none.Message, time.GetTimestamp());
             throw;
         }
     }
 
-    /// <summary>Unloads it, if one is there.</summary>
-    public async Task CloseAsync(CancellationToken cancellationToken)
+    /// <summary>A machine of an earlier release tells no digest and is nobody's replica. It is audited where a worker has the same files and build.</summary>
+    private async Task<ExpertId> ExpertOfAsync(Hosted audited, CancellationToken cancellationToken)
     {
-        using var memory = _memory;
-        var (open, taken) = (_open, _taken);
-        (_open, _taken, _memory, Needed) = (null, null, null, default);
-        if (open is { Model.Connection: var connection })
-            await connection.DisposeAsync();
-        if (taken is { } id)
-            await actors.RetireAsync(id, cancellationToken);
-    }
-
-    /// <summary>A request waits for the model's memory, so it must be closed at once.</summary>
-    public CancellationToken Needed { get; private set; }
-
-    public static NoEqualModelException GivenUp() => new("no-memory", "The reference model was unloaded, because a request needed its memory.");
-
-    public TimeSpan Keep => options.Value.ReferenceKeepAlive;
-
-    public async ValueTask DisposeAsync()
-    {
-        try
+        var expert = directory.ExpertOf(audited.Name);
+        if (audited.Card?.Digest is not null || TrustedOf(expert).Length > 0)
+            return expert;
+        if (!TryGetTwin(audited.Name, out var twin))
         {
-            await CloseAsync(CancellationToken.None);
+            twin = await TwinAsync(audited, cancellationToken);
+            _twins[audited.Name] = (twin, time.GetTimestamp());
         }
-        catch (ExpertUnreachableException)
-        {
-            // Its worker unloads it when nobody asks for it.
-        }
+        return twin ?? expert;
     }
 
-    /// <summary>A machine's files are its own: the mesh checks it where an expert of its own workers has the same.</summary>
-    private async Task<ExpertSpec> OwnFilesAsync(ExpertId audited, string identity, CancellationToken cancellationToken)
+    private async Task<ExpertId?> TwinAsync(Hosted audited, CancellationToken cancellationToken)
     {
-        var experts = directory.List();
-        var model = experts.FirstOrDefault(e => e.Id == audited)?.Model;
-        foreach (var like in experts.Where(e => e.State is ExpertState.Ready or ExpertState.Unloaded && e.Model?.Parameters == model?.Parameters))
-            if (directory.SpecOf(like.Id) is { } spec && MachineModel.MachineOf(spec.ModelPath) is null
-                && await IdentityOfAsync(directory.ReplicaOf(like.Id), cancellationToken) == identity)
-                return spec;
-        throw new NoEqualModelException("no-files", $"No worker of this mesh has the files of '{audited}'.");
+        var identity = await hashes.IdentityAsync(audited, cancellationToken);
+        foreach (var like in directory.List().Where(e => e.State is ExpertState.Ready or ExpertState.Unloaded && e.Model?.Parameters == audited.Card?.Parameters))
+            if (Find(like.Id) is { IsJoined: false } own && await hashes.IdentityAsync(own, cancellationToken) == identity)
+                return directory.ExpertOf(like.Id);
+        return null;
     }
 
-    private async Task<ExpertStatus> LoadAsync(ExpertSpec spec, string? host, CancellationToken cancellationToken)
+    private bool TryGetTwin(ExpertId replica, out ExpertId? twin)
     {
-        for (var number = 1; number <= MostNames; number++)
-        {
-            var id = NameOf(spec.Id, number);
-            if ((await actors.DescribeAsync(id, cancellationToken)).Worker is not { } worker || worker == host)
-                continue;
-            _taken = id;
-            var status = await SettleAsync(id, await actors.InspectAsync(id, spec, cancellationToken), cancellationToken);
-            if (status is { State: ExpertState.Unloaded, Model: { } card })
-            {
-                Reserve(status, card);
-                status = await SettleAsync(id, await actors.ConfigureAsync(id, spec, cancellationToken), cancellationToken);
-            }
-            return status is { State: ExpertState.Ready, Model: not null }
-                ? status
-                : throw new NoEqualModelException("not-loaded", $"The worker '{worker}' failed to load the model of '{spec.Id}': {status.Reason ?? status.State.ToString()}");
-        }
-        throw new NoEqualModelException("one-worker", $"The only worker is '{host}', and a worker cannot audit itself.");
-    }
-
-    /// <summary>An audit takes only memory that is free.</summary>
-    private void Reserve(ExpertStatus status, ModelCard card)
-    {
-        if (status.Memory is not { } machine)
-            return;
-        // It has no timer and no wait handle, so there is nothing to dispose, and a late call does no harm.
-        var needed = new CancellationTokenSource();
-        _memory = residency.TryReserve(machine, card.MemoryBytes, needed.Cancel, card.GpuBytes) ?? throw new NoEqualModelException(
-            "no-memory", $"The reference model needs {card.MemoryBytes >> 20} MiB, which are not free in the memory budget of {machine.BudgetBytes >> 20} MiB.");
-        Needed = needed.Token;
-    }
-
-    /// <summary>Waits while the replica reads its header or loads.</summary>
-    private async Task<ExpertStatus> SettleAsync(ReplicaId id, ExpertStatus status, CancellationToken cancellationToken)
-    {
-        for (var since = time.GetTimestamp(); status.State == ExpertState.Loading && time.GetElapsedTime(since) < Patience;)
-        {
-            if (Needed.IsCancellationRequested)
-                throw GivenUp();
-            await Task.Delay(Pause, time, cancellationToken);
-            status = await actors.DescribeAsync(id, cancellationToken);
-        }
-        return status;
-    }
-
-    private async Task<string> IdentityOfAsync(ReplicaId replica, CancellationToken cancellationToken)
-    {
-        for (var since = time.GetTimestamp(); time.GetElapsedTime(since) < Patience; await Task.Delay(Pause, time, cancellationToken))
-            if (await actors.IdentifyAsync(replica, cancellationToken) is { Length: > 0 } identity)
-                return identity;
-        throw new NoEqualModelException("no-identity", $"Failed to identify the model files and build of '{replica}' within {Patience.TotalSeconds} s.");
-    }
-
-    /// <summary>A machine is asked once. It may be gone for good or keep silent, and all other audits wait behind this one.</summary>
-    private async Task<string> IdentityOfJoinedAsync(ReplicaId replica, CancellationToken cancellationToken) =>
-        await actors.IdentifyAsync(replica, cancellationToken) is { Length: > 0 } identity
-            ? identity
-            : throw new NoEqualModelException("no-identity",
-                $"The machine of '{replica}' has not reported its model files and build. It is disconnected or still reading the files.");
-
-    private static ReplicaId NameOf(ExpertId audited, int number)
-    {
-        var name = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{number}.{audited}");
-        return new(ExpertId.Parse(name.Length <= 64 ? name : name[..64].TrimEnd('.', '_', '-')));
+        var isKnown = _twins.TryGetValue(replica, out var known) && time.GetElapsedTime(known.At) < TwinTime;
+        twin = known.Expert;
+        return isKnown;
     }
 }

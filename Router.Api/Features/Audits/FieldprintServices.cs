@@ -17,7 +17,9 @@ internal static class FieldprintServices
     /// <summary>What needs workers.</summary>
     public static void AddAudits(this IServiceCollection services)
     {
-        services.AddSingleton<AuditOffice>().AddSingleton<EqualModels>().AddSingleton<AuditStandings>();
+        services.AddSingleton<AuditOffice>().AddSingleton<AuditStandings>().AddSingleton<ModelHashes>().AddSingleton<ReferenceCopy>().AddSingleton<EqualModels>();
+        services.AddSingleton<AuditReading>();
+        services.AddSingleton<IReplicaStandings>(provider => provider.GetRequiredService<AuditBook>());
         services.AddSingleton<ISessionRecorder>(provider => provider.GetRequiredService<AuditOffice>());
         services.AddHostedService<Auditor>();
     }

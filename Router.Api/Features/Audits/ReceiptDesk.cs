@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
+using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Receipts;
@@ -17,16 +17,16 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
 
     /// <summary>Null where people do not govern: nobody could check it. Null also for an answer of more texts than a statement takes.</summary>
     /// <param name="texts">See <see cref="AnswerStatement.Texts"/>.</param>
-    /// <param name="weights">What each expert weighed in all tokens together.</param>
+    /// <param name="weights">Every replica that was given the text, and what it weighed in all tokens together.</param>
     public async Task<AnswerReceipt?> MakeAsync(
-        Completion completion, Label label, string[] texts, IReadOnlyDictionary<ExpertId, double> weights, CancellationToken cancellationToken)
+        Completion completion, Label label, string[] texts, IReadOnlyDictionary<ExpertPeer, double> weights, CancellationToken cancellationToken)
     {
         if (node.Configuration is not { } configuration || texts.Length > AnswerStatement.MostTexts)
             return null;
         var parts = await answerParts.OfAsync(weights, cancellationToken);
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, label, texts, parts);
+        var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, label, texts, parts).With(AnswerParts.MachinesOf(weights));
         if (node.Sign(SignedAct.TextOf(act))?.ToString() is not { } note)
             return null;
         try

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
+using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
@@ -28,8 +28,8 @@ internal sealed class ReceiptFilter(ReceiptDesk receipts) : IAnswerFilter
         public Label Label { get; private set; }
         public Completion? Completion { get; private set; }
 
-        /// <summary>What each expert weighed in all tokens together.</summary>
-        public ConcurrentDictionary<ExpertId, double> Weights { get; } = new();
+        /// <summary>Every replica that was given the text, and what it weighed in all tokens together.</summary>
+        public ConcurrentDictionary<ExpertPeer, double> Weights { get; } = new();
 
         public ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken)
         {
@@ -44,8 +44,10 @@ internal sealed class ReceiptFilter(ReceiptDesk receipts) : IAnswerFilter
 
         public void OnGrown(AnswerEvent.Grown grown) => hashes.Add(grown);
 
-        public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) =>
-            Weights.AddOrUpdate(expert, static (_, part) => part, static (_, sum, part) => sum + part, (double)(weight * tokens));
+        public void OnAsked(ExpertPeer replica) => Weights.TryAdd(replica, 0);
+
+        public void OnWeight(ExpertPeer replica, float weight, int tokens) =>
+            Weights.AddOrUpdate(replica, static (_, part) => part, static (_, sum, part) => sum + part, (double)(weight * tokens));
 
         /// <summary>See <see cref="AnswerStatement.Texts"/>.</summary>
         public string[] TextHashes()

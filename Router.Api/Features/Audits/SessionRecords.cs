@@ -19,9 +19,11 @@ internal sealed class SessionRecords(ExpertId expert, AuditOffice office) : ISes
 
     public int Ask(FrameSender sender, StepRequest request)
     {
-        if (!_records.TryGetValue(request.Session, out var record))
-            record = _records.GetOrAdd(request.Session, new SessionRecord(office.Takes(expert, request.Session)));
-        return record.Ask(sender, request);
+        if (_records.TryGetValue(request.Session, out var record))
+            return record.Ask(sender, request);
+        return office.IsAudit(request.Session)
+            ? sender.Send(request)
+            : _records.GetOrAdd(request.Session, new SessionRecord(office.Takes(expert, request.Session))).Ask(sender, request);
     }
 
     public void Answer(ReadOnlySpan<byte> reply)

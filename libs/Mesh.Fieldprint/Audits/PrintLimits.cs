@@ -66,10 +66,13 @@ public sealed record PrintLimits(double Divergence, double Worst, double First, 
     /// In place of this measured band, where the expert or its reference model computes on a GPU. Nobody can check an expert's claim to one, so it buys no more than the
     /// built-in band, and nothing if this one <see cref="CoversGpus"/>.
     /// </summary>
-    public PrintLimits OnGpu(long parameters)
+    public PrintLimits OnGpu(long parameters) => CoversGpus ? this : AtLeastBuiltIn(parameters);
+
+    /// <summary>In place of this measured band, where the calibration does not hold, as between two builds of llama.cpp.</summary>
+    public PrintLimits AtLeastBuiltIn(long parameters)
     {
         var built = For(parameters);
-        return CoversGpus ? this : new(Math.Max(Divergence, built.Divergence), Math.Max(Worst, built.Worst), Math.Max(First, built.First), Math.Max(Score, built.Score));
+        return new(Math.Max(Divergence, built.Divergence), Math.Max(Worst, built.Worst), Math.Max(First, built.First), Math.Max(Score, built.Score));
     }
 
     /// <summary>The band that holds all of these honest differences; never narrower than <see cref="Embedded"/>, since small differences in a few texts are luck.</summary>

@@ -5,8 +5,9 @@ using Mesh.Contracts.Steps;
 namespace Mesh.Fieldprint.Audits;
 
 /// <summary>Has an equal model read a session as one prompt, and compares what it says with what the audited expert said.</summary>
-/// <param name="equal">Same weights, K/V types and build as the audited expert; whatever else it does goes on beside.</param>
-public sealed class ReplayReader(IExpertChannel equal)
+/// <param name="equal">Same weights and K/V types as the audited expert; whatever else it does goes on beside.</param>
+/// <param name="newSession">Gives the id of each session at the equal model. Default: a random one.</param>
+public sealed class ReplayReader(IExpertChannel equal, Func<SessionId>? newSession = null)
 {
     /// <summary>Most tokens in a step, so that a caller who wants to pause does not wait for a whole prompt.</summary>
     public const int MostStepTokens = 256;
@@ -22,7 +23,7 @@ public sealed class ReplayReader(IExpertChannel equal)
     public async IAsyncEnumerable<IReadOnlyList<PrintComparison>> CompareAsync(SessionReplay replay, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var (request, reply, text, misses) = (new StepRequest(), new StepReply(), new List<ReplayToken>(), 0);
-        var session = SessionId.New();
+        var session = newSession?.Invoke() ?? SessionId.New();
         try
         {
             foreach (var segment in replay.Segments)

@@ -36,6 +36,9 @@ public sealed class SessionReplay
 
     public IReadOnlyList<ReplaySegment> Segments => _segments;
 
+    /// <summary>Tokens that an equal model must hold at once to read it.</summary>
+    public int Length => _segments.Select(segment => segment.Position + segment.Tokens.Count).DefaultIfEmpty().Max();
+
     /// <summary>Distributions that the expert gave, those about replaced drafts included.</summary>
     public int Distributions { get; private set; }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
@@ -11,10 +12,16 @@ namespace Mesh.Governance.Acts;
 /// <param name="Label">Where the answer's text comes from.</param>
 /// <param name="Texts">Hashes, as <see cref="ValueHash"/> has them: of each of its answers the text, then of each of its calls the function's name and the arguments.</param>
 /// <param name="Experts">Those that had a part, most weight first, at most <see cref="MostExperts"/>.</param>
+/// <param name="Machines">Every replica that was given the text, those of untrusted machines first. Null in a receipt of an earlier release.</param>
+/// <param name="MoreMachines">How many of them did not fit into the statement; null: none.</param>
 public sealed record AnswerStatement(
-    string Mesh, string Router, string Answer, long Created, Label Label, IReadOnlyList<string> Texts, IReadOnlyList<AnswerPart> Experts) : IAct<AnswerStatement>
+    string Mesh, string Router, string Answer, long Created, Label Label, IReadOnlyList<string> Texts, IReadOnlyList<AnswerPart> Experts,
+    IReadOnlyList<AnswerMachine>? Machines = null, int? MoreMachines = null) : IAct<AnswerStatement>
 {
-    public const int MostExperts = 64;
+    public const int MostExperts = 64, MostMachines = 256;
+
+    /// <summary>Room in a note for the router's signature.</summary>
+    private const int SignatureBytes = 512;
 
     /// <summary>Enough for 128 answers, which is as many as one request can have, with a call each.</summary>
     public const int MostTexts = 384;
@@ -23,11 +30,25 @@ public sealed record AnswerStatement(
 
     static JsonTypeInfo<AnswerStatement> IAct<AnswerStatement>.Json => GovernanceJson.Default.AnswerStatement;
 
+    /// <summary>With as many of the machines as a note has room for, and the number of the others.</summary>
+    public AnswerStatement With(IReadOnlyList<AnswerMachine> machines)
+    {
+        for (var count = Math.Min(machines.Count, MostMachines); ; count -= 1 + count / 16)
+        {
+            var act = this with { Machines = [.. machines.Take(count)], MoreMachines = count < machines.Count ? machines.Count - count : null };
+            if (count == 0 || Encoding.UTF8.GetByteCount(SignedAct.TextOf(act)) <= SignedAct.MostBytes - SignatureBytes)
+                return act;
+        }
+    }
+
     void IAct<AnswerStatement>.Check()
     {
         SignedAct.Require<AnswerStatement>(Answer.Length is > 0 and <= 128, "the answer's id must have 1 to 128 characters.");
         SignedAct.CheckTime<AnswerStatement>(Created);
         SignedAct.Require<AnswerStatement>(Texts.Count <= MostTexts && Experts.Count <= MostExperts, $"it can have at most {MostTexts} texts and {MostExperts} experts.");
+        SignedAct.Require<AnswerStatement>(Machines is null || (Machines.Count <= MostMachines && Machines.All(m => m is { Share: >= 0 and <= 10_000 })),
+            $"it can have at most {MostMachines} machines, each with a share of 0 to 10000.");
+        SignedAct.Require<AnswerStatement>(MoreMachines is null or > 0, "the number of machines that are not listed must be 1 or more.");
         foreach (var text in Texts)
             SignedAct.CheckHash<AnswerStatement>(text);
         foreach (var part in Experts.Where(p => p.Model is not null))
@@ -38,3 +59,9 @@ public sealed record AnswerStatement(
 /// <param name="Share">Of the answer's weight, in ten-thousandths.</param>
 /// <param name="Model">Hash of what the expert says to compute with: its files and the library; null: it does not say.</param>
 public sealed record AnswerPart(ExpertId Expert, int Share, string? Model = null);
+
+/// <summary>A replica that was given the text of a request.</summary>
+/// <param name="Untrusted">It is on a joined machine that was not invited as one of the mesh's own.</param>
+/// <param name="Share">Of the answer's weight, in ten-thousandths; 0 for one that only read.</param>
+/// <param name="Machine">The name of the joined machine or the worker; null: it is not known.</param>
+public sealed record AnswerMachine(ExpertId Replica, ExpertId Expert, bool Untrusted, int Share, string? Machine = null);

@@ -35,9 +35,6 @@ public interface IExpertDirectory
     /// <summary>Those of the catalogue.</summary>
     IReadOnlyList<EnsembleSpec> Ensembles => [];
 
-    /// <summary>Where the expert runs. Each has one replica.</summary>
-    ReplicaId ReplicaOf(ExpertId id) => ReplicaId.FirstOf(id);
-
     /// <summary>True when people took the expert out of the pool; it stays loaded and registered.</summary>
     bool IsOffline(ExpertId id);
 

@@ -44,6 +44,26 @@ public sealed class AnswerReceiptTests
     }
 
     [Fact]
+    public void A_receipt_of_an_earlier_release_names_no_machines_and_still_verifies()
+    {
+        var text = "mesh-answer/v1\n" + $$"""
+            {"answer":"chatcmpl-1","created":1800000000,"experts":[{"expert":"code","share":10000}],"label":"derived","mesh":"{{TestMesh.Name}}","router":"router","texts":[]}
+            """ + "\n";
+        Assert.Null(new AnswerReceipt(1, SignedNote.Sign(text, Router).ToString()).Verify(Genesis).Machines);
+    }
+
+    [Theory, InlineData(1, 3, false), InlineData(1, 1000, true), InlineData(AnswerStatement.MostTexts, 100, true)]
+    public void It_lists_the_machines_that_fit_and_counts_the_others(int texts, int count, bool isCut)
+    {
+        AnswerMachine[] machines = [.. Enumerable.Range(0, count).Select(i => new AnswerMachine(ExpertId.Parse($"pc-{i}"), ExpertId.Parse("code"), true, 1, $"pc-{i}"))];
+        var signed = SignedAct.Sign((_answer with { Texts = [.. Enumerable.Repeat(_answer.Texts[0], texts)] }).With(machines), Router);
+        var act = new AnswerReceipt(1, signed.Note.ToString()).Verify(Genesis);
+        Assert.NotEmpty(act.Machines!);
+        Assert.Equal(isCut, act.MoreMachines is not null);
+        Assert.Equal(machines[..(count - (act.MoreMachines ?? 0))], act.Machines);
+    }
+
+    [Fact]
     public void Without_the_ledger_it_is_the_routers_word() => Assert.Equal("router", (Make() with { Ledger = null }).Verify(Genesis).Router);
 
     [Fact]

@@ -1,6 +1,7 @@
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Ledger.Leases;
+using Mesh.Ledger.Signing;
 
 namespace Mesh.Testing.Governance;
 
@@ -64,6 +65,11 @@ public sealed class FakeNode : IMeshNode
 
     /// <summary>Without one a halt is in force and not acknowledged.</summary>
     public bool HasDisk { get; set; } = true;
+
+    /// <summary>Without one it signs nothing.</summary>
+    public SigningKey? Key { get; init; }
+
+    public SignedNote? Sign(string text) => Key is null ? null : SignedNote.Sign(text, Key);
 
     public long Revision { get; private set; }
 

@@ -63,8 +63,23 @@ internal static class ReceiptVerb
         foreach (var part in act.Experts)
             terminal.Print(string.Create(CultureInfo.InvariantCulture,
                 $"{part.Share / 100.0,6:0.0} %  {part.Expert}  {(part.Model is { } model ? $"model {model[..16]}" : "unknown model")}"));
+        if (act.Machines is { } machines)
+            Print(terminal, machines, act.MoreMachines);
         var signers = isInLedger ? "It is in the ledger, cosigned by a quorum of the mesh's nodes." : "It did not reach the ledger in time, so only the router signed it.";
         terminal.Print($"Label: {act.Label.Name()}. {signers}");
+    }
+
+    private static void Print(Terminal terminal, IReadOnlyList<AnswerMachine> machines, int? more)
+    {
+        terminal.Print("Machines that were given the text:");
+        foreach (var one in machines.OrderByDescending(m => m.Share))
+        {
+            var name = $"{(one.Machine is { } known ? Plain.Of(known) : "unknown machine")}{(one.Untrusted ? " (untrusted)" : "")}";
+            var replica = one.Replica == one.Expert ? $"{one.Expert}" : $"{one.Expert}, replica {one.Replica}";
+            terminal.Print(string.Create(CultureInfo.InvariantCulture, $"{one.Share / 100.0,6:0.0} %  {name}  {replica}"));
+        }
+        if (more is not null)
+            terminal.Print($"and {more} more that did not fit into the receipt");
     }
 }
 

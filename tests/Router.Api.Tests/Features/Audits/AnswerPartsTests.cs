@@ -1,12 +1,17 @@
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Router.Api.Features.Audits;
 using Router.Api.Tests.Workers;
+using Router.Api.Workers;
 
 namespace Router.Api.Tests.Features.Audits;
 
-public sealed class AnswerPartsTests
+public sealed class AnswerPartsTests : IDisposable
 {
+    private readonly ExpertMetrics _metrics = new();
+
     [Fact]
     public async Task A_model_whose_header_its_new_worker_still_reads_is_waited_for_but_not_for_ever()
     {
@@ -14,9 +19,9 @@ public sealed class AnswerPartsTests
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { Tokenizer = _ => $"{read.Wait(TimeSpan.FromMinutes(1))}" });
         var spec = WorkerHost.Spec("lexicon");
         await worker.ConfigureAsync(new(spec.Id), spec, default);
-        var weights = new Dictionary<ExpertId, double> { [spec.Id] = 3 };
+        var weights = new Dictionary<ExpertPeer, double> { [PeerOf(worker, "lexicon")] = 3 };
         var time = new FakeTimeProvider();
-        var parts = new AnswerParts(new FakeExperts(), time, worker);
+        var parts = new AnswerParts(time, worker);
 
         var givenUp = parts.OfAsync(weights, default);
         time.Advance(TimeSpan.FromSeconds(10));
@@ -28,4 +33,41 @@ public sealed class AnswerPartsTests
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.Matches("^[0-9a-f]{64}$", Assert.Single(await waiting).Model);
     }
+
+    [Fact]
+    public async Task A_dead_replica_is_not_waited_for()
+    {
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader());
+        var time = new FakeTimeProvider();
+        var dead = PeerOf(worker, "sam");
+        await ((ActorExpertChannel)dead.Channel).DisposeAsync();
+        await worker.ConfigureAsync(dead.Replica, new() { Id = dead.Replica.Name, ModelPath = MachineModel.Of("sam") }, default);
+        await worker.LoadAsync(WorkerHost.Spec("lexicon"));
+        var parts = new AnswerParts(time, worker);
+
+        var both = new Dictionary<ExpertPeer, double> { [dead] = 3, [PeerOf(worker, "lexicon")] = 1 };
+        Assert.NotNull(Assert.Single(await parts.OfAsync(both, default)).Model);
+
+        var alone = parts.OfAsync(new Dictionary<ExpertPeer, double> { [dead] = 3 }, default);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Null(Assert.Single(await alone).Model);
+    }
+
+    [Fact]
+    public async Task Machines_without_weight_are_named_and_one_that_reconnected_is_named_once()
+    {
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader());
+        var weights = new Dictionary<ExpertPeer, double> { [PeerOf(worker, "sam")] = 0, [PeerOf(worker, "pat")] = 1, [PeerOf(worker, "pat")] = 2 };
+        Assert.Equal([("pat", 10_000), ("sam", 0)], AnswerParts.MachinesOf(weights).Select(machine => (machine.Machine, machine.Share)));
+    }
+
+    public void Dispose() => _metrics.Dispose();
+
+    private ExpertPeer PeerOf(WorkerHost worker, string replica) => new(
+        new InstantLoader().Inspect(WorkerHost.Spec("lexicon"), 0),
+        new ActorExpertChannel(new(ExpertId.Parse(replica)), worker, _metrics, NullLogger<ActorExpertChannel>.Instance))
+    {
+        Id = ExpertId.Parse("lexicon"),
+        Host = replica,
+    };
 }

@@ -190,7 +190,7 @@ public sealed class AuditTests
     }
 
     /// <summary>Changes log-probabilities and has them add up to 1 again.</summary>
-    private static void Change(StepReply reply, Func<float, bool, float> change)
+    internal static void Change(StepReply reply, Func<float, bool, float> change)
     {
         foreach (var distribution in reply.Distributions)
         {

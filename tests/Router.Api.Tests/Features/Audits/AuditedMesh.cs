@@ -74,11 +74,13 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
     }
 
     /// <summary>Waits until an answer is known as quarantined.</summary>
-    public async Task IsQuarantinedAsync(string answer)
+    public Task IsQuarantinedAsync(string answer) => IsQuarantinedAsync(_client, answer);
+
+    public static async Task IsQuarantinedAsync(HttpClient client, string answer)
     {
         await Eventually.HoldsAsync(async () =>
         {
-            using var known = await _client.PostAsJsonAsync("/mesh/labels", new { completions = new[] { answer } });
+            using var known = await client.PostAsJsonAsync("/mesh/labels", new { completions = new[] { answer } });
             return (await known.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("labels").EnumerateArray().Any(l => l.GetProperty("label").GetString() == "quarantined");
         }, "the answer is labelled quarantined");
     }

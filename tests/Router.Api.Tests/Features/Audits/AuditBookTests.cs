@@ -1,0 +1,74 @@
+using Mesh.Contracts.Experts;
+using Mesh.Fieldprint.Audits;
+using Mesh.Testing;
+using Mesh.Testing.Governance;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
+using Router.Api.Features.Audits;
+
+namespace Router.Api.Tests.Features.Audits;
+
+public sealed class AuditBookTests : IDisposable
+{
+    private static readonly ExpertId Sam = ExpertId.Parse("sam");
+    private static readonly PrintComparison[] Honest = [new(0)], False = [.. Enumerable.Range(0, 8).Select(position => new PrintComparison(position, Divergence: 9))];
+    private readonly TemporaryFolder _data = new();
+    private readonly FakeTimeProvider _time = new();
+
+    [Fact]
+    public void Passed_audits_are_saved_together_and_a_breach_at_once()
+    {
+        using var book = Open();
+        book.Add(Sam, Honest, PrintLimits.Embedded);
+        Assert.Equal(0, Saved(other => other.Of(Sam).Sessions));
+        _time.Advance(TimeSpan.FromSeconds(30));
+        Assert.Equal(1, Saved(other => other.Of(Sam).Sessions));
+        book.Add(Sam, False, PrintLimits.Embedded);
+        Assert.True(Saved(other => other.IsWrong(Sam)));
+        book.Forgive(Sam);
+        Assert.False(Saved(other => other.IsWrong(Sam)));
+    }
+
+    [Fact]
+    public void The_audits_of_ten_thousand_replicas_outlive_a_restart()
+    {
+        using (var book = Open())
+            for (var i = 0; i < 10_000; i++)
+                book.Add(ExpertId.Parse($"machine-{i}"), Honest, PrintLimits.Embedded);
+        Assert.Equal(10_000, Saved(other => other.Experts.Count));
+    }
+
+    [Fact]
+    public void A_seed_is_saved_before_the_ledger_hears_of_it()
+    {
+        using var book = Open();
+        Assert.Equal(book.Turn(_time.GetUtcNow()).Draw, Saved(other => other.Draw.Commitment));
+    }
+
+    [Fact]
+    public void A_standing_follows_the_audits_of_its_own_replica()
+    {
+        using var book = Open();
+        book.Add(Sam, Honest, PrintLimits.Embedded);
+        var (sam, pat) = (book.StandingOf(new(Sam), isOwn: false), book.StandingOf(new(ExpertId.Parse("pat")), isOwn: false));
+        Assert.Equal(0.25f, sam.Proven);
+        book.Add(Sam, Honest, PrintLimits.Embedded);
+        Assert.Equal((0.5f, 0f), (sam.Proven, pat.Proven));
+        book.OnRefused(Sam);
+        Assert.Equal(0, sam.Proven);
+    }
+
+    public void Dispose() => _data.Dispose();
+
+    private T Saved<T>(Func<AuditBook, T> read)
+    {
+        using var book = Open();
+        return read(book);
+    }
+
+    private AuditBook Open() => new(
+        new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Data", _data.Path)]).Build(), new FakeNode(), Options.Create(new FieldprintOptions { FirstAudits = 4 }), _time,
+        NullLogger<AuditBook>.Instance);
+}

@@ -1,0 +1,41 @@
+using Mesh.Contracts.Labels;
+using Mesh.Contracts.Steps;
+using Mesh.Governance.Acts;
+
+namespace Router.Api.Tests.Features.Audits;
+
+[Trait("Tier", "CI")]
+public sealed class ReceiptTests
+{
+    [Fact]
+    public async Task A_receipt_names_the_replica_that_computed_and_its_model()
+    {
+        await using var mesh = await ReplicatedMesh.StartAsync();
+        await mesh.JoinAsync("sam");
+        mesh.OtherBuild = "sam";
+        var receipt = await mesh.ReceiptAsync("sam");
+        Assert.Equal([("sam", "sam", "code", true, 10_000)], receipt.Machines!.Select(Facts));
+        Assert.Equal(("code", 10_000, ValueHash.Of("another build")), receipt.Experts.Select(part => (part.Expert.Value, part.Share, part.Model)).Single());
+    }
+
+    [Fact]
+    public async Task After_a_failover_it_names_both_machines()
+    {
+        var steps = 0;
+        await using var mesh = await ReplicatedMesh.StartAsync(new FalseLoader(lie: FailOnce));
+        await mesh.JoinAsync("pi", new FalseLoader(lie: FailOnce), isOwn: true);
+        var receipt = await mesh.ReceiptAsync("code");
+        Assert.Equal([("home", "code", "code", false, true), ("pi", "pi", "code", false, true)],
+            receipt.Machines!.Select(m => (m.Machine, m.Replica.Value, m.Expert.Value, m.Untrusted, m.Share > 0)).Order());
+        Assert.Equal(10_000, receipt.Machines!.Sum(m => m.Share));
+        Assert.NotNull(Assert.Single(receipt.Experts).Model);
+
+        void FailOnce(StepReply reply)
+        {
+            if (Interlocked.Increment(ref steps) == 3)
+                reply.Reset(reply.Session, reply.Turn, StepStatus.Failed);
+        }
+    }
+
+    private static (string?, string, string, bool, int) Facts(AnswerMachine one) => (one.Machine, one.Replica.Value, one.Expert.Value, one.Untrusted, one.Share);
+}

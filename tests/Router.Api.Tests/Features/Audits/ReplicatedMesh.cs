@@ -1,0 +1,180 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Expert.Worker.Experts;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Labels;
+using Mesh.Ensemble.Experts;
+using Mesh.Governance.Acts;
+using Mesh.Governance.Http;
+using Mesh.Governance.Members;
+using Mesh.Ledger.Signing;
+using Mesh.Pools;
+using Mesh.Pools.Experts;
+using Mesh.Testing;
+using Mesh.Testing.Governance;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Router.Api.Features.Audits;
+using Router.Api.Features.Learning.Storage;
+using Router.Api.Http.Apps;
+using Router.Api.Tests.Features.Governance;
+using Router.Api.Tests.Features.Learning;
+using Router.Api.Tests.Workers;
+using Router.Api.Workers;
+
+namespace Router.Api.Tests.Features.Audits;
+
+/// <summary>The whole router over its own worker "home", which has the expert "code", and machines that join. All are real workers in this process.</summary>
+internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsyncDisposable
+{
+    private readonly TemporaryFolder _data = new();
+    private readonly FakeNode _node = new() { Key = SigningKey.Create("router-1") };
+    private readonly ConcurrentDictionary<string, (WorkerHost Host, string Model)> _machines = new();
+    private readonly ConcurrentQueue<ExpertId> _inspected = new();
+    private WorkerHost _home = null!;
+    private WebApplication _router = null!;
+
+    public HttpClient Client { get; private set; } = null!;
+
+    public AuditBook Book => _router.Services.GetRequiredService<AuditBook>();
+
+    public IExpertDirectory Directory => _router.Services.GetRequiredService<IExpertDirectory>();
+
+    /// <summary>What the ledger was told.</summary>
+    public ConcurrentQueue<AuditFinding> Findings { get; } = new();
+
+    public bool HasLoadedCopy => _inspected.Any(ReferenceCopy.IsName);
+
+    /// <summary>The replica that tells another build of llama.cpp.</summary>
+    public string? OtherBuild { get; set; }
+
+    /// <summary>Machines that join tell no digest.</summary>
+    public bool IsOfEarlierRelease { get; set; }
+
+    public static async Task<ReplicatedMesh> StartAsync(IExpertLoader? home = null, params string[] settings)
+    {
+        var mesh = new ReplicatedMesh { _home = await WorkerHost.StartAsync(home, "--Mesh:Worker:Name=home") };
+        mesh._home.Unsigned = "";
+        var builder = WebApplication.CreateBuilder(
+        [
+            "--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true",
+            "--Mesh:UntrustedReplicas=true", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings,
+        ]);
+        builder.Services.AddSingleton<IExpertActors>(mesh).AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
+        builder.AddExperts();
+        builder.Services.AddAudits();
+        builder.AddRouterApi();
+        builder.Services.AddSingleton<IMeshNode>(mesh._node).AddSingleton(new MeshApps(new(mesh, disposeHandler: false)));
+        builder.Logging.ClearProviders();
+        mesh._node.Configuration = Configurations.Of(1);
+        mesh._router = builder.Build();
+        mesh._router.MapRouterApi();
+        await mesh._router.StartAsync();
+        mesh.Client = new() { BaseAddress = new(mesh._router.Urls.First()), Timeout = TimeSpan.FromMinutes(2) };
+        await Eventually.HoldsAsync(() => mesh.PeerOf("code") is not null, "code is ready");
+        return mesh;
+    }
+
+    /// <param name="loader">Null: it is honest.</param>
+    /// <param name="model">What it declares.</param>
+    public async Task<WorkerHost> JoinAsync(string name, IExpertLoader? loader = null, bool isOwn = false, string model = "code")
+    {
+        var host = await WorkerHost.StartAsync(loader, $"--Mesh:Worker:Name=gateway-of-{name}");
+        host.Unsigned = "";
+        _machines[name] = (host, model);
+        await host.LoadAsync(WorkerHost.Spec(model) with { Id = ExpertId.Parse(name) });
+        using var key = SigningKey.Create(name);
+        var (before, machine) = (_node.Configuration!, new Machine(name, key.Verifier.Text, [ExpertId.Parse(name)], isOwn));
+        _node.Configuration = before with { Version = before.Version + 1, Machines = [.. before.Machines ?? [], machine] };
+        await Eventually.HoldsAsync(() => PeerOf(name) is { } peer && (model != "code" || IsOfEarlierRelease || peer.Id.Value == "code"), $"{name} is ready");
+        return host;
+    }
+
+    public ExpertPeer? PeerOf(string replica) => _router.Services.GetRequiredService<ModelDirectory>().Ready.FirstOrDefault(peer => peer.Replica.Name.Value == replica);
+
+    public async Task<JsonElement> AskAsync(string model, object? mesh = null)
+    {
+        using var answer = await Client.PostAsJsonAsync(
+            "/v1/completions", new { model, prompt = "def mean(values):\n    ", max_tokens = 40, seed = 1, ignore_eos = true, mesh });
+        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        return await answer.Content.ReadFromJsonAsync<JsonElement>();
+    }
+
+    public async Task<AnswerStatement> ReceiptAsync(string model) =>
+        SignedAct.Parse<AnswerStatement>((await AskAsync(model, new { receipt = true })).GetProperty("mesh").GetProperty("receipt").GetProperty("note").GetString()!).Act;
+
+    public Task IsQuarantinedAsync(string answer) => AuditedMesh.IsQuarantinedAsync(Client, answer);
+
+    public async Task<ExpertAudits> AuditsAsync(string replica, int sessions = 1)
+    {
+        await Eventually.HoldsAsync(() => Book.Of(ExpertId.Parse(replica)).Sessions >= sessions, $"{sessions} sessions of {replica} are audited");
+        return Book.Of(ExpertId.Parse(replica));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Client.Dispose();
+        await _router.StopAsync();
+        await _router.DisposeAsync();
+        foreach (var host in _machines.Values.Select(machine => machine.Host).Append(_home))
+            await host.DisposeAsync();
+        _data.Dispose();
+        Dispose();
+    }
+
+    /// <summary>Governance takes reports and has no proofs.</summary>
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        if (request.RequestUri!.AbsolutePath != "/governance/audits")
+            return new(HttpStatusCode.NotFound);
+        foreach (var finding in SignedAct.Parse<AuditReport>(await request.Content!.ReadAsStringAsync(cancellationToken)).Act.Findings)
+            Findings.Enqueue(finding);
+        return new(HttpStatusCode.OK);
+    }
+
+    private WorkerHost HostOf(ReplicaId replica) => _machines.TryGetValue(replica.Name.Value, out var machine) ? machine.Host : _home;
+
+    private string DigestOf(ReplicaId replica) => ValueHash.Of(_machines.TryGetValue(replica.Name.Value, out var machine) ? machine.Model : "code");
+
+    /// <summary>As a gateway tells of a machine.</summary>
+    public async Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken)
+    {
+        var status = await HostOf(replica).DescribeAsync(replica, cancellationToken);
+        return HostOf(replica) == _home
+            ? status
+            : status with { Memory = null, Model = status.Model! with { ModelPath = MachineModel.Of(replica.Name.Value), Digest = IsOfEarlierRelease ? null : DigestOf(replica) } };
+    }
+
+    public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
+        HostOf(replica) == _home ? _home.ConfigureAsync(replica, spec, cancellationToken) : DescribeAsync(replica, cancellationToken);
+
+    public Task<ExpertStatus> InspectAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken)
+    {
+        _inspected.Enqueue(replica.Name);
+        return HostOf(replica) == _home ? _home.InspectAsync(replica, spec, cancellationToken) : DescribeAsync(replica, cancellationToken);
+    }
+
+    public Task<ExpertStatus> UnloadAsync(ReplicaId replica, CancellationToken cancellationToken) => HostOf(replica).UnloadAsync(replica, cancellationToken);
+
+    public Task<string> DigestAsync(ReplicaId replica, CancellationToken cancellationToken) => Task.FromResult(DigestOf(replica));
+
+    public Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        HostOf(replica).Lost is { } reason ? throw new ExpertUnreachableException(replica.Name, reason)
+        : replica.Name.Value == OtherBuild ? Task.FromResult(ValueHash.Of("another build"))
+        : HostOf(replica).IdentifyAsync(replica, cancellationToken);
+
+    public Task<byte[]> TokenizerAsync(ReplicaId replica, int offset, CancellationToken cancellationToken) => HostOf(replica).TokenizerAsync(replica, offset, cancellationToken);
+
+    public Task<StreamAdmission> AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) => HostOf(replica).AdmitAsync(replica, cancellationToken);
+
+    public Task<byte[]> StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken) => HostOf(replica).StepAsync(replica, batch, cancellationToken);
+
+    public Task ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) => HostOf(replica).ReleaseAsync(replica, sessions, cancellationToken);
+
+    public Task<byte[]> EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken) => HostOf(replica).EmbedAsync(replica, texts, cancellationToken);
+
+    public Task RetireAsync(ReplicaId replica, CancellationToken cancellationToken) => HostOf(replica).RetireAsync(replica, cancellationToken);
+}
