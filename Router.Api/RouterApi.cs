@@ -57,7 +57,8 @@ public static class RouterApi
         services.AddObservations();
         services.AddLabels();
         services.AddSingleton(CreateServer);
-        services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>().AddSingleton<ExpertViews>();
+        services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();
+        services.AddAdmin();
         services.TryAddSingleton<IResponseStore, DaprResponseStore>();
         services.AddSingleton<ResponseHistory>();
         services.AddOllama();
@@ -99,6 +100,7 @@ public static class RouterApi
         app.MapOllama();
         app.MapStatus();
         app.MapExperts();
+        app.MapMachines();
         app.MapAudits();
         app.MapSelect();
         app.MapAggregate();

@@ -11,10 +11,16 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
     /// <summary>An expert whose worker died is back on another one sooner than this, which is no news.</summary>
     public static readonly TimeSpan OutageGrace = TimeSpan.FromSeconds(20);
 
+    /// <summary>In a mesh of more experts than this, some always come or go. Their news is then summed up, once in <see cref="SummaryInterval"/> at most.</summary>
+    private const int MaxToldAtOnce = 32;
+
+    public static readonly TimeSpan SummaryInterval = TimeSpan.FromSeconds(15);
+
     private readonly OrderedDictionary<string, Expert> _experts = [];
     private readonly DeviceNews _devices = new(write);
     private int _listed, _quarters;
-    private bool _isCounted;
+    private bool _isCounted, _hasNews, _hasDeviceNews, _maySpeak;
+    private long? _summedUp;
 
     private sealed class Expert(StatusLine status)
     {
@@ -43,13 +49,19 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
 
     public void Take(StatusLine status)
     {
+        _hasNews = _hasDeviceNews = true;
         if (status.State == "removed")
             _experts.Remove(status.Expert!);
         else if (!_experts.TryAdd(status.Expert!, new(status)))
             _experts[status.Expert!].Status = status;
     }
 
-    public void SayDevices() => _devices.Say(_experts.Values.Select(expert => expert.Status));
+    public void SayDevices()
+    {
+        if (_hasDeviceNews)
+            _devices.Say(_experts.Values.Select(expert => expert.Status));
+        _hasDeviceNews = false;
+    }
 
     public void SayProgress()
     {
@@ -82,22 +94,30 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
     /// <param name="maySpeak">While the mesh is halted no expert is connected, and that is said once for all.</param>
     public void SayChanges(bool maySpeak)
     {
+        if ((!_hasNews && maySpeak == _maySpeak) || (Count > MaxToldAtOnce && _summedUp is { } last && time.GetElapsedTime(last) < SummaryInterval))
+            return;
+        (_hasNews, _maySpeak) = (false, maySpeak);
         var news = new List<(string Name, string What, string? Reason)>();
         foreach (var (name, expert) in _experts)
         {
             var status = expert.Status;
             expert.DownSince = maySpeak && expert.WasReady && IsLoadingOrLost(status) ? expert.DownSince ?? time.GetTimestamp() : null;
+            var outage = status.State == "away" ? "away" : "unavailable";
             if (status.State == "refused" && IsNew(expert, $"failed: {status.Reason}"))
                 news.Add((name, "failed", status.Reason));
-            else if (expert.DownSince is { } since && time.GetElapsedTime(since) >= OutageGrace && IsNew(expert, "unavailable"))
-                news.Add((name, "unavailable", status.Reason));
+            else if (expert.DownSince is { } since && time.GetElapsedTime(since) >= OutageGrace && IsNew(expert, outage))
+                news.Add((name, outage, outage == "away" ? null : status.Reason));
             else if (status.State == "ready" && (expert.Said is not null || !expert.WasReady) && IsNew(expert, "ready"))
                 news.Add((name, "ready", null));
             else if (status.State == "quarantined" && IsNew(expert, "quarantined"))
                 news.Add((name, "quarantined", null));
             // The load of one that was unloaded on purpose is no outage.
             expert.WasReady = status.State == "ready" || (expert.WasReady && status.State != "unloaded");
+            // An outage becomes news as time passes.
+            _hasNews |= expert.DownSince is not null && expert.Said != outage;
         }
+        if (news.Count > 0)
+            _summedUp = time.GetTimestamp();
         foreach (var alike in news.GroupBy(item => item.What))
         {
             var (names, isOne) = (Names.Some([.. alike.Select(item => item.Name)]), alike.Count() == 1);
@@ -114,7 +134,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
         return true;
     }
 
-    private static bool IsLoadingOrLost(StatusLine status) => status.State is "unknown" or "loading" or "downloading" or "draining" or "unreachable";
+    private static bool IsLoadingOrLost(StatusLine status) => status.State is "unknown" or "loading" or "downloading" or "draining" or "unreachable" or "away";
 
     private static bool IsPending(StatusLine status) => !status.IsRemote && (IsLoadingOrLost(status) || status.State == "halted");
 }

@@ -15,8 +15,8 @@ internal sealed class MeshNews
     private readonly ExpertNews _experts;
     private readonly List<StatusLine> _report = [];
     private StatusLine? _mesh;
-    private long? _readOnlySince;
-    private bool _hasStarted, _saidUp, _saidHalted, _saidCutOff;
+    private long? _readOnlySince, _degradedSince;
+    private bool _hasStarted, _saidUp, _saidHalted, _saidCutOff, _saidDegraded;
 
     public MeshNews(Action<string> write, bool isTerminal, TimeProvider time)
     {
@@ -101,7 +101,17 @@ internal sealed class MeshNews
             _experts.SayDevices();
             if (!_saidUp && (_saidUp = _mesh.State == "ready" && _experts.Pending.Length == 0))
                 _write(Up);
+            SayDegraded(isQuiet: isHalted || isPaused);
         }
+    }
+
+    /// <summary>Once it lasts: at a start, the machines that joined are still on their way back.</summary>
+    private void SayDegraded(bool isQuiet)
+    {
+        _degradedSince = _mesh!.Degraded is null || isQuiet ? null : _degradedSince ?? _time.GetTimestamp();
+        var isDegraded = _degradedSince is { } since && (_saidDegraded || _time.GetElapsedTime(since) >= ExpertNews.OutageGrace);
+        if (!isQuiet && isDegraded != _saidDegraded)
+            _write((_saidDegraded = isDegraded) ? $"The mesh is degraded. {_mesh.Degraded}" : "The mesh is no longer degraded.");
     }
 
     private string WhyNoExpert() =>

@@ -20,6 +20,7 @@ internal sealed class OwnProfile(
         return new(identity.Key, identity.Name, found, found is null ? new(SystemMemory.Here.Id, budget.Bytes) : budget.With(found))
         {
             Files = identity.Files,
+            Computer = OwnComputer.With(found),
             Started = _started,
             Told = time.GetUtcNow(),
             Experts = [.. loaded.Take(MaxExperts).Select(e => LoadedExpert.Of(e.Spec.Id, e.Card))],

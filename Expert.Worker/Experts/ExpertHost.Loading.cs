@@ -28,7 +28,8 @@ internal sealed partial class ExpertHost
                 return;
             }
             var (spec, bytes) = roots.Resolve(expert.Spec, await FetchAsync(expert, expert.Spec.ModelPath), await FetchAsync(expert, expert.Spec.DraftModelPath));
-            expert.Memory = budget.With(await hardware.WaitAsync(expert));
+            var found = await hardware.WaitAsync(expert);
+            (expert.Memory, expert.Computer) = (budget.With(found), OwnComputer.With(found));
             var most = budget.BytesFor(spec, bytes);
             // Also before every load: the file may have been replaced.
             var card = await InTurnAsync(_inspections, () => Task.FromResult(loader.Inspect(spec, most)), expert.Stopping);

@@ -99,6 +99,7 @@ internal sealed partial class ExpertHost(
         {
             IsWanted = isWanted,
             Memory = MachineModel.MachineOf(spec.ModelPath) is null ? old?.Memory ?? new(SystemMemory.Here.Id, budget.Bytes) : null,
+            Computer = MachineModel.MachineOf(spec.ModelPath) is null ? old?.Computer ?? OwnComputer.With(null) : null,
             KeepAlive = spec.KeepAlive ?? options.Value.ParseKeepAlive(),
         };
         if (_draining)

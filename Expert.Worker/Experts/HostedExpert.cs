@@ -50,6 +50,9 @@ internal sealed class HostedExpert : IProgress<float>
     /// <inheritdoc cref="ExpertStatus.Memory"/>
     public MachineMemory? Memory { get; set; }
 
+    /// <inheritdoc cref="ExpertStatus.Computer"/>
+    public Computer? Computer { get; set; }
+
     /// <inheritdoc cref="ExpertStatus.KeepAlive"/>
     public TimeSpan? KeepAlive { get; init; }
 
@@ -129,6 +132,7 @@ internal sealed class HostedExpert : IProgress<float>
             ActiveSessions = _backend?.ActiveSessions ?? 0,
             Alignment = _backend?.Alignment,
             Memory = Memory,
+            Computer = Computer,
             UsedBytes = UsedBytes,
             KeepAlive = KeepAlive,
             WasEvicted = WasEvicted && !IsWanted,

@@ -9,7 +9,7 @@ namespace Expert.Worker.Tunnels;
 internal static class MachineStatus
 {
     private const long MostBytes = 1L << 46, MostBytesPerToken = 1L << 28;
-    private const int MostTokens = 1 << 24, MostCount = 1 << 16, MostReasonLength = 2000, MostLineLength = 1000;
+    private const int MostTokens = 1 << 24, MostCount = 1 << 16, MostReasonLength = 2000, MostLineLength = 1000, MostNameLength = 100, MostGpus = 16;
     private const float MostSpeed = 1e7f;
     private static readonly TimeSpan LongestKeepAlive = TimeSpan.FromDays(3650);
 
@@ -30,6 +30,7 @@ internal static class MachineStatus
             ? new(Clamp(speed.TokensPerSecond, MostSpeed), Clamp(speed.PromptTokensPerSecond, MostSpeed), Math.Clamp(speed.Threads, 0, MostCount))
             : null,
         Memory = told.Memory is { } memory ? Clean(memory, machine) : null,
+        Computer = told.Computer is { } computer ? Clean(computer) : null,
         UsedBytes = Math.Clamp(told.UsedBytes, 0, MostBytes),
         KeepAlive = told.KeepAlive < TimeSpan.Zero || told.KeepAlive > LongestKeepAlive ? Timeout.InfiniteTimeSpan : told.KeepAlive,
     };
@@ -60,6 +61,14 @@ internal static class MachineStatus
         return new(MachineModel.Of(machine), budget, Math.Clamp(memory.GpuBytes, 0, budget));
     }
 
+    private static Computer Clean(Computer computer) => new(
+        Line(computer.Cpu, MostNameLength), Math.Clamp(computer.Cores, 0, MostCount), Math.Clamp(computer.MemoryBytes, 0, MostBytes),
+        [.. (computer.Gpus ?? []).OfType<Gpu>().Take(MostGpus).Select(Clean)]);
+
+    private static Gpu Clean(Gpu gpu) => new(
+        Line(gpu.Name, MostNameLength) ?? "GPU", Line(gpu.Description, MostNameLength) ?? "GPU", Math.Clamp(gpu.TotalBytes, 0, MostBytes),
+        Math.Clamp(gpu.BudgetBytes, 0, MostBytes), gpu.SharesMemory);
+
     private static Offload Clean(Offload offload)
     {
         var layers = Math.Clamp(offload.Layers, 1, MostCount);
@@ -69,9 +78,9 @@ internal static class MachineStatus
     }
 
     /// <summary>One short line, without anything that would steer a terminal or turn the direction of writing. Null if nothing is left.</summary>
-    private static string? Line(string? text)
+    private static string? Line(string? text, int most = MostLineLength)
     {
-        var runes = (text ?? "").EnumerateRunes().Take(MostLineLength).Select(rune => Rune.IsWhiteSpace(rune) ? new(' ') : rune)
+        var runes = (text ?? "").EnumerateRunes().Take(most).Select(rune => Rune.IsWhiteSpace(rune) ? new(' ') : rune)
             .Where(rune => Rune.GetUnicodeCategory(rune) is not (UnicodeCategory.Control or UnicodeCategory.Format));
         return string.Concat(runes).Trim() is { Length: > 0 } line ? line : null;
     }

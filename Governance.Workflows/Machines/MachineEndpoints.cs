@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Governance.Workflows.Errors;
 using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
@@ -45,13 +46,16 @@ internal static class MachineEndpoints
     }
 
     private static async Task<Ok<MachineRecords>> ListAsync(
-        GovernanceLedger ledger, MachineOffice office, Gateways gateways, TimeProvider time, string? name, CancellationToken cancellationToken)
+        GovernanceLedger ledger, MachineOffice office, Gateways gateways, TimeProvider time, string? name,
+        [Description("Names of the only machines to list, separated by commas. Used invitations are then left out.")] string? only, CancellationToken cancellationToken)
     {
         var state = await ledger.RefreshAsync(cancellationToken);
         var now = time.GetUtcNow().ToUnixTimeSeconds();
+        var names = only?.Split(',').ToHashSet();
         return TypedResults.Ok(new MachineRecords(
-            [.. (state.Configuration!.Machines ?? []).Where(m => name is null || m.Name == name).Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name)))],
-            [.. state.Invitations.Values.Where(i => i.Act.Expires > now && (name is null || i.Act.Machine == name)).OrderBy(i => i.Act.Expires)
+            [.. (state.Configuration!.Machines ?? []).Where(m => (name is null || m.Name == name) && names?.Contains(m.Name) != false)
+                .Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name)))],
+            [.. state.Invitations.Values.Where(i => i.Act.Expires > now && (name is null || i.Act.Machine == name) && (names is null || i.UsedBy is null)).OrderBy(i => i.Act.Expires)
                 .Select(i => new InvitationView(i.Act.Machine, i.Act.Member, i.Act.Expires, i.Act.Own, i.UsedBy is not null))],
             [.. gateways.Known.Select(g => new GatewayView(g.Gateway, g.Address))], office.Authority.Fingerprint));
     }

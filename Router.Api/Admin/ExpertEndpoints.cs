@@ -20,7 +20,8 @@ internal static class ExpertEndpoints
     {
         const string tag = "Experts";
         var group = app.MapGroup("/mesh/experts");
-        group.MapGet("", List).Describe<ExpertList>(tag, "Lists all experts, each with its state and the reason for it.");
+        group.MapGet("", List).WithNumbers("offset", "limit", "replicas")
+            .Describe<ExpertList>(tag, "Lists all experts and their replicas, each with its state and the reason for it.");
         group.MapPost("", RegisterAsync).Accepts<RegisterExpertRequest>("application/json").Produces<ExpertView>(StatusCodes.Status202Accepted)
             .Describe(tag, "Adds an expert and starts loading it.", StatusCodes.Status403Forbidden, StatusCodes.Status422UnprocessableEntity)
             .ForAdmins().RegistersExperts(_ => "mesh propose admit-expert <name> --model <path>");
@@ -32,8 +33,8 @@ internal static class ExpertEndpoints
             .Produces<ExpertView>().Describe(tag, "Brings an expert back online.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
     }
 
-    private static JsonHttpResult<ExpertList> List(IExpertDirectory experts, ExpertViews views) =>
-        TypedResults.Json(new ExpertList([.. experts.List().Select(views.Of)]), MeshJson.Default.ExpertList);
+    private static JsonHttpResult<ExpertList> List([AsParameters] ExpertQuery query, IExpertDirectory experts, ExpertViews views) =>
+        TypedResults.Json(query.Run(experts, views), MeshJson.Default.ExpertList);
 
     private static async Task<JsonHttpResult<ExpertView>> RegisterAsync(
         HttpRequest request, IExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken)
@@ -55,7 +56,7 @@ internal static class ExpertEndpoints
     {
         if (IdOf(id, experts) is not { } expert || !await ReachAsync(() => experts.SetOfflineAsync(expert, offline, cancellationToken)))
             throw Unknown(id);
-        var status = experts.List().FirstOrDefault(e => e.Id == expert) ?? throw Unknown(id);
+        var status = experts.Find(expert) ?? throw Unknown(id);
         return TypedResults.Json(views.Of(status), MeshJson.Default.ExpertView);
     }
 

@@ -11,27 +11,51 @@ namespace Router.Api.Admin;
 /// <summary>Says of an expert what the registry, people and audits know of it.</summary>
 internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory models, PoolGovernance governance, Residency residency, IMeshNode node, AuditBook audits)
 {
-    public ExpertView Of(ExpertStatus status)
+    private const int MaxReplicaNames = 16;
+    private static readonly Dictionary<ExpertState, string> StateNames = Enum.GetValues<ExpertState>().ToDictionary(state => state, state => state.ToString().ToLowerInvariant());
+
+    /// <inheritdoc cref="ExpertView.Machine"/>
+    public string? MachineOf(ExpertId id) => experts.ModelPathOf(id) is { } path ? MachineModel.MachineOf(path) : null;
+
+    public string? SourceOf(ExpertId id) => experts.ModelPathOf(id) is { } path ? ModelSource.Of(path, experts.NameOf(id)) : null;
+
+    /// <summary>Cheap enough to be asked of all replicas.</summary>
+    public (string State, string? Reason) StateOf(ExpertStatus status)
     {
         var routing = governance.Of(models.PoolOf(status.Id)).Routing;
-        var (state, reason) = experts.IsOffline(status.Id)
+        return experts.IsOffline(status.Id)
             ? ("offline", audits.IsWrong(status.Id) ? "It failed an audit: its answers do not match its declared model. See /mesh/audits." : "Taken offline manually.")
+            : status.IsAway ? ("away", "Its machine is not connected.")
             : !node.MaySpeak && IsLoaded(status) ? ("halted", node.IsHalted ? "The mesh is halted; it stays loaded." : "This router has lost its lease; it stays loaded.")
             : node.IsHalted && status is { State: ExpertState.Loading, Progress: 0, Model: not null } ? ("halted", "The mesh is halted; it will be loaded afterwards.")
             : status.State is ExpertState.Ready or ExpertState.Unloaded && !routing.Current.Control.Experts.Admits(status.Id)
             ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "It serves only canary sessions.")
                 : ("quarantined", "It was quarantined by a vote. It answers nothing.")
-            : (status.State.ToString().ToLowerInvariant(), status.Reason);
+            : (StateNames[status.State], status.Reason);
+    }
+
+    public ExpertView Of(ExpertStatus status)
+    {
+        var (state, reason) = StateOf(status);
+        var expert = experts.ExpertOf(status.Id);
+        var replicas = expert == status.Id ? experts.ReplicasOf(expert) : [];
         var name = experts.NameOf(status.Id);
         var offload = IsLoaded(status) ? status.Model?.Offload : null;
         return new(
             status.Id.Value, state, reason,
             status.Progress, status.Worker, status.ActiveSessions, status.Model is { } card ? ModelView.Of(ModelSource.Named(card, name), status.Speed) : null, status.Alignment,
-            experts.ModelPathOf(status.Id) is { } path ? ModelSource.Of(path, name) : null,
-            audits.Of(status.Id) is { Sessions: > 0 } known ? AuditView.Of(status.Id, known, audits) : null)
+            SourceOf(status.Id), audits.Of(status.Id) is { Sessions: > 0 } known ? AuditView.Of(status.Id, known, audits) : null)
         {
             Name = name,
             Aliases = experts.AliasesOf(status.Id),
+            Machine = MachineOf(status.Id),
+            ReplicaOf = expert == status.Id ? null : expert.Value,
+            Replicas = [.. replicas.Take(MaxReplicaNames).Select(replica => replica.Value)],
+            ReplicaCount = replicas.Count,
+            ReplicasReady = replicas.Count(replica => !experts.IsOnlyByName(replica) && experts.Find(replica) is { } found && StateOf(found).State == "ready"),
+            OnlyByName = experts.IsOnlyByName(status.Id)
+                ? $"Its machine is untrusted, so it answers only as '{status.Id}'. Mesh__UntrustedReplicas=true lets it answer for '{expert}' and read those prompts."
+                : null,
             Pool = status.Model is null || status.State == ExpertState.Refused ? null : models.PoolOf(status.Id).Family,
             Loaded = IsLoaded(status),
             UsedBytes = IsLoaded(status) ? Math.Max(status.UsedBytes, status.Model?.MemoryBytes ?? 0) : 0,
@@ -46,5 +70,5 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
     }
 
     /// <summary>A loaded one that is not connected has all of its model, and waits.</summary>
-    private static bool IsLoaded(ExpertStatus status) => status.State == ExpertState.Ready || status is { State: ExpertState.Loading, Progress: 1 };
+    public static bool IsLoaded(ExpertStatus status) => !status.IsAway && status is { State: ExpertState.Ready } or { State: ExpertState.Loading, Progress: 1 };
 }

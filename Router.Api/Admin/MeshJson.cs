@@ -11,8 +11,8 @@ namespace Router.Api.Admin;
 
 /// <summary>An expert as the mesh API shows it.</summary>
 /// <param name="State">
-/// unknown, unloaded, loading, ready, refused, draining, unreachable, offline when somebody took it out, quarantined when people decided it,
-/// canary while it is only tried, or halted while it is loaded and the mesh may not speak.
+/// unknown, unloaded, loading, ready, refused, draining, unreachable, away while its machine is not connected, offline when somebody took it out,
+/// quarantined when people decided it, canary while it is only tried, or halted while it is loaded and the mesh may not speak.
 /// </param>
 /// <param name="Reason">Why it does not answer, or how far its download is; for people.</param>
 /// <param name="Progress">Share of the model that is downloaded, or then loaded, 0 to 1.</param>
@@ -28,6 +28,24 @@ public sealed record ExpertView(
 
     /// <summary>Its further names in <c>GET /v1/models</c>.</summary>
     public IReadOnlyList<string> Aliases { get; init; } = [];
+
+    [Description("The joined machine that it runs on. Null on the mesh's own workers.")]
+    public string? Machine { get; init; }
+
+    [Description("The expert that it is a further replica of. Null for the expert itself.")]
+    public string? ReplicaOf { get; init; }
+
+    [Description("The ids of the expert's first 16 replicas, its own first. Empty where replica_of is set.")]
+    public IReadOnlyList<string> Replicas { get; init; } = [];
+
+    [Description("All of the expert's replicas, itself included. 0 where replica_of is set.")]
+    public int ReplicaCount { get; init; }
+
+    [Description("Those that can answer for the expert now.")]
+    public int ReplicasReady { get; init; }
+
+    [Description("Why this replica answers only under its own name. Null: it also answers for its expert.")]
+    public string? OnlyByName { get; init; }
 
     /// <summary>The hash of its family. Null until its header is read.</summary>
     public string? Pool { get; init; }
@@ -91,7 +109,11 @@ public sealed record ModelView(
     };
 }
 
-public sealed record ExpertList(IReadOnlyList<ExpertView> Experts);
+public sealed record ExpertList(IReadOnlyList<ExpertView> Experts)
+{
+    [Description("How many experts match, on all pages. Further replicas do not count.")]
+    public int Total { get; init; }
+}
 
 /// <param name="Status">ready, or waiting while no expert is ready or can be loaded.</param>
 /// <param name="Running">Completions being generated.</param>
@@ -101,12 +123,22 @@ public sealed record ExpertList(IReadOnlyList<ExpertView> Experts);
 /// <param name="Pools">The default one first.</param>
 public sealed record MeshStatus(
     string Status, int ExpertsReady, int ExpertsKnown, int Running, int Waiting, int MaxConcurrent, int MaxQueued, long UptimeSeconds, string? TokenizerFingerprint, EnsembleOptions Ensemble,
-    GovernanceView Governance, string? GateReader, IReadOnlyList<PoolView> Pools);
+    GovernanceView Governance, string? GateReader, IReadOnlyList<PoolView> Pools)
+{
+    [Description("Experts without a ready replica that load when they are asked. Like experts_ready and experts_known, it counts an expert once, however many replicas it has.")]
+    public int ExpertsUnloaded { get; init; }
+
+    [Description("The ready replicas of all experts.")]
+    public int ReplicasReady { get; init; }
+
+    [Description("The entries of /mesh/experts.")]
+    public int ReplicasKnown { get; init; }
+}
 
 /// <summary>A family of experts with its settings.</summary>
 /// <param name="Family">Its hash, by which proposals name it.</param>
 /// <param name="Default">It answers for <c>mesh</c>, and proposals that name no pool mean it.</param>
-/// <param name="Experts">Their ids, loaded or not.</param>
+/// <param name="Experts">The ids of all their replicas, loaded or not.</param>
 /// <param name="Sample">The experts that a test of its mixture asks.</param>
 /// <param name="Gate">SHA-256 of the gate file that people chose for it.</param>
 /// <param name="Canary">Null unless a change is tried in this pool.</param>
@@ -145,5 +177,6 @@ public sealed record CanaryView(string Proposal, double Share, bool Tried, Canar
 
 [JsonSourceGenerationOptions(IgnoreReadOnlyProperties = true, PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(ExpertList))]
+[JsonSerializable(typeof(MachineList))]
 [JsonSerializable(typeof(MeshStatus))]
 internal sealed partial class MeshJson : JsonSerializerContext;

@@ -26,36 +26,47 @@ internal static class StatusEndpoints
     {
         var member = models.Describe(models.Find(model ?? ModelDirectory.Mixture)).Members.FirstOrDefault(e => e is { Model: not null, State: not ExpertState.Refused })
             ?? throw ApiErrors.NotFound("The model is in no pool, because none of its experts can answer. GET /mesh/experts says why.", "model", "pool_not_found");
-        return TypedResults.Json(View(models.PoolOf(member.Id), pools, experts.List(), models), MeshJson.Default.PoolView);
+        return TypedResults.Json(View(models.PoolOf(member.Id), pools, MembersOf(experts.List(), models)), MeshJson.Default.PoolView);
     }
 
     /// <summary>Counts are of all pools; limits, tokenizer, gate and phase are those of the mixture's.</summary>
     private static JsonHttpResult<MeshStatus> Get(
-        IExpertDirectory experts, ModelDirectory models, PoolGovernance pools, IMeshNode node, IOptions<GovernanceOptions> governance, RouterClock clock)
+        IExpertDirectory experts, ModelDirectory models, ExpertViews views, PoolGovernance pools, IMeshNode node, IOptions<GovernanceOptions> governance, RouterClock clock)
     {
-        var (pool, ready, known) = (models.Default, models.Ready.Count(), experts.List());
-        var (main, routing) = (View(pool, pools, known, models), pools.Of(pool).Routing);
+        var (pool, peers, known) = (models.Default, models.Ready.ToList(), experts.List());
+        var (ready, members) = (peers.Where(peer => !peer.OnlyByName).Select(peer => peer.Id).ToHashSet(), MembersOf(known, models));
+        var unloaded = known.Where(e => e.State == ExpertState.Unloaded && views.StateOf(e).State == "unloaded" && !experts.IsOnlyByName(e.Id))
+            .Select(e => experts.ExpertOf(e.Id)).Except(ready).Count();
+        var (main, routing) = (View(pool, pools, members), pools.Of(pool).Routing);
         var view = new GovernanceView(
             governance.Value.Enabled || node.IsGoverned, node.Configuration?.Mesh, routing.Current.Version, routing.Fault, node.Lease.ToString().ToLowerInvariant(),
             node.IsHalted, HaltView.Of(node), main.Phase, CanaryOf(pools.Of(pools.Tried ?? pool)));
         return TypedResults.Json(
             new MeshStatus(
-                ready > 0 || known.Any(e => e.State == ExpertState.Unloaded && !experts.IsOffline(e.Id)) ? "ready" : "waiting", ready, known.Count,
+                peers.Count > 0 || known.Any(e => e.State == ExpertState.Unloaded && !experts.IsOffline(e.Id)) ? "ready" : "waiting",
+                ready.Count, known.Count(e => experts.ExpertOf(e.Id) == e.Id),
                 models.Pools.Sum(p => p.Queue.Running), models.Pools.Sum(p => p.Queue.Waiting),
                 pool.Queue.Limits.MaxConcurrent, pool.Queue.Limits.MaxQueued, clock.UptimeSeconds,
                 main.TokenizerFingerprint, main.Ensemble, view, main.GateReader,
-                [.. models.Pools.Where(p => p.Family.Length > 0).Select(p => p == pool ? main : View(p, pools, known, models))]),
+                [.. models.Pools.Where(p => p.Family.Length > 0).Select(p => p == pool ? main : View(p, pools, members))])
+            {
+                ExpertsUnloaded = unloaded,
+                ReplicasReady = peers.Count,
+                ReplicasKnown = known.Count,
+            },
             MeshJson.Default.MeshStatus);
     }
 
-    private static PoolView View(ModelPool pool, PoolGovernance governance, IReadOnlyList<ExpertStatus> known, ModelDirectory models)
+    private static ILookup<ModelPool, string> MembersOf(IReadOnlyList<ExpertStatus> known, ModelDirectory models) =>
+        known.Where(e => e is { Model: not null, State: not ExpertState.Refused }).ToLookup(e => models.PoolOf(e.Id), e => e.Id.Value);
+
+    private static PoolView View(ModelPool pool, PoolGovernance governance, ILookup<ModelPool, string> members)
     {
         var (sessions, tokenizer) = (governance.Of(pool), pool.Tokenizers.Fingerprint);
         var current = sessions.Routing.Current;
         var (phase, gate) = (sessions.PhaseOf(current, current.Control), sessions.Routing.GateFor(current.Control, tokenizer));
-        var members = known.Where(e => e is { Model: not null, State: not ExpertState.Refused } && models.PoolOf(e.Id) == pool);
         return new(
-            pool.Family, current.Pool.IsDefault, [.. members.Select(e => e.Id.Value)], governance.SampleOf(pool), tokenizer, View(current.Control.Options, gate is not null),
+            pool.Family, current.Pool.IsDefault, [.. members[pool]], governance.SampleOf(pool), tokenizer, View(current.Control.Options, gate is not null),
             governance.Decisions.Configuration?.For(pool.Family, current.Pool.IsDefault).Routing.Gate, gate?.Question?.Reader,
             new(phase.Configured, phase.Effective, phase.IsDegraded, phase.Present, phase.Needed), governance.Tried == pool ? CanaryOf(sessions) : null);
     }

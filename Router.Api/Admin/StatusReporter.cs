@@ -12,33 +12,50 @@ namespace Router.Api.Admin;
 
 /// <summary>Prints a <see cref="StatusLine"/> for each change of the experts and the mesh.</summary>
 internal sealed class StatusReporter(
-    IExpertDirectory experts, ModelDirectory models, ExpertViews views, IMeshNode node, IOptions<GovernanceOptions> governance, TimeProvider time) : BackgroundService
+    IExpertDirectory experts, ModelDirectory models, ExpertViews views, PhaseHealth phase, IMeshNode node, IOptions<GovernanceOptions> governance, TimeProvider time)
+    : BackgroundService
 {
     private static readonly TimeSpan WhileLoading = TimeSpan.FromMilliseconds(250), AtRest = TimeSpan.FromSeconds(1);
 
+    /// <summary>The more replicas there are, the more rarely they are looked at, so the cost stays the same. A halt or a lost lease is told at once.</summary>
+    private static readonly TimeSpan PausePerReplica = TimeSpan.FromMilliseconds(2);
+
+    private Dictionary<string, StatusLine> _reported = [];
+    private StatusLine? _reportedMesh;
+    private string? _modelFault;
+
+    private (bool IsHalted, bool MaySpeak, bool IsReadOnly) Standing => (node.IsHalted, node.MaySpeak, governance.Value.Enabled && node.Lease != LeaseState.Held);
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        Dictionary<string, StatusLine> reported = [];
-        StatusLine? reportedMesh = null;
-        string? modelFault = null;
         while (true)
         {
-            var now = experts.List().Select(LineOf).ToDictionary(line => line.Expert!);
-            StatusLine[] changes =
-            [
-                .. now.Values.Where(line => IsNews(line, reported.GetValueOrDefault(line.Expert!))),
-                .. reported.Keys.Except(now.Keys).Select(expert => new StatusLine(expert, "removed")),
-            ];
-            var isAnyReady = now.Values.Any(line => line.State is "ready" or "unloaded");
-            if (changes.Length > 0)
-                modelFault = isAnyReady ? await ModelFaultAsync(stoppingToken) : null;
-            var state = node.IsHalted ? "halted" : !node.MaySpeak ? "paused" : isAnyReady && modelFault is null ? "ready" : "waiting";
-            var mesh = new StatusLine(null, state, modelFault) { IsReadOnly = governance.Value.Enabled && node.Lease != LeaseState.Held };
-            if (changes.Length > 0 || mesh != reportedMesh)
-                await System.Console.Out.WriteLineAsync(string.Join(Environment.NewLine, changes.Append(mesh)));
-            (reported, reportedMesh) = (now, mesh);
-            await Task.Delay(experts.IsLoading(null) ? WhileLoading : AtRest, time, stoppingToken);
+            var (standing, began) = (Standing, time.GetTimestamp());
+            await ReportAsync(stoppingToken);
+            var pause = experts.IsLoading(null) ? WhileLoading : AtRest;
+            do
+                await Task.Delay(pause, time, stoppingToken);
+            while (standing == Standing && time.GetElapsedTime(began) < PausePerReplica * _reported.Count);
         }
+    }
+
+    private async Task ReportAsync(CancellationToken cancellationToken)
+    {
+        var now = experts.List().Select(LineOf).ToDictionary(line => line.Expert!);
+        StatusLine[] changes =
+        [
+            .. now.Values.Where(line => IsNews(line, _reported.GetValueOrDefault(line.Expert!))),
+            .. _reported.Keys.Where(expert => !now.ContainsKey(expert)).Select(expert => new StatusLine(expert, "removed")),
+        ];
+        var isAnyReady = now.Values.Any(line => line.State is "ready" or "unloaded");
+        if (changes.Length > 0)
+            _modelFault = isAnyReady ? await ModelFaultAsync(cancellationToken) : null;
+        var (isHalted, maySpeak, isReadOnly) = Standing;
+        var state = isHalted ? "halted" : !maySpeak ? "paused" : isAnyReady && _modelFault is null ? "ready" : "waiting";
+        var mesh = new StatusLine(null, state, _modelFault) { IsReadOnly = isReadOnly, Degraded = phase.Shortage };
+        if (changes.Length > 0 || mesh != _reportedMesh)
+            await System.Console.Out.WriteLineAsync(string.Join(Environment.NewLine, changes.Append(mesh)));
+        (_reported, _reportedMesh) = (now, mesh);
     }
 
     /// <summary>The reason of a download counts its bytes.</summary>
@@ -46,25 +63,24 @@ internal sealed class StatusReporter(
 
     private StatusLine LineOf(ExpertStatus status)
     {
-        var view = views.Of(status);
-        var isRemote = experts.ModelPathOf(status.Id) is { } path && MachineModel.MachineOf(path) is not null;
-        var state = view.State == "loading" && status.IsDownloading ? "downloading" : view.State;
-        return new(view.Id, state, view.Reason)
+        var (state, reason) = views.StateOf(status);
+        var offload = ExpertViews.IsLoaded(status) ? status.Model?.Offload : null;
+        return new(status.Id.Value, state == "loading" && status.IsDownloading ? "downloading" : state, reason)
         {
-            Percent = view.State == "loading" ? (int)(view.Progress * 100) : 0,
-            IsRemote = isRemote,
-            Gpu = view.GpuLayers > 0 ? view.Device : null,
-            DeviceReason = view.Loaded ? status.Model?.Offload?.Reason : null, // with its paths
+            Percent = state == "loading" ? (int)(status.Progress * 100) : 0,
+            IsRemote = views.MachineOf(status.Id) is not null,
+            Gpu = offload?.GpuLayers > 0 ? offload.Device : null,
+            DeviceReason = offload?.Reason, // with its paths
         };
     }
 
     /// <summary>Takes the first step of every request, which also loads the tokenizer. A whole request would count in the metrics and in what the mesh learns from.</summary>
     private async Task<string?> ModelFaultAsync(CancellationToken cancellationToken)
     {
-        var ready = models.Ready.Where(peer => views.Of(new() { Id = peer.Id, State = ExpertState.Ready }).State == "ready").OrderBy(peer => !peer.Writes).FirstOrDefault();
+        var ready = models.Ready.Where(peer => views.StateOf(new() { Id = peer.Replica.Name, State = ExpertState.Ready }).State == "ready").MinBy(peer => !peer.Writes);
         try
         {
-            using var lease = ready is null ? null : await models.LeaseAsync(ready.Id.Value, new(ModelUse.Inspect, Waits: false), cancellationToken);
+            using var lease = ready is null ? null : await models.LeaseAsync(ready.Replica.Name.Value, new(ModelUse.Inspect, Waits: false), cancellationToken);
             return null;
         }
         catch (NotReadyException)

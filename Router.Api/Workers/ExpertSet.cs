@@ -45,6 +45,14 @@ internal sealed partial class ExpertSet
 
     public ExpertSupervisor? Find(ExpertId id) => _now.ById.GetValueOrDefault(id);
 
+    /// <inheritdoc cref="WorkerList"/>
+    public IReadOnlyList<WorkerProfile> Workers()
+    {
+        // A mesh without experts of its own has not needed the list so far.
+        _with.Placer?.Workers.Start();
+        return _with.Placer?.Workers.All ?? [];
+    }
+
     public bool IsOffline(ExpertId id) => _offline.Contains(id);
 
     /// <summary>It is loaded as soon as its header is read, even if others have to make room.</summary>

@@ -269,6 +269,9 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     /// <param name="shown">What the router makes of it.</param>
     private void Publish(ExpertStatus told, ExpertStatus shown)
     {
+        // A machine that is away still has its hardware.
+        if (shown.Computer is null && IsJoined && _status.Computer is { } computer)
+            shown = shown with { Computer = computer };
         // No request may find it out of the accounts and still ready, or with a first card and in no account.
         if (shown.State != ExpertState.Ready && _status.Model is not null)
             _status = shown;

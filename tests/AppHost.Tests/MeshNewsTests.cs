@@ -26,6 +26,37 @@ public sealed class MeshNewsTests
     }
 
     [Fact]
+    public void Hundreds_of_machines_that_come_and_go_are_summed_up()
+    {
+        StatusLine[] far = [.. Enumerable.Range(1, 300).Select(i => new StatusLine($"m{i}", "away", "Its machine is not connected.") { IsRemote = true })];
+        Start("ready", [new("a", "ready"), .. far]);
+        _news.SayChanges();
+        _lines.Clear();
+        foreach (var machine in far)
+            Report("ready", machine with { State = "ready", Reason = null });
+        _time.Advance(ExpertNews.SummaryInterval);
+        _news.SayChanges();
+        _time.Advance(ExpertNews.SummaryInterval);
+        Report("ready", far[..100]);
+        _time.Advance(ExpertNews.OutageGrace);
+        _news.SayChanges();
+        Assert.Equal(["Expert m1 is ready.", "Experts m2, m3, m4, m5 and 295 more are ready.", "Experts m1, m2, m3, m4 and 96 more are away."], _lines);
+    }
+
+    [Fact]
+    public void A_phase_that_lacks_experts_for_a_while_is_said_once()
+    {
+        Start("ready", new StatusLine("a", "ready"));
+        _lines.Clear();
+        foreach (var shortage in (string?[])["It has 9.", "It has 8.", "It has 7.", null])
+        {
+            _news.Take(new(null, "ready") { Degraded = shortage });
+            _time.Advance(ExpertNews.OutageGrace);
+        }
+        Assert.Equal(["The mesh is degraded. It has 8.", "The mesh is no longer degraded."], _lines);
+    }
+
+    [Fact]
     public void An_expert_that_failed_is_named_with_its_reason_and_counted()
     {
         Start("ready", new("a", "ready"), new("b", "refused", "The file is\ndamaged."));

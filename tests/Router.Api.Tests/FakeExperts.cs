@@ -12,7 +12,7 @@ using Router.Api.Workers;
 namespace Router.Api.Tests;
 
 /// <summary>A directory and pool of experts that were never loaded, with the tokenizer of the embedded models.</summary>
-internal sealed class FakeExperts : IExpertDirectory, IExpertFamily, IEmbedder
+internal sealed partial class FakeExperts : IExpertDirectory, IExpertFamily, IEmbedder
 {
     private readonly Dictionary<ExpertId, ExpertPeer> _real = [];
     // Replaced, never changed: a page's requests read them while a test puts experts.
@@ -153,7 +153,7 @@ internal sealed class FakeExperts : IExpertDirectory, IExpertFamily, IEmbedder
 
     public ExpertSpec? SpecOf(ExpertId id) => Governed?.Admitted.FirstOrDefault(spec => spec.Id == id);
 
-    public string? ModelPathOf(ExpertId id) => _known.GetValueOrDefault(id)?.Model?.ModelPath;
+    public string? ModelPathOf(ExpertId id) => MachinePathOf(id) ?? _known.GetValueOrDefault(id)?.Model?.ModelPath;
 
     public Task<ExpertStatus> RegisterAsync(ExpertSpec spec, CancellationToken cancellationToken)
     {

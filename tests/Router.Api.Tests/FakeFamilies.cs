@@ -14,7 +14,7 @@ internal sealed class FakeFamilies(params FakeExperts[] families) : IExpertFamil
 
     public IReadOnlyList<IExpertFamily> All => families;
 
-    public IExpertFamily? Of(ExpertId expert) => families.LastOrDefault(family => family.List().Any(e => e.Id == expert && e.Model is not null));
+    public IExpertFamily? Of(ExpertId expert) => families.LastOrDefault(family => family.Find(expert)?.Model is not null);
 }
 
 /// <summary>No worker sends a tokenizer: the router reads the model's own file.</summary>

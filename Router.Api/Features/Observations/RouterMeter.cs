@@ -8,9 +8,11 @@ namespace Router.Api.Features.Observations;
 /// <summary>What the router tells a collector about completions.</summary>
 internal sealed class RouterMeter
 {
+    private const string Away = "Away";
     private static readonly InstrumentAdvice<double> Seconds = new() { HistogramBucketBoundaries = [0.05, 0.1, 0.25, 0.5, 1, 2, 4, 8, 16, 32, 64, 128, 256] };
     private readonly Counter<long> _promptTokens, _answerTokens, _backgroundTokens;
     private readonly Histogram<double> _seconds;
+    private long _answers;
 
     public RouterMeter(IMeterFactory meters, ModelDirectory models, IExpertDirectory experts)
     {
@@ -25,21 +27,40 @@ internal sealed class RouterMeter
         meter.CreateObservableGauge("mesh.router.waiting", () => models.Pools.Sum(p => p.Queue.Waiting), "{completion}", "Answers waiting in the queue.");
         meter.CreateObservableGauge("mesh.router.background_waiting", () => models.Default.Queue.Background.Waiting, "{round}",
             "Background tokens and texts waiting for user requests to finish.");
-        meter.CreateObservableGauge("mesh.router.experts", () => Count(experts), "{expert}", "Experts by state.");
+        meter.CreateObservableGauge("mesh.router.experts", () => Count(experts.List().GroupBy(e => experts.ExpertOf(e.Id), (_, replicas) => replicas.MinBy(Rank)!)), "{expert}",
+            "Experts by the state of their most available replica.");
+        meter.CreateObservableGauge("mesh.router.replicas", () => Count(experts.List()), "{replica}", "Replicas by state.");
     }
+
+    /// <summary>How many have ended, background ones too.</summary>
+    public long Answers => Interlocked.Read(ref _answers);
 
     public void OnCompletion(int promptTokens, int answerTokens, TimeSpan elapsed)
     {
+        Interlocked.Increment(ref _answers);
         _promptTokens.Add(promptTokens);
         _answerTokens.Add(answerTokens);
         _seconds.Record(elapsed.TotalSeconds);
     }
 
-    public void OnBackground(int tokens) => _backgroundTokens.Add(tokens);
-
-    private static IEnumerable<Measurement<int>> Count(IExpertDirectory experts)
+    public void OnBackground(int tokens)
     {
-        var known = experts.List();
-        return Enum.GetValues<ExpertState>().Select(state => new Measurement<int>(known.Count(e => e.State == state), new KeyValuePair<string, object?>("state", state.ToString().ToLowerInvariant())));
+        Interlocked.Increment(ref _answers);
+        _backgroundTokens.Add(tokens);
+    }
+
+    private static int Rank(ExpertStatus replica) => replica.IsAway ? 4 : replica.State switch
+    {
+        ExpertState.Ready => 0,
+        ExpertState.Loading => 1,
+        ExpertState.Unloaded => 2,
+        _ => 3,
+    };
+
+    private static IEnumerable<Measurement<int>> Count(IEnumerable<ExpertStatus> known)
+    {
+        var counts = known.CountBy(e => e.IsAway ? Away : e.State.ToString()).ToDictionary();
+        return Enum.GetNames<ExpertState>().Append(Away)
+            .Select(state => new Measurement<int>(counts.GetValueOrDefault(state), new KeyValuePair<string, object?>("state", state.ToLowerInvariant())));
     }
 }

@@ -37,7 +37,7 @@ internal static class Gaps
         if (window < Long)
             return [];
         var asked = seen.Router.Experts.Where(e => e.Asked > 0).Select(e => e.Expert).ToHashSet();
-        return seen.Experts.Where(e => e.State is "offline" or "unreachable" or "refused" && !asked.Contains(e.Id)).Select(e =>
+        return seen.Experts.Where(e => e.State is "offline" or "unreachable" or "away" or "refused" && !asked.Contains(e.Id)).Select(e =>
             $"{DraftRecord.Prefix}the expert {Quote.Of(e.Id)} is away: it is {e.State}, and got no requests in the last {window.TotalHours:0.#} hours. "
             + "Restart its worker, or consider remove_expert.");
     }

@@ -64,6 +64,10 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public MachineMemory? Memory { get; init; }
 
+    /// <summary>What it runs on. Null from an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Computer? Computer { get; init; }
+
     /// <summary>Bytes that it takes now, with its weights. After a long conversation that is more than <see cref="ModelCard.MemoryBytes"/>. 0 while it is not loaded.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long UsedBytes { get; init; }

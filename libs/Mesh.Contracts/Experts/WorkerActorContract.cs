@@ -32,6 +32,9 @@ public sealed record WorkerProfile(string Key, string Name, Hardware? Hardware, 
     /// <summary>The same for workers that see the same model files.</summary>
     public string Files { get; init; } = "";
 
+    /// <inheritdoc cref="ExpertStatus.Computer"/>
+    public Computer? Computer { get; init; }
+
     /// <summary>When its process began, by its own clock.</summary>
     public DateTimeOffset Started { get; init; }
 

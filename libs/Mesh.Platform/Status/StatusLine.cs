@@ -33,6 +33,9 @@ public sealed record StatusLine(string? Expert, string State, string? Reason = n
     /// <summary>The mesh has no lease from governance and accepts no changes.</summary>
     public bool IsReadOnly { get; init; }
 
+    /// <summary>Which phase of the mesh lacks experts, and how many; null while none does.</summary>
+    public string? Degraded { get; init; }
+
     /// <returns>Null for any other line.</returns>
     public static StatusLine? Parse(string line)
     {

@@ -1,3 +1,4 @@
+using Expert.Worker.Experts;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 
@@ -21,6 +22,19 @@ public sealed class MachineStatusTests
         Assert.Equal((new Offload("[2JGPU 0", 1, 1, 1L << 46, new('x', 1000)), 2000), (clean.Model!.Offload, clean.Memory!.GpuBytes));
         Assert.Equal(new("GPU", 1, 2, 0), Clean(new(null!, 1, 2, -1, "\0")).Model!.Offload);
         Assert.Equal(new(Hardware.Cpu, 0, 2, 0), Clean(new("CUDA0", -1, 2, 500)).Model!.Offload);
+    }
+
+    [Fact]
+    public void Its_hardware_is_passed_on_within_bounds()
+    {
+        var own = OwnComputer.With(new("cuda", [new("CUDA0", "RTX 4090", 24, 20, false)]));
+        Assert.True(own is { Cpu.Length: > 0, Cores: > 0, MemoryBytes: > 0 });
+        Assert.Equal(own, Clean(own));
+        Assert.Equal(new("a b", 0, 1L << 46, []), Clean(new Computer("\0a\nb", -1, long.MaxValue, null!)));
+        var many = Clean(new Computer(null, 1, 1, [null!, .. Enumerable.Repeat(new Gpu(null!, new('x', 999), -1, -1, false), 99)]));
+        Assert.Equal(Enumerable.Repeat(new Gpu("GPU", new('x', 100), 0, 0, false), 16), many.Gpus);
+
+        static Computer Clean(Computer told) => MachineStatus.Clean(new() { Id = ExpertId.Parse("sam"), State = ExpertState.Loading, Computer = told }, "sam").Computer!;
     }
 
     private static ExpertStatus Clean(Offload? offload, long gpuBytes = 0) => MachineStatus.Clean(new()

@@ -1,6 +1,9 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Router.Api.Tests.Features.Governance;
 using Mesh.Tool.Tests.Governance;
 
 namespace Router.Api.Tests.Commands;
@@ -26,6 +29,33 @@ public sealed class ModelListsTests
         router.Experts.Unload("alpha");
         router.Experts.Put("gamma", ExpertState.Loading, "Downloading: 1 MB of 2 MB");
         Assert.StartsWith("No model is loaded.", (await command.RunAsync("ps")).Output);
+    }
+
+    [Fact]
+    public async Task The_lists_show_replicas_and_machines_that_are_away()
+    {
+        await using var router = await RouterHost.StartAsync(new FakeExperts("alpha"), null, app => app.MapGet("/governance/machines", () => Results.Json(new
+        {
+            machines = new[] { new { name = "sam", own = true, experts = (string[])["sam"], gateways = (string[])["w1"] } },
+            invitations = Array.Empty<int>(),
+            gateways = Array.Empty<int>(),
+            authority = "a",
+        })));
+        var command = new CommandLine(router.Address.ToString(), "");
+        Assert.Matches("worker-1 +untrusted +alpha .* ready +1000", (await command.RunAsync("machines")).Output);
+
+        router.Node.Configuration = Configurations.Of(1);
+        router.Experts.Join(new("sam", "alpha", IsOwn: true), new("tom") { IsAway = true });
+        router.Experts.LoadOf("sam").AddTokens(5);
+        var machines = (await command.RunAsync("machines")).Output;
+        Assert.Matches(@"sam +own +sam \(replica of alpha\) +w1 +ready +20.0 +0 +100 %", machines);
+        Assert.Contains("sam: Ryzen 7, 8 cores, 32", machines);
+        var json = JsonElement.Parse((await command.RunAsync("machines", "--json")).Output);
+        var sam = Assert.Single(json.GetProperty("machines").EnumerateArray());
+        Assert.Equal((true, "ready", 1), (sam.GetProperty("own").GetBoolean(), sam.GetProperty("state").GetString(), json.GetProperty("workers").GetArrayLength()));
+        var running = (await command.RunAsync("ps")).Output;
+        Assert.Matches("sam +machine sam .* alpha", running);
+        Assert.Contains("tom: away.", running);
     }
 
     [Fact]

@@ -25,7 +25,7 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
         var page = await OpenAsync();
         await page.GetByLabel("Take offline beta").WaitForAsync();
         var looks = Channel.CreateUnbounded<IRoute>();
-        await page.RouteAsync("**/mesh/experts", route => looks.Writer.TryWrite(route));
+        await page.RouteAsync("**/mesh/experts?*", route => looks.Writer.TryWrite(route));
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         var slow = await looks.Reader.ReadAsync(limit.Token);
         var before = await slow.FetchAsync();

@@ -81,7 +81,7 @@ internal sealed record ArtifactAnswer(string Hash);
 internal sealed record ExpertAnswer(
     string Id, string State, float Progress = 0, string? Reason = null, string? Worker = null, int ActiveSessions = 0, ModelAnswer? Model = null, string? Source = null,
     string? Name = null, IReadOnlyList<string>? Aliases = null, string? Pool = null, bool? Loaded = null, long UsedBytes = 0, DateTimeOffset? ExpiresAt = null,
-    string? Device = null, int? GpuLayers = null, int? Layers = null, string? DeviceReason = null)
+    string? Device = null, int? GpuLayers = null, int? Layers = null, string? DeviceReason = null, string? ReplicaOf = null, string? OnlyByName = null)
 {
     /// <summary>As Ollama shows it, by the share of layers. Null while it is not loaded, and from an earlier release.</summary>
     public string? Processor => (GpuLayers, Layers) switch
@@ -121,5 +121,6 @@ internal sealed record ExpertsAnswer(IReadOnlyList<ExpertAnswer> Experts);
 [JsonSerializable(typeof(ExpertsAnswer))]
 [JsonSerializable(typeof(RouterStatusAnswer))]
 [JsonSerializable(typeof(MachinesAnswer))]
+[JsonSerializable(typeof(MachinePageAnswer))]
 [JsonSerializable(typeof(InvitationAnswer))]
 internal sealed partial class AnswerJson : JsonSerializerContext;

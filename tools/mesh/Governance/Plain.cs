@@ -10,6 +10,8 @@ namespace Mesh.Tool.Governance;
 /// </summary>
 internal static class Plain
 {
+    private const int MaxNamed = 8;
+
     public static string Of(string? text)
     {
         var plain = new StringBuilder();
@@ -21,7 +23,10 @@ internal static class Plain
         return plain.ToString();
     }
 
-    /// <summary>The same as a part of Spectre's markup.</summary>
+    /// <summary>Short enough for one line, however many there are.</summary>
+    public static string Some(string[] names) => string.Join(", ", names.Take(MaxNamed)) + (names.Length > MaxNamed ? $" and {names.Length - MaxNamed} more" : "");
+
+    /// <summary><see cref="Of"/> as a part of Spectre's markup.</summary>
     public static string Markup(string? text) => Spectre.Console.Markup.Escape(Of(text));
 
     /// <summary>The format is markup, the values are plain.</summary>

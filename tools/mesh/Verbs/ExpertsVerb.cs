@@ -26,7 +26,8 @@ internal static class ExpertsVerb
             {
                 var share = expert.State == "loading" ? $"{Math.Floor(expert.Progress * 100)} %" : "";
                 var name = expert.Name is { } given && given != expert.Id ? $"{expert.Id} ({given})" : expert.Id;
-                var reason = expert.Reason ?? expert.DeviceReason ?? (expert.State == "unloaded" ? "It loads on request." : "");
+                var reason = expert.Reason ?? expert.DeviceReason ?? expert.OnlyByName
+                    ?? (expert.State == "unloaded" ? "It loads on request." : expert.ReplicaOf is { } first ? $"A replica of {first}." : "");
                 table.AddRow(ProposalView.Cells(name, expert.State, share, expert.Worker ?? "", reason, expert.Processor ?? ""));
             }
             terminal.Out.Write(table);

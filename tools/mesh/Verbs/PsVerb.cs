@@ -29,6 +29,8 @@ internal static class PsVerb
                 terminal.Print("No model is loaded. `mesh experts` lists all models.");
             else
                 Show(terminal, [.. running.Select(e => e.First)]);
+            if (!mesh.IsJson(arguments) && all.Where(e => e.State == "away").Select(e => e.Name ?? e.Id).ToArray() is { Length: > 0 } away)
+                terminal.Print(Plain.Of($"{Plain.Some(away)}: away. `mesh machines` lists the machines."));
             return ExitCode.Ok;
         });
         return command;
@@ -39,16 +41,18 @@ internal static class PsVerb
     {
         terminal.Out.Write(TableOf(experts, terminal.Clock.GetUtcNow()));
         foreach (var alike in experts.GroupBy(DeviceOf, expert => expert.Name ?? expert.Id).Where(alike => alike.Key.Length > 0))
-            terminal.Print(Plain.Of($"{string.Join(", ", alike)}: {alike.Key}"));
+            terminal.Print(Plain.Of($"{Plain.Some([.. alike])}: {alike.Key}"));
     }
 
     private static string DeviceOf(ExpertAnswer expert) =>
         $"{(expert.GpuLayers > 0 ? $"{expert.GpuLayers} of {expert.Layers} layers on {expert.Device}." : "")} {expert.DeviceReason}".Trim();
 
-    private static Table TableOf(IEnumerable<ExpertAnswer> experts, DateTimeOffset now)
+    private static Table TableOf(ExpertAnswer[] experts, DateTimeOffset now)
     {
         // Borders would take too much of a narrow terminal.
         var table = ProposalView.Table("model", "where", "memory", "processor", "context", "tokens/s", "sessions", "until").NoBorder();
+        if (experts.Any(expert => expert.ReplicaOf is not null))
+            table.AddColumn("replica of");
         foreach (var expert in experts)
             table.AddRow(ProposalView.Cells(
                 expert.Name ?? expert.Id,
@@ -58,7 +62,8 @@ internal static class PsVerb
                 $"{expert.Model?.ContextLength}",
                 expert.Model?.TokensPerSecond is > 0 and var speed ? speed.ToString(speed < 100 ? "0.0" : "0", CultureInfo.InvariantCulture) : "-",
                 $"{expert.ActiveSessions}",
-                UntilOf(expert, now)));
+                UntilOf(expert, now),
+                expert.ReplicaOf is null ? "-" : expert.OnlyByName is null ? expert.ReplicaOf : $"{expert.ReplicaOf} (by name only)")[..table.Columns.Count]);
         return table;
     }
 

@@ -1,6 +1,6 @@
 // The choice of model beside the question box, and the line that says when it is being loaded.
 
-import { allExperts, allModels, defaultPool, expertOf } from "../experts/experts.js";
+import { allExperts, allModels, defaultPool, expertOf, pageSize } from "../experts/experts.js";
 import { $ } from "../page/dom.js";
 import { percent } from "../page/format.js";
 import { on, startNew } from "./session.js";
@@ -24,13 +24,17 @@ export function chatWith(name) {
 }
 
 function choose(name) {
+  if (![...$("model").options].some(({ value }) => value === name)) $("model").add(new Option(name, name));   // a replica, or a model that is not listed yet
   $("model").value = name;
   $("model").dispatchEvent(new Event("input"));
 }
 
 function list() {
   const chosen = $("model").value;
-  const names = allModels().map(({ id }) => id).filter(name => !expertOf(name)?.model?.embeddings_only);
+  // In a large mesh some model always comes or goes, and the list would close each time.
+  if (document.activeElement === $("model") && $("model").length > pageSize) return;
+  const encoders = new Set(allExperts().filter(({ model }) => model?.embeddings_only).flatMap(({ id, name, aliases }) => [id, name, ...aliases]));
+  const names = allModels().map(({ id }) => id).filter(name => !encoders.has(name));
   // Earlier releases kept an expert's id. A choice that is gone stays: another model must not get the question unnoticed.
   const kept = names.includes(chosen) ? chosen : expertOf(chosen)?.name ?? chosen;
   if (!names.includes(kept)) names.push(kept);
@@ -50,6 +54,8 @@ function tell() {
 
 function noteOf(name) {
   const expert = expertOf(name);
+  if (expert?.replicas_ready > 0) return "";
+  if (expert?.state === "away") return `${name} is away: its machine is not connected.`;
   if (expert?.state === "loading") return expert.reason && !expert.model ? `${name}: ${expert.reason}` : `Loading ${name}… ${percent(expert.progress)}`;
   if (!waiting) return "";
   if (expert) return expert.state === "unloaded" ? `Loading ${name}…` : "";

@@ -4,7 +4,7 @@ import { colour } from "../page/colours.js";
 import { $, element, shape } from "../page/dom.js";
 import { percent } from "../page/format.js";
 
-const kept = 200;
+const kept = 200, mostAreas = 12;   // the experts with less weight than these share the ground of the chart
 let waiting = 0;
 const history = [];   // { weights: Map(expert -> weight), ms, bytes, asked, dropped }
 
@@ -37,7 +37,8 @@ function draw() {
 }
 
 function drawShares() {
-  const mean = shares();
+  const all = shares();
+  const mean = new Map([...all].slice(0, mostAreas));
   const floor = history.map(() => 0);
   const x = i => history.length === 1 ? i * 300 : i / (history.length - 1) * 300;
   const columns = history.length === 1 ? [0, 0] : history.map((_, i) => i);
@@ -51,7 +52,8 @@ function drawShares() {
     return area;
   });
   $("share").replaceChildren(...areas);
-  $("share").setAttribute("aria-label", `Mean share over ${history.length} tokens: ${[...mean].map(([expert, share]) => `${expert} ${percent(share)}`).join(", ")}`);
+  const others = all.size > mean.size ? `, and ${all.size - mean.size} more` : "";
+  $("share").setAttribute("aria-label", `Mean share over ${history.length} tokens: ${[...mean].map(([expert, share]) => `${expert} ${percent(share)}`).join(", ")}${others}`);
 }
 
 function drawLatency() {

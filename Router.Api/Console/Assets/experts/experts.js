@@ -1,21 +1,33 @@
 // The experts: who there is, in which state, how fast, how much they count. Lines are changed in place, so a refresh takes no click and no focus away.
 
+import { keep } from "../governance/render.js";
 import { showGoverned } from "../governed/banner.js";
 import { get, post } from "../page/client.js";
 import { hue } from "../page/colours.js";
-import { $, element } from "../page/dom.js";
+import { $, element, set } from "../page/dom.js";
 import { count, percent } from "../page/format.js";
 import { shares } from "./charts.js";
 import { dial, turn } from "./phase.js";
 import { template } from "./template.js";
 
-const every = 2000;   // ms between two looks
-const lines = new Map();
-let experts = [], models = [], tokenizer = null;
-let listedFor = "";   // the experts as they were when the models were asked for
+const every = 2000, everyList = 30_000;   // ms between two looks, and between two lists of the models of a large mesh
+const mostReplicas = 4, mostVoters = 16;
+export const pageSize = 50;
+const lines = new WeakMap();
+let first = null, experts = [], models = [], status = null;
+let listedFor = "", listedAt = -Infinity;   // the experts as they were when the models were asked for, and when that was
 let begun = 0, shown = 0;   // numbers of looks
 
+/** One page of experts, each followed by its first replicas. */
+export const askExperts = query => get(`/mesh/experts?${new URLSearchParams({ limit: pageSize, replicas: mostReplicas, ...query })}`);
+
+/** The first page; null before the router has answered. */
+export const firstExperts = () => first;
+
+/** The first page, the chosen model, and those that voted lately. */
 export const allExperts = () => experts;
+
+export const meshStatus = () => status;
 
 /** What clients can name: ensembles, experts and aliases. */
 export const allModels = () => models;
@@ -29,7 +41,7 @@ export const expertOf = name => experts.find(expert => expert.id === name) ?? ex
 export const isAvailable = ({ state }) => state === "ready" || state === "unloaded";
 
 /** The pool of "mesh". */
-export const defaultPool = () => experts.find(({ pool, model }) => pool && model.tokenizer_fingerprint === tokenizer)?.pool;
+export const defaultPool = () => status?.pools.find(pool => pool.default)?.family;
 
 /** The tokens that a conversation may have; undefined while nobody would answer. */
 export const contextLength = name => modelOf(name)?.context_length;
@@ -40,9 +52,12 @@ export const audited = ({ audits }) => !audits ? "" : audits.verdict === "breach
 /** How much of an expert is on a GPU; empty while none is. */
 export const gpuLayers = ({ gpu_layers: some, layers }) => some > 0 ? `${some}\u00a0of\u00a0${layers}\u00a0layers` : "";
 
+/** How many copies an expert has; empty for one alone. */
+export const replicated = ({ replica_count: all, replicas_ready: ready }) => all > 1 ? `${ready.toLocaleString("en")} of ${count(all, "replica")} ready` : "";
+
 export async function startExperts() {
   for (;;) {
-    await refresh();
+    if (!document.hidden || !status) await refresh();
     await new Promise(go => setTimeout(go, every));
   }
 }
@@ -50,18 +65,21 @@ export async function startExperts() {
 export async function refresh() {
   const look = ++begun;
   try {
-    const [status, answer] = await Promise.all([get("/mesh/status"), get("/mesh/experts")]);
-    const outline = JSON.stringify(answer.experts.map(({ id, state, model }) => [id, state, model?.context_length]));
-    const listed = outline === listedFor ? models : (await get("/v1/models")).data;
+    const [now, answer] = await Promise.all([get("/mesh/status"), askExperts()]);
+    const isWhole = answer.total <= pageSize;
+    const outline = JSON.stringify([now.experts_known, now.experts_ready, answer.experts.map(({ id, state, model }) => [id, state, model?.context_length])]);
+    const isListed = outline === listedFor || (!isWhole && performance.now() - listedAt < everyList);
+    const [listed, others] = await Promise.all([isListed ? null : get("/v1/models"), isWhole ? [] : askOthers(answer.experts)]);
     if (look < shown) return;   // it would undo what a click has changed since
     shown = look;
-    [experts, models, listedFor, tokenizer] = [answer.experts, listed, outline, status.tokenizer_fingerprint];
-    const unloaded = experts.filter(({ state }) => state === "unloaded");
+    [first, experts, status] = [answer, [...answer.experts, ...others], now];
+    if (listed) [models, listedFor, listedAt] = [listed.data, outline, performance.now()];
     document.dispatchEvent(new CustomEvent("status", { detail: status }));
-    showGoverned(status.governance, unloaded.filter(({ pool }) => pool === defaultPool()).length);
-    const loaded = unloaded.length > 0 ? `, ${status.experts_ready} loaded` : "";
-    say(`${Math.min(status.experts_ready + unloaded.length, status.experts_known)} of ${status.experts_known} experts${loaded}`,
-      `K = ${status.ensemble.k}, ${status.ensemble.gate} gate, ${status.ensemble.mix} mix`, status.status);
+    showGoverned(status.governance);
+    const loaded = status.experts_unloaded > 0 ? `, ${status.experts_ready} loaded` : "";
+    const replicas = status.replicas_known > status.experts_known ? `${status.replicas_ready} of ${status.replicas_known} replicas · ` : "";
+    say(`${status.experts_ready + status.experts_unloaded} of ${status.experts_known} experts${loaded}`,
+      `${replicas}K = ${status.ensemble.k}, ${status.ensemble.gate} gate, ${status.ensemble.mix} mix`, status.status);
   } catch (error) {
     say(error.status === 401 ? "This router needs an API key: see Settings." : error.message, "", "away");
     return;
@@ -70,36 +88,38 @@ export async function refresh() {
   document.dispatchEvent(new Event("experts"));
 }
 
+async function askOthers(known) {
+  const only = [$("model").value, ...[...shares(50).keys()].slice(0, mostVoters)].filter(name => name !== "mesh" && !known.some(({ id }) => id === name));
+  return only.length === 0 ? [] : (await askExperts({ only })).experts;
+}
+
 function say(text, detail, state) {
-  if ($("status-text").textContent !== text) $("status-text").textContent = text;   // else a reader would tell it again
+  set($("status-text"), text);
   $("status-detail").textContent = detail;
   $("status").dataset.state = state;
 }
 
+/** Replicas have no line of their own here: they are on the page of models. */
 function show() {
   const mean = shares(50);
-  for (const id of [...lines.keys()].filter(id => !experts.some(expert => expert.id === id))) {
-    lines.get(id).item.remove();
-    lines.delete(id);
-  }
-  for (const expert of experts) {
-    if (!lines.has(expert.id)) lines.set(expert.id, lineOf(expert.id));
-    update(lines.get(expert.id), expert, mean.get(expert.id));
-  }
+  const listed = experts.filter(expert => !expert.replica_of);
+  keep($("experts"), listed, ({ id }) => id, lineOf, (item, expert) => update(lines.get(item), expert, mean.get(expert.id)));
+  $("more-experts").hidden = first.total <= listed.length;
+  set($("more-experts").firstChild, `All ${count(first.total, "expert")}`);
 }
 
-function lineOf(id) {
+function lineOf({ id }) {
   const line = {
     state: element("span", { className: "state" }),
-    toggle: element("button", { type: "button", className: "small", onclick: () => toggle(id) }),
+    toggle: element("button", { type: "button", className: "small", onclick: () => toggle(id, line) }),
     detail: element("span", { className: "detail" }),
     dial: dial(),
     alignment: element("span", { className: "alignment" }),
   };
   line.item = element("li", { "--hue": hue(id) }, element("span", { className: "swatch", ariaHidden: "true" }), element("span", { className: "name", textContent: id }),
     line.state, line.toggle, line.detail, line.dial, line.alignment, template(id));
-  $("experts").append(line.item);
-  return line;
+  lines.set(line.item, line);
+  return line.item;
 }
 
 function update(line, expert, share) {
@@ -113,12 +133,7 @@ function update(line, expert, share) {
   set(line.alignment, turn(line.dial, expert.alignment));
 }
 
-function set(node, text) {
-  if (node.textContent !== text) node.textContent = text;
-}
-
-async function toggle(id) {
-  const line = lines.get(id);
+async function toggle(id, line) {
   try {
     await post(`/mesh/experts/${encodeURIComponent(id)}/${line.isOffline ? "online" : "offline"}`);
     $("experts-failure").textContent = "";
@@ -132,11 +147,12 @@ function detail(expert, share) {
   const parts = [];
   if (expert.reason) parts.push(expert.reason);
   if (expert.state === "loading") parts.push(`${percent(expert.progress)}${expert.reason ? "" : " loaded"}`);   // the reason says what is done
+  if (expert.replica_count > 1) parts.push(replicated(expert));
   if (expert.audits) parts.push(audited(expert));
   if (share !== undefined) parts.push(`${percent(share)} of the last 50 tokens`);
   if (expert.model?.tokens_per_second > 0) parts.push(`${Math.round(expert.model.tokens_per_second).toLocaleString("en")}\u00a0tokens/s`);
   if (expert.model) parts.push(`${(expert.model.parameters / 1e6).toFixed(1)}\u00a0M\u00a0parameters`, `context\u00a0${expert.model.context_length}`);
-  if (expert.worker) parts.push(expert.worker);
+  if (expert.machine ?? expert.worker) parts.push(expert.machine ?? expert.worker);
   if (expert.device) parts.push(expert.gpu_layers > 0 ? `${gpuLayers(expert)} on ${expert.device}` : "CPU");
   if (expert.device_reason) parts.push(expert.device_reason);
   return parts.join(" · ");

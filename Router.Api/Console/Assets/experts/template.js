@@ -13,8 +13,8 @@ export function template(id) {
     if (!part.open) return;
     try {
       failure.textContent = "";
-      const { experts } = await get("/mesh/experts");
-      source.textContent = experts.find(expert => expert.id === id)?.source ?? "";
+      const { experts } = await get(`/mesh/experts?only=${encodeURIComponent(id)}`);
+      source.textContent = experts[0]?.source ?? "";
       text.textContent = (await get(`/props?model=${encodeURIComponent(id)}`)).chat_template || "The model has no chat template.";
     } catch (error) {
       text.textContent = "";

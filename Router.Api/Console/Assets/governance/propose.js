@@ -70,7 +70,7 @@ function input({ id, options, number, list, type = "text", required = false, max
 }
 
 async function offerExperts() {
-  const { experts } = await get("/mesh/experts").catch(() => ({ experts: [] }));
+  const { experts } = await get("/mesh/experts?limit=200&replicas=4").catch(() => ({ experts: [] }));
   $("known-experts").replaceChildren(...experts.map(({ id }) => new Option(id, id)));
 }
 

@@ -2,14 +2,11 @@
 
 import { $ } from "../page/dom.js";
 
-/** `unloaded` experts load when they are asked, so they are not missing. */
-export function showGoverned({ halted, lease, phase, fault }, unloaded) {
-  const isDegraded = phase.degraded && phase.experts_online + unloaded < phase.needed;
+export function showGoverned({ halted, lease, phase, fault }) {
   const words = [];
   if (halted) words.push("Halted");
   if (lease === "lost") words.push("No lease: read-only");
-  if (isDegraded) words.push(`Phase ${phase.set} degraded: ${phase.experts_online + unloaded} of ${phase.needed} experts`);
-  else if (phase.degraded) words.push(`Phase ${phase.set}: ${phase.experts_online} of ${phase.needed} experts loaded`);
+  if (phase.degraded) words.push(`Phase ${phase.set} degraded: ${phase.experts_online} of ${phase.needed} experts`);
   else if (phase.set !== null && phase.set !== undefined) words.push(`Phase ${phase.set}`);
   if (fault) words.push("Configuration refused");
   const text = words.join(" · ");
@@ -17,5 +14,5 @@ export function showGoverned({ halted, lease, phase, fault }, unloaded) {
   if (banner.textContent !== text) banner.textContent = text;
   banner.title = fault ?? "";
   banner.hidden = !text;
-  banner.className = halted ? "halted" : lease === "lost" || isDegraded || fault ? "warned" : "";
+  banner.className = halted ? "halted" : lease === "lost" || phase.degraded || fault ? "warned" : "";
 }

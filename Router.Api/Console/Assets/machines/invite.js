@@ -1,6 +1,6 @@
 // The form that invites a machine, and the token that comes of it: made here, shown once, kept nowhere.
 
-import { expertOf } from "../experts/experts.js";
+import { askExperts } from "../experts/experts.js";
 import { attempt } from "../governance/act.js";
 import { idOf, invitationText } from "../governance/acts.js";
 import { send, words } from "../governance/api.js";
@@ -60,7 +60,8 @@ function draw() {
 async function invite() {
   const { machine, length, own } = asked();
   // A machine replaces nobody's expert, so it would join and never be asked.
-  if (expertOf(machine) && !known.machines.some(({ name }) => name === machine)) throw new Error(`The mesh already has an expert named '${machine}'. Choose another name.`);
+  const [same] = (await askExperts({ only: machine })).experts;
+  if (same && same.machine !== machine) throw new Error(`The mesh already has an expert named '${machine}'. Choose another name.`);
   const { mesh } = state.configuration;
   const { key, seed } = await createSeed(machine);
   const text = invitationText(mesh, member().name, machine, key.text, lengths[length][1], own);

@@ -1,43 +1,83 @@
-// The machines that joined, a row each, and the invitations that still let one in.
+// The workers and the machines that joined, a row each, and the invitations that still let one in.
 
+import { audited, isAvailable } from "../experts/experts.js";
 import { fill, keep } from "../governance/render.js";
 import { countdown } from "../governance/time.js";
-import { audited, expertOf, isAvailable } from "../experts/experts.js";
-import { $, element } from "../page/dom.js";
+import { $, element, set } from "../page/dom.js";
+import { bytes, count, percent, speed } from "../page/format.js";
 import { askToRevoke } from "./revoke.js";
 
+const facts = { hardware: "Hardware", speed: "Speed", load: "Sessions", share: "Share" };
+const mostModels = 4, mostInvitations = 20;
 const whose = own => own ? "trusted" : "untrusted";
 
-export function showMachines(machines) {
-  keep($("joined-machines"), machines, ({ name }) => name, rowOf, update);
+/** `gateways` has those of each machine that joined, as far as governance has answered. */
+export function showMachines(machines, gateways) {
+  keep($("joined-machines"), machines, ({ kind, name }) => `${kind}:${name}`, rowOf, (row, machine) => update(row, machine, gateways), $("machines-title"));
   $("joined").hidden = machines.length === 0;
-  $("no-machines").hidden = machines.length > 0;
 }
 
-const rowOf = ({ name }) => element("tr", {},
-  element("th", { scope: "row", textContent: name }), ...["whose", "hosts", "gateways"].map(className => element("td", { className })),
-  element("td", {}, element("button", { type: "button", className: "small", textContent: "Revoke", ariaLabel: `Revoke ${name}`, onclick: () => askToRevoke(name) })));
+const small = className => element("div", { className: `hint ${className}` });
 
-function update(row, { own, experts, gateways }) {
-  const known = experts.map(id => ({ id, ...seen(expertOf(id)) }));
-  fill(row.querySelector(".whose"), own, () => [whose(own)]);
-  fill(row.querySelector(".hosts"), known, () => known.map(({ id, state, told }) => element("div", {},
-    id, " ", element("span", { className: `state ${state}`, textContent: state }), told && element("span", { className: "hint", textContent: ` ${told}` }))));
-  fill(row.querySelector(".gateways"), gateways, () => [gateways.length > 0 ? gateways.join(", ") : element("span",
-    { className: "state unreachable", textContent: "disconnected" })]);
+const rowOf = ({ name, kind }) => element("tr", {},
+  element("th", { scope: "row" }, element("div", { className: "name", textContent: name }), small("whose")),
+  element("td", { className: "condition" }, element("span", { className: "state" }), small("gateways")),
+  element("td", { className: "hosts" }, element("div"),
+    element("details", {}, element("summary", { className: "hint" }), element("div"))),
+  ...Object.entries(facts).map(([className, label]) => element("td", { className, "data-label": label }, element("div"), small("more"))),
+  element("td", { className: "acts" }, kind !== "joined" ? null
+    : element("button", { type: "button", className: "small", textContent: "Revoke", ariaLabel: `Revoke ${name}`, onclick: () => askToRevoke(name) })));
+
+function update(row, machine, gateways) {
+  const part = selector => row.querySelector(selector);
+  const isJoined = machine.kind === "joined";
+  const dialled = isJoined && machine.state !== "away" && gateways.get(machine.name) || [];
+  set(part(".whose"), isJoined ? whose(machine.trust === "own") : machine.trust === "own" ? "own worker" : "untrusted worker");
+  set(part(".state"), machine.state);
+  part(".state").className = `state ${machine.state}`;
+  set(part(".gateways"), dialled.length > 0 ? `via ${dialled.join(", ")}` : "");
+  const models = machine.models.map(model => ({ id: model.name, state: model.state, told: toldOf(model, machine) }));
+  const [first, rest, unlisted] = [models.slice(0, mostModels), models.slice(mostModels), machine.model_count - models.length];
+  fill(part(".hosts > div"), [first, machine.state], () => first.length === 0 ? ["–"] : first.map(model => lineOf(model, machine)));
+  part("details").hidden = rest.length === 0;
+  set(part("summary"), rest.length === 0 ? "" : `${(rest.length + unlisted).toLocaleString("en")} more`);
+  fill(part("details > div"), [rest, unlisted, machine.state], () => [
+    ...rest.map(model => lineOf(model, machine)), unlisted > 0 && element("a", { href: `#models/${encodeURIComponent(machine.name)}`, textContent: "All its models" })]);
+  for (const [fact, [main, more]] of Object.entries(factsOf(machine))) {
+    set(part(`.${fact} div`), main || "–");
+    set(part(`.${fact} .more`), more || "");
+  }
+  part(".share").style.setProperty("--share", `${machine.share * 100}%`);
 }
 
-/** A machine's experts are in the ledger before the router has heard of them. */
-function seen(expert) {
-  if (!expert) return { state: "unknown", told: "" };
-  return { state: expert.state, told: [!isAvailable(expert) && expert.reason, audited(expert)].filter(Boolean).join(" · ") };
+/** A model's state is said only where it is not its machine's. */
+const lineOf = ({ id, state, told }, machine) => element("div", {},
+  id, ...state === machine.state ? [] : [" ", element("span", { className: `state ${state}`, textContent: state })],
+  told ? element("span", { className: "hint", textContent: ` ${told}` }) : null);
+
+const toldOf = (model, machine) => [
+  model.replica_of && `replica of ${model.replica_of}`, model.only_by_name, !isAvailable(model) && model.state !== "away" && model.reason,
+  model.state === "loading" && percent(model.progress), machine.model_count > 1 && speed(model.tokens_per_second), audited(model),
+].filter(Boolean).join(" · ");
+
+function factsOf({ hardware, tokens_per_second: writing, prompt_tokens_per_second: reading, sessions, tokens, share }) {
+  return {
+    hardware: !hardware ? [] : [
+      `${count(hardware.cores, "core")}, ${bytes(hardware.memory_bytes)}`,
+      [hardware.cpu, ...hardware.gpus.map(gpu => `${gpu.name}, ${bytes(gpu.memory_bytes)}`)].filter(Boolean).join("\n")],
+    speed: [speed(writing), reading > 0 && `prompt ${speed(reading)}`],
+    load: [sessions.toLocaleString("en")],
+    share: [tokens > 0 && (share < 0.001 ? "<0.1%" : percent(share)), tokens > 0 && count(tokens, "token")],
+  };
 }
 
 export function showInvitations(invitations) {
   const valid = invitations.filter(({ used }) => !used);
-  fill($("invitations"), valid, () => valid.length === 0 ? [] : [
+  const listed = valid.slice(-mostInvitations);   // those that last longest, so a new one is usually among them
+  fill($("invitations"), [listed, valid.length], () => valid.length === 0 ? [] : [
     element("h4", { textContent: "Invited" }),
-    element("ul", {}, ...valid.map(({ machine, member, expires, own }) =>
+    element("ul", {}, ...listed.map(({ machine, member, expires, own }) =>
       element("li", {}, element("strong", { textContent: machine }), ` by ${member}, ${whose(own)} · `, countdown(expires)))),
+    valid.length > listed.length && element("p", { className: "hint", textContent: `And ${(valid.length - listed.length).toLocaleString("en")} more.` }),
   ]);
 }

@@ -1,40 +1,98 @@
-// The page of machines at #machines: who joined with their experts, who may, and the acts that let them in and put them out.
+// The page of machines at #machines: how each one does, who may join, and the acts that let them in and put them out. Only the rows that are shown are asked for.
 
 import { get, words } from "../governance/api.js";
 import { loadSigner, refresh } from "../governance/state.js";
 import { tick } from "../governance/time.js";
-import { $ } from "../page/dom.js";
-import { page, whileShown } from "../page/pages.js";
+import { $, set } from "../page/dom.js";
+import { count } from "../page/format.js";
+import { onSearch, pager } from "../page/pager.js";
+import { onWanted, page, whileShown } from "../page/pages.js";
 import { showGateways, startInvite } from "./invite.js";
 import { showInvitations, showMachines } from "./list.js";
 import { startRevoke } from "./revoke.js";
 
-const every = 3000;   // ms between two looks
-let known = null;
+const every = 2000, everyMember = 30_000;   // ms between two looks at the machines, and at who is at this browser
+const size = 50;
+const failures = { router: "", governance: "" };
+let machines = [], gateways = new Map(), pages = null;
+let begun = 0, memberSeen = -Infinity, isAskingGovernance = false;
 
 export function startMachines() {
-  const lookAgain = whileShown("machines", look, loadSigner);
+  const anew = () => {
+    pages.offset = 0;
+    look();
+  };
+  pages = pager($("machine-pages"), size, look);
+  onSearch($("machine-search"), anew);
+  for (const id of ["machine-state", "machine-sort"]) $(id).addEventListener("input", anew);
+  $("to-invite").addEventListener("click", () => {
+    $("invite-title").scrollIntoView();
+    $($("invite").hidden ? "invite-title" : "invite-name").focus();
+  });
+  onWanted("machines", $("machine-search"));
+  const lookAgain = whileShown("machines", look, async () => {
+    memberSeen = -Infinity;
+    await loadSigner();
+  });
   startInvite(lookAgain);
   startRevoke(lookAgain);
-  document.addEventListener("experts", draw);
+  showGateways(null);
   setInterval(() => page() === "machines" && tick($("machines")), 1000);
 }
 
 async function look() {
-  let failure = "";
+  const mine = ++begun;
+  const [sort, order = ""] = $("machine-sort").value.split(" ");
+  const query = new URLSearchParams({ search: $("machine-search").value, state: $("machine-state").value, sort, order, offset: pages.offset, limit: size });
   try {
-    [known] = await Promise.all([get("/governance/machines"), refresh()]);   // the latter says who is at this browser
+    const answer = await get(`/mesh/machines?${query}`);
+    if (mine !== begun) return every;   // it answers an earlier search
+    if (!pages.show(answer.total)) return look();
+    fail("router", "");
+    draw(answer);
+    if (answer.governed) askGovernance();   // not awaited: the list is live also while governance is slow
   } catch (error) {
-    failure = `Governance is unavailable: ${words(error)}`;
+    fail("router", words(error));
   }
-  $("machines-failure").textContent = failure;
-  draw();
   return every;
 }
 
-function draw() {
-  showGateways(known);
-  if (!known) return;
-  showMachines(known.machines);
-  showInvitations(known.invitations);
+function draw({ machines: listed, total, totals, governed }) {
+  machines = listed;
+  showMachines(machines, gateways);
+  const states = Object.entries(totals.states).map(([state, number]) => `${number.toLocaleString("en")} ${state}`).join(", ");
+  set($("machine-totals"), totals.machines === 0 ? ""
+    : `${count(totals.workers, "worker")} and ${count(totals.joined, "joined machine")}: ${states}. `
+      + `${count(totals.sessions, "session")} now, ${count(totals.tokens, "token")} in the last minute.`);
+  set($("no-machines"), total > 0 ? "" : totals.machines > 0 ? "No machine matches." : "None yet.");
+  // A state stays in the list once it was seen: an open list would change under the pointer.
+  for (const state of Object.keys(totals.states))
+    if (![...$("machine-state").options].some(({ value }) => value === state)) $("machine-state").add(new Option(state, state));
+  $("invite").hidden = !governed;
+  $("not-governed").hidden = governed;
+}
+
+async function askGovernance() {
+  if (isAskingGovernance) return;
+  isAskingGovernance = true;
+  try {
+    const only = machines.filter(({ kind }) => kind === "joined").map(({ name }) => name).join(",");
+    const isDue = performance.now() - memberSeen > everyMember;
+    const [known] = await Promise.all([get(`/governance/machines?${new URLSearchParams({ only: only || "," })}`), isDue && refresh()]);
+    if (isDue) memberSeen = performance.now();
+    gateways = new Map(known.machines.map(machine => [machine.name, machine.gateways]));
+    showMachines(machines, gateways);
+    showGateways(known);
+    showInvitations(known.invitations);
+    fail("governance", "");
+  } catch (error) {
+    memberSeen = -Infinity;
+    fail("governance", `Governance is unavailable: ${words(error)}`);
+  }
+  isAskingGovernance = false;
+}
+
+function fail(part, text) {
+  failures[part] = text;
+  set($("machines-failure"), failures.router || failures.governance);
 }

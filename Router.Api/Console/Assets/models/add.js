@@ -1,25 +1,27 @@
 // Adds a model of the hub. The router downloads it, and the list shows how far that is.
 
-import { allExperts, expertOf, modelOf } from "../experts/experts.js";
+import { modelOf } from "../experts/experts.js";
 import { command } from "../governance/commands.js";
-import { post } from "../page/client.js";
+import { get, post } from "../page/client.js";
 import { $ } from "../page/dom.js";
 import { change } from "./change.js";
 import { reveal } from "./list.js";
 import { idOf, readName } from "./names.js";
 
-export function startAdd() {
+/** `find` makes the list show the expert that was added. */
+export function startAdd(find) {
   $("add-model").addEventListener("submit", event => {
     event.preventDefault();
-    change($("add-now"), $("add-told"), add);
+    change($("add-now"), $("add-told"), () => add(find));
   });
 }
 
-async function add() {
+async function add(find) {
   const { path, name, isFile } = readName($("hub-name").value);
-  const same = allExperts().find(({ source }) => source?.toLowerCase() === name.toLowerCase());
+  const { experts } = await get("/mesh/experts");   // all of them: an id that exists would be replaced
+  const same = experts.find(({ source }) => source?.toLowerCase() === name.toLowerCase());
   if (same && same.state !== "refused") throw new Error(`The mesh already has this model: ${same.name ?? same.id}.`);
-  const id = same?.id ?? idOf(name, id => expertOf(id) || modelOf(id));
+  const id = same?.id ?? idOf(name, id => modelOf(id) || experts.some(expert => [expert.id, expert.name, ...expert.aliases].includes(id)));
   try {
     await post("/mesh/experts", { id, model_path: path });
   } catch (error) {
@@ -32,6 +34,7 @@ async function add() {
     };
   }
   $("add-model").reset();   // an emptied field would be marked as invalid
+  find(id);
   reveal(id);
   return `Added ${id}. The list below shows its state.`;
 }

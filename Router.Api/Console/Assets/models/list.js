@@ -1,12 +1,12 @@
-// The experts, a row each. Rows are changed in place, so a refresh takes no click and no focus away.
+// The experts, a row each, with their replicas under them. Rows are changed in place, so a refresh takes no click and no focus away.
 
 import { chatWith } from "../chat/picker.js";
-import { gpuLayers, isAvailable } from "../experts/experts.js";
+import { gpuLayers, isAvailable, meshStatus, replicated } from "../experts/experts.js";
 import { command } from "../governance/commands.js";
 import { keep } from "../governance/render.js";
 import { call } from "../page/client.js";
-import { $, element } from "../page/dom.js";
-import { bytes, count } from "../page/format.js";
+import { $, element, set } from "../page/dom.js";
+import { bytes, count, speed } from "../page/format.js";
 import { change } from "./change.js";
 
 const facts = { family: "Family", size: "Size", memory: "Memory", device: "Device", speed: "Speed" };
@@ -18,11 +18,12 @@ export const reveal = id => { added = id; };
 
 export function showModels(experts) {
   shown = experts;
-  keep($("model-rows"), experts, ({ id }) => id, rowOf, update);
+  keep($("model-rows"), experts, ({ id }) => id, rowOf, update, $("models-title"));
   $("all-models").hidden = experts.length === 0;
-  $("no-models").hidden = experts.length > 0;
-  const loaded = experts.filter(expert => expert.loaded).length;
-  set($("models-loaded"), experts.length === 0 ? "" : `${loaded} of ${count(experts.length, "model")} loaded. A model loads when it is asked, and leaves when memory is short.`);
+  const { experts_known: known = 0, experts_ready: ready } = meshStatus() ?? {};
+  const own = experts.filter(expert => !expert.replica_of);
+  const loaded = own.length === known ? own.filter(expert => expert.loaded || expert.replicas_ready > 0).length : ready;
+  set($("models-loaded"), known === 0 ? "" : `${loaded} of ${count(known, "model")} loaded. A model loads when it is asked, and leaves when memory is short.`);
   const row = [...$("model-rows").children].find(({ dataset }) => dataset.id === added);
   if (!row) return;
   row.scrollIntoView({ block: "center" });
@@ -34,7 +35,7 @@ function rowOf({ id }) {
   const chat = element("button", { type: "button", className: "small chat", textContent: "Chat", onclick: () => chatWith(nameOf(id)) });
   const remove = element("button", { type: "button", className: "small remove", textContent: "Remove", onclick: () => change(remove, $("models-told"), () => drop(id)) });
   return element("tr", {},
-    element("th", { scope: "row" }, element("div", { className: "name" }), small("source")),
+    element("th", { scope: "row" }, element("div", { className: "name" }), small("source"), element("a", { className: "hint replicas" })),
     element("td", { className: "condition" }, element("span", { className: "state" }), element("progress", { max: 1 }), small("why")),
     ...Object.entries(facts).map(([className, label]) => element("td", { className, "data-label": label }, element("div"), small("more"))),
     element("td", { className: "acts" }, chat, remove));
@@ -45,41 +46,40 @@ function update(row, expert) {
   const { state, model } = expert;
   const name = nameOf(expert.id);
   set(part(".name"), name);
-  set(part(".source"), expert.source ?? "");
+  row.classList.toggle("replica", Boolean(expert.replica_of));
+  set(part(".source"), expert.replica_of ? `replica of ${nameOf(expert.replica_of)} on ${expert.machine ?? expert.worker ?? "a worker"}` : expert.source ?? "");
+  set(part(".replicas"), replicated(expert));
+  Object.assign(part(".replicas"), { href: `#machines/${encodeURIComponent(expert.id)}`, hidden: !replicated(expert) });
   set(part(".state"), state);
   part(".state").className = `state ${state}`;
   Object.assign(part("progress"), { hidden: state !== "loading", value: expert.progress, ariaLabel: `Progress of ${name}` });
-  set(part(".why"), expert.reason ?? expert.device_reason ?? "");
+  set(part(".why"), expert.reason ?? expert.only_by_name ?? expert.device_reason ?? "");
   for (const [fact, [main, more]] of Object.entries(factsOf(expert))) {
     set(part(`.${fact} div`), main || "–");
     set(part(`.${fact} .more`), more || "");
   }
-  Object.assign(part(".chat"), { hidden: !isAvailable(expert) || model?.embeddings_only === true, ariaLabel: `Chat with ${name}` });
+  Object.assign(part(".chat"), { hidden: !(isAvailable(expert) || expert.replicas_ready > 0) || model?.embeddings_only === true, ariaLabel: `Chat with ${name}` });
   // Only what never answered: removing a model that works would be one careless click.
-  Object.assign(part(".remove"), { hidden: state !== "refused" && (Boolean(model) || state === "offline"), ariaLabel: `Remove ${name}` });
+  const isKept = Boolean(expert.machine || expert.replica_of) || (state !== "refused" && (Boolean(model) || state === "offline"));
+  Object.assign(part(".remove"), { hidden: isKept, ariaLabel: `Remove ${name}` });
 }
 
 function factsOf(expert) {
   const { model, pool, loaded, device, used_bytes: used, budget_bytes: budget } = expert;
   // A family's hash tells people nothing, so it is named after its first expert.
-  const relatives = shown.filter(other => pool && other.pool === pool);
-  const speed = model?.tokens_per_second;
+  const relatives = meshStatus()?.pools.find(({ family }) => family === pool)?.experts ?? [];
   return {
-    family: [model?.architecture, model?.embeddings_only ? "embeddings only" : relatives.length > 1 && `family of ${nameOf(relatives[0].id)}`],
+    family: [model?.architecture, model?.embeddings_only ? "embeddings only" : relatives.length > 1 && `family of ${nameOf(relatives[0])}`],
     size: [model?.file_bytes && bytes(model.file_bytes), model && [parameters(model.parameters), model.quantization].filter(Boolean).join(", ")],
     memory: [loaded && bytes(used), loaded ? budget && `of ${bytes(budget)}` : model?.memory_bytes && `needs ${bytes(model.memory_bytes)}`],
     device: [device === "cpu" ? "CPU" : device, gpuLayers(expert)],
-    speed: [speed > 0 && `${speed.toLocaleString("en", { maximumFractionDigits: speed < 100 ? 1 : 0 })}\u00a0tokens/s`],
+    speed: [speed(model?.tokens_per_second)],
   };
 }
 
 const parameters = number => `${number < 1e9 ? `${+(number / 1e6).toFixed(1)}\u00a0M` : `${+(number / 1e9).toFixed(1)}\u00a0B`} parameters`;
 
 const nameOf = id => shown.find(expert => expert.id === id)?.name ?? id;
-
-function set(node, text) {
-  if (node.textContent !== text) node.textContent = text;
-}
 
 async function drop(id) {
   try {

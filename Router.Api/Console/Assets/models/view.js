@@ -1,16 +1,43 @@
 // The page of models at #models: what the mesh has, and adding more.
 
-import { allExperts } from "../experts/experts.js";
-import { page } from "../page/pages.js";
+import { askExperts, firstExperts, pageSize } from "../experts/experts.js";
+import { words } from "../governance/api.js";
+import { $, set } from "../page/dom.js";
+import { onSearch, pager } from "../page/pager.js";
+import { onWanted, page } from "../page/pages.js";
 import { startAdd } from "./add.js";
 import { showModels } from "./list.js";
 
+let pages = null;
+let begun = 0;
+
 export function startModels() {
-  startAdd();
+  pages = pager($("model-pages"), pageSize, draw);
+  onSearch($("model-search"), () => {
+    pages.offset = 0;
+    draw();
+  });
+  onWanted("models", $("model-search"));
+  startAdd(id => {
+    // Its row is the last of all, so it may be on another page.
+    if ($("model-search").value === "" && firstExperts()?.total < pageSize) return;
+    $("model-search").value = id;
+    pages.offset = 0;
+  });
   document.addEventListener("experts", draw);
   addEventListener("hashchange", draw);
 }
 
-function draw() {
-  if (page() === "models") showModels(allExperts());
+async function draw() {
+  if (page() !== "models") return;
+  const mine = ++begun, search = $("model-search").value.trim();
+  try {
+    const answer = search || pages.offset > 0 ? await askExperts({ search, offset: pages.offset }) : firstExperts();
+    if (!answer || mine !== begun) return;
+    if (!pages.show(answer.total)) return draw();
+    showModels(answer.experts);
+    set($("no-models"), answer.total > 0 ? "" : search ? "No model matches." : "None yet.");
+  } catch (error) {
+    set($("no-models"), words(error));
+  }
 }

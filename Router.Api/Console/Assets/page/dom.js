@@ -13,6 +13,11 @@ export function element(tag, properties = {}, ...children) {
   return made;
 }
 
+/** Writes a text only when it differs: a selection stays, and a reader does not tell it again. */
+export function set(node, text) {
+  if (node.textContent !== text) node.textContent = text;
+}
+
 export function shape(tag, attributes) {
   const made = document.createElementNS("http://www.w3.org/2000/svg", tag);
   for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);

@@ -3,6 +3,7 @@
 export const percent = share => `${(share * 100).toFixed(share > 0 && share < 0.1 ? 1 : 0)}%`;
 export const chance = logprob => percent(Math.exp(logprob));
 export const count = (number, noun) => `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;
+export const speed = tokens => tokens > 0 ? `${tokens.toLocaleString("en", { maximumFractionDigits: tokens < 100 ? 1 : 0 })}\u00a0tokens/s` : "";
 
 /** A token's text with what cannot be seen made visible. */
 export const shown = text => text === "" ? "∅"

@@ -11,6 +11,17 @@ export const page = () => names.find(name => name === parts()[0]) ?? "chat";
 /** What the address asks the page for, as a proposal's hash; empty when nothing. */
 export const wanted = () => parts()[1] ?? "";
 
+/** What the address wants of a page goes into its search field. */
+export function onWanted(name, field) {
+  const take = () => {
+    if (page() !== name || !wanted()) return;
+    field.value = new URLSearchParams(`text=${wanted()}`).get("text").slice(0, field.maxLength);   // decodes, and never throws
+    field.dispatchEvent(new Event("input"));
+  };
+  addEventListener("hashchange", take);
+  take();
+}
+
 export function startPages() {
   addEventListener("hashchange", show);
   show();

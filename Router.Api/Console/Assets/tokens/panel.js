@@ -15,7 +15,8 @@ function describe(token) {
   ];
   if (token.votes?.length)
     parts.push(table("Who voted", ["Expert", "Weight", "Probability", "ms", "Bytes"], [...token.votes].sort((a, b) => b.weight - a.weight).map(vote => [
-      element("th", { scope: "row" }, bar(vote.weight, hue(vote.expert)), ` ${vote.expert}`),
+      element("th", { scope: "row" }, bar(vote.weight, hue(vote.expert)), ` ${vote.expert}`,
+        vote.replica ? element("div", { className: "hint replica", textContent: `on ${vote.replica}` }) : null),
       ...(vote.dropped
         ? [element("td", { className: "why", colSpan: 2, textContent: vote.dropped })]
         : [cell(percent(vote.weight)), cell(vote.logprob === null ? "not listed" : chance(vote.logprob))]),

@@ -1,9 +1,13 @@
 using System.Text;
 using Mesh.Governance.Acts;
+using Mesh.Governance.Http;
 using Mesh.Governance.Members;
+using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Tests.Console.Governance;
+using Router.Api.Tests.Features.Governance;
 
 namespace Router.Api.Tests.Console.Machines;
 
@@ -11,8 +15,20 @@ namespace Router.Api.Tests.Console.Machines;
 internal sealed class FakeMachines(FakeGovernance governance)
 {
     public static readonly string Authority = new('a', 64);
+    private FakeNode? _node;
+    private long _version;
 
-    public IReadOnlyList<JoinedMachine> Joined { get; set; } = [];
+    /// <summary>The router is told too, as by a new version of the configuration.</summary>
+    public IReadOnlyList<JoinedMachine> Joined
+    {
+        get;
+        set
+        {
+            field = value;
+            _node!.Configuration = Configurations.Of(++_version) with { Machines = [.. value.Select(m => new Machine(m.Name, "", [], m.Own))] };
+        }
+    } = [];
+
     public IReadOnlyList<string> Gateways { get; set; } = ["10.0.0.1:8443", "mesh.example:443"];
     public IReadOnlyList<SignedAct<Invitation>> Invitations { get; private set; } = [];
     public IReadOnlyList<SignedAct<MachineRevocation>> Revocations { get; private set; } = [];
@@ -22,6 +38,8 @@ internal sealed class FakeMachines(FakeGovernance governance)
 
     public void Map(WebApplication app)
     {
+        _node = (FakeNode)app.Services.GetRequiredService<IMeshNode>();
+        Joined = [];
         app.MapGet("/governance/machines", () => Results.Json(new
         {
             machines = Joined.Select(m => new { name = m.Name, own = m.Own, experts = m.Experts, gateways = m.Gateways }),

@@ -27,28 +27,73 @@ public sealed class MachinePageTests : GovernanceTest
     [SkippableFact]
     public async Task Machines_are_listed_with_their_experts_and_whom_they_are_connected_to()
     {
-        Router.Experts.Put("sam.small", ExpertState.Ready);
-        Router.Experts.Put("sam.large", ExpertState.Unreachable, "It does not answer.");
+        Router.Experts.Join(new("sam.small", "alpha"), new("sam.large") { State = ExpertState.Unreachable, Reason = "It does not answer." }, new("attic") { IsAway = true });
+        Router.Experts.LoadOf("sam.small").AddTokens(7);
         Router.Services.GetRequiredService<AuditBook>().Add(ExpertId.Parse("sam.small"), [new(0)], new(1, 1, 1, 1));
         _machines.Joined = [new("sam", false, ["sam.small", "sam.large"], "worker-1", "worker-2"), new("attic", true, ["attic"])];
         var page = await ShowAsync(await OpenAsync());
-        var rows = page.Locator("#joined tbody tr");
-        await Expect(rows.First.Locator("th, td")).ToHaveTextAsync(
-            ["sam", "untrusted", "sam.small ready 1 audit passedsam.large unreachable It does not answer.", "worker-1, worker-2", "Revoke"]);
-        await Expect(rows.Last.Locator("th, td")).ToHaveTextAsync(["attic", "trusted", "attic unknown", "disconnected", "Revoke"]);
+        await Expect(Row(page, "sam").Locator("th, td")).ToHaveTextAsync(
+        [
+            "samuntrusted", "readyvia worker-1, worker-2", "sam.small replica of alpha · 20 tokens/s · 1 audit passedsam.large unreachable It does not answer.",
+            "8 cores, 32 GBRyzen 7", "20 tokens/sprompt 200 tokens/s", "0", "100%7 tokens", "Revoke",
+        ]);
+        await Expect(Row(page, "attic").Locator("th, td")).ToHaveTextAsync(["attictrusted", "away", "attic", "8 cores, 32 GBRyzen 7", "–", "0", "–", "Revoke"]);
 
         var button = page.GetByLabel("Revoke attic");
         await button.FocusAsync();
         _machines.Joined = [_machines.Joined[0], _machines.Joined[1] with { Gateways = ["worker-2"] }];
-        await Expect(rows.Last).ToContainTextAsync("worker-2");
+        Router.Experts.Join(new FakeReplica("attic"));
+        await Expect(Row(page, "attic")).ToContainTextAsync("worker-2");
         await Expect(button).ToBeFocusedAsync();
     }
 
     [SkippableFact]
-    public async Task The_list_is_not_called_empty_before_governance_has_answered()
+    public async Task A_thousand_machines_are_paged_searched_and_sorted_and_a_row_that_moves_keeps_the_focus()
+    {
+        Router.Experts.Join([.. Enumerable.Range(1, 1000).Select(i => new FakeReplica($"m{i}", i > 100 ? "alpha" : null) { IsAway = i % 10 == 0 })]);
+        var page = await ShowAsync(await OpenAsync());
+        var (rows, range) = (page.Locator("#joined-machines tr"), page.Locator("#machine-pages .hint"));
+        await Expect(rows).ToHaveCountAsync(50);
+        await Button(page, "Last").PressAsync("Enter");
+        await Expect(range).ToHaveTextAsync("1,001–1,001 of 1,001");
+        await page.Locator("#machine-state").SelectOptionAsync("away");
+        await Expect(range).ToHaveTextAsync("1–50 of 100");
+        await page.Locator("#machine-search").FillAsync("m990");
+        await Expect(rows.Locator(".name")).ToHaveTextAsync(["m990"]);
+        await page.Locator("#machine-state").SelectOptionAsync("ready");
+        await Expect(page.Locator("#no-machines")).ToHaveTextAsync("No machine matches.");
+
+        await page.Locator("#machine-search").FillAsync("");
+        await page.Locator("#machine-sort").SelectOptionAsync("share");
+        var button = page.GetByLabel("Revoke m7", new() { Exact = true });
+        await button.FocusAsync();
+        Router.Experts.LoadOf("m7").AddTokens(9);
+        await Expect(rows.First.Locator(".name")).ToHaveTextAsync("m7");
+        await Expect(button).ToBeFocusedAsync();
+
+        await page.GetByRole(AriaRole.Link, new() { Name = "Models", Exact = true }).ClickAsync();
+        await Expect(page.Locator("#model-pages .hint")).ToHaveTextAsync("1–50 of 103");
+        await Expect(page.Locator("#model-rows .replica")).ToHaveCountAsync(4);
+        await page.GetByRole(AriaRole.Link, new() { Name = "811 of 901 replicas ready" }).ClickAsync();
+        await Expect(page.Locator("#machine-search")).ToHaveValueAsync("alpha");
+    }
+
+    [SkippableFact]
+    public async Task Where_nobody_governs_the_workers_are_listed_and_nobody_can_be_invited()
+    {
+        Router.Node.Configuration = null;
+        var page = await OpenAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Machines", Exact = true }).ClickAsync();
+        await Expect(page.Locator("#joined-machines .name")).ToHaveTextAsync(["worker-1"]);
+        await Expect(page.Locator("#not-governed")).ToBeVisibleAsync();
+        await Expect(page.Locator("#invite")).ToBeHiddenAsync();
+    }
+
+    [SkippableFact]
+    public async Task The_list_is_not_called_empty_before_the_router_has_answered()
     {
         var page = await OpenAsync();
-        await page.RouteAsync("**/governance/machines", _ => { });   // never answered
+        await page.RouteAsync("**/mesh/machines?*", _ => { });   // never answered
         await page.GetByRole(AriaRole.Link, new() { Name = "Machines", Exact = true }).ClickAsync();
         await Expect(page.Locator("#machines-title")).ToBeVisibleAsync();
         Assert.False(await page.Locator("#no-machines").IsVisibleAsync());
@@ -88,10 +133,7 @@ public sealed class MachinePageTests : GovernanceTest
     public async Task A_machine_cannot_take_the_name_of_an_expert()
     {
         Router.Experts.Put("poet", ExpertState.Ready);
-        Router.Experts.Put("sam", ExpertState.Ready);
-        _machines.Joined = [new("sam", false, ["sam"], "worker-1")];
         var page = await ShowAsync(await VisitAsync("ada", Role.Admin));
-        await Expect(page.Locator("#joined .hosts")).ToHaveTextAsync("sam ready");   // the page knows the experts now
         await page.GetByLabel("Machine name").FillAsync("poet");
         await Button(page, "Invite").ClickAsync();
         await Expect(page.Locator("#invite-failure")).ToHaveTextAsync("The mesh already has an expert named 'poet'. Choose another name.");
@@ -114,7 +156,7 @@ public sealed class MachinePageTests : GovernanceTest
         Assert.Empty(_machines.Revocations);
         await dialog.GetByLabel("Reason").FillAsync("Its owner left.");
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Revoke" }).ClickAsync();
-        await Expect(page.Locator("#no-machines")).ToBeVisibleAsync();
+        await Expect(Row(page, "sam")).ToHaveCountAsync(0);
         await Expect(dialog).ToHaveCountAsync(0);
         var act = Assert.Single(_machines.Revocations).Act;
         Assert.Equal(("olga", "sam", "Its owner left."), (act.Member, act.Machine, act.Reason));
@@ -173,13 +215,13 @@ public sealed class MachinePageTests : GovernanceTest
     public async Task Texts_of_others_stay_text()
     {
         const string Hostile = "<img src=x onerror=alert(1)>";
-        Router.Experts.Put("sam", ExpertState.Refused, Hostile);
-        _machines.Joined = [new(Hostile, false, ["sam", Hostile], Hostile)];
+        Router.Experts.Join(new FakeReplica("sam") { State = ExpertState.Refused, Reason = Hostile, Computer = new(Hostile, 1, 1, [new(Hostile, Hostile, 1, 1, false)]) });
+        _machines.Joined = [new(Hostile, false, [], Hostile)];
         _machines.Gateways = [Hostile];
         var page = await ShowAsync(await OpenAsync());
-        await Expect(page.Locator("#joined .hosts")).ToHaveTextAsync($"sam refused {Hostile}{Hostile} unknown");
+        await Expect(Row(page, "sam").Locator(".hosts, .hardware")).ToContainTextAsync([Hostile, Hostile]);
         await Expect(page.Locator("#gateways")).ToContainTextAsync(Hostile);
-        await page.Locator("#joined button").ClickAsync();
+        await page.Locator("#joined button").First.ClickAsync();
         await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync(Hostile);
         Assert.Equal(0, await page.Locator("img, [onerror]").CountAsync());
     }
@@ -189,7 +231,7 @@ public sealed class MachinePageTests : GovernanceTest
     [SkippableTheory, MemberData(nameof(Views)), Trait("Tier", "Full")]
     public async Task No_state_of_the_page_has_a_violation(int width, int height, ColorScheme scheme)
     {
-        Router.Experts.Put("sam.small", ExpertState.Ready);
+        Router.Experts.Join(new("sam.small", "alpha") { OnlyByName = true }, new("sam.large") { IsAway = true });
         var page = await VisitAsync(scheme, width, height);
         await ShowAsync(page);
         await CheckAsync(page, "empty");
@@ -207,6 +249,8 @@ public sealed class MachinePageTests : GovernanceTest
 
         Task<int> OverflowAsync(string part) => page.Locator(part).EvaluateAsync<int>("part => part.scrollWidth - part.clientWidth");
     }
+
+    private static ILocator Row(IPage page, string machine) => page.Locator($"#joined-machines [data-id='joined:{machine}']");
 
     /// <summary>Goes to the page and waits until governance has answered.</summary>
     private static async Task<IPage> ShowAsync(IPage page)

@@ -1,0 +1,16 @@
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Router.Api.Workers;
+
+namespace Router.Api.Admin;
+
+/// <summary>What the lists of experts and machines, and <c>/health</c>, are made with.</summary>
+internal static class AdminServices
+{
+    public static void AddAdmin(this IServiceCollection services)
+    {
+        services.AddSingleton<ExpertViews>().AddSingleton<MachineViews>().AddSingleton<PhaseHealth>();
+        services.AddSingleton<RecentWork>().AddHostedService(provider => provider.GetRequiredService<RecentWork>());
+        services.TryAddSingleton<WorkerList>(provider => () => provider.GetService<ExpertSet>()?.Workers() ?? []);
+        services.AddHealthChecks().AddCheck<PhaseHealth>("phase");
+    }
+}

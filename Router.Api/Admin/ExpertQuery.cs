@@ -1,0 +1,42 @@
+using System.ComponentModel;
+using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
+using Microsoft.AspNetCore.Mvc;
+
+namespace Router.Api.Admin;
+
+/// <summary>A part of <c>GET /mesh/experts</c>. Pages are of experts, so that replicas stay with theirs.</summary>
+internal sealed class ExpertQuery
+{
+    [FromQuery(Name = "search"), Description("Words that must all occur in a name, the source, the worker or the state.")]
+    public string? Search { get; set; }
+
+    [FromQuery(Name = "only"), Description("Ids of the only entries to list, separated by commas.")]
+    public string? Only { get; set; }
+
+    [FromQuery(Name = "offset"), Description("Experts to skip.")]
+    public string? Offset { get; set; }
+
+    [FromQuery(Name = "limit"), Description("Maximum number of experts. Default: all.")]
+    public string? Limit { get; set; }
+
+    [FromQuery(Name = "replicas"), Description("Maximum number of further replicas listed after each expert. Default: all.")]
+    public string? Replicas { get; set; }
+
+    public ExpertList Run(IExpertDirectory experts, ExpertViews views)
+    {
+        var (words, offset) = (ListQuery.Words(Search), ListQuery.Number("offset", Offset) ?? 0);
+        var (limit, replicas) = (ListQuery.Number("limit", Limit) ?? int.MaxValue, ListQuery.Number("replicas", Replicas) ?? int.MaxValue);
+        var known = Only is null ? experts.List()
+            : Only.Split(',').Distinct().Select(name => ExpertId.TryParse(name, out var id) ? experts.Find(id) : null).OfType<ExpertStatus>();
+        var groups = known.Where(status => words.Length == 0 || ListQuery.Matches(words, TextsOf(status))).GroupBy(status => experts.ExpertOf(status.Id)).ToList();
+        var page = groups.Skip(offset).Take(limit).SelectMany(group => group.Where(e => e.Id == group.Key).Concat(group.Where(e => e.Id != group.Key).Take(replicas)));
+        return new([.. page.Select(views.Of)]) { Total = groups.Count };
+
+        string?[] TextsOf(ExpertStatus status) =>
+        [
+            status.Id.Value, experts.NameOf(status.Id), experts.ExpertOf(status.Id).Value, status.Worker, views.StateOf(status).State, views.SourceOf(status.Id),
+            .. experts.AliasesOf(status.Id),
+        ];
+    }
+}

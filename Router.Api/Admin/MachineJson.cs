@@ -1,0 +1,42 @@
+using System.ComponentModel;
+using Router.Api.Features.Audits;
+
+namespace Router.Api.Admin;
+
+/// <summary>One page of <c>GET /mesh/machines</c>.</summary>
+public sealed record MachineList(
+    IReadOnlyList<MachineView> Machines,
+    [property: Description("How many match the search and the state, on all pages.")] int Total,
+    int Offset, int Limit,
+    [property: Description("Of all machines, whatever the search and the state.")] MachineTotals Totals,
+    [property: Description("The time that tokens and share cover.")] int WindowSeconds,
+    [property: Description("Machines can join only a governed mesh.")] bool Governed);
+
+public sealed record MachineTotals(
+    int Machines, int Workers, int Joined, [property: Description("How many are in each state.")] IReadOnlyDictionary<string, int> States, int Sessions, long Tokens);
+
+/// <summary>A machine that joined, or one of the mesh's own workers.</summary>
+public sealed record MachineView(
+    string Name,
+    [property: Description("worker or joined.")] string Kind,
+    [property: Description("That of its most available model, as in /mesh/experts. away: it is not connected.")] string State,
+    [property: Description("own or untrusted.")] string Trust,
+    [property: Description("As it reports it. Null until it has connected, or if it runs an earlier release.")] HardwareView? Hardware,
+    [property: Description("At most 16; those that match the search come first.")] IReadOnlyList<MachineModelView> Models,
+    int ModelCount,
+    [property: Description("Of its fastest loaded model, for one session.")] float? TokensPerSecond,
+    [property: Description("Of the same model.")] float? PromptTokensPerSecond,
+    [property: Description("Sessions that it computes now, for all routers.")] int Sessions,
+    [property: Description("Tokens that it computed for this router within window_seconds.")] long Tokens,
+    [property: Description("Its part of the tokens of all machines, 0 to 1.")] double Share);
+
+public sealed record HardwareView(string? Cpu, [property: Description("Logical cores that it may use.")] int Cores, long MemoryBytes, IReadOnlyList<GpuView> Gpus);
+
+public sealed record GpuView(string Name, long MemoryBytes);
+
+/// <summary>A replica on a machine.</summary>
+public sealed record MachineModelView(
+    string Id, string Name, string State, string? Reason, float Progress,
+    [property: Description("The expert that it is a replica of. Null: it is an expert of its own.")] string? ReplicaOf,
+    [property: Description("Why it answers only under its own name. Null: it also answers for its expert.")] string? OnlyByName,
+    float? TokensPerSecond, float? PromptTokensPerSecond, int Sessions, long Tokens, AuditView? Audits);

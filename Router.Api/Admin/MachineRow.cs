@@ -1,0 +1,67 @@
+using System.Collections.Immutable;
+using Mesh.Contracts.Experts;
+
+namespace Router.Api.Admin;
+
+/// <summary>What is needed of every machine to search, sort and count. Only those of one page become a <see cref="MachineView"/>.</summary>
+internal sealed class MachineRow(string name, bool isJoined, bool isOwn)
+{
+    /// <summary>The most available first. A machine has the first one that any of its models has.</summary>
+    public static readonly ImmutableArray<string> States =
+        ["ready", "canary", "loading", "unloaded", "halted", "draining", "away", "unreachable", "quarantined", "offline", "refused", "unknown"];
+
+    private readonly List<ReplicaRow> _replicas = [];
+    private int _state = States.Length - 1;
+    private bool _isAway;
+
+    public string Name => name;
+    public bool IsJoined => isJoined;
+    public string Kind => isJoined ? "joined" : "worker";
+    public string Trust => isOwn ? "own" : "untrusted";
+    public IReadOnlyList<ReplicaRow> Replicas => _replicas;
+    public Computer? Computer { get => Profile?.Computer ?? field; private set; }
+    public ExpertSpeed? Fastest { get; private set; }
+    public int Sessions { get; private set; }
+    public long Tokens { get; private set; }
+
+    /// <summary>Null for a joined machine, and for a worker that does not announce itself.</summary>
+    public WorkerProfile? Profile { get; init; }
+
+    public string State => (States[_state], Profile) switch
+    {
+        (("ready" or "canary" or "loading") and var state, _) => state,
+        (_, { Hardware: null }) => "away",
+        (_, not null) when _replicas.Count == 0 => "ready",
+        var (state, _) => _isAway ? "away" : state,
+    };
+
+    /// <summary>Workers first, and m2 before m10.</summary>
+    public static int ByName(MachineRow one, MachineRow other)
+    {
+        if (one.IsJoined != other.IsJoined)
+            return one.IsJoined ? 1 : -1;
+        var order = Stem(one.Name).SequenceCompareTo(Stem(other.Name));
+        return order != 0 ? order : one.Name.Length != other.Name.Length ? one.Name.Length - other.Name.Length : string.CompareOrdinal(one.Name, other.Name);
+
+        static ReadOnlySpan<char> Stem(string name) => name.AsSpan().TrimEnd("0123456789");
+    }
+
+    public void Add(ReplicaRow replica)
+    {
+        _replicas.Add(replica);
+        _state = States.IndexOf(replica.State) is >= 0 and var rank ? Math.Min(_state, rank) : _state;
+        _isAway |= replica.Status.IsAway;
+        Computer ??= replica.Status.Computer;
+        if (replica.Speed?.TokensPerSecond > (Fastest?.TokensPerSecond ?? 0))
+            Fastest = replica.Speed;
+        (Sessions, Tokens) = (Sessions + replica.Sessions, Tokens + replica.Tokens);
+    }
+}
+
+/// <param name="State">As <see cref="ExpertView.State"/>.</param>
+internal sealed record ReplicaRow(ExpertStatus Status, string State, int Sessions, long Tokens)
+{
+    /// <summary>Null while it is not loaded.</summary>
+    public ExpertSpeed? Speed => Status is not { State: ExpertState.Ready, IsAway: false, Model: { } card } ? null
+        : Status.Speed ?? new(card.TokensPerSecond, card.PromptTokensPerSecond, card.Threads);
+}

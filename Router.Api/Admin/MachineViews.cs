@@ -1,0 +1,65 @@
+using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
+using Mesh.Governance.Http;
+using Mesh.Pools;
+using Mesh.Pools.Experts;
+using Microsoft.Extensions.Options;
+using Router.Api.Settings;
+using Router.Api.Workers;
+
+namespace Router.Api.Admin;
+
+/// <summary>Says of each machine what the ledger, the workers' list, its replicas and their connections know of it.</summary>
+internal sealed class MachineViews(
+    IExpertDirectory experts, ModelDirectory models, ExpertViews views, RecentWork work, WorkerList workers, IMeshNode node, IOptions<RegistryOptions> options)
+{
+    private const int MaxModels = 16;
+
+    /// <summary>In the order of <see cref="MachineRow.ByName"/>.</summary>
+    public List<MachineRow> All()
+    {
+        var (rows, tokens, loads) = (new Dictionary<(string Name, bool IsJoined), MachineRow>(), work.Read(), new Dictionary<ExpertId, ExpertLoad>());
+        foreach (var peer in models.Ready)
+            loads[peer.Replica.Name] = peer.Load;
+        foreach (var worker in workers())
+            rows[(worker.Name, false)] = new(worker.Name, isJoined: false, options.Value.OwnWorkers) { Profile = worker };
+        foreach (var machine in node.Configuration?.Machines ?? [])
+            rows[(machine.Name, true)] = new(machine.Name, isJoined: true, machine.Own);
+        foreach (var status in experts.List())
+        {
+            var machine = views.MachineOf(status.Id);
+            if ((machine ?? status.Worker) is not { } name)
+                continue;
+            var isJoined = machine is not null;
+            if (!rows.TryGetValue((name, isJoined), out var row))
+                rows[(name, isJoined)] = row = new(name, isJoined, isJoined ? !experts.IsUntrusted(status.Id) : options.Value.OwnWorkers);
+            var sessions = loads.GetValueOrDefault(status.Id) is { } load ? load.Sessions + load.OtherSessions : 0;
+            row.Add(new(status, views.StateOf(status).State, sessions, tokens.GetValueOrDefault(status.Id)));
+        }
+        List<MachineRow> all = [.. rows.Values];
+        all.Sort(MachineRow.ByName);
+        return all;
+    }
+
+    /// <summary>What a search looks at.</summary>
+    public IEnumerable<string?> TextsOf(MachineRow machine) =>
+        [machine.Name, machine.Kind, machine.Trust, machine.Computer?.Cpu, .. machine.Computer?.Gpus.Select(gpu => gpu.Description) ?? [], .. machine.Replicas.SelectMany(TextsOf)];
+
+    /// <param name="words">Of the search.</param>
+    /// <param name="allTokens">Of all machines.</param>
+    public MachineView Of(MachineRow machine, string[] words, long allTokens) => new(
+        machine.Name, machine.Kind, machine.State, machine.Trust,
+        machine.Computer is { } it ? new(it.Cpu, it.Cores, it.MemoryBytes, [.. it.Gpus.Select(gpu => new GpuView(gpu.Description, gpu.TotalBytes))]) : null,
+        [.. machine.Replicas.OrderBy(replica => !ListQuery.Matches(words, TextsOf(replica))).Take(MaxModels).Select(Of)], machine.Replicas.Count,
+        machine.Fastest?.TokensPerSecond, machine.Fastest?.PromptTokensPerSecond, machine.Sessions, machine.Tokens, allTokens > 0 ? (double)machine.Tokens / allTokens : 0);
+
+    private IEnumerable<string?> TextsOf(ReplicaRow replica) => [replica.Status.Id.Value, experts.NameOf(replica.Status.Id), experts.ExpertOf(replica.Status.Id).Value];
+
+    private MachineModelView Of(ReplicaRow replica)
+    {
+        var view = views.Of(replica.Status);
+        return new(
+            view.Id, view.Name ?? view.Id, view.State, view.Reason, view.Progress, view.ReplicaOf, view.OnlyByName,
+            replica.Speed?.TokensPerSecond, replica.Speed?.PromptTokensPerSecond, replica.Sessions, replica.Tokens, view.Audits);
+    }
+}
