@@ -7,11 +7,15 @@ public sealed record RouterOptions
 {
     public const string Section = "Mesh:Router";
 
-    /// <summary>Slots: completions that run at once.</summary>
-    public int MaxConcurrent { get; init; } = 16;
+    internal const int SlotsPerReplica = 16, QueuedPerReplica = 64;
 
-    /// <summary>Completions that may wait for a slot. More get 429.</summary>
-    public int MaxQueued { get; init; } = 64;
+    /// <summary>Slots: completions that run at once. Default: 16 per replica.</summary>
+    /// <remarks>The default counts the ready replicas of the pool's most replicated expert, or an eighth of all its ready ones if that is more, up to 1,024 slots.</remarks>
+    public int? MaxConcurrent { get; init; }
+
+    /// <summary>Completions that may wait for a slot. More get 429. Default: 64 per replica.</summary>
+    /// <remarks>The default grows with that of <c>MaxConcurrent</c>, up to 2,048. It stays 64 where <c>MaxConcurrent</c> is set.</remarks>
+    public int? MaxQueued { get; init; }
 
     /// <summary>Maximum wait for a slot, then 429. Up to 1 h.</summary>
     public TimeSpan QueueTimeout { get; init; } = TimeSpan.FromSeconds(60);
@@ -74,15 +78,16 @@ internal sealed class ValidateRouterOptions : IValidateOptions<RouterOptions>
     public ValidateOptionsResult Validate(string? name, RouterOptions options)
     {
         var faults = new List<string>();
-        Check(options.MaxConcurrent >= 1, nameof(options.MaxConcurrent), "1 or more");
-        Check(options.MaxQueued >= 0, nameof(options.MaxQueued), "0 or more");
+        Check(options.MaxConcurrent is null or >= 1, nameof(options.MaxConcurrent), "1 or more");
+        Check(options.MaxQueued is null or >= 0, nameof(options.MaxQueued), "0 or more");
         Check(options.QueueTimeout > TimeSpan.Zero && options.QueueTimeout <= TimeSpan.FromHours(1), nameof(options.QueueTimeout), "above zero to one hour");
         Check(options.LoadTimeout >= TimeSpan.Zero && options.LoadTimeout <= TimeSpan.FromHours(1), nameof(options.LoadTimeout), "zero to one hour");
         Check(options.QuestionTimeout > TimeSpan.Zero && options.QuestionTimeout <= TimeSpan.FromMinutes(1), nameof(options.QuestionTimeout), "above zero to one minute");
         Check(options.BackgroundShare is >= 0.001 and <= 0.9, nameof(options.BackgroundShare), "0.001 to 0.9");
         Check(options.ObservationWindow >= TimeSpan.FromMinutes(1) && options.ObservationWindow <= TimeSpan.FromDays(1), nameof(options.ObservationWindow), "one minute to one day");
         Check(options.MaxBodyBytes is >= 1 << 10 and <= 64 << 20, nameof(options.MaxBodyBytes), "1 KiB to 64 MiB");
-        Check(options.MaxChoices >= 1 && options.MaxChoices <= options.MaxConcurrent, nameof(options.MaxChoices), "1 to MaxConcurrent");
+        Check(options.MaxChoices >= 1 && options.MaxChoices <= (options.MaxConcurrent ?? RouterOptions.SlotsPerReplica), nameof(options.MaxChoices),
+            options.MaxConcurrent is null ? $"1 to MaxConcurrent, which is {RouterOptions.SlotsPerReplica} with one replica" : "1 to MaxConcurrent");
         Check(options.MinP is >= 0 and <= 0.999, nameof(options.MinP), "0 to 0.999");
         Check(options.MaxTokens >= 1, nameof(options.MaxTokens), "1 or more");
         Check(options.ReadAheadBytes is >= 4 << 10 and <= 16 << 20, nameof(options.ReadAheadBytes), "4 KiB to 16 MiB");

@@ -42,11 +42,17 @@ internal static class PoolServices
     private static FamilyPools CreatePools(IServiceProvider provider)
     {
         var options = Limits(provider);
-        var limits = new QueueLimits(options.MaxConcurrent, options.MaxQueued, options.QueueTimeout, options.BackgroundShare);
+        var limits = new QueueLimits(
+            options.MaxConcurrent ?? RouterOptions.SlotsPerReplica, options.MaxQueued ?? RouterOptions.QueuedPerReplica, options.QueueTimeout, options.BackgroundShare)
+        {
+            ConcurrentGrows = options.MaxConcurrent is null,
+            QueuedGrows = options.MaxQueued is null,
+        };
+        FamilyPools? pools = null;
         // The pools share their machines, so the mesh's own work gives way to the users of any of them.
-        var background = new BackgroundPace(limits, provider.GetRequiredService<TimeProvider>());
+        var background = new BackgroundPace(limits, provider.GetRequiredService<TimeProvider>(), () => pools!.All[0].Queue.Limits);
         var (ensemble, gate) = (provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<GateSource>());
-        return new(provider.GetRequiredService<IExpertFamilies>(), family => CreatePool(provider, family, new(ensemble, gate.Model), limits, background));
+        return pools = new(provider.GetRequiredService<IExpertFamilies>(), family => CreatePool(provider, family, new(ensemble, gate.Model), limits, background));
     }
 
     private static ModelPool CreatePool(IServiceProvider provider, IExpertFamily family, RoutingSnapshot settings, QueueLimits limits, BackgroundPace background)
@@ -62,7 +68,7 @@ internal static class PoolServices
             GateReader = new(embedder, tokenizers, options.QuestionTimeout, time, provider.GetRequiredService<ILogger<GateReader>>()),
             Loop = provider.GetRequiredService<TokenLoopFactory>()(family, settings),
             Embedder = embedder,
-            Queue = new(limits, background, provider.GetRequiredService<Shutdown>(), provider.GetRequiredService<IPoolRules>(), time),
+            Queue = new(limits, background, provider.GetRequiredService<Shutdown>(), provider.GetRequiredService<IPoolRules>(), time, family),
         };
     }
 

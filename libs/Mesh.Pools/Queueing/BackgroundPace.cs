@@ -7,14 +7,14 @@ namespace Mesh.Pools.Queueing;
 /// Keeps the mesh's own work out of users' way. It has places of its own, <see cref="QueueLimits.BackgroundShare"/> as many as users, taken for one round at a time: while a
 /// user's completion runs or waits none is given, but for what users' tokens have paid for. So it has at most its share, and does not starve.
 /// </summary>
-public sealed class BackgroundPace(QueueLimits limits, TimeProvider time) : IGenerationPace
+/// <param name="grown">Gives the limits of now; null: they are fixed.</param>
+public sealed class BackgroundPace(QueueLimits limits, TimeProvider time, Func<QueueLimits>? grown = null) : IGenerationPace
 {
     /// <summary>Tokens that are decoded together take less time than one after the other: so many more cost as much as one.</summary>
     private const int TokensAsOne = 8;
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Place> _waiting = new();
-    private readonly int _places = Math.Max(1, (int)(limits.MaxConcurrent * limits.BackgroundShare));
     private readonly double _price = 1 / limits.BackgroundShare - 1;   // of a token, in users' tokens
     private int _requests, _users, _running;
     private double _paid;
@@ -30,14 +30,18 @@ public sealed class BackgroundPace(QueueLimits limits, TimeProvider time) : IGen
         }
     }
 
+    private QueueLimits Now => grown?.Invoke() ?? limits;
+
+    private int Places => Math.Max(1, (int)(Now.MaxConcurrent * limits.BackgroundShare));
+
     /// <summary>A request begins; <see cref="End"/> must follow.</summary>
     /// <exception cref="ApiException">Busy: as many wait as may.</exception>
     public void Begin()
     {
         lock (_gate)
-            _requests = _requests < _places + limits.MaxQueued ? _requests + 1 : throw Busy(
-                $"Too many background requests are running and waiting. At most {_places} requests run (Mesh__Router__BackgroundShare) "
-                + $"and {limits.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.");
+            _requests = _requests < Places + Now.MaxQueued ? _requests + 1 : throw Busy(
+                $"Too many background requests are running and waiting. At most {Places} requests run (Mesh__Router__BackgroundShare) "
+                + $"and {Now.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.");
     }
 
     public void End()
@@ -98,7 +102,7 @@ public sealed class BackgroundPace(QueueLimits limits, TimeProvider time) : IGen
     /// <summary>Lets in whoever is next for as long as there are places, and no users or enough of their tokens.</summary>
     private void Admit()
     {
-        while (_waiting.First is { Value: var next } && _running < _places && (_users == 0 || _paid >= PriceOf(next)))
+        while (_waiting.First is { Value: var next } && _running < Places && (_users == 0 || _paid >= PriceOf(next)))
         {
             if (_users > 0)
                 _paid -= PriceOf(next);

@@ -1,30 +1,27 @@
-using System.Threading.RateLimiting;
 using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Experts;
 
 namespace Mesh.Pools.Queueing;
 
 /// <summary>Lets <see cref="QueueLimits.MaxConcurrent"/> completions run and <see cref="QueueLimits.MaxQueued"/> wait, oldest first.</summary>
-public sealed class GenerationQueue(QueueLimits limits, BackgroundPace background, Shutdown shutdown, IHaltSwitch halt, TimeProvider time) : IDisposable
+/// <param name="replicas">Those that the limits grow with.</param>
+public sealed class GenerationQueue(QueueLimits limits, BackgroundPace background, Shutdown shutdown, IHaltSwitch halt, TimeProvider time, IExpertPool? replicas = null)
+    : IDisposable
 {
     private static readonly TimeSpan LongestHint = TimeSpan.FromMinutes(1);
 
-    private readonly Lock _entering = new();
-    private readonly ConcurrencyLimiter _limiter = new(new()
-    {
-        PermitLimit = limits.MaxConcurrent,
-        QueueLimit = int.MaxValue,   // the bound holds for those who come, not for those who come back
-        QueueProcessingOrder = QueueProcessingOrder.OldestFirst,
-    });
-
+    private readonly Slots _slots = new(limits, limits.ConcurrentGrows ? replicas : null);
     private double _meanSeconds = 1;   // of a completion, smoothed; a lost update does no harm
 
-    public QueueLimits Limits => limits;
+    /// <summary>As of now.</summary>
+    public QueueLimits Limits => _slots.Limits;
+
     public BackgroundPace Background => background;
     public Shutdown Shutdown => shutdown;
 
-    public int Running => limits.MaxConcurrent - (int)(_limiter.GetStatistics()?.CurrentAvailablePermits ?? 0);
+    public int Running => _slots.Running;
 
-    public int Waiting => (int)(_limiter.GetStatistics()?.CurrentQueuedCount ?? 0);
+    public int Waiting => _slots.Waiting;
 
     /// <summary>A slot for <paramref name="completions"/> completions; dispose it when they are done.</summary>
     /// <exception cref="ApiException">Busy: the queue is full or the wait was too long. Unavailable: the router is stopping, or the mesh is halted.</exception>
@@ -34,7 +31,7 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, shutdown.Begun, halted);
         try
         {
-            var slot = new QueueSlot(this, Math.Min(completions, limits.MaxConcurrent), time, halted);
+            var slot = new QueueSlot(this, Math.Min(completions, Limits.MaxConcurrent), time, halted);
             await slot.TakeAsync(comesBack: false, either.Token);
             return slot;
         }
@@ -53,10 +50,11 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
         return new(this, 0, time, halted);
     }
 
-    public void Dispose() => _limiter.Dispose();
+    public void Dispose() => _slots.Dispose();
 
     /// <summary>Places for <paramref name="completions"/> completions.</summary>
-    public async Task<RateLimitLease> AcquireAsync(int completions, bool comesBack, CancellationToken cancellationToken)
+    /// <returns>How many it got: fewer if there are fewer in all.</returns>
+    public async Task<int> AcquireAsync(int completions, bool comesBack, CancellationToken cancellationToken)
     {
         background.OnUser();
         try
@@ -70,9 +68,9 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
         }
     }
 
-    public void Release(RateLimitLease places)
+    public void Release(int places)
     {
-        places.Dispose();
+        _slots.Release(places);
         background.OnUserGone();
     }
 
@@ -91,26 +89,16 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
         return halt.MaySpeak && !halted.IsCancellationRequested ? halted : throw ApiErrors.Halted();
     }
 
-    private async Task<RateLimitLease> WaitAsync(int completions, bool comesBack, CancellationToken cancellationToken)
+    private async Task<int> WaitAsync(int completions, bool comesBack, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var timer = time.CreateTimer(static source => ((CancellationTokenSource)source!).Cancel(), deadline, limits.QueueTimeout, Timeout.InfiniteTimeSpan);
-        ValueTask<RateLimitLease> place;
-        lock (_entering)
-        {
-            var lease = _limiter.AttemptAcquire(completions);
-            if (lease.IsAcquired)
-                return lease;
-            lease.Dispose();
-            if (!comesBack && Waiting + completions > limits.MaxQueued)
-                throw ApiErrors.Busy(
-                    $"Too many requests are running and waiting. At most {limits.MaxConcurrent} run (Mesh__Router__MaxConcurrent) "
-                    + $"and {limits.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.", Hint());
-            place = _limiter.AcquireAsync(completions, deadline.Token);
-        }
         try
         {
-            return await place;
+            // The bound holds for those who come, not for those who come back.
+            return await _slots.TakeAsync(completions, mayExceedQueue: comesBack, deadline.Token) is > 0 and var taken ? taken : throw ApiErrors.Busy(
+                $"Too many requests are running and waiting. At most {Limits.MaxConcurrent} run (Mesh__Router__MaxConcurrent) "
+                + $"and {Limits.MaxQueued} wait (Mesh__Router__MaxQueued). Please try again later.", Hint());
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -122,5 +110,5 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
 
     /// <summary>When the queue will have moved on, going by how long completions took lately.</summary>
     private TimeSpan Hint() => TimeSpan.FromSeconds(
-        Math.Clamp(_meanSeconds * (Waiting + 1) / limits.MaxConcurrent, 1, LongestHint.TotalSeconds));
+        Math.Clamp(_meanSeconds * (Waiting + 1) / Limits.MaxConcurrent, 1, LongestHint.TotalSeconds));
 }

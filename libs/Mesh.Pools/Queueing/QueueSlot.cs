@@ -1,4 +1,3 @@
-using System.Threading.RateLimiting;
 using Mesh.Contracts.Requests;
 
 namespace Mesh.Pools.Queueing;
@@ -10,14 +9,14 @@ namespace Mesh.Pools.Queueing;
 /// <param name="completions">0: the mesh's own work, whose every round waits for its place by itself.</param>
 public sealed class QueueSlot(GenerationQueue queue, int completions, TimeProvider time, CancellationToken halted) : IDisposable
 {
-    private RateLimitLease? _places;
+    private int _places;
     private long _since;
     private bool _done;
 
     /// <summary>The mesh was halted while this slot lasted: the work ends, and nothing of it goes out.</summary>
     public CancellationToken Halted { get; } = halted;
 
-    public bool IsHeld => completions == 0 || _places is not null;
+    public bool IsHeld => completions == 0 || _places > 0;
 
     /// <summary>How long it held its places, all in all.</summary>
     public TimeSpan Held { get; private set; }
@@ -25,11 +24,11 @@ public sealed class QueueSlot(GenerationQueue queue, int completions, TimeProvid
     /// <summary>Gives the places to others.</summary>
     public void Leave()
     {
-        if (_places is null)
+        if (_places == 0)
             return;
         Held += time.GetElapsedTime(_since);
         queue.Release(_places);
-        _places = null;
+        _places = 0;
     }
 
     /// <summary>Waits for the places again, behind those who wait already.</summary>
