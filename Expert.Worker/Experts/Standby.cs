@@ -31,7 +31,8 @@ internal sealed partial class Standby(
             await Task.Delay(Pause, time, stoppingToken);
             var changed = host.Changed;
             foreach (var spec in catalogue)
-                if (!_skipped.Contains(spec.Id) && host.Find(spec.Id) is null && host.IsAtRest)
+                // An expert's other replicas take over its sessions, and this worker may host one of them.
+                if (spec.Replicas == 1 && !_skipped.Contains(spec.Id) && host.Find(spec.Id) is null && host.IsAtRest)
                     await PrepareAsync(spec, stoppingToken);
             await changed.WaitAsync(PollInterval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

@@ -80,6 +80,7 @@ internal static class ExpertEndpoints
             GpuLayers = (int)(body.Integer("gpu_layers", -1, 1024) ?? ExpertSpec.FittingLayers),
             ContextLength = (int?)body.Integer("context_length", 16, 1 << 20),
             Description = body.Text("description", 400),
+            Replicas = (int)(body.Integer("replicas", 1, ExpertSpec.MaxReplicas) ?? 1),
         };
     }
 

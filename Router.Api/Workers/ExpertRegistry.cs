@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Inference.Tokenizer;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
@@ -17,6 +18,7 @@ internal sealed partial class ExpertRegistry(
     private readonly SemaphoreSlim _changes = new(1);
     private volatile ExpertLayers _layers = new();
     private Dictionary<ExpertId, ExpertSpec> _entries = [];
+    private volatile OrderedDictionary<ExpertId, ExpertSpec> _own = [];
 
     public IReadOnlyList<EnsembleSpec> Ensembles => _layers.Catalogue?.Ensembles ?? [];
 
@@ -36,19 +38,25 @@ internal sealed partial class ExpertRegistry(
 
     public string? ModelPathOf(ExpertId id) => SpecOf(id)?.ModelPath;
 
-    public ExpertSpec? SpecOf(ExpertId id) => experts.Find(id)?.Spec;
+    /// <summary>A supervisor outlives a change of the number of replicas, so its own specification may have an old one.</summary>
+    public ExpertSpec? SpecOf(ExpertId id) => experts.Find(id)?.Spec is var running && _own.TryGetValue(id, out var wanted) && wanted == running ? wanted : running;
 
     public async Task<ExpertStatus> RegisterAsync(ExpertSpec spec, CancellationToken cancellationToken)
     {
         using var turn = await TakeTurnAsync(cancellationToken);
+        RefuseFurtherReplica(spec.Id, "Choose another name.");
         var same = experts.Find(spec.Id) is { } known && known.Spec == spec ? known.Status : null;
-        if (same is null or { State: ExpertState.Refused })
-            await StoreAsync(stored => stored.With(spec), cancellationToken, again: same?.Id);
+        if (same is null or { State: ExpertState.Refused } || SpecOf(spec.Id)!.Replicas != spec.Replicas)
+            await StoreAsync(stored => stored.With(spec), cancellationToken, again: same is { State: ExpertState.Refused } ? same.Id : null);
         experts.LoadNext(spec.Id);
         return experts.Find(spec.Id)?.Status ?? new() { Id = spec.Id, State = ExpertState.Refused, Reason = "It was removed by a vote." };
     }
 
-    public Task<bool> RemoveAsync(ExpertId id, CancellationToken cancellationToken) => ChangeAsync(id, stored => stored.Without(id), cancellationToken);
+    public async Task<bool> RemoveAsync(ExpertId id, CancellationToken cancellationToken)
+    {
+        RefuseFurtherReplica(id, "Remove that expert, or lower its 'replicas' in the catalogue or with POST /mesh/experts.");
+        return await ChangeAsync(id, stored => stored.Without(id), cancellationToken);
+    }
 
     public Task<bool> SetOfflineAsync(ExpertId id, bool offline, CancellationToken cancellationToken) =>
         ChangeAsync(id, stored => stored.WithOffline(id, offline), cancellationToken);
@@ -58,6 +66,13 @@ internal sealed partial class ExpertRegistry(
     {
         using var turn = await TakeTurnAsync(cancellationToken);
         await ApplyAsync(_layers with { Admitted = admitted, Removed = removed, Joined = joined ?? [] }, cancellationToken);
+    }
+
+    public async Task GovernReplicasAsync(IReadOnlyDictionary<ExpertId, int> replicas, CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        if (!replicas.SequenceEqual(_layers.Replicas))
+            await ApplyAsync(_layers with { Replicas = replicas }, cancellationToken);
     }
 
     /// <summary>For a router that has its catalogue from the workers.</summary>
@@ -131,6 +146,12 @@ internal sealed partial class ExpertRegistry(
         };
     }
 
+    private void RefuseFurtherReplica(ExpertId id, string hint)
+    {
+        if (SpecOf(id)?.ReplicaOf is { } expert)
+            throw ApiErrors.Invalid("id", $"'{id}' is a replica of the expert '{expert}'. {hint}", "expert_is_replica");
+    }
+
     /// <returns>False when no such expert is known.</returns>
     private async Task<bool> ChangeAsync(ExpertId id, Func<StoredExperts, StoredExperts> change, CancellationToken cancellationToken)
     {
@@ -149,7 +170,7 @@ internal sealed partial class ExpertRegistry(
 
     private Task ApplyAsync(ExpertLayers layers, CancellationToken cancellationToken, bool starts = true, ExpertId? again = null)
     {
-        (_layers, _entries) = (layers, layers.Catalogue?.Experts.ToDictionary(spec => spec.Id) ?? []);
+        (_layers, _entries, _own) = (layers, layers.Catalogue?.Experts.ToDictionary(spec => spec.Id) ?? [], layers.Own);
         return experts.ReconcileAsync(layers, starts, cancellationToken, again);
     }
 

@@ -21,7 +21,7 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(20);
 
     private readonly ILogger _logger = with.Logger;
-    private readonly Resident _resident = with.Residency.Add(spec.Id, spec.KeepAlive);
+    private readonly Resident _resident = with.Residency.Add(spec.Id, spec.KeepAlive, spec.ReplicaOf);
     private long _heard = with.Time.GetTimestamp();
     private readonly CancellationTokenSource _stop = new();
     private readonly ExpertStanding _standing = with.Standings?.StandingOf(replica, isOwn) ?? new() { IsOwn = isOwn };
@@ -45,6 +45,8 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
         { State: ExpertState.Ready or ExpertState.Loading or ExpertState.Draining } leaving when _resident.IsLeaving =>
             leaving with { State = ExpertState.Unloaded, Reason = null, Progress = 0, UsedBytes = 0, Speed = null },
         { State: ExpertState.Unloaded } coming when _resident.IsIn => coming with { State = ExpertState.Loading, Progress = 0 },
+        { State: ExpertState.Unloaded } waiting when _resident.Obstacle is { } reason =>
+            _resident.IsSurplus ? waiting with { Reason = reason, Worker = null, Memory = null } : waiting with { Reason = reason },
         var status => status,
     };
 

@@ -40,6 +40,8 @@ internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory m
         report = report with { DownloadSeconds = progress.Download.TotalSeconds };
         if (brought is not null && status is { State: ExpertState.Refused })
             return report with { Refusal = $"The expert '{expert}' was refused: {status.Reason}" };
+        if (experts.SpecOf(expert) is { ReplicaOf: { } first } && governance.Decisions.Configuration?.Canary?.Routing.Experts.Removed.Contains(expert) == true)
+            return report with { Refusal = $"'{expert}' is a replica of '{first}'. To have fewer, run `mesh propose replicas {first} NUMBER`." };
         // It is in no mixture then, which must not count as a pass.
         if (brought is not null && (experts.IsOffline(expert) || governance.Decisions.Configuration!.Routing.Experts.Quarantined.Contains(expert)))
             return report with { Refusal = $"The expert '{expert}' is offline or in quarantine." };

@@ -218,6 +218,8 @@ public sealed record RegisterExpertRequest
     [JsonPropertyName("gpu_layers"), Range(-1, 1024), Description("0: none. -1: all. Default: as many as fit.")] public int? GpuLayers { get; init; }
     [JsonPropertyName("context_length"), Range(16, 1 << 20)] public int? ContextLength { get; init; }
     [JsonPropertyName("description")] public string? Description { get; init; }
+    [JsonPropertyName("replicas"), Range(1, 64), DefaultValue(1), Description("Workers to run it on. Posting the same expert with another number reloads nothing.")]
+    public int? Replicas { get; init; }
 }
 
 public sealed record AdapterRequest

@@ -50,9 +50,11 @@ internal sealed class ExpertPlace(ExpertSpec spec, ReplicaId replica, Resident r
     /// <summary>Null: it is not in the list.</summary>
     private WorkerProfile? Worker => Find(Pin, _status);
 
+    private bool IsReplicated => placer.IsReplicated(resident);
+
     private Tenant Tenant => new(spec, _card, Worker?.Key)
     {
-        IsLoaded = _status is { State: ExpertState.Ready } or { State: ExpertState.Loading, Model: not null } && resident.IsIn,
+        IsLoaded = _status is { State: ExpertState.Ready } or { State: ExpertState.Loading, Model: not null } && (resident.IsIn || (IsReplicated && !resident.IsLeaving)),
         RefusedBy = _refusals.Among(_workers.All),
     };
 
@@ -91,7 +93,7 @@ internal sealed class ExpertPlace(ExpertSpec spec, ReplicaId replica, Resident r
         _choice = _card is null ? Task.CompletedTask : _workers.Changed;
         var expert = Tenant;
         // A request does not wait for a download while a worker has the file. The expert moves when it is loaded.
-        if (resident.IsIn && _source is { } source && Find(source, null) is { Hardware: not null } && !expert.RefusedBy.Contains(source))
+        if (resident.IsIn && !IsReplicated && _source is { } source && Find(source, null) is { Hardware: not null } && !expert.RefusedBy.Contains(source))
             expert = expert with { RefusedBy = [.. expert.RefusedBy, .. _downloading] };
         return Switch(placer.Choose(resident, expert));
     }
@@ -117,7 +119,8 @@ internal sealed class ExpertPlace(ExpertSpec spec, ReplicaId replica, Resident r
             _refusals.Add(worker);
         else if (status is { State: ExpertState.Loading, Download: not null } && Pin is not null && _source != worker.Key)
             _downloading.Add(worker.Key);
-        else
+        // Before a replica is loaded it must be known that no other is on this worker. Another router may have loaded a surplus one.
+        else if (!(resident.IsSurplus || (status.State == ExpertState.Unloaded && IsReplicated)))
             return false;
         return await ChooseAsync(cancellationToken);
     }
@@ -168,8 +171,9 @@ internal sealed class ExpertPlace(ExpertSpec spec, ReplicaId replica, Resident r
     private bool Stays() => Worker is { Hardware: not null } && _status switch
     {
         { State: ExpertState.Refused } => false,
+        _ when resident.IsSurplus => resident.IsLeaving,
         { State: ExpertState.Loading, Model: not null } => Pin is not null,
-        { State: ExpertState.Unloaded } when !resident.IsIn => !_choice.IsCompleted || ModelName.IsOfHub(spec.ModelPath),
+        { State: ExpertState.Unloaded } when !resident.IsIn && !IsReplicated => !_choice.IsCompleted || ModelName.IsOfHub(spec.ModelPath),
         _ => resident.IsLeaving,
     };
 

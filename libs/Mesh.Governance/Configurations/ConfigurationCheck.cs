@@ -182,6 +182,9 @@ public static class ConfigurationCheck
         routing.Learning?.Check(faults);
         foreach (var spec in routing.Experts.Admitted)
             CheckExpert(faults, spec);
+        foreach (var count in routing.Experts.Replicas ?? [])
+            faults.Unless(count?.Count is >= 1 and <= ExpertSpec.MaxReplicas, $"The replicas of '{count?.Id}' must be 1 to {ExpertSpec.MaxReplicas}, not {count?.Count}.");
+        faults.Unless(routing.Experts.Replicas is not { } counts || counts.DistinctBy(count => count?.Id).Count() == counts.Count, "An expert has two numbers of replicas.");
     }
 
     private static void CheckExpert(Faults faults, ExpertSpec spec)

@@ -123,17 +123,25 @@ public sealed record ExpertSettings
     [JsonRequired]
     public IReadOnlyList<ExpertId> Quarantined { get; init; } = [];
 
+    /// <summary>Voted numbers of replicas, in the order of the names. They go over the catalogue's. Null: none, as in versions from before there were replicas.</summary>
+    public IReadOnlyList<ReplicaCount>? Replicas { get; init; }
+
     /// <summary>The experts that the two treat differently.</summary>
     public IEnumerable<ExpertId> Differences(ExpertSettings other) => OnlyHere(other).Union(other.OnlyHere(this));
 
     public bool Equals(ExpertSettings? other) =>
-        other is not null && Admitted.SequenceEqual(other.Admitted) && Removed.SequenceEqual(other.Removed) && Quarantined.SequenceEqual(other.Quarantined);
+        other is not null && Admitted.SequenceEqual(other.Admitted) && Removed.SequenceEqual(other.Removed) && Quarantined.SequenceEqual(other.Quarantined)
+        && (Replicas ?? []).SequenceEqual(other.Replicas ?? []);
 
     public override int GetHashCode() => HashCode.Combine(Admitted.Count, Removed.Count, Quarantined.Count);
 
     private IEnumerable<ExpertId> OnlyHere(ExpertSettings other) =>
-        Admitted.Except(other.Admitted).Select(spec => spec.Id).Concat(Removed.Except(other.Removed)).Concat(Quarantined.Except(other.Quarantined));
+        Admitted.Except(other.Admitted).Select(spec => spec.Id).Concat(Removed.Except(other.Removed)).Concat(Quarantined.Except(other.Quarantined))
+            .Concat((Replicas ?? []).Except(other.Replicas ?? []).Select(count => count.Id));
 }
+
+/// <summary>On how many workers an expert runs.</summary>
+public sealed record ReplicaCount(ExpertId Id, int Count);
 
 /// <param name="Share">Of the sessions, by the hash of their ids; above 0 to 1.</param>
 /// <param name="Proposal">The proposal that is tried, 64 hex digits.</param>

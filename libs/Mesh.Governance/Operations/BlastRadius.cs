@@ -18,6 +18,7 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
             ReleaseExpert o => [o.Expert.Value],
             AdmitExpert o => [o.Spec.Id.Value],
             RemoveExpert o => [o.Expert.Value],
+            SetReplicas o => [o.Expert.Value],
             _ => [],
         };
         var pool = (change.Operation as PoolOperation)?.Pool;

@@ -30,6 +30,7 @@ public enum Domain
 [JsonDerivedType(typeof(ReleaseExpert), "release_expert")]
 [JsonDerivedType(typeof(AdmitExpert), "admit_expert")]
 [JsonDerivedType(typeof(RemoveExpert), "remove_expert")]
+[JsonDerivedType(typeof(SetReplicas), "set_replicas")]
 [JsonDerivedType(typeof(SetPhase), "set_phase")]
 [JsonDerivedType(typeof(SetLearning), "set_learning")]
 [JsonDerivedType(typeof(IgnoreFeedback), "ignore_feedback")]
@@ -85,6 +86,9 @@ public sealed record ReleaseExpert(ExpertId Expert) : Operation;
 public sealed record AdmitExpert(ExpertSpec Spec) : Operation;
 
 public sealed record RemoveExpert(ExpertId Expert) : Operation;
+
+/// <summary>On how many workers an expert runs. The replicas that stay are not reloaded.</summary>
+public sealed record SetReplicas(ExpertId Expert, int Replicas) : Operation;
 
 public sealed record SetPhase(int Phase) : PoolOperation;
 

@@ -39,13 +39,35 @@ internal static class RoutingChanges
                 return before with { Quarantined = Without(before.Quarantined, expert) };
             case AdmitExpert(var spec):
                 Change.Require(spec.Adapters is not null, "An expert's adapters must be a list.");
-                return before with { Admitted = [.. before.Admitted.Where(e => e.Id != spec.Id), spec], Removed = Without(before.Removed, spec.Id) };
+                return before with
+                {
+                    Admitted = [.. before.Admitted.Where(e => e.Id != spec.Id), spec with { Replicas = 1 }],
+                    Removed = Without(before.Removed, spec.Id),
+                    Replicas = ReplicasWith(before, spec.Id, spec.Replicas),
+                };
+            case SetReplicas(var expert, var number):
+                Change.Require(!before.Removed.Contains(expert), $"The expert '{expert}' is removed. Admit it again to give it replicas.");
+                return before with { Replicas = ReplicasWith(before, expert, number, keepsOne: before.Admitted.All(e => e.Id != expert)) };
             case RemoveExpert(var expert):
                 Change.Require(!before.Removed.Contains(expert), $"The expert '{expert}' is already removed.");
-                return before with { Admitted = [.. before.Admitted.Where(e => e.Id != expert)], Removed = [.. before.Removed, expert] };
+                return before with
+                {
+                    Admitted = [.. before.Admitted.Where(e => e.Id != expert)],
+                    Removed = [.. before.Removed, expert],
+                    Replicas = ReplicasWith(before, expert, 1),
+                };
             default:
                 throw new ArgumentException($"{operation.GetType().Name} is not an operation on routing.", nameof(operation));
         }
+    }
+
+    /// <param name="keepsOne">The expert is the catalogue's, which may ask for more than one.</param>
+    private static List<ReplicaCount>? ReplicasWith(ExpertSettings before, ExpertId expert, int number, bool keepsOne = false)
+    {
+        var counts = (before.Replicas ?? []).Where(count => count.Id != expert).ToList();
+        if (number != 1 || keepsOne)
+            counts.Add(new(expert, number));
+        return counts.Count == 0 ? null : [.. counts.OrderBy(count => count.Id.Value, StringComparer.Ordinal)];
     }
 
     private static EnsembleSettings Merged(EnsembleSettings before, EnsembleSettings set)

@@ -57,6 +57,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
             GivenName = isId ? null : entry.Name,
             Aliases = NamesOf(entry.Aliases, $"{at}.aliases"),
             KeepAlive = KeepAliveOf(entry, at),
+            Replicas = ReplicasOf(entry, $"{at}.replicas"),
             ModelPath = model,
             DraftModelPath = entry.Draft is null ? null : ModelOf(entry.Draft, $"{at}.draft"),
             Adapters = [.. (entry.Adapters ?? []).Select((adapter, i) => AdapterOf(adapter, $"{at}.adapters[{i}]"))],
@@ -88,9 +89,13 @@ internal sealed class CatalogueFile(string file, string? endpoint)
             throw Wrong(at, "has both 'keep_alive' and 'keepAlive'. Remove one of them.");
         return (entry.SnakeKeepAlive ?? entry.KeepAlive) is not { } given ? null
             : KeepAliveTime.Read(given) ?? throw Wrong($"{at}.{(entry.KeepAlive is null ? "keep_alive" : "keepAlive")}", $"is {Shown(given)}; it must be {KeepAliveTime.Rule}.");
-
-        static string Shown(JsonElement value) => value.GetRawText() is var text && text.Length <= 40 ? text : text[..40] + "...";
     }
+
+    private int ReplicasOf(Entry entry, string at) => entry.Replicas is not { } given ? 1
+        : given.ValueKind == JsonValueKind.Number && given.TryGetInt32(out var number) && number is >= 1 and <= ExpertSpec.MaxReplicas ? number
+        : throw Wrong(at, $"is {Shown(given)}; it must be a whole number from 1 to {ExpertSpec.MaxReplicas}.");
+
+    private static string Shown(JsonElement value) => value.GetRawText() is var text && text.Length <= 40 ? text : text[..40] + "...";
 
     private string[] NamesOf(IReadOnlyList<string?>? names, string at) => [.. (names ?? []).Select((name, i) => Checked(name, $"{at}[{i}]"))];
 
@@ -159,6 +164,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         public int? ContextLength { get; init; }
         public string? Description { get; init; }
         public IReadOnlyList<string?>? Aliases { get; init; }
+        public JsonElement? Replicas { get; init; }
         public JsonElement? KeepAlive { get; init; }
 
         [JsonPropertyName("keep_alive")]

@@ -71,6 +71,9 @@ public interface IExpertDirectory
     /// </summary>
     /// <param name="joined">Those of machines that joined.</param>
     Task GovernAsync(IReadOnlyList<ExpertSpec> admitted, IReadOnlyList<ExpertId> removed, CancellationToken cancellationToken, IReadOnlyList<JoinedExpert>? joined = null);
+
+    /// <summary>The numbers of replicas that people have voted for, in the place of the earlier ones.</summary>
+    Task GovernReplicasAsync(IReadOnlyDictionary<ExpertId, int> replicas, CancellationToken cancellationToken) => Task.CompletedTask;
 }
 
 /// <summary>An expert on a machine that joined.</summary>

@@ -19,12 +19,12 @@ internal sealed record Prospect(WorkerProfile Worker, int Speed, bool HasIt, boo
     private const double MinGpuShare = 0.1;
 
     /// <param name="worker">With hardware.</param>
-    /// <param name="others">The experts that take memory, by their workers.</param>
-    public static Prospect Of(Tenant expert, WorkerProfile worker, IReadOnlyList<(Tenant Expert, WorkerProfile Worker)> others)
+    /// <param name="others">See <see cref="ByMachine"/>.</param>
+    /// <param name="loaded">What the worker has of the expert in memory.</param>
+    public static Prospect Of(Tenant expert, WorkerProfile worker, ILookup<string, (Tenant Expert, WorkerProfile Worker)> others, LoadedExpert? loaded)
     {
-        var near = others.Where(other => other.Worker.Memory.Machine == worker.Memory.Machine).ToArray();
+        var near = others[worker.Memory.Machine].ToArray();
         var here = near.Where(other => other.Worker.Key == worker.Key).ToArray();
-        var loaded = expert.IsLoaded && expert.Worker == worker.Key ? LoadedExpert.Of(expert.Spec.Id, expert.Card) : worker.Experts.FirstOrDefault(e => e.Id == expert.Spec.Id);
         var own = new Footprint(expert.Bytes, worker.Key, expert.Card?.Weights);
         var memory = near.Where(other => worker.Memory.Covers(other.Worker.Memory))
             .Select(other => new Footprint(other.Expert.Bytes, other.Worker.Key, other.Expert.Card?.Weights));
@@ -36,8 +36,12 @@ internal sealed record Prospect(WorkerProfile Worker, int Speed, bool HasIt, boo
             HasRoom: Footprint.Sum(memory.Append(own)) <= worker.Memory.BudgetBytes,
             HasWeights: own.Weights is { } weights && Array.Exists(here, other => other.Expert.Card?.Weights?.Id == weights.Id),
             (near.Length, here.Length),
-            BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{expert.Spec.Id} {worker.Name} {worker.Key}"))));
+            BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{expert.Expert} {worker.Name} {worker.Key}"))));
     }
+
+    /// <summary>The experts that take memory, each with its worker.</summary>
+    public static ILookup<string, (Tenant Expert, WorkerProfile Worker)> ByMachine(IEnumerable<Tenant> experts, IReadOnlyList<WorkerProfile> workers) =>
+        experts.Join(workers, expert => expert.Worker, worker => worker.Key, (expert, worker) => (expert, worker)).ToLookup(placed => placed.worker.Memory.Machine);
 
     /// <summary>The workers of a machine share its GPUs.</summary>
     private static double GpuShareOf(Footprint own, Hardware hardware, (Tenant Expert, WorkerProfile Worker)[] near)

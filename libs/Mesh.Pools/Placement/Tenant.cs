@@ -13,6 +13,14 @@ public sealed record Tenant(ExpertSpec Spec, ModelCard? Card, string? Worker = n
     /// <summary>The keys of the workers that cannot load it.</summary>
     public IReadOnlyCollection<string> RefusedBy { get; init; } = [];
 
+    /// <summary>The expert that it is a replica of.</summary>
+    public ExpertId Expert => Spec.ReplicaOf ?? Spec.Id;
+
+    /// <summary>What the worker has of it in memory, for this router or another.</summary>
+    internal LoadedExpert? LoadedOn(WorkerProfile worker) => IsLoadedOn(worker) ? LoadedExpert.Of(Spec.Id, Card) : worker.Experts.FirstOrDefault(e => e.Id == Spec.Id);
+
+    internal bool IsLoadedOn(WorkerProfile worker) => IsLoaded && Worker == worker.Key;
+
     internal long Bytes => Card?.MemoryBytes ?? 0;
 
     /// <summary>The card from a worker without a GPU does not tell, so its size stands in.</summary>

@@ -14,25 +14,25 @@ public static class WorkerChoice
     public static WorkerProfile? Choose(Tenant expert, IReadOnlyList<WorkerProfile> workers, IEnumerable<Tenant> others)
     {
         var ready = workers.Where(worker => worker.Hardware is not null).ToArray();
-        var willing = ready.Where(worker => IsLoadedOn(worker) || !expert.RefusedBy.Contains(worker.Key)).ToArray();
+        var willing = ready.Where(worker => expert.IsLoadedOn(worker) || !expert.RefusedBy.Contains(worker.Key)).ToArray();
         if (ready.Length == 0 || (AreAlike(workers) && (willing.Length == 0 || willing.Length == ready.Length)))
             return null;
-        var able = willing.Where(worker => IsLoadedOn(worker) || expert.Bytes <= worker.Memory.BudgetBytes).ToArray();
+        var able = willing.Where(worker => expert.IsLoadedOn(worker) || expert.Bytes <= worker.Memory.BudgetBytes).ToArray();
         // A worker may plan a smaller cache than the card has. If it refuses, its reason names the largest budget.
         if (able.Length == 0)
             return (willing.Length > 0 ? willing : ready).OrderByDescending(worker => worker.Memory.BudgetBytes).ThenBy(worker => worker.Key, StringComparer.Ordinal).First();
+        if (able is [var only])
+            return only;
 
-        (Tenant, WorkerProfile)[] placed = [.. others.Join(workers, other => other.Worker, worker => worker.Key, (other, worker) => (other, worker))];
+        var placed = Prospect.ByMachine(others, workers);
         var largest = able.Max(worker => worker.Memory.BudgetBytes);
-        var prospects = able.Select(worker => Prospect.Of(expert, worker, placed)).OrderByDescending(p => (p.Speed, p.HasIt, p.HasRoom, p.HasWeights))
+        var prospects = able.Select(worker => Prospect.Of(expert, worker, placed, expert.LoadedOn(worker))).OrderByDescending(p => (p.Speed, p.HasIt, p.HasRoom, p.HasWeights))
             .ThenByDescending(p => expert.Card is null && IsNear(p.Worker.Memory.BudgetBytes, largest)).ThenBy(p => p.Crowd)
             .ThenByDescending(p => (IsNear(p.Worker.Memory.BudgetBytes, largest), p.Worker.Key == expert.Worker, p.Hash)).ToList();
-        if (prospects.Find(p => IsLoadedOn(p.Worker)) is { } now)
+        if (prospects.Find(p => expert.IsLoadedOn(p.Worker)) is { } now)
             return (prospects.Find(p => IsWorthMoving(now, p)) ?? now).Worker;
         // A copy that is loaded answers at once, and is freed when the expert moves on from there.
         return (prospects.Find(p => p.HasIt) ?? prospects[0]).Worker;
-
-        bool IsLoadedOn(WorkerProfile worker) => expert.IsLoaded && expert.Worker == worker.Key;
     }
 
     /// <summary>Whether it makes no difference which of them has an expert. GPUs on several machines do, because each fills up by itself.</summary>

@@ -151,6 +151,29 @@ public sealed class ChangeTests
     }
 
     [Fact]
+    public void The_number_of_replicas_is_voted_apart_from_the_specification_and_goes_with_the_expert()
+    {
+        var spec = new ExpertSpec { Id = Unix, ModelPath = "/models/unix.gguf", Replicas = 2 };
+        var now = Start;
+        Then(new AdmitExpert(spec), [new(Unix, 2)]);
+        Then(new AdmitExpert(spec with { Replicas = 3 }), [new(Unix, 3)]);
+        Then(new SetReplicas(Unix, 1), null);
+        Then(new SetReplicas(Code, 1), [new(Code, 1)]);   // the catalogue may ask for more
+        Then(new RemoveExpert(Code), null);
+        Operation[] wrong = [new SetReplicas(Unix, 0), new SetReplicas(Unix, 65), new SetReplicas(Unix, 1), new SetReplicas(Code, 2), new AdmitExpert(spec with { Replicas = -1 })];
+        Assert.All(wrong, operation => Assert.Throws<ActRefusedException>(() => Change.Of(operation, now)));
+
+        void Then(Operation operation, ReplicaCount[]? counts)
+        {
+            var sent = JsonSerializer.Deserialize(JsonSerializer.Serialize(operation, GovernanceJson.Default.Operation), GovernanceJson.Default.Operation)!;
+            var json = JsonSerializer.Serialize(Change.Of(sent, now).After, GovernanceJson.Default.MeshConfiguration);
+            now = JsonSerializer.Deserialize(json, GovernanceJson.Default.MeshConfiguration)!;
+            Assert.Equal(counts, now.Routing.Experts.Replicas);
+            Assert.Equal(counts is not null, json.Contains("replicas", StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
     public void A_branch_names_one_file_of_the_hub_and_may_name_the_hash_of_its_adapter()
     {
         var branch = new ExpertSpec { Id = Unix, ModelPath = "hf:ada/tiny/tiny.gguf", Adapters = [new("/models/my.gguf") { Sha256 = new('a', 64) }] };

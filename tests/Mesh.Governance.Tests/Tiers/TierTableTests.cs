@@ -48,6 +48,7 @@ public sealed class TierTableTests
     [InlineData("release_expert", Tier.DeployMajor, "ben dan")]
     [InlineData("admit_expert", Tier.DeployMajor, "ben dan")]
     [InlineData("remove_expert", Tier.DeployMajor, "ben dan")]
+    [InlineData("set_replicas", Tier.DeployMajor, "ben dan")]
     [InlineData("set_phase", Tier.DeployMajor, "ben dan")]
     [InlineData("add_member", Tier.DeployMajor, "ada")]
     [InlineData("revoke_member", Tier.DeployMajor, "ada")]

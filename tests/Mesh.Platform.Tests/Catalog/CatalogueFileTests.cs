@@ -35,6 +35,7 @@ public sealed class CatalogueFileTests : IDisposable
     [InlineData("adapters", """[{"path": "a", "scale": null}]"""), InlineData("adapters", """[{"path": "a", "scale": 1e99}]""")]
     [InlineData("gpuLayers", "\"all\""), InlineData("threads", "1.5"), InlineData("contextLength", "true"), InlineData("description", "{}")]
     [InlineData("chat_template", "\"\""), InlineData("chat_template", "\".\""), InlineData("chat_template", "\"absent\"")]
+    [InlineData("replicas", "0"), InlineData("replicas", "65"), InlineData("replicas", "1.5"), InlineData("replicas", "\"2\"")]
     public void So_is_a_wrong_field(string field, string value) =>
         A_wrong_catalogue_is_refused_with_its_name_and_the_place($$"""{ "experts": [ { "path": "a.gguf", "{{field}}": {{value}} } ] }""", $"'experts[0].{field}");
 
@@ -59,6 +60,14 @@ public sealed class CatalogueFileTests : IDisposable
     [Fact]
     public void A_name_that_cannot_be_taken_is_refused_with_the_rule() =>
         Assert.Contains("1 to 128 characters", Assert.Throws<CatalogException>(() => Read("""{ "experts": [ { "name": "../x", "path": "a.gguf" } ] }""")).Message);
+
+    [Fact]
+    public void The_number_of_replicas_reaches_a_router_that_has_no_catalogue()
+    {
+        var specs = Read("""{ "experts": [ { "path": "a.gguf", "replicas": 3 }, { "path": "b.gguf", "replicas": 1 }, { "path": "c.gguf", "replicas": null } ] }""");
+        Assert.Equal([3, 1, 1], SentCatalogue.Parse(SentCatalogue.Of("", new(specs, [])).ToJson()).ToCatalogue().Experts.Select(spec => spec.Replicas));
+        Assert.DoesNotContain("replicas", JsonSerializer.Serialize(specs[1]), StringComparison.OrdinalIgnoreCase);
+    }
 
     [Fact]
     public void Addresses_become_names()

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 using Mesh.Testing;
 
 namespace Router.Api.Tests.Workers;
@@ -36,6 +37,26 @@ public sealed class GovernedRegistryTests
         await host.Registry.GovernAsync([], [], default);
         await host.HasPeersAsync("unix", "code");
         Assert.NotEqual(other, worker.Experts.Find(other.Id)!.Spec);
+    }
+
+    [Fact]
+    public async Task Another_number_of_replicas_keeps_the_first_one_and_a_further_one_cannot_be_removed_or_replaced_by_its_name()
+    {
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader());
+        await using var host = await RegistryHost.StartAsync(worker, "");
+        await host.Registry.RegisterAsync(Extra, default);
+        await host.HasPeersAsync("scripture");
+        var (kept, second) = (host.Family.Peers[0].Channel, ExpertId.Parse("scripture.2"));
+
+        await host.Registry.RegisterAsync(Extra with { Replicas = 2 }, default);
+        await host.ReachesAsync("scripture.2", ExpertState.Ready);
+        Assert.Equal(2, host.Registry.SpecOf(Extra.Id)!.Replicas);
+        Assert.Contains("lower its 'replicas'", (await Assert.ThrowsAsync<ApiException>(() => host.Registry.RemoveAsync(second, default))).Message);
+        await Assert.ThrowsAsync<ApiException>(() => host.Registry.RegisterAsync(Extra with { Id = second }, default));
+
+        await host.Registry.GovernReplicasAsync(new Dictionary<ExpertId, int> { [Extra.Id] = 1 }, default);
+        Assert.Null(worker.Experts.Find(second));
+        Assert.Same(kept, host.Family.Peers.Single().Channel);
     }
 
     [Fact]

@@ -4,6 +4,7 @@ import { settings } from "./settings.js";
 
 const apiKey = { id: "key", label: "API key name", maxLength: 64 };
 const name = { label: "Expert", list: "known-experts", required: true, maxLength: 64 };
+const replicas = { id: "replicas", label: "Replicas (1 to 64)", number: { min: 1, max: 64, step: 1 } };
 const poolMember = { id: "member", label: "Contributing member", required: true, maxLength: 63 };
 const period = [{ id: "from", label: "From", type: "datetime-local", required: true }, { id: "until", label: "Until", type: "datetime-local", required: true }];
 const seconds = ({ from, until }) => ({ from: Date.parse(from) / 1000, until: Date.parse(until) / 1000 });
@@ -25,8 +26,13 @@ export const forms = {
   admit_expert: {
     label: "Admit an expert",
     fields: [{ id: "id", label: "Name", required: true, maxLength: 64 },
-      { id: "model", label: "GGUF file", required: true, maxLength: 1024, placeholder: "hf:OWNER/REPO/FILE.gguf" }],
-    make: ({ id, model }) => ({ kind: "admit_expert", spec: { id, model_path: model, adapters: [], gpu_layers: 10000 } }),
+      { id: "model", label: "GGUF file", required: true, maxLength: 1024, placeholder: "hf:OWNER/REPO/FILE.gguf" }, replicas],
+    make: ({ id, model, replicas }) => ({ kind: "admit_expert", spec: { id, model_path: model, adapters: [], gpu_layers: 10000, ...(replicas > 1 ? { replicas } : {}) } }),
+  },
+  set_replicas: {
+    label: "Change the number of replicas",
+    fields: [{ id: "expert", ...name }, { ...replicas, required: true }],
+    make: values => ({ kind: "set_replicas", ...values }),
   },
   remove_expert: { label: "Remove an expert", fields: [{ id: "expert", ...name }], make: values => ({ kind: "remove_expert", ...values }) },
   set_phase: {

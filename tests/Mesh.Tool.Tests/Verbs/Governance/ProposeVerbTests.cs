@@ -25,6 +25,7 @@ public sealed class ProposeVerbTests : ServedTests
     [InlineData("quarantine", "scripture", "--why", "repeats itself")]
     [InlineData("admit-expert", "chemistry", "--model", "/models/c.gguf", "--adapter", "/models/a.gguf=0.5", "--threads", "2")]
     [InlineData("remove-expert", "scripture")]
+    [InlineData("replicas", "code", "2")]
     [InlineData("phase", "1")]
     [InlineData("evaluate", "--k", "2")]
     [InlineData("suggest", "Answer shortly.")]
@@ -137,11 +138,14 @@ public sealed class ProposeVerbTests : ServedTests
     [InlineData("propose", "quarantine", "Not A Name", "--why", "x")]
     [InlineData("propose", "lift", "everything")]
     [InlineData("propose", "rate-limit", "often")]
+    [InlineData("propose", "replicas", "code", "0")]
+    [InlineData("propose", "admit-expert", "a", "--model", "/m.gguf", "--replicas", "65")]
     [InlineData("propose", "nonsense")]
     public async Task Wrong_arguments_are_usage(params string[] arguments) => Assert.Equal(ExitCode.Usage, (await Cli.RunAsync(arguments)).Code);
 
     private static string Kind(Operation operation) => operation switch
     {
-        QuarantineExpert => "quarantine", AdmitExpert => "admit", RemoveExpert => "remove", SetPhase => "phase", EvaluateRouting => "evaluate", SuggestText => "suggest", RevokeApiKey => "revoke", SetRateLimit => "rate", PromoteValue => "promote", _ => "",
+        QuarantineExpert => "quarantine", AdmitExpert => "admit", RemoveExpert => "remove", SetReplicas => "replicas",
+        SetPhase => "phase", EvaluateRouting => "evaluate", SuggestText => "suggest", RevokeApiKey => "revoke", SetRateLimit => "rate", PromoteValue => "promote", _ => "",
     };
 }

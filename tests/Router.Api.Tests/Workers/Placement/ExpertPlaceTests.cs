@@ -111,6 +111,27 @@ public sealed class ExpertPlaceTests : IAsyncLifetime, IWorkerActors
     }
 
     [Fact]
+    public async Task A_replica_waits_until_there_is_another_worker_and_the_loaded_one_stays_where_it_is()
+    {
+        await ListAsync(Cpu);
+        var (id, other) = (ExpertId.Parse("a.2"), Cpu with { Key = "other", Name = "other", Memory = new("other", 100) });
+        using var first = await AddAsync(A, On(Cpu, ExpertState.Ready));
+        await first.TryElsewhereAsync(On(Cpu, ExpertState.Ready), default);
+        var resident = _residency.Add(id, null, A);
+        using var second = _placer.Add(new() { Id = id, ReplicaOf = A, ModelPath = "hf:some/a" }, new(id), resident);
+
+        await second.ChooseAsync(default);
+        resident.Report(On(Cpu, ExpertState.Unloaded));
+        Assert.Equal((true, false), (resident.IsSurplus, resident.IsIn));
+
+        await ListAsync(Cpu, other);
+        Assert.True(await second.ChooseAsync(default));
+        resident.Report(On(other, ExpertState.Unloaded));
+        await first.ChooseAsync(default);
+        Assert.Equal(("cpu", "other", true), (Pinned, _pins[new(id)], resident.IsIn));
+    }
+
+    [Fact]
     public void A_refusal_outlasts_the_success_of_a_twin()
     {
         var (refusals, twin) = (new Refusals(_time), Cpu with { Key = "twin" });

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using System.Globalization;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Operations;
 using Mesh.Tool.Governance;
@@ -47,9 +48,14 @@ internal static class ProposeExperts
         var layers = new Option<int?>("--gpu-layers") { Description = "GPU layers; -1: all. Default: as many as fit." };
         var context = new Option<int?>("--context-length") { Description = "Context window in tokens." };
         var description = new Option<string?>("--description") { Description = "What the expert is good at." };
+        var replicas = new Option<int?>("--replicas")
+        {
+            Description = $"Workers to run it on, 1 to {ExpertSpec.MaxReplicas}. Default: 1.",
+            CustomParser = result => Number(result),
+        };
         var command = new Verb("admit-expert", "Add or replace an expert.", "mesh propose admit-expert chemistry --model /models/chemistry.gguf --reason 'asked for by the lab'")
         {
-            name, model, adapters, threads, layers, context, description,
+            name, model, adapters, threads, layers, context, description, replicas,
         };
         ProposalFlow.Attach(command, terminal, arguments => new AdmitExpert(new()
         {
@@ -60,8 +66,24 @@ internal static class ProposeExperts
             GpuLayers = arguments.GetValue(layers) ?? ExpertSpec.FittingLayers,
             ContextLength = arguments.GetValue(context),
             Description = arguments.GetValue(description),
+            Replicas = arguments.GetValue(replicas) ?? 1,
         }));
         return command;
+    }
+
+    public static Command Replicas(Terminal terminal)
+    {
+        var (expert, number) = (Expert(), new Argument<int>("number") { Description = $"Workers to run it on, 1 to {ExpertSpec.MaxReplicas}.", CustomParser = Number });
+        var command = new Verb("replicas", "Change an expert's number of replicas.", "mesh propose replicas code 2 --reason 'the queue is long'") { expert, number };
+        ProposalFlow.Attach(command, terminal, arguments => new SetReplicas(arguments.GetValue(expert), arguments.GetValue(number)));
+        return command;
+    }
+
+    private static int Number(ArgumentResult result)
+    {
+        if (!int.TryParse(result.Tokens[0].Value, CultureInfo.InvariantCulture, out var number) || number is < 1 or > ExpertSpec.MaxReplicas)
+            result.AddError($"'{result.Tokens[0].Value}' is not a valid number of replicas: use a whole number from 1 to {ExpertSpec.MaxReplicas}.");
+        return number;
     }
 
     private static Argument<ExpertId> Expert() => new("expert")

@@ -11,7 +11,7 @@ internal static class ProposeVerb
         new Verb("propose", "Propose a change for approvers to vote on.", "mesh propose ensemble --k 3 --reason 'three experts are enough'")
     {
         ProposeRouting.Ensemble(terminal), ProposeRouting.Gate(terminal), ProposeRouting.Evaluate(terminal), PhaseVerb.Propose(terminal), ProposeLearning.Learning(terminal),
-        ProposeExperts.Quarantine(terminal), ProposeExperts.Release(terminal), ProposeExperts.Admit(terminal), ProposeExperts.Remove(terminal),
+        ProposeExperts.Quarantine(terminal), ProposeExperts.Release(terminal), ProposeExperts.Admit(terminal), ProposeExperts.Remove(terminal), ProposeExperts.Replicas(terminal),
         ProposeSecurity.Revoke(terminal), ProposeSecurity.Restore(terminal), ProposeSecurity.RateLimit(terminal), PromoteValueVerb.Create(terminal), ProposePolicy.Policy(terminal), ProposeNodes.Create(terminal), Lift(terminal), Suggest(terminal),
     };
 
