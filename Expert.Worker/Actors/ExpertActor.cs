@@ -26,7 +26,7 @@ internal sealed partial class ExpertActor(
     private bool _wasUnloaded;
 
     /// <summary>An actor of this worker's own type cannot come up elsewhere, so it stores nothing.</summary>
-    private bool IsStored => Host.ActorTypeInfo.ActorTypeName != ExpertActorContract.ActorTypeOn(identity.Key);
+    private bool IsStored => Host.ActorTypeInfo.ActorTypeName == ExpertActorContract.ActorType;
 
     private ExpertOwners.Owner AsOwner => new(ExpertId.Parse(Id.GetId()), Host.ActorTypeInfo.ActorTypeName);
 

@@ -109,7 +109,7 @@ internal sealed partial class ExpertHost
     {
         try
         {
-            if (await expert.UnloadAsync())
+            if (await expert.UnloadAsync() && expert.Machine is null)
                 LogUnloaded(expert.Spec.Id);
         }
         catch (Exception fault)

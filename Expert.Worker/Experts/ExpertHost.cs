@@ -185,7 +185,8 @@ internal sealed partial class ExpertHost(
                 orphans = [.. _experts.Values.Where(e => e.Unused > options.Value.OrphanTimeout)];
             foreach (var orphan in orphans)
             {
-                LogOrphan(orphan.Spec.Id, orphan.Unused);
+                if (MachineModel.MachineOf(orphan.Spec.ModelPath) is null)
+                    LogOrphan(orphan.Spec.Id, orphan.Unused);
                 await RemoveAsync(orphan.Spec.Id);
             }
         }
@@ -204,7 +205,7 @@ internal sealed partial class ExpertHost(
     [LoggerMessage(LogLevel.Information, "Expert {Expert} is loaded: {MiB} MiB, in {Milliseconds:0} ms")]
     private partial void LogLoaded(ExpertId expert, long miB, double milliseconds);
 
-    [LoggerMessage(LogLevel.Information, "Expert {Expert} is ready on the machine {Machine}")]
+    [LoggerMessage(LogLevel.Debug, "Expert {Expert} is ready on the machine {Machine}")]
     private partial void LogReached(ExpertId expert, string machine);
 
     [LoggerMessage(LogLevel.Warning, "Expert {Expert} failed to load: {Reason}")]

@@ -64,7 +64,13 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
     }
 
     /// <summary>Serves a router's stream.</summary>
-    public Task StreamAsync(HttpContext context, CancellationToken cancellationToken) => Relay.SendAsync(context, tunnel, $"/experts/{id}/stream", cancellationToken);
+    public async Task StreamAsync(HttpContext context, CancellationToken cancellationToken)
+    {
+        await Relay.SendAsync(context, tunnel, $"/experts/{id}/stream", tunnel.Lease.OnStep, cancellationToken);
+        // A machine that has missed its lease takes no stream until it has a new one.
+        if (context.Response.StatusCode == StatusCodes.Status503ServiceUnavailable)
+            tunnel.Lease.OnStep();
+    }
 
     /// <summary>Refused: only direct streams reach a machine.</summary>
     public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
@@ -78,11 +84,10 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
         // The stream that opened it does that.
     }
 
-    public async Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) =>
-        EmbeddingCodec.ReadVectors(await tunnel.AskAsync($"/experts/{id}/embedding", EmbeddingCodec.Write([tokens]), Long, cancellationToken), 1)[0];
+    public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => VectorAsync(EmbeddingCodec.Write([tokens]), cancellationToken);
 
-    public async Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) =>
-        EmbeddingCodec.ReadVectors(await tunnel.AskAsync($"/experts/{id}/embedding", EmbeddingCodec.Write([tokens], isLastState: true), Long, cancellationToken), 1)[0];
+    public Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) =>
+        VectorAsync(EmbeddingCodec.Write([tokens], isLastState: true), cancellationToken);
 
     /// <summary>What it says to compute with; audits show whether it does.</summary>
     public async Task<string> IdentifyAsync(CancellationToken cancellationToken) =>
@@ -112,13 +117,18 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
     public static async Task<MachineExpert> OpenAsync(HostedExpert expert, string machine, MachineTunnels tunnels)
     {
         var hasRetried = false;
+        // The router may come from a gateway that has just lost the machine, and an idle tunnel is checked only rarely.
+        if (tunnels.Find(machine) is { Experts.Count: > 0 } idle)
+        {
+            expert.Fetches($"Waiting for the machine '{machine}' to answer.");
+            await idle.CheckAsync().WaitAsync(expert.Stopping);
+        }
         while (true)
         {
-            var changed = tunnels.Changed;
             if (tunnels.Find(machine) is not { } tunnel)
             {
                 expert.Fetches($"The machine '{machine}' is not connected to this gateway.");
-                await changed.WaitAsync(expert.Stopping);
+                await tunnels.ArrivalOf(machine).WaitAsync(expert.Stopping);
                 continue;
             }
             var told = tunnel.Experts;
@@ -139,4 +149,7 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
             expert.Stopping.ThrowIfCancellationRequested();
         }
     }
+
+    private async Task<float[]> VectorAsync(byte[] text, CancellationToken cancellationToken) =>
+        EmbeddingCodec.ReadVectors(await tunnel.Lease.HoldAsync(() => tunnel.AskAsync($"/experts/{id}/embedding", text, Long, cancellationToken)), 1)[0];
 }

@@ -8,8 +8,8 @@ namespace Expert.Worker.Gateway;
 /// </summary>
 internal sealed class GatewayConnections
 {
-    /// <summary>Without tunnels. A machine needs two at most until it has its tunnel, and a mesh has at most 128 machines.</summary>
-    public const int Most = 256;
+    /// <summary>Without tunnels. With fewer, machines that connect in a burst would close each other's handshakes.</summary>
+    public const int Most = 2048;
 
     private readonly OrderedDictionary<string, ConnectionContext> _open = [];
 

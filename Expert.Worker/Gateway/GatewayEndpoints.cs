@@ -45,7 +45,10 @@ internal static class GatewayEndpoints
             return Problem(StatusCodes.Status426UpgradeRequired, $"A tunnel begins with 'Upgrade: {Protocol}'.");
         context.RequestServices.GetRequiredService<GatewayListener>().Connections.Release(context.Connection.Id);
         await using var stream = await upgrade.UpgradeAsync();
-        await tunnels.HoldAsync(machine, stream, context.RequestAborted);
+        // A server that stops would wait for its tunnels, while their machines could go on through another gateway.
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(
+            context.RequestAborted, context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
+        await tunnels.HoldAsync(machine, stream, end.Token);
         return Results.Empty;
     });
 
@@ -88,7 +91,7 @@ internal static class GatewayEndpoints
             return Problem(StatusCodes.Status404NotFound, $"The machine '{name}' is not connected to this gateway.");
         try
         {
-            await Relay.SendAsync(context, tunnel, $"/chorus/{Uri.EscapeDataString(path)}", context.RequestAborted);
+            await Relay.SendAsync(context, tunnel, $"/chorus/{Uri.EscapeDataString(path)}", null, context.RequestAborted);
             return Results.Empty;
         }
         catch (Exception gone) when (!context.Response.HasStarted && gone is HttpRequestException or IOException or OperationCanceledException)

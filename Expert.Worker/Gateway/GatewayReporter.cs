@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Authentication;
 using System.Text.Json;
 using Expert.Worker.Tunnels;
@@ -7,26 +8,29 @@ using Mesh.Governance.Http.Certificates;
 
 namespace Expert.Worker.Gateway;
 
-/// <summary>Tells governance where this gateway is and which machines it has: at once when that changes, and every few seconds, for governance keeps none of it.</summary>
+/// <summary>Tells governance where this gateway is and which machines have come and gone since the last report: at once when that happens, and every few seconds.</summary>
 internal sealed partial class GatewayReporter(GatewayListener listener, MachineTunnels tunnels, NodeCertificate certificate, GovernanceCalls governance, IMeshNode node, TimeProvider time, ILogger<GatewayReporter> log) : BackgroundService
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5), Again = TimeSpan.FromMilliseconds(500);
+    /// <summary>So many names fit into a signed act.</summary>
+    private const int MostMachines = 500;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5), Again = TimeSpan.FromMilliseconds(500), MinPause = TimeSpan.FromMilliseconds(100);
     private long _last;
+
+    /// <summary>Up to where governance knows the arrivals. Null: it knows nothing.</summary>
+    private long? _position;
     private bool _isTold;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (listener.Port is null)
-            return;
         while (true)
         {
             for (var revision = node.Revision; !node.IsGoverned;)
                 revision = await node.WaitForChangeAsync(revision, stoppingToken);
-            var changed = tunnels.Changed;
-            var pause = await TryAsync(stoppingToken) ? Interval : Again;
-            using var wait = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-            await Task.WhenAny(changed, Task.Delay(pause, time, wait.Token));
-            await wait.CancelAsync();
+            var isTold = await TryAsync(stoppingToken);
+            await Task.Delay(isTold ? MinPause : Again, time, stoppingToken);
+            if (isTold)
+                await tunnels.Arrivals.After(_position!.Value).WaitAsync(Interval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stoppingToken.ThrowIfCancellationRequested();
         }
     }
@@ -34,7 +38,8 @@ internal sealed partial class GatewayReporter(GatewayListener listener, MachineT
     private async Task<bool> TryAsync(CancellationToken cancellationToken)
     {
         _last = Math.Max(_last + 1, time.GetUtcNow().ToUnixTimeMilliseconds());
-        var report = new GatewayReport(node.Configuration!.Mesh, node.Name, listener.Advertised, tunnels.Names, _last);
+        var changes = tunnels.Arrivals.Read(_position ?? 0, MostMachines);
+        var report = new GatewayReport(node.Configuration!.Mesh, node.Name, listener.Advertised, changes.Connected, _last, _position is null ? null : changes.Gone);
         try
         {
             await certificate.GetAsync(cancellationToken);   // nobody can dial it without one
@@ -42,10 +47,13 @@ internal sealed partial class GatewayReporter(GatewayListener listener, MachineT
             if ((int)status < 300)
             {
                 tunnels.Gateways = JsonSerializer.Deserialize<string[]>(body) ?? [];
+                _position = changes.Position;
                 if (!_isTold)
                     LogReady(listener.Advertised);
                 return _isTold = true;
             }
+            if (status == HttpStatusCode.Conflict)
+                _position = null;
             LogNotTold($"{(int)status} {body}");
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or TimeoutException or AuthenticationException or JsonException)

@@ -47,7 +47,11 @@ internal static partial class WorkerServices
             }
             options.Actors.RegisterActor<WorkerActor>();
             if (IsGateway(builder))
-                options.Actors.RegisterActor<ExpertActor>(ExpertActorContract.MachineActorType);
+            {
+                options.Actors.RegisterActor<ExpertActor>(ExpertActorContract.MachineActorTypeOn(identity.Key));
+                options.Actors.RegisterActor<GatewayActor>();
+                options.Actors.RegisterActor<GatewayActor>(GatewayActorContract.ActorTypeOn(identity.Key));
+            }
             // Routers ask for their experts all the time; only an expert that nobody wants may go.
             options.ActorIdleTimeout = TimeSpan.FromHours(24);
             options.DrainOngoingCallTimeout = TimeSpan.FromSeconds(3);
@@ -88,7 +92,8 @@ internal static partial class WorkerServices
         builder.Services.AddSingleton(listener).AddSingleton(new AppAddresses(builder.Configuration)).AddSingleton<GovernanceCalls>().AddSingleton<NodeCertificate>();
         builder.Services.AddSingleton<CertificateOffice>(services => (note, token) => services.GetRequiredService<GovernanceCalls>().PostAsync("certificates", note, token));
         builder.Services.AddSingleton<ActForwarder>();
-        builder.Services.AddHostedService<GatewayReporter>().AddHostedService(services => services.GetRequiredService<MachineTunnels>());
+        if (IsGateway(builder))
+            builder.Services.AddHostedService<GatewayReporter>().AddHostedService<GatewayAnnouncer>().AddHostedService(services => services.GetRequiredService<MachineTunnels>());
     }
 
     public static void MapExpertWorker(this WebApplication app)

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
@@ -13,7 +11,7 @@ internal sealed class DialledEndPoint : EndPoint
 }
 
 /// <summary>Has Kestrel serve connections that were dialled as if they had been accepted.</summary>
-internal sealed class DialledListener : IConnectionListenerFactory, IConnectionListenerFactorySelector, IConnectionListener
+internal sealed class DialledListener(TimeProvider? time = null) : IConnectionListenerFactory, IConnectionListenerFactorySelector, IConnectionListener
 {
     private readonly Channel<ConnectionContext> _dialled = Channel.CreateUnbounded<ConnectionContext>();
 
@@ -30,7 +28,7 @@ internal sealed class DialledListener : IConnectionListenerFactory, IConnectionL
     /// <summary>Serves a connection until it ends.</summary>
     public async Task ServeAsync(Stream stream, CancellationToken cancellationToken)
     {
-        await using var connection = new DialledConnection(stream);
+        await using var connection = new DialledConnection(stream, time ?? TimeProvider.System);
         if (!_dialled.Writer.TryWrite(connection))
             return;   // it is stopping
         await using var abort = cancellationToken.UnsafeRegister(static connection => ((ConnectionContext)connection!).Abort(), connection);
@@ -52,51 +50,4 @@ internal sealed class DialledListener : IConnectionListenerFactory, IConnectionL
     }
 
     public ValueTask DisposeAsync() => UnbindAsync();
-
-    private sealed class DialledConnection : ConnectionContext, IDuplexPipe
-    {
-        private const int BufferBytes = 64 << 10;
-        private readonly Stream _stream;
-        private readonly CancellationTokenSource _closed = new();
-        private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public DialledConnection(Stream stream)
-        {
-            _stream = stream;
-            Transport = this;
-            Input = PipeReader.Create(stream, new(bufferSize: BufferBytes, leaveOpen: true));
-            Output = PipeWriter.Create(stream, new(leaveOpen: true));
-            ConnectionClosed = _closed.Token;
-        }
-
-        public override string ConnectionId { get; set; } = Guid.NewGuid().ToString("N");
-
-        public override Microsoft.AspNetCore.Http.Features.IFeatureCollection Features { get; } = new Microsoft.AspNetCore.Http.Features.FeatureCollection();
-
-        public override IDictionary<object, object?> Items { get; set; } = new ConcurrentDictionary<object, object?>();
-
-        public override IDuplexPipe Transport { get; set; }
-
-        public PipeReader Input { get; }
-
-        public PipeWriter Output { get; }
-
-        public Task Ended => _ended.Task;
-
-        public override void Abort(ConnectionAbortedException abortReason) => End();
-
-        public override ValueTask DisposeAsync()
-        {
-            End();
-            return default;
-        }
-
-        private void End()
-        {
-            if (!_ended.TrySetResult())
-                return;
-            _stream.Dispose();
-            _closed.Cancel();
-        }
-    }
 }

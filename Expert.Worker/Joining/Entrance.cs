@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text.Json;
@@ -10,10 +11,13 @@ using Mesh.Ledger.Signing;
 
 namespace Expert.Worker.Joining;
 
-/// <summary>This machine's way into the mesh: any gateway lets it in, and it keeps a connection to each of them, so that its experts go on where one dies.</summary>
+/// <summary>This machine's way into the mesh: one gateway is enough. It keeps a connection to each that it can reach, so that its experts go on where one dies.</summary>
 internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentity identity, MeshClock clock, Action<string> say) : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100), LongestPause = TimeSpan.FromSeconds(5), Told = TimeSpan.FromSeconds(2);
+
+    /// <summary>In a row, after which a new machine gives up.</summary>
+    private const int MostFailures = 7;
 
     /// <summary>A clock that nobody sets drifts by a second in a few hours.</summary>
     private static readonly TimeSpan Often = TimeSpan.FromHours(1);
@@ -23,6 +27,10 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
 
     /// <summary>The gateway that answered last is asked first: one that is silent costs seconds each time.</summary>
     private volatile string? _answered;
+
+    /// <summary>By the addresses of the gateways that are dialled: why the last attempt failed; null if it did not.</summary>
+    private readonly Dictionary<string, string?> _faults = [];
+    private bool _isSaidCutOff;
 
     private string Machine => folder.Joined.Machine;
 
@@ -41,13 +49,13 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
                     say($"This machine's clock is {clock.Ahead.Duration():d\\.hh\\:mm\\:ss} {(clock.Ahead > TimeSpan.Zero ? "behind" : "ahead")}. The mesh's time is used.");
                 return facts;
             }
-            catch (HttpRequestException fault) when (!isNew)
+            catch (HttpRequestException fault) when (!isNew || (GatewayClient.IsBusy(fault) && pause < LongestPause))
             {
                 if (!isSaid)
                     say($"{fault.Message} Trying again.");
                 isSaid = true;
             }
-            await Task.Delay(pause, clock, cancellationToken);
+            await PauseAsync(pause, cancellationToken);
         }
     }
 
@@ -64,20 +72,27 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
         }
         // The same request again is the same. Governance is waited for: without it there is no lease, and nothing could be answered.
         var isKnown = token is null;
+        var (isAccepted, isCertified, failures) = (false, false, 0);
         for (var pause = Pause; ; pause = Longer(pause))
             try
             {
-                await AnyAsync(gateway => gateway.PostAsync("machines", note.ToString(), cancellationToken), cancellationToken);
-                isKnown = true;
-                await CertifyAsync(cancellationToken);
+                // What has worked is not asked again: in a burst, each request has to get through a full queue.
+                if (!isAccepted)
+                    await AnyAsync(gateway => gateway.PostAsync("machines", note.ToString(), cancellationToken), cancellationToken);
+                isKnown = isAccepted = true;
+                if (!isCertified)
+                    await CertifyAsync(cancellationToken);
+                isCertified = true;
                 folder.KeepGenesis(await AnyAsync(gateway => gateway.GenesisAsync(cancellationToken), cancellationToken));
                 break;
             }
-            catch (HttpRequestException fault) when (isKnown || pause < LongestPause)
+            catch (HttpRequestException fault) when (isKnown || failures < MostFailures)
             {
+                // A full queue shows that the mesh is there.
+                failures = fault.StatusCode == HttpStatusCode.TooManyRequests ? 0 : failures + 1;
                 if (pause == Pause)
                     say($"{fault.Message} Trying again.");
-                await Task.Delay(pause, clock, cancellationToken);
+                await PauseAsync(pause, cancellationToken);
             }
         say($"The mesh knows this machine as '{Machine}'.");
     }
@@ -91,7 +106,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var dialling = new Dictionary<string, Task>();
-        var renewing = Task.Delay(Often, clock, end.Token);
+        var renewing = PauseAsync(Often, end.Token);
         var named = _named.Reader.ReadAsync(end.Token).AsTask();
         try
         {
@@ -103,7 +118,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
                 await ended;   // a loop ends by a fault alone
                 if (ended == renewing)
                 {
-                    renewing = Task.Delay(await RenewAsync(cancellationToken) ? Often : LongestPause, clock, end.Token);
+                    renewing = PauseAsync(await RenewAsync(cancellationToken) ? Often : LongestPause, end.Token);
                     continue;
                 }
                 Keep(folder.Joined.Gateways.Union(await named));
@@ -127,16 +142,17 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
     private async Task DialAsync(GatewayClient gateway, DialledListener listener, CancellationToken cancellationToken)
     {
         var isFirst = true;
+        Note(gateway, isConnected: false);
         for (var pause = Pause; ; isFirst = false)
         {
-            var isDown = pause > Pause;
             try
             {
                 if (!isFirst)
                     await gateway.AskAsync(cancellationToken);   // the clock of a machine that slept stood still
                 await using var stream = await gateway.DialAsync(cancellationToken);
                 say($"Connected to {gateway.Address}.");
-                pause = Pause;
+                (pause, _answered) = (Pause, gateway.Address);
+                Note(gateway, isConnected: true);
                 await listener.ServeAsync(stream, cancellationToken);
                 cancellationToken.ThrowIfCancellationRequested();
                 say($"The connection to {gateway.Address} was lost. Reconnecting.");
@@ -147,13 +163,29 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             }
             catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or IOException)
             {
-                if (!isDown)
-                    say($"{fault.Message} Trying again: this machine has to reach every gateway that runs.");
+                Note(gateway, isConnected: false, fault.Message);
             }
-            await Task.Delay(pause, clock, cancellationToken);
+            await PauseAsync(pause, cancellationToken);
             pause = Longer(pause);
         }
     }
+
+    /// <summary>Says once when no gateway at all can be reached.</summary>
+    private void Note(GatewayClient gateway, bool isConnected, string? fault = null)
+    {
+        lock (_faults)
+        {
+            _faults[gateway.Address] = fault;
+            _isSaidCutOff &= !isConnected;
+            if (_isSaidCutOff || folder.Joined.Gateways.Any(address => !_faults.ContainsKey(address)) || _faults.ContainsValue(null))
+                return;
+            _isSaidCutOff = true;
+            say($"{string.Join(' ', _faults.Values)} Trying again.");
+        }
+    }
+
+    /// <summary>Up to half of it shorter, so that machines that lost the mesh together do not all come back at the same moment.</summary>
+    private Task PauseAsync(TimeSpan pause, CancellationToken cancellationToken) => Task.Delay(pause * (1 - Random.Shared.NextDouble() / 2), clock, cancellationToken);
 
     /// <summary>Sets the clock and takes the next certificate.</summary>
     /// <returns>False: the mesh is away. The certificate of before is good for hours yet.</returns>
@@ -199,7 +231,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
     /// <exception cref="HttpRequestException">None does; the message has the reason of each.</exception>
     private async Task<T> AnyAsync<T>(Func<GatewayClient, Task<T>> ask, CancellationToken cancellationToken)
     {
-        var faults = new List<string>();
+        var faults = new List<Exception>();
         foreach (var address in folder.Joined.Gateways.OrderBy(address => address != _answered))
             try
             {
@@ -209,9 +241,10 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             }
             catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or JsonException or IOException)
             {
-                faults.Add(fault.Message);
+                faults.Add(fault);
             }
-        throw new HttpRequestException(string.Join(' ', faults));
+        var busy = faults.OfType<HttpRequestException>().Where(GatewayClient.IsBusy).MaxBy(fault => fault.StatusCode is not null);
+        throw new HttpRequestException(string.Join(' ', faults.Select(fault => fault.Message)), busy, busy?.StatusCode);
     }
 
     private GatewayClient ClientOf(string address)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
@@ -51,6 +52,10 @@ internal sealed class GatewayClient : IDisposable
     }
 
     public string Address { get; }
+
+    /// <summary>Whether the gateway's queue was full, or it closed the connection as it does when it has too many.</summary>
+    public static bool IsBusy(HttpRequestException fault) => fault.StatusCode == HttpStatusCode.TooManyRequests
+        || fault.GetBaseException() is IOException or SocketException { SocketErrorCode: SocketError.ConnectionReset };
 
     /// <summary>Also sets the clock.</summary>
     public async Task<MeshFacts> AskAsync(CancellationToken cancellationToken)
@@ -118,7 +123,7 @@ internal sealed class GatewayClient : IDisposable
         var why = DetailOf(await response.Content.ReadAsStringAsync(either.Token));
         // 408 and 429 are about the line and the moment.
         var status = (int)response.StatusCode;
-        throw status is >= 400 and < 500 and not (408 or 429) ? new JoinRefusedException(why) : new HttpRequestException($"{Address} answers {status}: {why}");
+        throw status is >= 400 and < 500 and not (408 or 429) ? new JoinRefusedException(why) : new HttpRequestException($"{Address} answers {status}: {why}", null, response.StatusCode);
     }
 
     /// <summary>With words for what people can do something about.</summary>

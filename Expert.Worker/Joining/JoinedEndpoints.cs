@@ -15,11 +15,7 @@ internal static class JoinedEndpoints
 
     public static void MapJoined(this WebApplication app, Entrance entrance)
     {
-        app.MapGet("/experts", (HttpRequest request, [FromServices] JoinedExperts experts) =>
-        {
-            entrance.OnGateways([.. request.Query["gateway"].OfType<string>()]);
-            return experts.Describe();
-        });
+        app.MapExpertNews(entrance.OnGateways);
         app.MapOrders();
         app.MapPost("/experts/{name}/embedding", EmbedAsync);
         app.MapGet("/experts/{name}/identity", async (string name, [FromServices] ExpertHost host, [FromServices] ModelIdentities identities) =>
@@ -35,13 +31,17 @@ internal static class JoinedEndpoints
         app.MapPost("/experts/{name}/orders/{order}", async (string name, MachineOrder order, [FromServices] JoinedExperts experts) =>
             await experts.ObeyAsync(name, order) ? Results.NoContent() : Results.NotFound());
 
-    private static async Task<IResult> EmbedAsync(string name, HttpRequest request, [FromServices] ExpertHost host)
+    private static async Task<IResult> EmbedAsync(string name, HttpRequest request, [FromServices] ExpertHost host, [FromServices] OnDemandLease lease)
     {
         if (Find(host, name) is not { State: ExpertState.Ready or ExpertState.Draining } expert || request.ContentLength is null or > MostTextBytes)
             return Results.BadRequest();
         var bytes = new byte[(int)request.ContentLength];
         await request.Body.ReadExactlyAsync(bytes, request.HttpContext.RequestAborted);
-        return Results.Bytes(EmbeddingCodec.Write([await expert.EmbedAsync(EmbeddingCodec.ReadTexts(bytes)[0], EmbeddingCodec.AsksLastState(bytes))]));
+        var halted = Results.Problem(HaltRule.Reason, statusCode: StatusCodes.Status503ServiceUnavailable);
+        if (await lease.WaitAsync(request.HttpContext.RequestAborted) is not { } held)
+            return halted;
+        var vector = await expert.EmbedAsync(EmbeddingCodec.ReadTexts(bytes)[0], EmbeddingCodec.AsksLastState(bytes));
+        return held.IsCancellationRequested ? halted : Results.Bytes(EmbeddingCodec.Write([vector]));
     }
 
     private static async Task<IResult> RejectAsync(string name, HttpRequest request, [FromServices] JoinedExperts experts)

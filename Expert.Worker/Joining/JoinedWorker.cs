@@ -48,7 +48,8 @@ public static class JoinedWorker
         // Not the caller's token: the connections have to outlast the steps that still run when it leaves.
         using var end = new CancellationTokenSource();
         var hardware = app.Services.GetRequiredService<IHardwareSource>().Found;
-        Task[] running = [TellAsync(experts, hardware, app.Services.GetRequiredService<IMeshNode>(), joined.Mesh, say, clock, end.Token), EnterAsync(end.Token)];
+        var (node, lease) = (app.Services.GetRequiredService<IMeshNode>(), app.Services.GetRequiredService<OnDemandLease>());
+        Task[] running = [TellAsync(experts, hardware, node, lease, joined.Mesh, say, clock, end.Token), EnterAsync(end.Token)];
         try
         {
             await await Task.WhenAny(running).WaitAsync(cancellationToken);
@@ -99,7 +100,7 @@ public static class JoinedWorker
         builder.Services.AddSingleton<TimeProvider>(clock);
         builder.AddMeshNode(NodeKind.Worker);
         builder.AddExperts();
-        builder.Services.AddSingleton<IStreamGuard, DialledGuard>().AddSingleton<IConnectionListenerFactory>(listener);
+        builder.Services.AddSingleton<IStreamGuard, DialledGuard>().AddSingleton<OnDemandLease>().AddSingleton<IConnectionListenerFactory>(listener);
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<JoinedExperts>(services, joined.Machine, specs));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
@@ -107,8 +108,6 @@ public static class JoinedWorker
             kestrel.Limits.Http2.InitialStreamWindowSize = 1 << 20;
             kestrel.Limits.Http2.InitialConnectionWindowSize = 4 << 20;
             kestrel.Limits.Http2.MaxStreamsPerConnection = 1000;
-            // A gateway asks every second. Where nothing comes the line is dead, and TCP would say so in minutes.
-            (kestrel.Limits.Http2.KeepAlivePingDelay, kestrel.Limits.Http2.KeepAlivePingTimeout) = (TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(5));
             kestrel.Limits.MinResponseDataRate = null;
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Listen(listener.EndPoint, listen => listen.Protocols = HttpProtocols.Http2);
@@ -121,7 +120,7 @@ public static class JoinedWorker
     /// <summary>Says once what this machine computes on, and of each expert what it waits for and when the mesh asks it.</summary>
     /// <exception cref="JoinRefusedException">None of them can run here.</exception>
     private static async Task TellAsync(
-        JoinedExperts experts, Task<Hardware> hardware, IMeshNode node, string mesh, Action<string> say, TimeProvider time, CancellationToken cancellationToken)
+        JoinedExperts experts, Task<Hardware> hardware, IMeshNode node, OnDemandLease lease, string mesh, Action<string> say, TimeProvider time, CancellationToken cancellationToken)
     {
         var gpus = (await hardware.WaitAsync(cancellationToken)).Gpus;
         say($"This machine computes on {(gpus.Count == 0 ? "the CPU" : string.Join(", ", gpus.Select(gpu => $"{gpu.Name} ({gpu.Description})")))}.");
@@ -132,8 +131,7 @@ public static class JoinedWorker
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100), time);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
-            var lease = node.Lease;
-            hadLease |= lease == LeaseState.Held;
+            hadLease |= node.Lease == LeaseState.Held;
             var isHopeless = experts.All.All(e => e.IsRefused);   // before the reasons are said, so that none is missed
             foreach (var expert in experts.All)
             {
@@ -146,7 +144,7 @@ public static class JoinedWorker
                 {
                     { State: ExpertState.Refused } => $"{status.Id} cannot run here: {status.Reason}",
                     { State: ExpertState.Ready } when node.IsHalted => $"The mesh is halted. {status.Id} will answer again when it is resumed.",
-                    { State: ExpertState.Ready } when hadLease && lease == LeaseState.Lost =>
+                    { State: ExpertState.Ready } when lease.IsMissed =>
                         $"This machine has lost contact with governance. {status.Id} will answer again when contact is back.",
                     { State: ExpertState.Ready or ExpertState.Unloaded } when experts.RejectionOf(expert) is { } reason => $"The mesh rejected {status.Id}: {reason}",
                     { State: ExpertState.Ready } when expert.HasStreams => $"{status.Id} answers in the mesh '{mesh}'. Press Ctrl+C to leave.",

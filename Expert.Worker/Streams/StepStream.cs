@@ -65,7 +65,7 @@ internal sealed class StepStream
         return fault;
     }
 
-    private bool IsBusy()
+    public bool IsBusy()
     {
         lock (_gate)
             return _running.Count > 0;

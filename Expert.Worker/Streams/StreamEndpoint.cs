@@ -25,8 +25,9 @@ internal static partial class StreamEndpoint
             return Results.Problem(router, statusCode: StatusCodes.Status401Unauthorized);
         if (experts.Find(id) is not { } expert)
             return Results.Problem($"Expert '{id}' is not on this worker.", statusCode: StatusCodes.Status404NotFound);
-        var halted = node.Halted;   // read before it is asked whether the mesh may speak
-        if (!node.MaySpeak || halted.IsCancellationRequested)
+        var lease = context.RequestServices.GetService<OnDemandLease>();   // on a joined machine, where each step asks for it
+        var halted = lease is null ? node.Halted : default;   // read before it is asked whether the mesh may speak
+        if (lease is null ? !node.MaySpeak || halted.IsCancellationRequested : lease.IsHalted || lease.IsMissed)
             return Results.Problem(HaltRule.Reason, statusCode: StatusCodes.Status503ServiceUnavailable);
 
         context.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
@@ -48,7 +49,13 @@ internal static partial class StreamEndpoint
                 return Results.Empty;
             }
             var idleBeats = int.TryParse(context.Request.Headers[StreamContract.IdleBeatsHeader], out var beats) ? beats : 1;
-            var fault = await new StepStream(expert, time, signs ? node : null, idleBeats).RunAsync(context.Request.Body, context.Response.Body, end.Token);
+            var steps = new StepStream(expert, time, signs ? node : null, idleBeats);
+            using var leased = lease is null ? null : new LeasedInput(context.Request.Body, lease, steps.IsBusy, () =>
+            {
+                context.Abort();
+                end.Cancel();
+            });
+            var fault = await steps.RunAsync(leased ?? context.Request.Body, context.Response.Body, end.Token);
             if (fault is not null)
                 LogBroken(logger, id, router, fault);
         }

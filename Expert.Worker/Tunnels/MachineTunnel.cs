@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Members;
@@ -10,26 +11,28 @@ namespace Expert.Worker.Tunnels;
 /// </summary>
 internal sealed class MachineTunnel : IDisposable
 {
-    /// <summary>Between questions how its experts are. They also show that it lives. While one loads it is asked more often: people wait for it.</summary>
-    private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1), WhileLoading = TimeSpan.FromMilliseconds(100);
+    /// <summary>Between two questions for news: at least, and for a machine that cannot wait for them.</summary>
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100), PollPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Longest that a machine may be silent: a cable that was pulled tells nothing.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    /// <summary>The machine gives the line up a little later than the gateway does.</summary>
+    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
 
     private const int MostAnswerBytes = 1 << 20;
     private readonly CancellationTokenSource _end = new();
     private readonly TimeProvider _time;
-    private readonly Func<IReadOnlyList<string>> _gateways;
+    private readonly ITunnelHost _host;
     private TaskCompletionSource _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile IReadOnlyList<ExpertStatus> _experts = [];
+    private volatile IReadOnlyList<string> _gateways = [];
+    private volatile string? _tag;
+    private volatile bool _isOfEarlierRelease;
 
     /// <summary>One question at a time, so that an older answer never replaces a newer one.</summary>
     private readonly SemaphoreSlim _asking = new(1);
 
-    /// <param name="gateways">What the machine shall dial; it is told with every beat.</param>
-    public MachineTunnel(Machine machine, Stream stream, Func<IReadOnlyList<string>> gateways, TimeProvider time)
+    public MachineTunnel(Machine machine, Stream stream, ITunnelHost host, TimeProvider time)
     {
-        (Machine, _gateways, _time, Ended) = (machine, gateways, time, _end.Token);
+        (Machine, _host, _time, Ended, Lease) = (machine, host, time, _end.Token, new(this, host, time));
         Stream? only = stream;
         Client = new(new SocketsHttpHandler
         {
@@ -50,8 +53,16 @@ internal sealed class MachineTunnel : IDisposable
 
     public CancellationToken Ended { get; }
 
+    public TunnelLease Lease { get; }
+
+    /// <summary>It has to be polled, and needs every head.</summary>
+    public bool IsOfEarlierRelease => _isOfEarlierRelease;
+
     /// <summary>As it says; none until it has said so.</summary>
     public IReadOnlyList<ExpertStatus> Experts => _experts;
+
+    /// <summary>Stands for a list of experts as the machine sent it.</summary>
+    public static string TagOf(ReadOnlySpan<byte> experts) => Convert.ToHexStringLower(SHA256.HashData(experts).AsSpan(0, 8));
 
     /// <summary>A request to the machine.</summary>
     public static HttpRequestMessage Request(HttpMethod method, string path) =>
@@ -79,7 +90,20 @@ internal sealed class MachineTunnel : IDisposable
     {
         try
         {
-            await AskAsync($"/experts/{expert}/orders/{order}", [], Patience, CancellationToken.None);
+            await AskAsync($"/experts/{expert}/orders/{order}", [], _host.Timeout, CancellationToken.None);
+            await RefreshAsync();
+        }
+        catch (Exception)
+        {
+            Close();
+        }
+    }
+
+    /// <summary>Asks how it is now. A machine that does not answer is cut off.</summary>
+    public async Task CheckAsync()
+    {
+        try
+        {
             await RefreshAsync();
         }
         catch (Exception)
@@ -95,29 +119,16 @@ internal sealed class MachineTunnel : IDisposable
         return _experts == seen ? told.Task.WaitAsync(cancellationToken) : Task.CompletedTask;
     }
 
-    /// <summary>Asks how it is until it does not answer, or the tunnel is closed.</summary>
+    /// <summary>Follows the machine until it does not answer, or the tunnel is closed.</summary>
     /// <returns>Why it has ended.</returns>
     public async Task<string> RunAsync()
     {
-        try
-        {
-            while (true)
-            {
-                await RefreshAsync();
-                var told = _experts;
-                var pause = told.Any(e => e.State is ExpertState.Loading or ExpertState.Draining) ? WhileLoading : Beat;
-                // An order ends the pause, since it may have begun a load.
-                await WaitForNewsAsync(told, CancellationToken.None).WaitAsync(pause, _time, Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-        catch (Exception fault)
-        {
-            return Ended.IsCancellationRequested ? "It was closed here." : fault is OperationCanceledException ? $"It has not answered for {Patience.TotalSeconds} s." : fault.Message;
-        }
-        finally
-        {
-            Close();
-        }
+        Task[] loops = [FollowAsync(), Lease.RunAsync()];
+        var fault = (await Task.WhenAny(loops)).Exception?.InnerException;
+        var reason = Ended.IsCancellationRequested ? "It was closed here." : fault?.Message ?? "It did not answer in time.";
+        Close();
+        await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reason;
     }
 
     /// <summary>Also after its end, for whoever still has it; so the source is left to the garbage collector.</summary>
@@ -129,26 +140,56 @@ internal sealed class MachineTunnel : IDisposable
         Client.Dispose();
     }
 
+    private async Task FollowAsync()
+    {
+        while (true)
+        {
+            await RefreshAsync();
+            var told = _experts;
+            var pause = _isOfEarlierRelease && !told.Any(e => e.State is ExpertState.Loading or ExpertState.Draining) ? PollPause : MinPause;
+            do
+                await Task.Delay(pause, _time, Ended);
+            while (!_isOfEarlierRelease && !await HasNewsAsync() && _gateways.SequenceEqual(_host.Gateways));
+        }
+    }
+
+    /// <summary>The machine answers as soon as its experts change, and otherwise late. The waits differ, so that machines that came together are not asked together.</summary>
+    private async Task<bool> HasNewsAsync()
+    {
+        var (wait, timeout) = (_host.IdleWait * (1 - Random.Shared.NextDouble() / 4), _host.Timeout);
+        try
+        {
+            var path = $"/news?seen={_tag}&wait={(int)wait.TotalMilliseconds}&timeout={(int)(timeout + Margin).TotalMilliseconds}";
+            return await AskAsync(path, null, wait + timeout, CancellationToken.None) is not [];
+        }
+        catch (HttpRequestException refused) when (refused.StatusCode == HttpStatusCode.NotFound)
+        {
+            _isOfEarlierRelease = true;
+            Lease.Wake();
+            return true;
+        }
+    }
+
     private async Task RefreshAsync()
     {
         await _asking.WaitAsync(Ended);
         try
         {
-            _experts = await AskHowItIsAsync();
+            var gateways = QueryString.Create((_gateways = _host.Gateways).Select(address => KeyValuePair.Create("gateway", (string?)address)));
+            var answer = await AskAsync($"/experts{gateways}", null, _host.Timeout, CancellationToken.None);
+            var (before, tag) = (_tag, TagOf(answer));
+            if (tag == before)
+                return;
+            var told = JsonSerializer.Deserialize<ExpertStatus[]>(answer, JsonSerializerOptions.Web) ?? throw new JsonException("It did not list its experts.");
+            _experts = [.. told.Where(e => Machine.Experts.Contains(e.Id)).Select(e => MachineStatus.Clean(e, Machine.Name))];
+            _tag = tag;
+            Interlocked.Exchange(ref _told, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+            _host.OnChanged(this, isFirst: before is null);
         }
         finally
         {
             _asking.Release();
         }
-        Interlocked.Exchange(ref _told, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
-    }
-
-    private async Task<IReadOnlyList<ExpertStatus>> AskHowItIsAsync()
-    {
-        var gateways = QueryString.Create(_gateways().Select(address => KeyValuePair.Create("gateway", (string?)address)));
-        var answer = await AskAsync($"/experts{gateways}", null, Patience, CancellationToken.None);
-        var told = JsonSerializer.Deserialize<ExpertStatus[]>(answer, JsonSerializerOptions.Web) ?? throw new JsonException("It did not list its experts.");
-        return [.. told.Where(e => Machine.Experts.Contains(e.Id)).Select(e => MachineStatus.Clean(e, Machine.Name))];
     }
 }
 

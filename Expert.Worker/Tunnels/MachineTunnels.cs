@@ -5,48 +5,123 @@ using Mesh.Governance.Members;
 namespace Expert.Worker.Tunnels;
 
 /// <summary>The machines that have dialled this gateway. One that people revoke is cut off as soon as the configuration says so.</summary>
-internal sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, ILogger<MachineTunnels> log) : BackgroundService
+internal sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, ILogger<MachineTunnels> log) : BackgroundService, ITunnelHost
 {
+    /// <summary>The more machines there are, the more rarely an idle one is checked: all together cost about the same.</summary>
+    private const double WaitSecondsPerMachine = 0.05, MinWaitSeconds = 2, MaxWaitSeconds = 45, MinTimeoutSeconds = 5;
+
+    private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, MachineTunnel> _open = [];
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Dictionary<string, TaskCompletionSource> _awaited = [];
+    private volatile MeshNews _news = new(null, ActsSnapshot.None, 1);
+    private volatile int _count;
 
     public IReadOnlyList<string> Names => [.. _open.Keys];
 
-    /// <summary>Where the mesh's gateways are, as governance last said. Machines are told: the actor of their expert may move to any of them.</summary>
+    /// <summary>Machines that come and go.</summary>
+    public MachineFeed Arrivals { get; } = new();
+
+    /// <summary>Those, and machines whose experts change.</summary>
+    public MachineFeed Changes { get; } = new();
+
     public IReadOnlyList<string> Gateways { get; set; } = [];
+
+    public MeshNews News => _news;
+
+    public TimeSpan IdleWait => TimeSpan.FromSeconds(Math.Clamp(_count * WaitSecondsPerMachine, MinWaitSeconds, MaxWaitSeconds));
+
+    /// <summary>Longer in a large mesh, where thousands may connect at once.</summary>
+    public TimeSpan Timeout => TimeSpan.FromSeconds(Math.Max(MinTimeoutSeconds, IdleWait.TotalSeconds / 3));
 
     /// <summary>None that has ended and is about to go: whoever got it would ask for another one, and get it again.</summary>
     public MachineTunnel? Find(string machine) => _open.GetValueOrDefault(machine) is { Ended.IsCancellationRequested: false } tunnel ? tunnel : null;
 
-    /// <summary>Completes when a machine comes or goes after this call.</summary>
-    public Task Changed => Volatile.Read(ref _changed).Task;
+    /// <summary>Completes when the machine has a tunnel.</summary>
+    public Task ArrivalOf(string machine)
+    {
+        lock (_gate)
+            return Find(machine) is not null ? Task.CompletedTask
+                : (_awaited.GetValueOrDefault(machine) ?? (_awaited[machine] = new(TaskCreationOptions.RunContinuationsAsynchronously))).Task;
+    }
 
     /// <summary>Has the machine until its connection ends. If it dials again before its old connection is known to be dead, the new one takes its place.</summary>
     public async Task HoldAsync(Machine machine, Stream stream, CancellationToken aborted)
     {
-        using var tunnel = new MachineTunnel(machine, stream, () => Gateways, time);
+        using var tunnel = new MachineTunnel(machine, stream, this, time);
         await using var end = aborted.UnsafeRegister(static tunnel => ((MachineTunnel)tunnel!).Close(), tunnel);
-        MachineTunnel? old = null;
-        _open.AddOrUpdate(machine.Name, tunnel, (_, before) =>
+        MachineTunnel? old;
+        lock (_gate)
         {
-            old = before;
-            return tunnel;
-        });
+            if (!_open.TryGetValue(machine.Name, out old))
+                _count++;
+            _open[machine.Name] = tunnel;
+            if (_awaited.Remove(machine.Name, out var awaited))
+                awaited.SetResult();
+        }
         old?.Close();
         Check(tunnel);   // it may have been revoked since it was let in
         LogDialled(machine.Name);
-        Tell();
         var reason = await tunnel.RunAsync();
-        _open.TryRemove(new(machine.Name, tunnel));
-        Tell();
+        lock (_gate)
+            if (_open.TryRemove(new(machine.Name, tunnel)))
+            {
+                _count--;
+                Arrivals.Add(machine.Name, isConnected: false);
+                Changes.Add(machine.Name, isConnected: false);
+            }
         LogGone(machine.Name, reason);
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    void ITunnelHost.OnChanged(MachineTunnel tunnel, bool isFirst)
     {
-        for (var revision = node.Revision; ; revision = await node.WaitForChangeAsync(revision, stoppingToken))
-            foreach (var tunnel in _open.Values)
+        lock (_gate)
+        {
+            if (Find(tunnel.Machine.Name) != tunnel)
+                return;
+            if (isFirst)
+                Arrivals.Add(tunnel.Machine.Name, isConnected: true);
+            Changes.Add(tunnel.Machine.Name, isConnected: true);
+        }
+    }
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(FollowNodeAsync(stoppingToken), FollowHeadsAsync(stoppingToken));
+
+    private async Task FollowNodeAsync(CancellationToken cancellationToken)
+    {
+        object? seen = null;
+        for (var revision = node.Revision; ; revision = await node.WaitForChangeAsync(revision, cancellationToken))
+        {
+            Publish(null);
+            if (node.Configuration is var configuration && ReferenceEquals(configuration, seen))
+                continue;
+            seen = configuration;
+            foreach (var (_, tunnel) in _open)
                 Check(tunnel);
+        }
+    }
+
+    private async Task FollowHeadsAsync(CancellationToken cancellationToken)
+    {
+        for (string? head = null; ;)
+            Publish(head = await node.WaitForHeadAsync(head, cancellationToken));
+    }
+
+    /// <param name="head">Null: the same as before.</param>
+    private void Publish(string? head)
+    {
+        bool areActsNew;
+        lock (_gate)
+        {
+            var (old, acts) = (_news, node.Acts);
+            areActsNew = !acts.Halts.SequenceEqual(old.Acts.Halts) || !acts.Resumes.SequenceEqual(old.Acts.Resumes);
+            if (head is null && !areActsNew)
+                return;
+            _news = new(head ?? old.Head, areActsNew ? acts : old.Acts, node.Configuration?.Version ?? 1);
+            old.Outdate();
+        }
+        if (areActsNew)
+            foreach (var (_, tunnel) in _open)
+                tunnel.Lease.Wake();
     }
 
     private void Check(MachineTunnel tunnel)
@@ -55,8 +130,6 @@ internal sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, 
         if (node.Configuration?.FindMachine(tunnel.Machine.Name) is not { } machine || !machine.Equals(tunnel.Machine))
             tunnel.Close();
     }
-
-    private void Tell() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
 
     [LoggerMessage(LogLevel.Information, "The machine {Machine} has connected")]
     private partial void LogDialled(string machine);

@@ -13,53 +13,53 @@ using Mesh.Ledger.Signing;
 namespace Governance.Workflows.Witnessing;
 
 /// <summary>
-/// Hands the committed head to every node and machine. What one missed (a halt, a resume, a version of the configuration) comes to it, and what governance
+/// Hands the committed head to every node; gateways hand it on to their machines. What one missed (a halt, a resume, a version of the configuration) comes to it, and what governance
 /// missed comes from it. Orders go round also while the store or the quorum is away.
 /// </summary>
 internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes nodes, Gateways gateways, IMeshNode node, ILedgerStore store, ILogger<NewsDelivery> log)
 {
     private readonly ConcurrentDictionary<string, CoalescingRunner> _handingOut = [];
+    private readonly MachineDelivery _machines = new();
     private volatile SignedCheckpoint? _committed;
+    private long _version;
 
-    /// <summary>Tells machines that have just dialled a gateway what they need to answer, now and not in the next round.</summary>
-    public void Greet(IReadOnlyCollection<string> machines)
-    {
-        foreach (var machine in Machines().Where(m => machines.Contains(m.Name)))
-            HandOut(machine, CancellationToken.None);
-    }
+    /// <summary>Brings machines that have just dialled a gateway up to date, now and not in the next round.</summary>
+    public void Greet(IEnumerable<string> machines) => _machines.Send(machines, TellMachineAsync);
 
     /// <summary>Every node is told of the newest head, and none is waited for: one that is slow hears of it when it has answered what it was told before.</summary>
     public void HandOut(SignedCheckpoint? committed, CancellationToken cancellationToken)
     {
         _committed = committed;
-        foreach (var node in ledger.View.WitnessesAfter(ledger.Committed).Nodes.UnionBy(ledger.State.Configuration!.Nodes, n => n.Name).Concat(Machines()))
+        foreach (var node in ledger.View.WitnessesAfter(ledger.Committed).Nodes.UnionBy(ledger.State.Configuration!.Nodes, n => n.Name))
             HandOut(node, cancellationToken);
+        // A machine hears from here only when there is a new version, or when it did not take the last one.
+        var version = ledger.View.Versions.LastOrDefault(v => v.Index < committed?.Checkpoint.Size).Version;
+        Greet(_machines.TakeFailed().Concat(Interlocked.Exchange(ref _version, version) == version ? [] : gateways.Machines));
     }
 
     private void HandOut(MeshNode to, CancellationToken cancellationToken) => _ = _handingOut.GetOrAdd(to.Name, _ => new()).RunAsync(() => HandOutAsync(to, cancellationToken));
 
-    /// <summary>Machines that are connected. They are told what nodes are told, and asked to cosign nothing.</summary>
-    private IEnumerable<MeshNode> Machines()
-    {
-        var connected = gateways.Known.SelectMany(g => g.Machines).ToHashSet();
-        return (ledger.State.Configuration!.Machines ?? []).Where(m => connected.Contains(m.Name))
-            .Select(m => new MeshNode(m.Name, m.Verifier.As(KeyKind.Cosignature).Text, NodeKind.Worker));
-    }
+    /// <summary>It is told what nodes are told, and asked to cosign nothing.</summary>
+    /// <returns>False: it is to be tried again.</returns>
+    private async Task<bool> TellMachineAsync(string name) => ledger.State.Configuration!.FindMachine(name) is not { } machine || gateways.Of(name) is []
+        || await HandOutAsync(new(name, machine.Verifier.As(KeyKind.Cosignature).Text, NodeKind.Worker), CancellationToken.None);
 
-    private async Task HandOutAsync(MeshNode to, CancellationToken cancellationToken)
+    private async Task<bool> HandOutAsync(MeshNode to, CancellationToken cancellationToken)
     {
         try
         {
-            await TellAsync(to, _committed, cancellationToken);
+            return await TellAsync(to, _committed, cancellationToken);
         }
         catch (Exception fault)
         {
             if (!cancellationToken.IsCancellationRequested)
                 LogNotHandedOut(to.Name, fault.Message);
+            return false;
         }
     }
 
-    private async Task TellAsync(MeshNode to, SignedCheckpoint? head, CancellationToken cancellationToken)
+    /// <returns>Whether it has the newest version now.</returns>
+    private async Task<bool> TellAsync(MeshNode to, SignedCheckpoint? head, CancellationToken cancellationToken)
     {
         var state = ledger.State;
         var versions = ledger.View.Versions.Where(v => v.Index < head?.Checkpoint.Size).ToArray();
@@ -67,11 +67,11 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
         var news = new HeadNews(head?.ToString(), [.. acts.Halts.Union(state.Halts.Values.Select(h => h.Note))], acts.Resumes, versions is [.., var last] ? last.Version : 1);
         // Who does not know the newest witnesses refuses the head, and is given the versions that made them.
         if (await nodes.TellAsync(to.Name, news, cancellationToken) is not { } status && (status = await nodes.StatusAsync(to.Name, cancellationToken)) is null)
-            return;
+            return false;
         if (!status.Halts.ToHashSet().SetEquals(node.Halts))
             await LearnAsync(to, cancellationToken);
         if (head is null)
-            return;
+            return false;
         // One after the other: each version is verified by the witnesses of the one before. So those that changed witnesses are needed, and the newest.
         var changes = ledger.View.Witnesses.Where(w => w.Index > 0 && w.Index < head.Checkpoint.Size).Select(w => (w.Version, w.Index));
         foreach (var (version, index) in changes.Union(versions.TakeLast(1)).Where(c => c.Version > Math.Max(1, status.Configuration)))
@@ -81,13 +81,14 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
             if (!await nodes.ConfigureAsync(to.Name, ConfigurationReceipt.Of(entry, proof), cancellationToken))
             {
                 LogNotConfigured(to.Name, version);
-                return;
+                return false;
             }
         }
         // Whatever a joined machine says of itself, it gets no entries: they name other machines.
         if (status.Entries is { } read && nodes.Known.Any(n => n.Name == to.Name)
             && !await EntryDelivery.SendAsync(ledger, read, head, page => nodes.GiveAsync(to.Name, page, cancellationToken), cancellationToken))
             LogNotRead(to.Name, read);
+        return true;
     }
 
     /// <summary>The head that the witnesses of the version before cosigned: the newest one, or the one that committed the change of witnesses which came next.</summary>

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Router.Api.Workers.Gateways;
 using Router.Api.Workers.Placement;
 
 namespace Router.Api.Workers;
@@ -14,8 +15,8 @@ internal readonly record struct WatchEnd(ExpertStatus? Moved = null, string? Los
 /// <param name="connected">What the expert said when the connection was opened.</param>
 /// <param name="onStatus">Gets what it says while it stays where it is.</param>
 internal sealed partial class ConnectionWatch(
-    ExpertSpec spec, ReplicaId replica, Resident resident, ExpertPlace? place, IExpertConnection connection, ExpertStatus connected, Action<ExpertStatus> onStatus,
-    Supervision with) : IDisposable
+    ExpertSpec spec, ReplicaId replica, Resident resident, ExpertPlace? place, MachineRoute? route, IExpertConnection connection, ExpertStatus connected,
+    Action<ExpertStatus> onStatus, Supervision with) : IDisposable
 {
     private long? _movingSince;
     private IDisposable? _secondCopy;
@@ -30,6 +31,8 @@ internal sealed partial class ConnectionWatch(
                 return default;
             if (connection.Closed.IsCompletedSuccessfully)
                 return new(Lost: await connection.Closed);
+            if (route?.Check() is { } gone)
+                return new(Lost: gone);
             pause = with.Options.WatchInterval;
             try
             {
@@ -59,7 +62,7 @@ internal sealed partial class ConnectionWatch(
         if (resident.IsLeaving)
             return;
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var workers = place?.NextChange() ?? changed;
+        var workers = place?.NextChange() ?? route?.Changed ?? changed;
         var isIdle = _movingSince is null && place is not { IsMoving: true } && _sessions == 0;
         if (isIdle && with.Pace.Rest(with.Options.WatchInterval, connection.OutlivesSidecar) is { Ticks: > 0 } rest)
             await Task.WhenAny(connection.Closed, changed, workers, connection.Used, Task.Delay(rest, with.Time, wait.Token));

@@ -5,20 +5,28 @@ using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
+using Router.Api.Workers.Gateways;
 using Router.Api.Workers.Placement;
 using ServiceDefaults;
 
 namespace Router.Api.Workers;
 
 /// <summary>The actors through this router's sidecar.</summary>
-internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimeProvider time, IConfiguration configuration) : IExpertActors, IWorkerActors, IDisposable
+internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimeProvider time, IConfiguration configuration)
+    : IExpertActors, IWorkerActors, IGatewayActors, IDisposable
 {
-    private static readonly ReplicaId Workers = new(ExpertId.Parse(WorkerActorContract.Id));
+    private static readonly ReplicaId Workers = new(ExpertId.Parse(WorkerActorContract.Id)), GatewayList = new(ExpertId.Parse(GatewayActorContract.Id));
+
+    /// <summary>The id of the actors in which this router waits for the gateways' changes.</summary>
+    private readonly ReplicaId _follower = new(ExpertId.Parse($"router-{Guid.NewGuid():N}"));
 
     // Own handler: retries and time-outs of ordinary clients would repeat turns of an actor.
     private readonly SocketsHttpHandler _handler = new() { EnableMultipleHttp2Connections = true, ConnectTimeout = TimeSpan.FromSeconds(2) };
     private readonly ConcurrentDictionary<ReplicaId, ActorProxy> _proxies = [];
-    private readonly ConcurrentDictionary<ReplicaId, string> _types = [], _pins = [];
+    private readonly ConcurrentDictionary<ReplicaId, string> _pins = [];
+
+    /// <summary>Of the experts of joined machines.</summary>
+    private readonly ConcurrentDictionary<ReplicaId, (string Machine, Gateway? Gateway)> _routes = [];
     private readonly string _router = configuration["Mesh:Instance"] ?? configuration["OTEL_SERVICE_NAME"] ?? $"router on {Environment.MachineName}";
     private ActorProxyFactory? _factory;
 
@@ -60,7 +68,7 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
         CallAsync(replica, (actor, token) => actor.InvokeMethodAsync<int, byte[]>(ExpertActorContract.Tokenizer, offset, token), cancellationToken);
 
     public Task RejectAsync(ReplicaId replica, string reason, CancellationToken cancellationToken) =>
-        _types.GetValueOrDefault(replica) != ExpertActorContract.MachineActorType ? RetireAsync(replica, cancellationToken) : CallAsync(replica, async (actor, token) =>
+        !_routes.ContainsKey(replica) ? RetireAsync(replica, cancellationToken) : CallAsync(replica, async (actor, token) =>
         {
             await actor.InvokeMethodAsync(ExpertActorContract.Reject, reason, token);
             return true;
@@ -68,6 +76,9 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
 
     public Task RetireAsync(ReplicaId replica, CancellationToken cancellationToken)
     {
+        if (_routes.TryRemove(replica, out var route))
+            return route.Gateway is not { IsDown: false } gateway ? Task.CompletedTask
+                : TellAsync(ExpertActorContract.MachineActorTypeOn(gateway.Key), replica, ExpertActorContract.Retire, cancellationToken);
         var pinned = TypeOf(replica);
         Pin(replica, null);
         // The shared actor may have stored the specification before the expert was pinned.
@@ -91,7 +102,7 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
     }
 
     public Task<ExpertStatus> GiveAsync(string? worker, ReplicaId replica, string method, ExpertSpec spec, CancellationToken cancellationToken) =>
-        SendAsync(TypeOn(worker), replica, method, spec, cancellationToken);
+        CallAsync(TypeOn(worker), replica, Giving(replica, method, spec), cancellationToken);
 
     public Task<ExpertStatus> DescribeAsync(string? worker, ReplicaId replica, CancellationToken cancellationToken) =>
         CallAsync(TypeOn(worker), replica, (actor, token) => actor.InvokeMethodAsync<ExpertStatus>(ExpertActorContract.Describe, token), cancellationToken);
@@ -99,22 +110,31 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
     public Task LeaveAsync(string? worker, ReplicaId replica, CancellationToken cancellationToken) =>
         TellAsync(TypeOn(worker), replica, ExpertActorContract.Leave, cancellationToken);
 
+    public Task<string[]> ListGatewaysAsync(CancellationToken cancellationToken) =>
+        CallAsync(GatewayActorContract.ActorType, GatewayList, (actor, token) => actor.InvokeMethodAsync<string[]>(GatewayActorContract.List, token), cancellationToken);
+
+    public Task<MachineChanges> FollowAsync(string gateway, MachinesQuery query, CancellationToken cancellationToken) => CallAsync(
+        GatewayActorContract.ActorTypeOn(gateway), _follower,
+        (actor, token) => actor.InvokeMethodAsync<MachinesQuery, MachineChanges>(GatewayActorContract.Follow, query, token), cancellationToken);
+
+    public void Route(ReplicaId replica, string machine, Gateway? gateway) => _routes[replica] = (machine, gateway);
+
     public void Dispose() => _handler.Dispose();
 
     private static string TypeOn(string? worker) => worker is null ? ExpertActorContract.ActorType : ExpertActorContract.ActorTypeOn(worker);
 
-    private string TypeOf(ReplicaId replica) =>
-        _types.GetValueOrDefault(replica) == ExpertActorContract.MachineActorType ? ExpertActorContract.MachineActorType : TypeOn(PinOf(replica));
+    private string TypeOf(ReplicaId replica) => TypeOn(PinOf(replica));
 
-    /// <summary>Always the first call: it says which type of actor the expert is.</summary>
     private Task<ExpertStatus> GiveAsync(ReplicaId replica, string method, ExpertSpec spec, CancellationToken cancellationToken)
     {
-        _types[replica] = ExpertActorContract.ActorTypeOf(spec);
-        return SendAsync(TypeOf(replica), replica, method, spec, cancellationToken);
+        // A model of the workers may take the name that a machine had.
+        if (MachineModel.MachineOf(spec.ModelPath) is null)
+            _routes.TryRemove(replica, out _);
+        return CallAsync(replica, Giving(replica, method, spec), cancellationToken);
     }
 
-    private Task<ExpertStatus> SendAsync(string type, ReplicaId replica, string method, ExpertSpec spec, CancellationToken cancellationToken) =>
-        CallAsync(type, replica, (actor, token) => actor.InvokeMethodAsync<ExpertSpec, ExpertStatus>(method, spec with { Id = replica.Name }, token), cancellationToken);
+    private static Func<ActorProxy, CancellationToken, Task<ExpertStatus>> Giving(ReplicaId replica, string method, ExpertSpec spec) =>
+        (actor, token) => actor.InvokeMethodAsync<ExpertSpec, ExpertStatus>(method, spec with { Id = replica.Name }, token);
 
     private Task<bool> TellAsync(string type, ReplicaId replica, string method, CancellationToken cancellationToken) => CallAsync(type, replica, async (actor, token) =>
     {
@@ -123,7 +143,9 @@ internal sealed class DaprExpertActors(IOptions<RegistryOptions> options, TimePr
     }, cancellationToken);
 
     private Task<T> CallAsync<T>(ReplicaId replica, Func<ActorProxy, CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
-        CallAsync(TypeOf(replica), replica, call, cancellationToken);
+        !_routes.TryGetValue(replica, out var route) ? CallAsync(TypeOf(replica), replica, call, cancellationToken)
+        : route.Gateway is not { } gateway ? Task.FromException<T>(new ExpertUnreachableException(replica.Name, "Its machine is away."))
+        : gateway.InTurnAsync(route.Machine, replica, () => CallAsync(ExpertActorContract.MachineActorTypeOn(gateway.Key), replica, call, cancellationToken), cancellationToken);
 
     private async Task<T> CallAsync<T>(string type, ReplicaId replica, Func<ActorProxy, CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {

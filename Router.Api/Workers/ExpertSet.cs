@@ -105,6 +105,7 @@ internal sealed partial class ExpertSet
             _stopping = true;
         await Task.WhenAll(All.Select(e => e.StopAsync()));
         await (_with.Placer?.Workers.StopAsync() ?? Task.CompletedTask);
+        await (_with.Gateways?.StopAsync() ?? Task.CompletedTask);
     }
 
     private ExpertSupervisor Supervise(ExpertSpec spec, ExpertLayers layers, bool isFirst)

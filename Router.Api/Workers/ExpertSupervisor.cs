@@ -91,11 +91,14 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     private async Task RunAsync(CancellationToken cancellationToken)
     {
         using var place = _place = IsJoined ? null : with.Placer?.Add(spec, replica, _resident);
+        using var route = _route = MachineModel.MachineOf(spec.ModelPath) is { } machine ? with.Gateways?.Add(machine, replica) : null;
         // An actor that knows nothing has lost its state: it is told again.
         for (var last = ExpertState.Unknown; !cancellationToken.IsCancellationRequested;)
             try
             {
                 if (place is not null && !with.Transport.IsSuspended && await place.ChooseAsync(cancellationToken))
+                    last = ExpertState.Unknown;
+                if (route is not null && await ReachAsync(route, cancellationToken))
                     last = ExpertState.Unknown;
                 var status = await AskAsync(last, cancellationToken) with { Id = spec.Id };
                 var isElsewhere = place is not null && await place.TryElsewhereAsync(status, cancellationToken);
@@ -138,7 +141,7 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
         {
             case ExpertState.Ready or ExpertState.Draining when _resident.IsLeaving:
             case ExpertState.Loading:
-                return Task.Delay(Supervision.LoadingPause, with.Time, cancellationToken);
+                return _route is null ? Task.Delay(Supervision.LoadingPause, with.Time, cancellationToken) : WaitForMachineAsync(changed, cancellationToken);
             case ExpertState.Ready:
                 return ServeAsync(status, cancellationToken);
             case ExpertState.Unloaded when !_resident.IsIn:
@@ -163,11 +166,11 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     private Task RestAsync(Task changed, CancellationToken cancellationToken) =>
         WaitAsync(with.Options.WatchInterval + with.Pace.Rest(with.Options.WatchInterval, hasStream: true), changed, cancellationToken);
 
-    /// <summary>Ends early when the workers change.</summary>
+    /// <summary>Ends early when the workers change, or its machine does.</summary>
     private async Task WaitAsync(TimeSpan most, Task changed, CancellationToken cancellationToken)
     {
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await Task.WhenAny(changed, _place?.NextChange() ?? changed, Task.Delay(most, with.Time, wait.Token));
+        await Task.WhenAny(changed, _place?.NextChange() ?? _route?.Changed ?? changed, Task.Delay(most, with.Time, wait.Token));
         await wait.CancelAsync();
     }
 
@@ -213,7 +216,7 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     {
         if (_peer?.Channel != connection)
             Offer(connection, status);
-        using var watch = new ConnectionWatch(spec, replica, _resident, _place, connection, status, now => _resident.Report(_status = now with { Id = spec.Id }), with);
+        using var watch = new ConnectionWatch(spec, replica, _resident, _place, _route, connection, status, now => _resident.Report(_status = now with { Id = spec.Id }), with);
         return await watch.RunAsync(cancellationToken);
     }
 
@@ -249,17 +252,22 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
             // It keeps its memory until its worker ends; it is not asked anything.
         }
         // A file stays what it is; a machine may come back with another one.
-        await Task.Delay(IsJoined ? with.Options.MaxRetryDelay * 5 : Timeout.InfiniteTimeSpan, with.Time, cancellationToken);
+        await PauseAsync(IsJoined ? with.Options.MaxRetryDelay * 5 : Timeout.InfiniteTimeSpan, cancellationToken);
     }
 
-    private Task BackOffAsync(CancellationToken cancellationToken) => Task.Delay(Backoff.Pause(_failures++, with.Options.MaxRetryDelay), with.Time, cancellationToken);
+    private Task BackOffAsync(CancellationToken cancellationToken) => PauseAsync(Backoff.Pause(_failures++, with.Options.MaxRetryDelay), cancellationToken);
+
+    /// <summary>Ends early when its machine comes or goes.</summary>
+    private Task PauseAsync(TimeSpan pause, CancellationToken cancellationToken) =>
+        _route is null ? Task.Delay(pause, with.Time, cancellationToken) : WaitAsync(pause, _route.Changed, cancellationToken);
 
     private void Lost(string reason)
     {
         _peer = null;
         _place?.Doubt();
-        // While everything is still coming up, or the mesh is halted, nothing is lost; /mesh/experts has the reason.
-        if (!_wasReady || with.Transport.IsSuspended)
+        _route?.Doubt();
+        // While everything is still coming up, or the mesh is halted, nothing is lost; /mesh/experts has the reason. Machines come and go as they like.
+        if (!_wasReady || IsJoined || with.Transport.IsSuspended)
             LogWaiting(spec.Id, reason);
         else if (_status.State != ExpertState.Unreachable)
             LogLost(spec.Id, reason);
@@ -283,22 +291,4 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
         _status = shown;
         with.Changed();
     }
-
-    [LoggerMessage(LogLevel.Information, "Expert {Expert} is ready on {Worker}")]
-    private partial void LogReady(ExpertId expert, string? worker);
-
-    [LoggerMessage(LogLevel.Information, "Expert {Expert} moves from {From} to {To}")]
-    private partial void LogMoved(ExpertId expert, string? from, string? to);
-
-    [LoggerMessage(LogLevel.Warning, "Expert {Expert} was refused: {Reason}")]
-    private partial void LogRefused(ExpertId expert, string? reason);
-
-    [LoggerMessage(LogLevel.Warning, "Expert {Expert} is unreachable: {Reason}")]
-    private partial void LogLost(ExpertId expert, string reason);
-
-    [LoggerMessage(LogLevel.Debug, "Expert {Expert} is not up yet: {Reason}")]
-    private partial void LogWaiting(ExpertId expert, string reason);
-
-    [LoggerMessage(LogLevel.Error, "Failed to supervise {Expert}, will retry")]
-    private partial void LogFailed(ExpertId expert, Exception fault);
 }

@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
 using Router.Api.Settings;
+using Router.Api.Workers.Gateways;
 using Router.Api.Workers.Placement;
 
 namespace Router.Api.Workers;
@@ -18,6 +19,9 @@ internal sealed record Supervision(
 
     /// <summary>Null where nobody is audited.</summary>
     public IReplicaStandings? Standings { get; init; }
+
+    /// <summary>Null where the actors tell nothing of gateways.</summary>
+    public LiveGateways? Gateways { get; } = Actors is IGatewayActors gateways ? new(gateways, Options.CallTimeout, Time) : null;
 
     /// <summary>Between questions to an expert that loads; each is answered when it is loaded, or after a quarter of a second.</summary>
     public static readonly TimeSpan LoadingPause = TimeSpan.FromMilliseconds(20);

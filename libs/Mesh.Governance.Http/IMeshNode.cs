@@ -33,6 +33,9 @@ public interface IMeshNode
     /// <summary>Waits for a lease that was just lost, as after a stall of the machine. It ends two lease times after the loss at the latest, with or without the lease.</summary>
     Task WaitForLeaseAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
+    /// <summary>Waits until the newest committed head, with its cosignatures, is another one than <paramref name="seen"/>, and returns it as a note.</summary>
+    Task<string> WaitForHeadAsync(string? seen, CancellationToken cancellationToken) => new TaskCompletionSource<string>().Task.WaitAsync(cancellationToken);
+
     /// <summary>Whether tokens may go out: not while halted, and not without the lease where <c>OnLeaseLost</c> is <c>halt</c>.</summary>
     bool MaySpeak { get; }
 

@@ -71,7 +71,7 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
     public static NotReadyException StillLoading() => new("The experts are still loading. GET /mesh/experts shows their progress.", null);
 
     public static NotReadyException NotReady(ExpertStatus expert) =>
-        new($"The expert '{expert.Id}' is {expert.State.ToString().ToLowerInvariant()}{(expert.Reason is { } why ? $": {why}" : ".")}", expert.Id);
+        new($"The expert '{expert.Id}' is {(expert.IsAway ? "away" : expert.State.ToString().ToLowerInvariant())}{(expert.Reason is { } why ? $": {why}" : ".")}", expert.Id);
 
     private void Check(ExpertStatus expert)
     {

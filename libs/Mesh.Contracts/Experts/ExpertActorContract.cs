@@ -10,13 +10,11 @@ public static class ExpertActorContract
 
     public const string ActorType = "ExpertActor";
 
-    /// <summary>Of experts on machines that joined: only gateways host them, for machines dial nobody else.</summary>
-    public const string MachineActorType = "MachineExpertActor";
-
     /// <summary>The type that only the worker with this <see cref="WorkerProfile.Key"/> hosts. Its actors store nothing, so a worker that is gone leaves nothing behind.</summary>
     public static string ActorTypeOn(string worker) => $"{ActorType}-{worker}";
 
-    public static string ActorTypeOf(ExpertSpec spec) => MachineModel.MachineOf(spec.ModelPath) is null ? ActorType : MachineActorType;
+    /// <summary>As <see cref="ActorTypeOn"/>, for the experts of the machines that are connected to this gateway.</summary>
+    public static string MachineActorTypeOn(string gateway) => $"MachineExpertActor-{gateway}";
 
     /// <summary><c>ExpertSpec -> ExpertStatus</c>. Stores the specification in actor state, starts loading, returns at once.</summary>
     public const string Configure = "ConfigureAsync";

@@ -1,3 +1,4 @@
+using Mesh.Ledger.Checkpoints;
 using Mesh.Ledger.Leases;
 using Microsoft.Extensions.Logging;
 
@@ -9,6 +10,22 @@ internal sealed partial class GovernedNode
 
     /// <summary>The timestamp of the last change of <see cref="_lastLease"/>.</summary>
     private long _leaseChanged;
+
+    private SignedCheckpoint? _head;
+    private TaskCompletionSource? _nextHead;
+
+    public async Task<string> WaitForHeadAsync(string? seen, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            (SignedCheckpoint? Head, Task Next) now;
+            lock (_changing)
+                now = (_head, (_nextHead ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task);
+            if (now.Head?.ToString() is { } note && note != seen)
+                return note;
+            await now.Next.WaitAsync(cancellationToken);
+        }
+    }
 
     public async Task WaitForLeaseAsync(CancellationToken cancellationToken)
     {
@@ -28,6 +45,15 @@ internal sealed partial class GovernedNode
         {
             // It is lost for longer than a stall takes.
         }
+    }
+
+    private void OnHead(SignedCheckpoint head)
+    {
+        TaskCompletionSource? next;
+        lock (_changing)
+            (_head, next, _nextHead) = (head, _nextHead, null);
+        next?.SetResult();
+        WatchLease();
     }
 
     /// <summary>Tells whoever waits when the lease came or went, and looks again before it can go.</summary>

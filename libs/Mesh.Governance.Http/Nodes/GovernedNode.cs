@@ -140,11 +140,11 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         switch (_follower!.Accept(head))
         {
             case HeadOutcome.Accepted:
-                WatchLease();
+                OnHead(head);
                 WatchEntries(head.Checkpoint.Size);
                 return true;
             case HeadOutcome.Renewed:
-                WatchLease();
+                OnHead(head);
                 WatchEntries(head.Checkpoint.Size);
                 return false;
             case HeadOutcome.WrongSignature:

@@ -31,6 +31,7 @@ public sealed class EntranceTests : IAsyncLifetime
     private readonly TlsIdentity _gateway, _own;
     private readonly MeshAuthority _authority;
     private readonly ConcurrentQueue<int> _tunnels = [], _certificates = [], _joins = [];
+    private readonly ConcurrentQueue<string> _said = [];
     private readonly TaskCompletionSource _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly WebApplication _app;
     private SslProtocols _protocols;
@@ -106,6 +107,32 @@ public sealed class EntranceTests : IAsyncLifetime
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
         using var folder = MachineFolder.Open(Path.Combine(_folder.Path, "sam"))!;
         Assert.Equal([gone, Address], folder.Joined.Gateways);
+    }
+
+    [Fact]
+    public async Task A_gateway_that_cannot_be_reached_is_not_mentioned_while_another_one_can()
+    {
+        using var leave = new CancellationTokenSource();
+        var serving = EnterAsync(Address, entrance =>
+        {
+            entrance.OnGateways([$"127.0.0.1:{Ports.Free(1)[0]}"]);
+            return entrance.ServeAsync(new(), leave.Token);
+        });
+        await Eventually.HoldsAsync(() => !_said.IsEmpty);
+        await leave.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+        Assert.Equal([$"Connected to {Address}."], _said);
+    }
+
+    [Fact]
+    public async Task A_new_machine_waits_for_as_long_as_the_queue_is_full()
+    {
+        foreach (var status in Enumerable.Repeat(429, 10).Append(404))
+            _joins.Enqueue(status);
+        var token = new JoinToken("lab", "sam", _authority.Fingerprint, new('0', 64), new byte[32], [Address]);
+        var joining = EnterAsync(Address, entrance => entrance.JoinAsync([ExpertId.Parse("sam")], token, CancellationToken.None), new HurriedTime());
+        await Assert.ThrowsAsync<JoinRefusedException>(() => joining.WaitAsync(Limit));
+        Assert.Single(_said);
     }
 
     [Fact]
@@ -187,7 +214,7 @@ public sealed class EntranceTests : IAsyncLifetime
     private async Task EnterAsync(string gateway, Func<Entrance, Task> enter, TimeProvider? time = null)
     {
         using var folder = MachineFolder.Make(Path.Combine(_folder.Path, "sam"), new("lab", "sam", _authority.Fingerprint, new('0', 64), new byte[32], [gateway]));
-        using var entrance = new Entrance(folder, new("lab", _authority.Fingerprint), _own, new(time ?? TimeProvider.System), _ => { });
+        using var entrance = new Entrance(folder, new("lab", _authority.Fingerprint), _own, new(time ?? TimeProvider.System), _said.Enqueue);
         await enter(entrance);
     }
 
@@ -213,4 +240,11 @@ public sealed class EntranceTests : IAsyncLifetime
     /// <param name="order">Signed by whoever asks.</param>
     private byte[] Issue(string order, SigningKey of, bool isMachine) =>
         _authority.Issue(CertifiedName.Of("lab", of.Verifier, isMachine), Convert.FromBase64String(SignedAct.Parse<CertificateOrder>(order).Act.TlsKey));
+
+    /// <summary>Pauses end at once; timeouts, which are longer, last as they do.</summary>
+    private sealed class HurriedTime : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, dueTime <= TimeSpan.FromSeconds(5) ? TimeSpan.Zero : dueTime, period);
+    }
 }

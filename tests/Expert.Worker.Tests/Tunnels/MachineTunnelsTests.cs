@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Expert.Worker.Tunnels;
 using Mesh.Governance.Members;
+using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -18,9 +20,12 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private static readonly Machine Sam = new("sam", "", [], Own: false);
-    private readonly FakeNode _node = new() { Configuration = new() { Mesh = "lab", Version = 2, Machines = [Sam] } };
+    private readonly FakeNode _node = new() { ShowsActs = true, Configuration = new() { Mesh = "lab", Version = 2, Machines = [Sam] } };
     private readonly FakeTimeProvider _time = new();
     private readonly TaskCompletionSource<string?[]> _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentQueue<string> _heads = [];
+    private readonly TaskCompletionSource _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isOfEarlierRelease;
     private readonly TcpClient _line = new();
     private readonly MachineTunnels _tunnels;
     private readonly WebApplication _machine;
@@ -36,6 +41,18 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
         {
             _told.TrySetResult(request.Query["gateway"].ToArray());
             return "[]";
+        });
+        _machine.MapGet("/news", async (CancellationToken cancellationToken) =>
+        {
+            _waiting.TrySetResult();
+            await Task.Delay(_isOfEarlierRelease ? 0 : Timeout.Infinite, cancellationToken);
+            return Results.NotFound();
+        });
+        _machine.MapPost("/chorus/head", async (Stream body, CancellationToken cancellationToken) =>
+        {
+            using var reader = new StreamReader(body);
+            _heads.Enqueue(await reader.ReadToEndAsync(cancellationToken));
+            await Task.Delay(Timeout.Infinite, cancellationToken);
         });
         _machine.MapGet("/much", () => new string('a', 2 << 20));
         _machine.MapGet("/nothing", (CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken));
@@ -82,6 +99,39 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asked.WaitAsync(Limit));
     }
 
+    [Fact]
+    public async Task An_idle_machine_gets_no_head_but_a_halt_at_once()
+    {
+        await _tunnels.StartAsync(CancellationToken.None);
+        _ = HoldAsync();
+        await AdvanceUntilAsync(() => _waiting.Task.IsCompleted);
+        Assert.Empty(_heads);
+        await _node.HaltAsync("stop", CancellationToken.None);
+        await Eventually.HoldsAsync(() => !_heads.IsEmpty);
+        Assert.Contains("\"halts\":[\"stop\"]", _heads.Single(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_step_brings_a_head_and_a_machine_that_does_not_take_it_is_cut_off()
+    {
+        var held = HoldAsync();
+        await _tunnels.Arrivals.After(0).WaitAsync(Limit);
+        _tunnels.Find("sam")!.Lease.OnStep();
+        await Eventually.HoldsAsync(() => !_heads.IsEmpty);
+        _time.Advance(TimeSpan.FromSeconds(4));
+        await held.WaitAsync(Limit);
+        Assert.Equal(["sam"], _tunnels.Changes.Read(0).Gone);
+    }
+
+    [Fact]
+    public async Task A_machine_of_the_earlier_release_gets_heads_while_it_is_idle()
+    {
+        _isOfEarlierRelease = true;
+        _ = HoldAsync();
+        await AdvanceUntilAsync(() => _waiting.Task.IsCompleted);
+        await Eventually.HoldsAsync(() => !_heads.IsEmpty);
+    }
+
     public async Task InitializeAsync()
     {
         await _machine.StartAsync();
@@ -95,6 +145,13 @@ public sealed class MachineTunnelsTests : IAsyncLifetime
         _line.Dispose();
         await _machine.DisposeAsync();
     }
+
+    private Task AdvanceUntilAsync(Func<bool> holds) => Eventually.HoldsAsync(() =>
+    {
+        if (_tunnels.Arrivals.After(0).IsCompleted)
+            _time.Advance(TimeSpan.FromMilliseconds(10));
+        return holds();
+    });
 
     private Task HoldAsync() => _tunnels.HoldAsync(Sam, _line.GetStream(), CancellationToken.None);
 }

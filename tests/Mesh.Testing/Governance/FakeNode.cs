@@ -29,8 +29,17 @@ public sealed class FakeNode : IMeshNode
     public LeaseState Lease
     {
         get => _lease;
-        set => Change(() => _lease = value);
+        set
+        {
+            var halted = _halted;
+            Change(() => (_lease, _halted) = (value, halted.IsCancellationRequested && !IsHalted && value != LeaseState.Lost ? new() : halted));
+            if (!MaySpeak)
+                halted.Cancel();
+        }
     }
+
+    /// <summary>It may not speak without its lease, as a joined machine.</summary>
+    public bool NeedsLease { get; init; }
 
     public bool IsGoverned => _configuration is not null;
 
@@ -47,7 +56,7 @@ public sealed class FakeNode : IMeshNode
 
     public bool MayChange => !IsHalted && _lease != LeaseState.Lost;
 
-    public bool MaySpeak => !IsHalted;
+    public bool MaySpeak => !IsHalted && !(NeedsLease && _lease == LeaseState.Lost);
 
     public CancellationToken Halted
     {

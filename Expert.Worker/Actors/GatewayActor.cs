@@ -1,0 +1,56 @@
+using Dapr.Actors;
+using Dapr.Actors.Runtime;
+using Expert.Worker.Tunnels;
+using Mesh.Contracts.Experts;
+
+namespace Expert.Worker.Actors;
+
+/// <summary>The methods of <see cref="GatewayActorContract"/>; Dapr finds them by name.</summary>
+public interface IGatewayActor : IActor
+{
+    /// <inheritdoc cref="GatewayActorContract.Announce"/>
+    Task AnnounceAsync(string gateway);
+
+    /// <inheritdoc cref="GatewayActorContract.List"/>
+    Task<string[]> ListAsync();
+
+    /// <inheritdoc cref="GatewayActorContract.Follow"/>
+    Task<MachineChanges> FollowAsync(MachinesQuery query);
+}
+
+[Actor(TypeName = GatewayActorContract.ActorType)]
+internal sealed class GatewayActor(ActorHost host, MachineTunnels tunnels, TimeProvider time) : Actor(host), IGatewayActor
+{
+    private readonly Dictionary<string, long> _heard = [];
+
+    public Task AnnounceAsync(string gateway)
+    {
+        Expire();
+        if (_heard.Count < WorkerActorContract.MaxWorkers || _heard.ContainsKey(gateway))
+            _heard[gateway] = time.GetTimestamp();
+        return Task.CompletedTask;
+    }
+
+    public Task<string[]> ListAsync()
+    {
+        Expire();
+        return Task.FromResult<string[]>([.. _heard.Keys]);
+    }
+
+    public async Task<MachineChanges> FollowAsync(MachinesQuery query)
+    {
+        var feed = tunnels.Changes;
+        if (query.Epoch != feed.Epoch)
+            return feed.Read(0) with { Gone = [] };
+        var wait = TimeSpan.FromTicks(Math.Clamp(query.Wait.Ticks, 0, GatewayActorContract.MaxWait.Ticks));
+        await feed.After(query.Position).WaitAsync(wait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return feed.Read(query.Position);
+    }
+
+    private void Expire()
+    {
+        foreach (var (gateway, heard) in _heard)
+            if (time.GetElapsedTime(heard) > GatewayActorContract.AnnounceInterval * 3)
+                _heard.Remove(gateway);
+    }
+}
