@@ -7,7 +7,7 @@ namespace Governance.Workflows.Tests.Machines;
 [Collection(nameof(FaultCollection)), Trait("Tier", "CI")]
 public sealed class JoinBurstTests
 {
-    private const int Machines = 1000;
+    private const int Machines = 300;
 
     [Fact]
     public async Task Machines_that_join_all_at_once_become_known_to_every_node()

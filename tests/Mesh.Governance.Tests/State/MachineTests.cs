@@ -4,6 +4,7 @@ using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
+using Mesh.Ledger.Entries;
 using Mesh.Ledger.Signing;
 using static Mesh.Governance.Tests.People;
 
@@ -114,7 +115,21 @@ public sealed class MachineTests
         _ledger.Refused(ActCode.Invalid, () => _ledger.Propose(Ada, new AddMember(new("zoe", member.Verifier.Text, []))));
         Revoke(Fay);
         _ledger.Apply(Ada, new AddMember(new("zoe", member.Verifier.Text, [])));
-        _ledger.Refused(ActCode.Invalid, () => Join(Invite(Ada), machine, Token));
+        var invitation = Invite(Ada);
+        _ledger.Refused(ActCode.Invalid, () => Join(invitation, machine, Token));
+    }
+
+    [Fact]
+    public void A_full_mesh_refuses_a_new_machine_and_can_still_be_changed_by_vote()
+    {
+        var draft = Drafts.Join(SignedAct.Sign(Request(Invite(Ada), Sam, "sam"), Sam, Token), isOwn: false);
+        var entry = LedgerEntry.Create(draft.Type, 9, "governance", _ledger.State.Time, draft.Id, draft.Body);
+        var others = MachineRoster.Of(Enumerable.Range(0, ConfigurationCheck.MostMachines).Select(i => new Machine($"m{i}", $"key{i}", [ExpertId.Parse($"m{i}")], Own: false)));
+        Assert.Equal(ActCode.TooLarge, Assert.Throws<ActRefusedException>(() => (_ledger.State with { Configuration = Now.With(others) }).Reduce(entry)).Code);
+
+        var full = (_ledger.State with { Configuration = Now.With(others.Without("m1")) }).Reduce(entry).Configuration!;
+        Assert.Equal(("m0", "m2", "sam"), (full.Machines![0].Name, full.Machines[1].Name, full.Machines[^1].Name));
+        Assert.Equal("routing.phase", Assert.Single(Change.Of(new SetPhase(3), full).Diff).Path);
     }
 
     private string Invite(SigningKey member, long? expires = null, string machine = "sam")
