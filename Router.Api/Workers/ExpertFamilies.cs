@@ -31,7 +31,7 @@ internal sealed class ExpertFamilies(TimeSpan grace, TimeProvider time) : IExper
 
     /// <param name="experts">In the order of the catalogue.</param>
     /// <param name="isComplete">False while the catalogue itself is still to come.</param>
-    public void Update(IReadOnlyList<ExpertSupervisor> experts, IReadOnlySet<ExpertId> offline, bool isComplete)
+    public void Update(IReadOnlyList<ExpertSupervisor> experts, IReadOnlySet<ExpertId> offline, ReplicaGroups groups, bool isComplete)
     {
         var byExpert = new Dictionary<ExpertId, ExpertFamily>();
         var usable = experts.Where(e => e.Status.State != ExpertState.Refused).ToList();
@@ -40,9 +40,12 @@ internal sealed class ExpertFamilies(TimeSpan grace, TimeProvider time) : IExper
             if (FamilyOf(expert, usable, byExpert) is { } family)
                 byExpert[expert.Spec.Id] = family;
         var members = usable.Where(e => byExpert.ContainsKey(e.Spec.Id)).ToLookup(e => byExpert[e.Spec.Id]);
+        // An expert whose first replica is refused lives on in its others.
+        foreach (var (replica, family) in byExpert.Where(known => !byExpert.ContainsKey(groups.ExpertOf(known.Key))).ToArray())
+            byExpert.TryAdd(groups.ExpertOf(replica), family);
         var (old, first) = (_now, _given ?? (isComplete ? Elect(usable, byExpert) : null) ?? _now.All[0]);
         foreach (var family in _known.Values)
-            family.Update([.. members[family]], offline);
+            family.Update([.. members[family]], offline, groups);
         foreach (var empty in _known.Values.Where(family => family != first && !members.Contains(family)).SkipLast(MaxEmpty).ToArray())
             _known.Remove(empty.Key);
 

@@ -25,11 +25,11 @@ internal sealed class ExpertFamily(string key, ExpertStatus? given = null) : IEx
 
     /// <summary>Publishes the experts that may be asked now, if they are others than before.</summary>
     /// <param name="members">In the order of the catalogue.</param>
-    public void Update(IReadOnlyList<ExpertSupervisor> members, IReadOnlySet<ExpertId> offline)
+    public void Update(IReadOnlyList<ExpertSupervisor> members, IReadOnlySet<ExpertId> offline, ReplicaGroups groups)
     {
         _leader = members.Where(e => e.HasTokenizer).OrderBy(e => e.Card!.EmbeddingsOnly).FirstOrDefault() ?? _leader;
         _online = [.. members.Where(e => !offline.Contains(e.Spec.Id))];
-        ImmutableArray<ExpertPeer> peers = [.. _online.Select(e => e.Peer).OfType<ExpertPeer>()];
+        ImmutableArray<ExpertPeer> peers = [.. _online.Select(groups.PeerOf).OfType<ExpertPeer>()];
         var common = Leader?.Model!.TokenizerFingerprint;
         foreach (var peer in peers.Where(peer => peer.Writes))
             peer.Tokenizer = common ?? peer.Tokenizer;

@@ -26,13 +26,28 @@ internal sealed partial class ExpertRegistry(
 
     public IReadOnlyList<ExpertStatus> List() => [.. experts.All.Select(e => e.Status)];
 
+    public IReadOnlyList<ExpertStatus> ListOwn() => [.. experts.Own.Select(e => e.Status)];
+
+    public ExpertStatus? Find(ExpertId name) => experts.IsUnsorted(name) ? new() { Id = name, State = ExpertState.Loading } : experts.Find(name)?.Status;
+
+    public IReadOnlyList<ExpertId> Experts => experts.Groups.Experts;
+
+    public ExpertId ExpertOf(ExpertId name) => experts.Groups.ExpertOf(name);
+
+    public IReadOnlyList<ExpertId> ReplicasOf(ExpertId name) => experts.Groups.ReplicasOf(name);
+
+    public bool IsUntrusted(ExpertId replica) => experts.IsUntrusted(replica);
+
+    public bool IsOnlyByName(ExpertId replica) => experts.Groups.IsOnlyByName(replica);
+
     public string NameOf(ExpertId id) => _entries.GetValueOrDefault(id)?.GivenName ?? (SpecOf(id) is { } spec ? PulledNames.NameOf(spec) : null) ?? id.Value;
 
     public IReadOnlyList<string> AliasesOf(ExpertId id) => _entries.GetValueOrDefault(id)?.Aliases ?? [];
 
     public bool IsOffline(ExpertId id) => experts.IsOffline(id);
 
-    public bool IsLoading(ExpertId? id) => id is { } one ? experts.Find(one) is { IsLoading: true } && !IsOffline(one) : experts.All.Any(e => IsLoading(e.Spec.Id));
+    public bool IsLoading(ExpertId? id) =>
+        id is { } one ? (experts.Find(one) is { IsLoading: true } || experts.IsUnsorted(one)) && !IsOffline(one) : experts.All.Any(e => IsLoading(e.Spec.Id));
 
     public bool IsCold(ExpertId id) => experts.Find(id) is { IsCold: true };
 

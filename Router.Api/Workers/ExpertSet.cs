@@ -7,16 +7,27 @@ using Router.Api.Settings;
 
 namespace Router.Api.Workers;
 
-/// <summary>The supervisors of all experts, in the order of the catalogue. It sorts them into families and says which are loaded before anybody asks.</summary>
+/// <summary>The supervisors of all experts, in the order of the catalogue. It sorts them into replicas and families, and says which are loaded before anybody asks.</summary>
 internal sealed partial class ExpertSet
 {
+    /// <summary>Sorting looks at all of them. Beyond so many, changes of their states are gathered for <see cref="PausePerExpert"/> each, or a thousand would cost a million.</summary>
+    private const int MaxSortedAtOnce = 64;
+
+    private static readonly TimeSpan PausePerExpert = TimeSpan.FromMicroseconds(100);
+
+    /// <summary>How long a machine's model waits for the workers' digests before it becomes ready, so that it is not first one thing and then another.</summary>
+    private static readonly TimeSpan DigestWait = TimeSpan.FromSeconds(10);
+
     private readonly Supervision _with;
+    private readonly OwnDigests _digests;
     private readonly ITokenizerFiles _files;
     private readonly ILogger _logger;
     private readonly Lock _gate = new();
     private readonly HashSet<ExpertSupervisor> _first = [], _offered = [];
     private readonly HashSet<ExpertId> _registered = [];
-    private volatile Snapshot _now = new([]);
+    private volatile Snapshot _now = new([], new());
+    private volatile ReplicaGroups _groups = new();
+    private int _isDue;
     private volatile ImmutableHashSet<ExpertId> _offline = [];
     private ExpertLayers _layers = new();
     private bool _stopping;
@@ -25,7 +36,8 @@ internal sealed partial class ExpertSet
         IExpertActors actors, IExpertTransport transport, ITokenizerFiles files, Residency residency, IOptions<RegistryOptions> options, IdlePace pace, TimeProvider time,
         ILoggerFactory loggers, IReplicaStandings? standings = null)
     {
-        _with = new(actors, transport, residency, options.Value, pace, time, loggers.CreateLogger<ExpertSupervisor>(), RejectsAsync, Update) { Standings = standings };
+        _with = new(actors, transport, residency, options.Value, pace, time, loggers.CreateLogger<ExpertSupervisor>(), RejectsAsync, OnChanged) { Standings = standings };
+        _digests = new(actors, time, Update);
         (_files, _logger, Families) = (files, loggers.CreateLogger<ExpertRegistry>(), new(options.Value.TokenizerGrace, time));
     }
 
@@ -33,13 +45,19 @@ internal sealed partial class ExpertSet
 
     public ImmutableArray<ExpertSupervisor> All => _now.All;
 
+    /// <summary>Those that are not on joined machines.</summary>
+    public ImmutableArray<ExpertSupervisor> Own => _now.Own;
+
+    public ReplicaGroups Groups => _groups;
+
     /// <inheritdoc cref="IExpertDirectory.IsStarting"/>
     public bool IsStarting
     {
         get
         {
             lock (_gate)
-                return _layers.Catalogue is null || _first.Any(e => e is { Status.Model: null, IsCold: true, IsLoading: true });
+                return _layers.Catalogue is null || _first.Any(e => e is { Status.Model: null, IsCold: true, IsLoading: true })
+                    || (Volatile.Read(ref _isDue) > 0 && Families.All[0].Leader is null);
         }
     }
 
@@ -52,6 +70,11 @@ internal sealed partial class ExpertSet
         _with.Placer?.Workers.Start();
         return _with.Placer?.Workers.All ?? [];
     }
+
+    public bool IsUntrusted(ExpertId id) => _now.Untrusted.Contains(id);
+
+    /// <summary>Its card has only just come, so its family is not known yet.</summary>
+    public bool IsUnsorted(ExpertId id) => Volatile.Read(ref _isDue) > 0 && Families.Of(id) is null && Find(id) is { Status: { Model: not null, State: not ExpertState.Refused } };
 
     public bool IsOffline(ExpertId id) => _offline.Contains(id);
 
@@ -73,17 +96,20 @@ internal sealed partial class ExpertSet
     {
         var (wanted, isFirst) = (layers.Wanted, _layers.Catalogue is null);
         _offline = [.. layers.Stored.Offline];
-        var gone = All.Where(e => wanted.TrueForAll(spec => spec.Id != e.Spec.Id)).ToArray();
-        Put(All.Except(gone), _layers);
+        var (specs, untrusted) = (wanted.ToDictionary(spec => spec.Id), Snapshot.UntrustedOf(layers));
+        var gone = All.Where(e => !specs.ContainsKey(e.Spec.Id)).ToArray();
+        if (gone.Length > 0)
+            Put(All.Except(gone), _layers);
         foreach (var expert in gone)
             await RetireAsync(expert, cancellationToken);
-        var replaced = All.Where(e => e.Spec.Id == again || !wanted.Contains(e.Spec)).ToArray();
+        var replaced = All.Where(e => e.Spec.Id == again || specs[e.Spec.Id] != e.Spec || (e.IsJoined && untrusted.Contains(e.Spec.Id) != IsUntrusted(e.Spec.Id)))
+            .ToHashSet();
         await Task.WhenAll(replaced.Select(e => e.StopAsync()));
         lock (_gate)
         {
             if (_stopping)
                 return;
-            var experts = wanted.ConvertAll(spec => Find(spec.Id) is { } known && !replaced.Contains(known) ? known : Supervise(spec, layers, isFirst));
+            var experts = wanted.ConvertAll(spec => Find(spec.Id) is { } known && !replaced.Contains(known) ? known : Supervise(spec, layers, untrusted, isFirst));
             Put(experts, layers);
         }
         if (starts)
@@ -103,14 +129,15 @@ internal sealed partial class ExpertSet
     {
         lock (_gate)
             _stopping = true;
+        _digests.KeepOnly(ImmutableHashSet<ExpertSupervisor>.Empty);
         await Task.WhenAll(All.Select(e => e.StopAsync()));
         await (_with.Placer?.Workers.StopAsync() ?? Task.CompletedTask);
         await (_with.Gateways?.StopAsync() ?? Task.CompletedTask);
     }
 
-    private ExpertSupervisor Supervise(ExpertSpec spec, ExpertLayers layers, bool isFirst)
+    private ExpertSupervisor Supervise(ExpertSpec spec, ExpertLayers layers, HashSet<ExpertId> untrusted, bool isFirst)
     {
-        var isOwn = MachineModel.MachineOf(spec.ModelPath) is null ? _with.Options.OwnWorkers : layers.Joined.Any(j => j.Spec.Id == spec.Id && j.IsOwn);
+        var isOwn = MachineModel.MachineOf(spec.ModelPath) is null ? _with.Options.OwnWorkers : !untrusted.Contains(spec.Id);
         var isOfCatalogue = isFirst && layers.Catalogue?.Experts.Any(entry => entry.Id == spec.Id) == true;
         var expert = new ExpertSupervisor(spec, ReplicaId.FirstOf(spec.Id), isOwn, isOfCatalogue, _with);
         if (isOfCatalogue)
@@ -134,10 +161,29 @@ internal sealed partial class ExpertSet
     {
         lock (_gate)
         {
-            (_now, _layers) = (new([.. experts]), layers);
+            (_now, _layers) = (new([.. experts], layers), layers);
+            _digests.KeepOnly(Own.ToHashSet());
             _first.IntersectWith(All);
             _offered.IntersectWith(All);
             _with.Pace.Experts = All.Length;
+            Update();
+        }
+    }
+
+    private void OnChanged()
+    {
+        if (All.Length <= MaxSortedAtOnce)
+            Update();
+        else if (Interlocked.Increment(ref _isDue) == 1)
+            _ = UpdateSoonAsync();
+    }
+
+    private async Task UpdateSoonAsync()
+    {
+        for (var due = 1; due > 0; due = Interlocked.Add(ref _isDue, -due))
+        {
+            await Task.Delay(PausePerExpert * All.Length, _with.Time, CancellationToken.None);
+            due = Volatile.Read(ref _isDue);
             Update();
         }
     }
@@ -146,7 +192,9 @@ internal sealed partial class ExpertSet
     {
         lock (_gate)
         {
-            Families.Update(All, _offline, isComplete: _layers.Catalogue is not null);
+            if (!_stopping)
+                _groups = new(All, _now.Untrusted, _with.Options.UntrustedReplicas, _digests, _groups);
+            Families.Update(All, _offline, _groups, isComplete: _layers.Catalogue is not null);
             // In order, so that the same ones are loaded at every start where not all fit.
             foreach (var expert in All.TakeWhile(e => !(e is { Card: null, IsLoading: true } && _first.Contains(e))).Where(e => e.Card is not null && !_offered.Contains(e)))
                 Offer(expert);
@@ -175,18 +223,28 @@ internal sealed partial class ExpertSet
         {
             return $"Its tokenizer cannot be used. {fault.Message}";
         }
+        if (expert.Model is { Digest: not null } card)
+            await Task.WhenAll(Own.Where(e => e is { Spec.ReplicaOf: null, Card: { } own } && ModelTraits.Of(own) == ModelTraits.Of(card)).Select(e => _digests.WaitAsync(e, e.Card!)))
+                .WaitAsync(DigestWait, _with.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Find(expert.Id) is not { HasTokenizer: false })
             return null;
         for (var since = _with.Time.GetTimestamp(); IsStarting && _with.Time.GetElapsedTime(since) < _with.Options.TokenizerGrace;)
             await Task.Delay(Supervision.LoadingPause, _with.Time, cancellationToken);
+        Update();
         return Families.Of(expert.Id) is null || expert.Model!.EmbeddingsOnly
             ? "Its machine runs an earlier release, which can only serve a model of one of the mesh's families. Update the machine."
             : null;
     }
 
-    private sealed record Snapshot(ImmutableArray<ExpertSupervisor> All)
+    private sealed record Snapshot(ImmutableArray<ExpertSupervisor> All, ExpertLayers Layers)
     {
+        public ImmutableArray<ExpertSupervisor> Own { get; } = [.. All.Where(e => !e.IsJoined)];
+
+        public HashSet<ExpertId> Untrusted { get; } = [.. UntrustedOf(Layers).Except(All.Where(e => !e.IsJoined).Select(e => e.Spec.Id))];
+
         public Dictionary<ExpertId, ExpertSupervisor> ById { get; } = All.ToDictionary(e => e.Spec.Id);
+
+        public static HashSet<ExpertId> UntrustedOf(ExpertLayers layers) => [.. layers.Joined.Where(joined => !joined.IsOwn).Select(joined => joined.Spec.Id)];
     }
 
     [LoggerMessage(LogLevel.Warning, "Expert {Expert} was removed, but its worker is unreachable and will unload it later: {Reason}")]

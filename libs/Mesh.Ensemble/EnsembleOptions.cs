@@ -102,6 +102,10 @@ public sealed record EnsembleOptions
     [Setting("Deterministic", "The router's half of `Mesh__Deterministic`.", Scope = SettingScope.Router)]
     public bool Deterministic { get; init; }
 
+    /// <summary>Experts that read a session's prompt, unless others have to take the place of some.</summary>
+    [JsonIgnore]
+    public int MaxReaders => Math.Max(2 * K, 8);
+
     /// <summary>These options with what <see cref="Deterministic"/> implies.</summary>
     internal EnsembleOptions Settled => Deterministic ? this with { OverSelection = 0, Speculation = 0, RefreshInterval = 0, MinimumDeadline = TokenTimeout } : this;
 

@@ -7,17 +7,26 @@ using Mesh.Pools.Memory;
 namespace Mesh.Pools;
 
 /// <summary>The experts that may answer a request.</summary>
-/// <param name="Members">Each has a card. For the default ensemble, they need not fit into memory together.</param>
+/// <param name="Members">Each has a card, and the state of its best replica. For the default ensemble, they need not fit into memory together.</param>
 /// <param name="IsAlone">The one member works alone.</param>
 /// <param name="IsOpen">It is the default ensemble, which experts may join while it answers.</param>
-internal sealed record ModelChoice(ModelPool Pool, IReadOnlyList<ExpertStatus> Members, bool IsAlone = false, bool IsOpen = false);
+internal sealed record ModelChoice(ModelPool Pool, IReadOnlyList<ExpertStatus> Members, bool IsAlone = false, bool IsOpen = false)
+{
+    /// <summary>The ensemble is too large to be considered whole. These are its first members, until <see cref="ModelChooser.Draw"/> has drawn others.</summary>
+    public bool IsPartial { get; init; }
+}
 
 /// <summary>Turns a model's name into a pool and its experts, by their headers and by what people have decided. It loads nothing and waits for nothing.</summary>
-internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, IPoolRules rules)
+/// <param name="ownMachines">It chooses for requests that keep off untrusted machines.</param>
+internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines)
 {
     private static readonly ExpertId Generalist = ExpertId.Parse("generalist");
 
-    public ModelPool PoolOf(ExpertId expert) => pools.Of(expert) ?? pools.All[0];
+    private readonly MemberDraw _draw = new();
+
+    public ReplicaLookup Replicas { get; } = new(experts, pools, rules, ownMachines);
+
+    public ModelPool PoolOf(ExpertId expert) => Replicas.PoolOf(expert);
 
     /// <exception cref="ApiException">Not found: no model has that name.</exception>
     public ModelTarget Find(string model) => experts.Named(model) ?? throw ApiErrors.ModelNotFound(Short(model));
@@ -28,7 +37,7 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
     {
         var (expert, ensemble) = Find(model);
         if (expert is not null)
-            Check(expert);
+            expert = Checked(expert);
         else if (IsPending(null))
             throw StillLoading();
         var named = needs.Experts?.Select(Member).ToList();
@@ -40,7 +49,7 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
             return Embedder(ensemble, ranks: needs.Use == ModelUse.Rank);
         if (named is not null)
             return Together(named, "mesh.experts", "The experts in 'mesh.experts'");
-        return ensemble is null ? new(pools.All[0], MembersOf(null), IsOpen: true)
+        return ensemble is null ? Mixture()
             : MembersOf(ensemble) is { Count: > 0 } members ? Together(members, "model", $"The experts of '{ensemble.Name}'")
             : throw new NotReadyException($"No expert of '{ensemble.Name}' is available. GET /mesh/experts says why.", null);
     }
@@ -48,39 +57,60 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
     /// <summary>Whether a header that <see cref="Choose"/> lacks will soon be read.</summary>
     /// <param name="expert">Null for an ensemble.</param>
     public bool IsPending(ExpertId? expert) => expert is { } id
-        ? experts.IsLoading(id) && experts.List().Any(e => e.Id == id && e.Model is null)
+        ? experts.IsLoading(id) && experts.Find(id) is { Model: null }
         : experts.IsStarting || (pools.All[0].Tokenizers.Fingerprint is null && experts.List().Any(e => e.Model is null && experts.IsLoading(e.Id)));
 
     /// <summary>Those that write and may take part, in the order of the catalogue or the ensemble.</summary>
     /// <param name="ensemble">Null for the default one.</param>
-    public List<ExpertStatus> MembersOf(EnsembleSpec? ensemble)
+    public List<ExpertStatus> MembersOf(EnsembleSpec? ensemble) =>
+        [.. (ensemble?.Experts ?? experts.Experts.Where(name => pools.Of(name) == pools.All[0])).Select(WriterOf).OfType<ExpertStatus>()];
+
+    /// <summary>The members of a choice that <see cref="ModelChoice.IsPartial"/>, for this prompt.</summary>
+    /// <inheritdoc cref="MemberDraw.Draw"/>
+    public ModelChoice Draw(ModelChoice choice, int[] prompt, int readers, ulong? key)
     {
-        var (all, first) = (experts.List(), pools.All[0]);
-        var listed = ensemble is null ? all.Where(e => pools.Of(e.Id) == first) : ensemble.Experts.SelectMany(id => all.Where(e => e.Id == id));
-        return [.. listed.Where(e => e is { Model.EmbeddingsOnly: false, State: not ExpertState.Refused } && !experts.IsOffline(e.Id) && rules.MayAnswer(PoolOf(e.Id), e.Id))];
+        var favourites = rules.FavouritesOf(choice.Pool).Select(name => ExpertId.TryParse(name, out var id) ? id : default).Where(name => experts.ExpertOf(name) == name)
+            .Concat(key is null ? choice.Pool.Loop.ExpertsBefore(prompt) : []);
+        var drawn = _draw.Draw(
+            experts.Experts, favourites, name => AbleOf(choice.Pool, name) is { } member && member.Model!.ContextLength > prompt.Length ? member : null, readers, key);
+        return drawn.Count == 0 ? choice : choice with { Members = drawn };
     }
 
-    /// <summary>Whether it answers when it is asked by its name, at once or after a load.</summary>
-    public bool CanAnswer(ExpertStatus expert) =>
-        !experts.IsOffline(expert.Id) && (expert.State is ExpertState.Ready or ExpertState.Unloaded || experts.IsLoading(expert.Id)) && rules.Admits(PoolOf(expert.Id), expert.Id);
-
     /// <summary>Whether it has a member that can answer, and no two of different families.</summary>
-    public bool CanAnswer(EnsembleSpec ensemble) =>
-        experts.List().Any(e => ensemble.Experts.Contains(e.Id) && CanAnswer(e)) && MembersOf(ensemble).DistinctBy(e => PoolOf(e.Id)).Count() <= 1;
+    public bool CanAnswer(EnsembleSpec ensemble) => ensemble.Experts.Any(Replicas.CanAnswer) && MembersOf(ensemble).DistinctBy(e => PoolOf(e.Id)).Count() <= 1;
 
     public static NotReadyException StillLoading() => new("The experts are still loading. GET /mesh/experts shows their progress.", null);
 
     public static NotReadyException NotReady(ExpertStatus expert) =>
         new($"The expert '{expert.Id}' is {(expert.IsAway ? "away" : expert.State.ToString().ToLowerInvariant())}{(expert.Reason is { } why ? $": {why}" : ".")}", expert.Id);
 
-    private void Check(ExpertStatus expert)
+    private ModelChoice Mixture()
     {
-        if (experts.IsOffline(expert.Id))
+        var (pool, all) = (pools.All[0], experts.Experts);
+        var members = all.Count <= MemberDraw.MaxWhole ? MembersOf(null) : [.. all.Select(name => AbleOf(pool, name)).OfType<ExpertStatus>().Take(MemberDraw.MaxWhole + 1)];
+        if (ownMachines && members.Count == 0)
+            throw ApiErrors.NoExperts("No expert runs on the mesh's own machines, and the request allows no others.");
+        return members.Count <= MemberDraw.MaxWhole ? new(pool, members, IsOpen: true) : new(pool, members) { IsPartial = true };
+    }
+
+    private ExpertStatus? WriterOf(ExpertId name) => Replicas.Member(name) is { Model.EmbeddingsOnly: false, State: not ExpertState.Refused } member ? member : null;
+
+    /// <summary>Null unless it writes in that pool, at once or after a load.</summary>
+    private ExpertStatus? AbleOf(ModelPool pool, ExpertId name) => pools.Of(name) == pool && WriterOf(name) is { } member && Replicas.IsAvailable(member) ? member : null;
+
+    /// <returns>It in the state of its best replica.</returns>
+    private ExpertStatus Checked(ExpertStatus expert)
+    {
+        var member = Replicas.Member(expert.Id);
+        if (member?.Model is not null && Replicas.CanAnswer(expert.Id))
+            return member;
+        if (member is null && ownMachines && experts.IsUntrusted(expert.Id))
+            throw ApiErrors.Invalid("model", $"The expert '{expert.Id}' runs on an untrusted machine, but the request allows only the mesh's own.", "model_not_supported");
+        if (member is null && experts.IsOffline(expert.Id))
             throw ApiErrors.NoExperts($"The expert '{expert.Id}' was taken offline.");
-        if (!rules.Admits(PoolOf(expert.Id), expert.Id))
-            throw ApiErrors.NoExperts($"The expert '{expert.Id}' was quarantined or removed by a vote, or serves only canary sessions.");
-        if (expert.Model is null || !CanAnswer(expert))
-            throw NotReady(expert);
+        throw member is null || !rules.Admits(PoolOf(expert.Id), expert.Id)
+            ? ApiErrors.NoExperts($"The expert '{expert.Id}' was quarantined or removed by a vote, or serves only canary sessions.")
+            : NotReady(member);
     }
 
     private ExpertStatus Member(string name, int index)
@@ -90,8 +120,7 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
             ?? throw ApiErrors.Invalid(path, $"Invalid '{path}': there is no expert '{Short(name)}'. GET /mesh/experts lists them.", "expert_not_found");
         var expert = target.Expert ?? throw ApiErrors.Invalid(path,
             $"Invalid '{path}': '{name}' is {(target.Ensemble is null ? "the mixture of all experts" : "an ensemble")}. Name individual experts, or leave 'experts' out.");
-        Check(expert);
-        return expert;
+        return Checked(expert);
     }
 
     /// <param name="subject">What a refusal begins with.</param>
@@ -111,9 +140,14 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
     private ModelChoice Embedder(EnsembleSpec? ensemble, bool ranks)
     {
         // A joined machine's encoder would read everybody's texts, so it embeds only under its own name.
-        var encoders = experts.List().Where(e => e.Model is { EmbeddingsOnly: true } card && (ensemble?.Experts.Contains(e.Id) ?? !card.IsJoined));
-        var embedder = encoders.Concat(MembersOf(ensemble)).Where(CanAnswer).OrderBy(e => e.Id != Generalist).ThenBy(e => e.Model!.Ranks != ranks).FirstOrDefault();
+        var own = experts.ListOwn().Select(e => e.Id).Where(name => experts.ExpertOf(name) == name);
+        var encoders = (ensemble?.Experts ?? own).Select(Replicas.Member).OfType<ExpertStatus>().Where(e => e.Model is { EmbeddingsOnly: true });
+        var writers = ensemble is null ? experts.Experts.Prepend(Generalist).Select(name => AbleOf(pools.All[0], name)).OfType<ExpertStatus>() : MembersOf(ensemble);
+        var embedder = encoders.Where(CanAnswer).Concat(writers.Where(CanAnswer).Take(ensemble is null ? 1 : int.MaxValue))
+            .OrderBy(e => e.Id != Generalist).ThenBy(e => e.Model!.Ranks != ranks).FirstOrDefault();
         return embedder is null ? throw new NotReadyException("No expert is ready.", null) : new(PoolOf(embedder.Id), [embedder], IsAlone: true);
+
+        bool CanAnswer(ExpertStatus expert) => Replicas.CanAnswer(expert.Id);
     }
 
     private static string Short(string name) => name.Length <= 64 ? name : name[..64] + "...";

@@ -6,32 +6,42 @@ using Mesh.Pools.Memory;
 
 namespace Mesh.Pools;
 
-/// <summary>Has the experts of one request loaded, and keeps them so until it is disposed.</summary>
-internal sealed class ModelClaim(ModelChoice choice, TimeSpan? keepAlive, IExpertDirectory experts, IPoolRules rules, Residency residency, LoadingWait wait) : IDisposable
+/// <summary>Has the experts of one request loaded, and keeps them so until it is disposed. It waits for one replica of each; the others come along as they can.</summary>
+internal sealed class ModelClaim(
+    ModelChoice choice, ModelChooser chooser, TimeSpan? keepAlive, IExpertDirectory experts, IPoolRules rules, Residency residency, LoadingWait wait) : IDisposable
 {
-    private readonly long _began = wait.Now;
-    private Hold? _hold, _ofJoined;
+    /// <summary>Further replicas of an expert that one request keeps loaded. Where there are more, requests take turns with them.</summary>
+    private const int MaxSpares = 8;
 
-    public ModelChoice Choice => choice;
+    private readonly long _began = wait.Now;
+    private readonly ReplicaLookup _replicas = chooser.Replicas;
+    private Hold? _hold, _ofJoined, _ofSpares;
+
+    public ModelChoice Choice { get; private set; } = choice;
 
     /// <summary>The members that fit into memory together.</summary>
     public IReadOnlyList<ExpertStatus> Members { get; private set; } = Residency.Fitting(choice.Members, 0);
 
     /// <summary>Admits <see cref="Members"/>, and to the default ensemble also whoever joins it later.</summary>
-    public ExpertFilter Wanted => !choice.IsOpen ? new(Members.Select(e => e.Id))
-        : Members.Count == choice.Members.Count ? ExpertFilter.All
-        : new(null, choice.Members.Except(Members).Select(e => e.Id));
+    public ExpertFilter Wanted => new(
+        Choice.IsOpen ? null : Members.Select(e => e.Id), Choice.IsOpen && Members.Count < Choice.Members.Count ? Choice.Members.Except(Members).Select(e => e.Id) : null)
+    {
+        OwnMachines = _replicas.OwnMachines,
+    };
 
     /// <summary>Whether the request would have to wait for a load that is under way.</summary>
     public bool IsLoading => IsAnyAwaited(Current());
 
-    private ExpertId? Only => choice.IsAlone ? Members[0].Id : null;
+    private ExpertId? Only => Choice.IsAlone ? Members[0].Id : null;
+
+    /// <inheritdoc cref="ModelChooser.Draw"/>
+    public void Draw(int[] prompt, int readers, ulong? key) => Members = Residency.Fitting((Choice = chooser.Draw(Choice, prompt, readers, key)).Members, 0);
 
     /// <summary>Starts the load, and waits until llama.cpp has accepted the vocabulary. The router can then read it while the worker reads the weights.</summary>
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         await HoldAsync(0, cancellationToken);
-        await wait.WhileAsync(() => Current().FirstOrDefault() is { Progress: 0 } first && IsAnyAwaited([first]), Only, choice.Pool.Queue, _began, cancellationToken);
+        await wait.WhileAsync(() => Current().FirstOrDefault() is { Progress: 0 } first && IsAnyAwaited([first]), Only, Choice.Pool.Queue, _began, cancellationToken);
     }
 
     /// <param name="longest">Tokens of the longest prompt. Where not all members fit, those that can read it come first.</param>
@@ -41,7 +51,7 @@ internal sealed class ModelClaim(ModelChoice choice, TimeSpan? keepAlive, IExper
     {
         Members = Residency.Fitting([.. Members.OrderBy(e => e.Model!.ContextLength <= longest)], tokens);
         await HoldAsync(tokens, cancellationToken);
-        var isLoaded = await wait.WhileAsync(() => IsLoading, Only, choice.Pool.Queue, _began, cancellationToken);
+        var isLoaded = await wait.WhileAsync(() => IsLoading, Only, Choice.Pool.Queue, _began, cancellationToken);
         if (Only is { } only && (Current().FirstOrDefault() ?? throw ApiErrors.ModelNotFound(only.Value)) is { State: not ExpertState.Ready } expert)
             throw ModelChooser.NotReady(expert);
         if (!isLoaded)
@@ -52,6 +62,7 @@ internal sealed class ModelClaim(ModelChoice choice, TimeSpan? keepAlive, IExper
     {
         _hold?.Dispose();
         _ofJoined?.Dispose();
+        _ofSpares?.Dispose();
     }
 
     private async ValueTask HoldAsync(long tokens, CancellationToken cancellationToken)
@@ -59,27 +70,38 @@ internal sealed class ModelClaim(ModelChoice choice, TimeSpan? keepAlive, IExper
         if (!rules.MaySpeak)
             throw ApiErrors.Halted();
         // A joined machine can keep its memory for ever, so an ensemble that has members of its own does not wait for it.
-        var joined = Members.Where(e => e.Model!.IsJoined).Select(e => e.Id).ToList();
-        if (joined.Count == Members.Count)
+        var best = Current();
+        var joined = best.Where(e => e.Model is { IsJoined: true }).Select(e => e.Id).ToList();
+        if (joined.Count == best.Count)
             joined.Clear();
         if (joined.Count > 0)
             _ofJoined = residency.Hold(joined, tokens, keepAlive, _ofJoined);
-        var hold = _hold = residency.Hold(Members.Select(e => e.Id).Except(joined), tokens, keepAlive, _hold);
-        if (!await wait.WhileAsync(() => !hold.IsGranted, Only, choice.Pool.Queue, _began, cancellationToken))
+        var hold = _hold = residency.Hold(best.Select(e => e.Id).Except(joined), tokens, keepAlive, _hold);
+        HoldSpares(best);
+        if (!await wait.WhileAsync(() => !hold.IsGranted, Only, Choice.Pool.Queue, _began, cancellationToken))
             throw new NotReadyException("Other models are still using the memory that this one needs. Please try again later. `mesh ps` shows what is loaded.", Only);
     }
 
-    private List<ExpertStatus> Current()
+    /// <summary>They are loaded only into memory that is free, and nobody waits for them.</summary>
+    private void HoldSpares(List<ExpertStatus> best)
     {
-        var ids = Members.Select(e => e.Id).ToHashSet();
-        return [.. experts.List().Where(e => ids.Contains(e.Id))];
+        var spares = Members.Select(e => (e.Id, experts.ReplicasOf(e.Id).Count)).Where(expert => expert.Count > 1)
+            .SelectMany(expert => _replicas.Of(expert.Id, Random.Shared.Next(expert.Count)).Where(e => !best.Exists(held => held.Id == e.Id)).Take(MaxSpares)).ToList();
+        if (spares.Count == 0)
+            return;
+        _ofSpares = residency.Hold(spares.Where(e => e.State == ExpertState.Ready).Select(e => e.Id), 0, keepAlive, _ofSpares);
+        foreach (var spare in spares.Where(e => e.State == ExpertState.Unloaded && keepAlive != TimeSpan.Zero))
+            residency.Preload(spare.Id, evicts: false);
     }
+
+    /// <summary>The best replica of each member, under its own name.</summary>
+    private List<ExpertStatus> Current() => [.. Members.Select(e => _replicas.Best(e.Id) ?? experts.Find(e.Id)).OfType<ExpertStatus>()];
 
     /// <summary>An ensemble goes on without a member that is moving, being tried, short of memory or on a joined machine, as long as it has another.</summary>
     private bool IsAnyAwaited(List<ExpertStatus> members)
     {
         var isAnyReady = members.Exists(e => e.State == ExpertState.Ready);
         return members.Exists(e => e.State != ExpertState.Ready && experts.IsLoading(e.Id)
-            && (!isAnyReady || (e is not { State: ExpertState.Loading, Reason: not null } && experts.IsCold(e.Id) && rules.Admits(choice.Pool, e.Id))));
+            && (!isAnyReady || (e is not { State: ExpertState.Loading, Reason: not null } && experts.IsCold(e.Id) && rules.Admits(Choice.Pool, e.Id))));
     }
 }

@@ -33,7 +33,7 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
     /// <inheritdoc cref="ModelLookup.Mixture"/>
     public const string Mixture = ModelLookup.Mixture;
 
-    private readonly ModelChooser _chooser = new(experts, pools, rules);
+    private readonly ModelChooser _chooser = new(experts, pools, rules, ownMachines: false), _atHome = new(experts, pools, rules, ownMachines: true);
     private readonly LoadingWait _loading = new(rules, loadTimeout, time);
 
     /// <inheritdoc cref="IPoolSource.Changed"/>
@@ -49,7 +49,7 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
     /// <summary>The pool of <see cref="Mixture"/>, and the one that is meant where none is named. It is an empty one until the first header is read.</summary>
     public ModelPool Default => pools.All[0];
 
-    /// <summary>The ready experts of all pools.</summary>
+    /// <summary>The ready replicas of all pools.</summary>
     public IEnumerable<ExpertPeer> Ready => Pools.SelectMany(pool => pool.Experts.Peers);
 
     /// <summary>The pool of the expert's family, loaded or not; the default one until its header is read.</summary>
@@ -63,7 +63,7 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
     [
         Describe(new ModelTarget(null, null)),
         .. experts.Ensembles.Where(_chooser.CanAnswer).Select(ensemble => Describe(new ModelTarget(null, ensemble))),
-        .. experts.List().Where(_chooser.CanAnswer).Select(expert => Describe(new ModelTarget(expert, null))),
+        .. experts.List().Where(expert => _chooser.Replicas.CanAnswer(expert.Id)).Select(expert => Describe(new ModelTarget(expert, null))),
     ];
 
     /// <summary>What the name means, whatever the state of its experts.</summary>
@@ -72,7 +72,7 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
 
     public ServedModel Describe(ModelTarget target)
     {
-        if (target.Expert is { } expert)
+        if (target.Expert is { } named && (_chooser.Replicas.Member(named.Id) ?? named) is var expert)
             return new(experts.NameOf(expert.Id), [expert]) { Expert = expert, Aliases = experts.AliasesOf(expert.Id), Description = expert.Model?.Description };
         var entry = target.Ensemble ?? experts.Ensembles.FirstOrDefault(e => e.Name == Mixture);
         return new(entry?.Name ?? Mixture, Residency.Fitting(_chooser.MembersOf(target.Ensemble), 0)) { Aliases = entry?.Aliases ?? [], Description = entry?.Description };
@@ -80,7 +80,8 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
 
     /// <summary>Frees the model's memory as soon as it answers nothing.</summary>
     /// <exception cref="ApiException">Not found: no model has that name.</exception>
-    public void Unload(string model) => residency.Unload(Describe(Find(model)).Members.Select(e => e.Id));
+    public void Unload(string model) =>
+        residency.Unload(Describe(Find(model)).Members.SelectMany(e => _chooser.Replicas.Of(e.Id).Select(replica => replica.Id).Append(e.Id)));
 
     /// <summary>
     /// The one way from a model's name to a model that can do what is needed. The lease has the tokenizer, so a request can be checked before
@@ -90,21 +91,22 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
     /// <exception cref="ApiException">Not found: no model has that name. Invalid: it cannot do that. Unavailable: it cannot now.</exception>
     public async ValueTask<ModelLease> LeaseAsync(string? model, ModelNeeds needs, CancellationToken cancellationToken)
     {
-        var choice = await ChooseAsync(model ?? Mixture, needs, cancellationToken);
-        var claim = new ModelClaim(choice, needs.KeepAlive, experts, rules, residency, _loading);
+        var chooser = needs.OwnMachines ? _atHome : _chooser;
+        var choice = await ChooseAsync(chooser, model ?? Mixture, needs, cancellationToken);
+        var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading);
         try
         {
             if (!needs.Waits && claim.IsLoading)
                 throw choice.IsAlone ? ModelChooser.NotReady(choice.Members[0]) : ModelChooser.StillLoading();
             // Named experts are read as the first of them is, whoever leads their family.
-            var (tokenizers, first) = (choice.Pool.Tokenizers, choice is { IsOpen: false, Members: [var one, ..] } ? one : null);
+            var (tokenizers, first) = (choice.Pool.Tokenizers, choice is { IsOpen: false, IsPartial: false, Members: [var one, ..] } ? one : null);
             if (!tokenizers.IsPrepared(first?.Model))
             {
                 if (needs.Use != ModelUse.Inspect)
                     await claim.BeginAsync(cancellationToken);
-                await tokenizers.PrepareAsync(first is null ? null : experts.List().FirstOrDefault(e => e.Id == first.Id && e.Model is not null) ?? first, cancellationToken);
+                await tokenizers.PrepareAsync(first is null ? null : chooser.Replicas.Best(first.Id) is { Model: not null } now ? now : first, cancellationToken);
             }
-            return new(claim, first is null ? tokenizers.Current : tokenizers.Of(first.Id, first.Model!), rules);
+            return new(claim, first is null ? tokenizers.Current : tokenizers.Of(first.Id, first.Model!), rules, time);
         }
         catch
         {
@@ -113,13 +115,13 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
         }
     }
 
-    private async ValueTask<ModelChoice> ChooseAsync(string model, ModelNeeds needs, CancellationToken cancellationToken)
+    private async ValueTask<ModelChoice> ChooseAsync(ModelChooser chooser, string model, ModelNeeds needs, CancellationToken cancellationToken)
     {
         // A request may name several experts, and each may be late.
         for (var (began, waitedFor) = (_loading.Now, new HashSet<ExpertId?>()); ;)
             try
             {
-                return _chooser.Choose(model, needs);
+                return chooser.Choose(model, needs);
             }
             catch (NotReadyException missing) when (needs.Waits && waitedFor.Add(missing.Expert))
             {

@@ -1,6 +1,9 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Ensemble;
+using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
+using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
 using Mesh.Templates;
@@ -10,12 +13,17 @@ namespace Mesh.Pools;
 /// <summary>One request's hold on a model: its pool, its tokenizer, its experts' memory and the request's places in the queue. Disposing it gives them back.</summary>
 public sealed class ModelLease : IDisposable
 {
+    /// <summary>Replicas that are tried for one request.</summary>
+    private const int MaxEmbedders = 3;
+
     private readonly ModelClaim _claim;
+    private readonly TimeProvider _time;
     private readonly IPoolRules _rules;
     private IRoutingSource? _routing;
     private QueueSlot? _slot;
 
-    internal ModelLease(ModelClaim claim, ITokenizer tokenizer, IPoolRules rules) => (_claim, Tokenizer, _rules, Wanted) = (claim, tokenizer, rules, claim.Wanted);
+    internal ModelLease(ModelClaim claim, ITokenizer tokenizer, IPoolRules rules, TimeProvider time) =>
+        (_claim, Tokenizer, _rules, _time, Wanted) = (claim, tokenizer, rules, time, claim.Wanted);
 
     public ModelPool Pool => _claim.Choice.Pool;
 
@@ -44,6 +52,17 @@ public sealed class ModelLease : IDisposable
 
     /// <summary>Why the work was stopped by the mesh; null where it was not.</summary>
     public ApiException? StopReason => Halted.IsCancellationRequested ? ApiErrors.Halted() : Pool.Queue.Shutdown.Over.IsCancellationRequested ? ApiErrors.Stopping() : null;
+
+    /// <summary>Of a large ensemble, draws the experts that this request considers. Before <see cref="LoadAsync"/>; without it they are the first ones.</summary>
+    /// <param name="options">Gives the settings that the request is answered with.</param>
+    public void Draw(int[] prompt, long? seed, Func<EnsembleOptions> options)
+    {
+        if (!_claim.Choice.IsPartial)
+            return;
+        var settings = options();
+        _claim.Draw(prompt, settings.MaxReaders, seed is not null || settings.Deterministic ? Rotation.KeyOf(prompt, seed) : null);
+        (Wanted, _routing) = (_claim.Wanted, null);
+    }
 
     /// <summary>Waits until the model is loaded. It stays so until the lease is disposed.</summary>
     /// <param name="longest">Tokens of the longest prompt.</param>
@@ -84,13 +103,32 @@ public sealed class ModelLease : IDisposable
         await LoadAsync(longest, longest, cancellationToken);
         using var slot = await EnterAsync(1, isBackground: false, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, slot.Halted);
-        var embedder = Pool.Experts.Peers.FirstOrDefault(peer => peer.Id == Only) ?? throw new NotReadyException("No expert is ready.", Only);
-        return await Pool.Embedder.EmbedAsync(embedder, texts, stop.Token);
+        var replicas = Embedders();
+        for (var i = 0; ; i++)
+            try
+            {
+                using (replicas[i].Load.Begin(_time))
+                    return await Pool.Embedder.EmbedAsync(replicas[i], texts, stop.Token);
+            }
+            catch (ApiException fault) when (fault.Kind == ErrorKind.Unavailable && i + 1 < replicas.Length)
+            {
+                // The next replica does it.
+            }
     }
 
     public void Dispose()
     {
         _slot?.Dispose();
         _claim.Dispose();
+    }
+
+    /// <summary>The replicas that may embed, at least one: first those that would be done soonest.</summary>
+    private ExpertPeer[] Embedders()
+    {
+        var (peers, name) = (PeerIndex.Of(Pool.Experts.Peers), Only!.Value);
+        var admitted = peers.ReplicasOf(peers.ExpertOf(name)).Where(peer => (peer.Replica.Name == name || (peer.Id == name && !peer.OnlyByName))
+            && !(Wanted.OwnMachines && peer.IsUntrusted) && _rules.Admits(Pool, peer.Replica.Name));
+        return admitted.OrderBy(peer => (peer.Load.IsLeaving, (1 + peer.Load.Outstanding) / Math.Max(1, peer.Card.PromptTokensPerSecond))).Take(MaxEmbedders).ToArray()
+            is { Length: > 0 } replicas ? replicas : throw new NotReadyException("No expert is ready.", Only);
     }
 }

@@ -29,8 +29,8 @@ public sealed class ModelPool : IDisposable
     public required IEmbedder Embedder { get; init; }
     public required GenerationQueue Queue { get; init; }
 
-    /// <summary>The experts that could write an answer now.</summary>
-    public IEnumerable<ExpertPeer> Writers(RoutingSnapshot routing) => Experts.Peers.Where(peer => peer.Writes && routing.Experts.Admits(peer.Id));
+    /// <summary>The experts that could write an answer now, each as its first replica that may.</summary>
+    public IEnumerable<ExpertPeer> Writers(RoutingSnapshot routing) => routing.Experts.WritersOf(Experts);
 
     public void Dispose()
     {
@@ -55,11 +55,14 @@ public interface IPoolSource
 /// <summary>What people have decided for the pools.</summary>
 public interface IPoolRules : IHaltSwitch
 {
-    /// <summary>False for an expert that was quarantined or removed, or is only being tried.</summary>
+    /// <summary>False for a replica that was quarantined or removed, or is only being tried.</summary>
     bool Admits(ModelPool pool, ExpertId expert);
 
     /// <summary>As <see cref="Admits"/>, and also true for one that is being tried.</summary>
     bool MayAnswer(ModelPool pool, ExpertId expert) => Admits(pool, expert);
+
+    /// <summary>The experts that every request considers, however many the pool has: those that a trained gate knows, and one that is being tried.</summary>
+    IEnumerable<string> FavouritesOf(ModelPool pool) => pool.Settings.GateModel?.Experts ?? [];
 
     /// <summary>What a request is answered with that is no user's session. It follows later decisions.</summary>
     /// <param name="wanted">The experts that the request allows.</param>

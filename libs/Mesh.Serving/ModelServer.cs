@@ -37,6 +37,7 @@ public sealed class ModelServer
         using var model = await AwaitModelAsync(_models.LeaseAsync(settings.Model, needs, cancellationToken).AsTask(), sink, cancellationToken);
         var prompts = PromptWriter.Write(request, model);
         Check(request, model, prompts);
+        model.Draw(prompts.MaxBy(prompt => prompt.Length)!, settings.Sampling.Seed, () => Options(request, model));
         var maxTokens = settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, _maxTokens);
         var overflow = await AwaitModelAsync(LoadAsync(request, model, prompts, maxTokens, cancellationToken), sink, cancellationToken);
         try

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -140,7 +141,8 @@ public sealed record SelectResponse(
 
 public sealed record VoteInfo(
     [property: JsonPropertyName("expert")] string Expert, [property: JsonPropertyName("weight")] float Weight, [property: JsonPropertyName("logprob")] float? LogProb,
-    [property: JsonPropertyName("milliseconds")] double Milliseconds, [property: JsonPropertyName("bytes")] int Bytes, [property: JsonPropertyName("dropped")] string? Dropped);
+    [property: JsonPropertyName("milliseconds")] double Milliseconds, [property: JsonPropertyName("bytes")] int Bytes, [property: JsonPropertyName("dropped")] string? Dropped,
+    [property: JsonPropertyName("replica"), Description("The replica that was asked, unless it has the expert's own name.")] string? Replica = null);
 
 public sealed record AggregateResponse(
     [property: JsonPropertyName("ids")] IReadOnlyList<int> Ids, [property: JsonPropertyName("logprobs")] IReadOnlyList<float> LogProbs,

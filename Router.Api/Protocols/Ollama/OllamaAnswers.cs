@@ -1,5 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
+using Mesh.Pools.Experts;
 using Mesh.Serving.Requests;
 using Microsoft.Extensions.Options;
 using Router.Api.Http;
@@ -46,7 +47,7 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
         await context.SendJsonAsync(json => format.WriteEmpty(json, "load"));
     }
 
-    private (CompletionSettings Settings, AnswerRequest? Request, ServedModel Model, bool Thinks) Read(in JsonFields body, bool isChat)
+    private (CompletionSettings Settings, AnswerRequest? Request, ModelTarget Model, bool Thinks) Read(in JsonFields body, bool isChat)
     {
         var (name, model) = OllamaFields.ReadModel(body, models);
         var options = new OllamaOptions(body.Object("options"), limits.Value);

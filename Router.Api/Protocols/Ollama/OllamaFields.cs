@@ -7,6 +7,7 @@ using Mesh.Grammar.Machine;
 using Mesh.Grammar.Rules;
 using Mesh.Grammar.Schemas;
 using Mesh.Pools;
+using Mesh.Pools.Experts;
 
 namespace Router.Api.Protocols.Ollama;
 
@@ -21,12 +22,12 @@ internal static class OllamaFields
         : throw ApiErrors.Invalid("model", "model is required", "missing_required_parameter");
 
     /// <returns>The name as it was sent, which answers repeat, and what it means.</returns>
-    public static (string Name, ServedModel Model) ReadModel(in JsonFields body, ModelDirectory models)
+    public static (string Name, ModelTarget Model) ReadModel(in JsonFields body, ModelDirectory models)
     {
         var name = ReadName(body);
         try
         {
-            return (name, models.Describe(models.Find(name)));
+            return (name, models.Find(name));
         }
         catch (ApiException unknown) when (unknown.Kind == ErrorKind.NotFound)
         {

@@ -63,6 +63,8 @@ internal static class TraceJson
     {
         json.WriteStartObject();
         json.WriteString(Names.Expert, vote.Expert.Value);
+        if (vote.Replica.Name != vote.Expert)
+            json.WriteString("replica"u8, vote.Replica.Name.Value);
         json.WriteNumber(Names.Weight, MathF.Round(vote.Weight, 5));
         if (vote.LogProbability is { } logProbability)
             LogProbabilityJson.WriteNumber(json, Names.LogProb, logProbability);

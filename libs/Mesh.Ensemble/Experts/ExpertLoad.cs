@@ -3,8 +3,11 @@ namespace Mesh.Ensemble.Experts;
 /// <summary>What is under way at one replica, for as long as a connection lasts. Sums of atomic additions: no step waits for another, in whatever order they begin and end.</summary>
 public sealed class ExpertLoad
 {
+    /// <summary>After a failure, so long no session chooses it while there is another replica.</summary>
+    private static readonly TimeSpan Doubt = TimeSpan.FromSeconds(2);
+
     private int _outstanding, _sessions;
-    private long _work, _tokens, _unread;
+    private long _work, _tokens, _unread, _doubtedUntil = long.MinValue, _usedAt;
     private volatile int _otherSessions;
     private volatile bool _isLeaving, _isSilent;
 
@@ -45,6 +48,16 @@ public sealed class ExpertLoad
         Begin(time.GetElapsedTime(0).Ticks);
         return new(this, time);
     }
+
+    /// <param name="now">Ticks of the token loop's clock, as in the other members.</param>
+    internal bool IsSound(long now) => !_isLeaving && !_isSilent && now >= Volatile.Read(ref _doubtedUntil);
+
+    internal void OnFailed(long now) => Volatile.Write(ref _doubtedUntil, now + Doubt.Ticks);
+
+    internal void OnUsed(long now) => Volatile.Write(ref _usedAt, now);
+
+    /// <summary>Since its last session of this router ended.</summary>
+    internal TimeSpan IdleFor(long now) => TimeSpan.FromTicks(Sessions > 0 ? 0 : now - Volatile.Read(ref _usedAt));
 
     internal void AddSessions(int count) => Interlocked.Add(ref _sessions, count);
 

@@ -15,10 +15,20 @@ public sealed class ExpertPace(ModelCard card)
 
     /// <summary>The upper bound lets drafts that are nearly certain go on, and with them the measuring.</summary>
     private const double MinVerification = 0.02, MaxVerification = 0.85;
+    /// <summary>What each further session adds to a decode, as a share of it: until that is measured, on a GPU, and where nothing is batched.</summary>
+    private const double UsualSharing = 0.5, MinSharing = 0.05, MaxSharing = 1.5;
+
+    /// <summary>A replica that was slow once is not measured again while others are preferred. So after this long without work, its first guess begins to count again.</summary>
+    private static readonly TimeSpan Stale = TimeSpan.FromMinutes(2);
+
+    private readonly double _guess = card.TokensPerSecond > 0 ? 1 / card.TokensPerSecond : 0.1;
     private readonly Lock _gate = new();
     private Average _way = new(0.001);
     private Average _decode = new(card.TokensPerSecond > 0 ? 1 / card.TokensPerSecond : 0.1);
     private Average _promptToken = new(card.PromptTokensPerSecond > 0 ? 1 / card.PromptTokensPerSecond : 0.01);
+
+    /// <summary>A decode without other sessions, one with them, and how many they were.</summary>
+    private Average _alone, _crowded, _crowd;
     private double _verification = 0.5, _usualWay = -1;
     private int _sincePlain = Fresh;
 
@@ -50,11 +60,25 @@ public sealed class ExpertPace(ModelCard card)
             return TimeSpan.FromSeconds(Math.Min(3600, _way.Value + Math.Max(1, continuation) * _decode.Value + (tokens - 1) * _promptToken.Value));
     }
 
+    /// <summary>Seconds of a decode for one session alone, what each other session adds to it, and seconds for a token of a prompt.</summary>
+    /// <param name="idle">How long it has not been measured.</param>
+    public (double Token, double PerSession, double PromptToken) TimesAfter(TimeSpan idle)
+    {
+        lock (_gate)
+        {
+            var token = _alone.IsKnown ? _alone.Value : _crowded.IsKnown ? _crowded.Value / (1 + UsualSharing * _crowd.Value) : _guess;
+            var sharing = _crowded.IsKnown && token > 0 ? Math.Clamp((_crowded.Value / token - 1) / _crowd.Value, MinSharing, MaxSharing) : UsualSharing;
+            token += Math.Clamp(idle / Stale - 1, 0, 1) * Math.Min(0, _guess - token);
+            return (token, token * sharing, _promptToken.Value);
+        }
+    }
+
     /// <summary>A step was answered.</summary>
     /// <param name="compute">What the expert says it spent; never believed beyond <paramref name="elapsed"/>.</param>
     /// <param name="drafts">Of the <paramref name="tokens"/>.</param>
     /// <param name="wasAlone">No other session had a step at this expert.</param>
-    public void Record(int tokens, int continuation, TimeSpan elapsed, TimeSpan compute, int drafts = 0, bool wasAlone = true)
+    /// <param name="others">The replica's other sessions, of all routers.</param>
+    public void Record(int tokens, int continuation, TimeSpan elapsed, TimeSpan compute, int drafts = 0, bool wasAlone = true, int others = 0)
     {
         var total = Math.Max(0, elapsed.TotalSeconds);
         var work = Math.Clamp(compute.TotalSeconds, 0, total);
@@ -74,10 +98,22 @@ public sealed class ExpertPace(ModelCard card)
             }
             else
             {
-                _decode.Add(work / (decodes + (tokens - 1) * _verification));
+                RecordDecode(work / (decodes + (tokens - 1) * _verification), others);
                 _sincePlain = tokens == 1 && wasAlone ? 0 : Fresh;
             }
         }
+    }
+
+    private void RecordDecode(double seconds, int others)
+    {
+        _decode.Add(seconds);
+        if (others <= 0)
+        {
+            _alone.Add(seconds);
+            return;
+        }
+        _crowded.Add(seconds);
+        _crowd.Add(others);
     }
 
     /// <summary>The first few values count more, and the first takes the place of the guess.</summary>
@@ -85,6 +121,8 @@ public sealed class ExpertPace(ModelCard card)
     {
         private int _count;
         public double Value = value;
+
+        public readonly bool IsKnown => _count > 0;
 
         public void Add(double value) => Value += (value - Value) * Math.Max(0.1, 1.0 / ++_count);
     }

@@ -10,13 +10,14 @@ public sealed class PeerIndex
 {
     private static readonly ConditionalWeakTable<ExpertPeer[], PeerIndex> Known = [];
 
-    private readonly Dictionary<ExpertId, ExpertPeer[]> _byExpert;
+    private readonly Dictionary<ExpertId, int> _places = [];
     private readonly Dictionary<ExpertId, ExpertPeer> _byReplica = [];
 
     private PeerIndex(ExpertPeer[] peers)
     {
-        Experts = [.. peers.GroupBy(peer => peer.Id, (_, replicas) => replicas.ToArray())];
-        _byExpert = Experts.ToDictionary(replicas => replicas[0].Id);
+        Experts = [.. peers.GroupBy(peer => peer.Id, (expert, replicas) => replicas.OrderBy(peer => peer.Replica.Name != expert).ToArray())];
+        foreach (var replicas in Experts)
+            _places.Add(replicas[0].Id, _places.Count);
         foreach (var peer in peers)
             _byReplica.TryAdd(peer.Replica.Name, peer);
     }
@@ -27,10 +28,14 @@ public sealed class PeerIndex
     public static PeerIndex Of(ImmutableArray<ExpertPeer> peers) => Known.GetValue(ImmutableCollectionsMarshal.AsArray(peers)!, static array => new(array));
 
     /// <summary>None if it has no replica that is ready.</summary>
-    public ExpertPeer[] ReplicasOf(ExpertId expert) => _byExpert.GetValueOrDefault(expert) ?? [];
+    public ExpertPeer[] ReplicasOf(ExpertId expert) => _places.TryGetValue(expert, out var place) ? Experts[place] : [];
 
     public ExpertPeer? Find(ReplicaId replica) => _byReplica.GetValueOrDefault(replica.Name);
 
     /// <summary>The expert that a name means, be it the expert's own or a replica's.</summary>
     public ExpertId ExpertOf(ExpertId name) => _byReplica.GetValueOrDefault(name)?.Id ?? name;
+
+    /// <summary>Those of <see cref="Experts"/> that these names mean.</summary>
+    internal IEnumerable<ExpertPeer[]> Among(IEnumerable<ExpertId> names) =>
+        names.Select(name => _places.GetValueOrDefault(ExpertOf(name), -1)).Where(place => place >= 0).Distinct().Order().Select(place => Experts[place]);
 }

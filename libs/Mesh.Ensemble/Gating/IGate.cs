@@ -28,6 +28,9 @@ public interface IGate
     /// <summary>Finite; the higher the better.</summary>
     double Score(int expert);
 
+    /// <summary>The score that an expert would begin with if it joined now, without its prior.</summary>
+    double Expects(ExpertId expert) => 0;
+
     /// <summary>For how many of the newest tokens a log-probability still makes a difference; 0 asks for none.</summary>
     int Memory { get; }
 

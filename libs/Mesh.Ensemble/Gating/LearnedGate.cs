@@ -32,5 +32,7 @@ public sealed class LearnedGate(GateModel model, QuestionScores? question = null
 
     public double Gain(int age, double advantage) => _evidence.Gain(age, advantage);
 
+    public double Expects(ExpertId expert) => _prior.Score(_prior.ColumnOf(expert.Value));
+
     public double Score(int expert) => _evidence.Score(expert) + _prior.Score(_columns[expert]);
 }

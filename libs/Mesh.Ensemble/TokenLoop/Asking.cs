@@ -28,7 +28,7 @@ internal sealed class Asking(
     }
 
     /// <summary>Of a lane's request, the tokens that its expert must decode, and how many of them are drafts.</summary>
-    public (int Tokens, int Drafts) WorkOf(StepRequest request) => drafting.AreComputed ? (1, 0) : (request.TokenCount, request.Drafts);
+    public (int Tokens, int Drafts) WorkOf(StepRequest request) => drafting.AreComputed && request.Position > 0 ? (1, 0) : (request.TokenCount, request.Drafts);
 
     /// <param name="extends">The round lasts until this question's own deadline, if that is later.</param>
     public void Ask(Lane lane, long now, bool extends)
@@ -36,7 +36,7 @@ internal sealed class Asking(
         lane.Settle();
         var request = lane.Request;
         var from = FirstPositionFor(lane);
-        request.Reset(roster.Session, ++_turn, from);
+        request.Reset(lane.Seat.Session, ++_turn, from);
         request.Append(text.Tokens[from..]);
         if (lane.IsVoter)
         {

@@ -10,6 +10,9 @@ namespace Mesh.Ensemble.TokenLoop;
 internal sealed partial class Collecting(
     SessionRouting routing, Roster roster, Round round, Evidence evidence, Patience patience, Selection selection, Asking asking, Signal signal, ILogger logger)
 {
+    /// <summary>How often a replica that another could replace is looked at while it is awaited: its silence brings no signal.</summary>
+    private static readonly TimeSpan SilenceInterval = TimeSpan.FromMilliseconds(250);
+
     /// <summary>Nobody is being asked who is likely to be there, and nobody could be.</summary>
     public bool IsStarving { get; private set; }
 
@@ -30,13 +33,13 @@ internal sealed partial class Collecting(
         return mayEnd && (missing == 0 || patience.MayGoWithout(roster.Lanes, voters, now)) ? null : wake;
     }
 
-    /// <summary>Looks at the lane's step, if it has ended, and asks again whoever has lost its cache. A voter whose old step has only now ended gets the new question.</summary>
+    /// <summary>Looks at the lane's step, if it has ended, and asks again whoever has lost its cache or its replica. A voter whose old step has only now ended gets the new question.</summary>
     public void Take(Lane lane, long now)
     {
         if (lane.State != LaneState.Asked || lane.Step.IsUnderWay)
             return;
         var isOld = lane.Round != round.Number;
-        var again = lane.Take() && Judge(lane, now);
+        var again = lane.Take() ? Judge(lane, now) || (lane.State == LaneState.Dropped && roster.Move(lane, now)) : lane.HasMoved;
         if ((again || (lane.IsVoter && isOld)) && lane.FreeAt <= now)
             asking.Ask(lane, now, extends: lane.IsVoter && !HasVote());
     }
@@ -70,7 +73,8 @@ internal sealed partial class Collecting(
             var (tokens, drafts) = asking.WorkOf(request);
             // Cached tokens would make the expert look far faster than it is.
             tokens -= Math.Clamp(reply.Cached, 0, tokens - drafts - 1);
-            lane.Pace.Record(tokens, reply.ContinuationCount, elapsed, TimeSpan.FromMicroseconds(reply.ComputeMicroseconds), drafts, lane.Peer.Load.Outstanding == 0);
+            var (load, compute) = (lane.Peer.Load, TimeSpan.FromMicroseconds(reply.ComputeMicroseconds));
+            lane.Pace.Record(tokens, reply.ContinuationCount, elapsed, compute, drafts, load.Outstanding == 0, load.Sessions - 1 + load.OtherSessions);
             lane.Answer(round.Number);
             // The prompt's scores wait for the end of the first round, when its mixture is known.
             if (round.Number > 1)
@@ -122,7 +126,7 @@ internal sealed partial class Collecting(
             if (lane.IsDoubtful(now))
                 doubtful++;
             if (lane.State == LaneState.Asked)
-                wake = Math.Min(wake, lane.HardLimit);
+                wake = Math.Min(wake, lane.Seat.HasChoice ? Math.Min(lane.HardLimit, now + SilenceInterval.Ticks) : lane.HardLimit);
             if (!lane.IsVoter || lane.Round != round.Number || now >= lane.Deadline)
                 continue;
             inTime++;

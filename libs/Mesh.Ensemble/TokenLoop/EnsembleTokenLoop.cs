@@ -33,10 +33,15 @@ public sealed class EnsembleTokenLoop : ITokenLoop
     internal IGatePrior[] Priors { get; }
     internal IGatePrior[] SelectionPriors { get; }
     internal LanePool Lanes { get; } = new();
+    internal Rotation Rotation { get; } = new();
+
+    /// <summary>Held while a session chooses among replicas.</summary>
+    internal Lock Choosing { get; } = new();
+
     internal Disownments Disownments { get; } = new();
 
     /// <summary>
-    /// Told of an expert that was disowned, and of the answers that it had a part in which could not be taken back any more (<see cref="GenerationRequest.Answer"/>):
+    /// Told of a replica that was disowned, and of the answers that it had a part in which could not be taken back any more (<see cref="GenerationRequest.Answer"/>):
     /// at once of those among the newest 4096 that have ended, later of others when they end. Called on any thread; must be quick and must not throw.
     /// </summary>
     public Action<ExpertId, IReadOnlyList<string>>? OnDisowned { get; set; }
@@ -55,10 +60,12 @@ public sealed class EnsembleTokenLoop : ITokenLoop
         return Generation.RunAsync(this, request, cancellationToken);
     }
 
-    public void Disown(ExpertId expert)
+    public IReadOnlyList<ExpertId> ExpertsBefore(ReadOnlySpan<int> prompt) => Rotation.ExpertsBefore(prompt, forgets: false);
+
+    public void Disown(ExpertId replica)
     {
-        if (Disownments.Add(expert) is { Count: > 0 } answers)
-            OnDisowned?.Invoke(expert, answers);
+        if (Disownments.Add(replica) is { Count: > 0 } answers)
+            OnDisowned?.Invoke(replica, answers);
     }
 }
 

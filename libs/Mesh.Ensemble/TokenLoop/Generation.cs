@@ -39,7 +39,7 @@ internal sealed class Generation : IDisposable
     {
         (_loop, _request, _cancellationToken, _routing, _text) = (loop, request, cancellationToken, new(loop, request), new(request.Prompt.Span, request.Vocabulary));
         _span = GenerationSpan.Start(request, _routing.Options);
-        _roster = new(loop, _routing, _text, _span, _signal);
+        _roster = new(loop, request, _routing, _text, _span, _signal);
         _round = new(_routing);
         var evidence = new Evidence(_routing, _text, request.Observer);
         _selection = new(_routing, _text);
@@ -155,6 +155,7 @@ internal sealed class Generation : IDisposable
         _text.Fit(_routing.Options.SlideAnchor);
         _routing.Follow(_text, _roster.Lanes);
         _roster.Follow();
+        _roster.Mend(_round.BegunAt, isMidRound: false);
     }
 
     /// <summary>Who is asked, and which drafts are verified.</summary>
@@ -208,10 +209,12 @@ internal sealed class Generation : IDisposable
         _cancellationToken.ThrowIfCancellationRequested();
         var now = Now;
         _roster.Follow();
+        _roster.Mend(now, isMidRound: true);
         if (_collecting.IsOver(now) is not { } wake)
             return true;
         if (_collecting.IsStarving)
         {
+            _roster.Widen();
             _roster.Watch();
             var end = (_noneSince ??= now) + _routing.Options.NoExpertGrace.Ticks;
             // Nobody has answered, so no token is under way: others may be allowed by now.
@@ -241,9 +244,13 @@ internal sealed class Generation : IDisposable
         _request.Observer?.OnRound(elapsed, Events.Count);
         foreach (var lane in _roster.Lanes)
         {
+            if (!lane.WasAsked)
+                lane.Seat.Vacate();
             if (!lane.IsVoter)
                 continue;
             lane.EndRound(now);
+            lane.Peer.Load.AddTokens(lane.HasAnswered ? Events.Count : 0);
+            _request.Observer?.OnWeight(lane.Peer, lane.Weight, Events.Count);
             _request.Observer?.OnVote(lane.Peer.Id, lane.Weight, lane.HasAnswered ? lane.Step.Elapsed : null, Events.Count);
         }
     }

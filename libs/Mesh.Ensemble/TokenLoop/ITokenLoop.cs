@@ -19,11 +19,15 @@ public interface ITokenLoop
     /// <exception cref="ArgumentException">An empty prompt or a token outside the vocabulary.</exception>
     IAsyncEnumerable<TokenEvent> RunAsync(GenerationRequest request, CancellationToken cancellationToken = default);
 
+    /// <summary>The experts that had the conversation's last turn, where a session had to choose among many.</summary>
+    /// <param name="prompt">At least one token.</param>
+    IReadOnlyList<ExpertId> ExpertsBefore(ReadOnlySpan<int> prompt) => [];
+
     /// <summary>
-    /// An expert was found to answer otherwise than the model it declares. Answers under way go on without it, from the first token that would have been another and
-    /// that can still be taken back. Answers that begin later are not concerned: whoever calls this takes the expert out of the pool first.
+    /// A replica was found to answer otherwise than the model it declares. Answers under way go on without it, from the first token that would have been another and
+    /// that can still be taken back. Answers that begin later are not concerned: whoever calls this takes the replica out of the pool first.
     /// </summary>
-    void Disown(ExpertId expert)
+    void Disown(ExpertId replica)
     {
     }
 }
@@ -48,7 +52,7 @@ public sealed record GenerationRequest
     /// <summary>Tokens that end the text and are not part of it (the model's end-of-generation tokens).</summary>
     public required IReadOnlySet<int> EndTokens { get; init; }
 
-    /// <summary>Ask this expert alone instead of the mixture.</summary>
+    /// <summary>Ask this expert or replica alone instead of the mixture.</summary>
     public ExpertId? Only { get; init; }
 
     /// <summary>

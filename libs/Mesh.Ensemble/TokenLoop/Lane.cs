@@ -1,32 +1,9 @@
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Tracing;
 
 namespace Mesh.Ensemble.TokenLoop;
-
-/// <summary>What an expert is to the round under way. <see cref="Lane.BeginRound"/> makes it a witness or nothing, <see cref="Lane.BecomeVoter"/> a voter.</summary>
-internal enum RoundPart
-{
-    /// <summary>Its answer is not looked at in this round.</summary>
-    None,
-    /// <summary>Its answer counts as evidence and has no share in the token.</summary>
-    Witness,
-    /// <summary>Its answer is mixed, if it comes in time.</summary>
-    Voter,
-}
-
-/// <summary>What the round has of an expert.</summary>
-internal enum LaneState
-{
-    /// <summary>Nothing. Every round begins here, but for those who are still asked.</summary>
-    Idle,
-    /// <summary><see cref="Lane.Ask"/> has sent a question, and nobody has looked at its end. <see cref="Lane.Take"/> does, which leads to one of the others.</summary>
-    Asked,
-    /// <summary><see cref="Lane.Answer"/>: the reply is good and of this round.</summary>
-    Answered,
-    /// <summary><see cref="Lane.Drop"/>: there is no answer, and <see cref="Lane.Dropped"/> says why. It may be asked again.</summary>
-    Dropped,
-}
 
 /// <summary>One expert in one session: what it does, and what is known of its cache. Only the session's own loop changes it. Pooled.</summary>
 internal sealed class Lane
@@ -49,10 +26,13 @@ internal sealed class Lane
     public Lane(LanePool home) => Step = new(() =>
     {
         (Peer, _text, _trace, Span, _translation) = (null!, null!, null, null, null);
+        Seat.Replicas = [];
         home.Return(this);
     });
 
     public Step Step { get; }
+
+    public Seat Seat { get; } = new();
     public StepRequest Request => Step.Request;
     public StepReply Reply => Step.Reply;
     public ExpertPeer Peer { get; private set; } = null!;
@@ -60,6 +40,9 @@ internal sealed class Lane
 
     /// <summary>Its number at the gate.</summary>
     public int Number { get; private set; }
+    /// <summary>Among lanes that stand equal, the lowest goes first.</summary>
+    public int Precedence { get; set; }
+
     public Foresight Foresight { get; } = new();
 
     /// <summary>Its part in the trace, where somebody collects one.</summary>
@@ -94,8 +77,14 @@ internal sealed class Lane
     /// <summary>Its share of the mixture.</summary>
     public float Weight { get; private set; }
 
-    /// <summary>The first token of the answer, from 0, that it had weight in; <see cref="int.MaxValue"/> while there is none.</summary>
+    /// <summary>The first token of the answer, from 0, that its replica had weight in; <see cref="int.MaxValue"/> while there is none.</summary>
     public int FirstPart { get; private set; }
+
+    /// <summary>The replicas that had weight in the answer.</summary>
+    public IEnumerable<ExpertId> Parts => Seat.Earlier.Append((Replica: Peer.Replica.Name, FirstPart)).Where(part => part.FirstPart < int.MaxValue).Select(part => part.Replica);
+
+    /// <summary>It voted, and its new replica has not answered yet. It is waited for, so that the text is the one that it would have been.</summary>
+    public bool HasMoved { get; private set; }
 
     public bool IsVoter => Part == RoundPart.Voter;
     public bool HasAnswered => State == LaneState.Answered;
@@ -117,7 +106,9 @@ internal sealed class Lane
     public long FreeAt => Admission == Admission.Listed && State is LaneState.Idle or LaneState.Dropped ? _retryAt : long.MaxValue;
 
     /// <summary>Tokens of the session's text that the expert's window holds: those that its own markup takes are not there.</summary>
-    public int Window => Peer.Card.ContextLength - Math.Max(0, _translation?.Excess ?? 0);
+    public int Window => Peer.Card.ContextLength - Excess;
+
+    public int Excess => Math.Max(0, _translation?.Excess ?? 0);
 
     /// <summary>An expert joins the session.</summary>
     /// <param name="translation">For one that reads the prompt otherwise.</param>
@@ -127,7 +118,20 @@ internal sealed class Lane
         (Admission, Part, State, _asked, Dropped) = (Admission.Listed, RoundPart.None, LaneState.Idle, null, null);
         (_isGivenUp, _isUnsettled, _isOutdated, _wasUnreachable, IsOvertaken, FirstPart) = (false, false, false, false, false, int.MaxValue);
         (Held, Round, Rank, _prior, Weight, _epoch, _failures, _resends, _due, _retryAt) = (0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+        (HasMoved, Precedence) = (false, 0);
         Foresight.Clear();
+        Seat.Earlier.Clear();
+    }
+
+    /// <summary>Another replica takes over. What the old one is still asked will not be looked at.</summary>
+    public void MoveTo(ExpertPeer peer, ExpertPace pace)
+    {
+        if (FirstPart < int.MaxValue)
+            Seat.Earlier.Add((Peer.Replica.Name, FirstPart));
+        Seat.Vacate();
+        DropQuestion();
+        (Peer, Pace, Seat.Session, Admission, _asked, HasMoved) = (peer, pace, SessionId.New(), Admission.Listed, null, IsVoter);
+        (Held, _failures, _retryAt, _isUnsettled, _wasUnreachable, FirstPart) = (0, 0, 0, false, false, int.MaxValue);
     }
 
     /// <summary>The pool lists the expert, perhaps as one that has registered anew.</summary>
@@ -167,18 +171,18 @@ internal sealed class Lane
     /// <param name="agreed">Positions below this one name the same tokens as before.</param>
     public void Cut(int agreed)
     {
-        if (State == LaneState.Asked)
-        {
-            _isOutdated = true;
-            Overtake();
-        }
+        DropQuestion();
         Foresight.Cut(_text.Appended, agreed == _text.Count ? Math.Min(Foresight.CountedTo, agreed) : _text.Count);
         (Held, _epoch) = (Math.Min(Held, agreed), _text.Epoch);
         Acquit(_text.Answered);
     }
 
     /// <summary>It made no difference from this token of the answer on.</summary>
-    public void Acquit(int from) => FirstPart = FirstPart < from ? FirstPart : int.MaxValue;
+    public void Acquit(int from)
+    {
+        FirstPart = FirstPart < from ? FirstPart : int.MaxValue;
+        Seat.Acquit(from);
+    }
 
     /// <summary>How it would stand with this score.</summary>
     public double RankWith(double score) => score + _prior;
@@ -237,6 +241,7 @@ internal sealed class Lane
     public bool Take()
     {
         State = LaneState.Idle;
+        Seat.OnRead();
         if (_isOutdated || (IsOvertaken && Step.Failure is OperationCanceledException))
         {
             _isOutdated = false;
@@ -251,7 +256,7 @@ internal sealed class Lane
     /// <summary>The reply is good; it is of this round if the question was.</summary>
     public void Answer(long round)
     {
-        (_failures, _isUnsettled) = (0, true);
+        (_failures, _isUnsettled, HasMoved) = (0, true, false);
         State = Round == round ? LaneState.Answered : LaneState.Idle;
     }
 
@@ -265,7 +270,8 @@ internal sealed class Lane
     /// <summary>The step brought nothing that can be used. What the expert has is uncertain now; sending it again is harmless: a step is idempotent.</summary>
     public void Drop(string reason, long now)
     {
-        (State, Dropped) = (LaneState.Dropped, reason);
+        (State, Dropped, HasMoved) = (LaneState.Dropped, reason, false);
+        Peer.Load.OnFailed(now);
         if (reason == DropReason.Unreachable)
             _wasUnreachable = _asked == Peer;
         if (reason == DropReason.ContextFull)
@@ -290,5 +296,13 @@ internal sealed class Lane
         else
             return;
         Span?.OnLate(past, _text.Count);
+    }
+
+    private void DropQuestion()
+    {
+        if (State != LaneState.Asked)
+            return;
+        _isOutdated = true;
+        Overtake();
     }
 }

@@ -24,7 +24,7 @@ internal sealed class RollBack(
         while (_seen.Next is { } next)
         {
             _seen = next;
-            hadPart |= roster.Disown(next.Expert) is { FirstPart: < int.MaxValue };
+            hadPart |= roster.Disown(next.Expert);
         }
         return hadPart && Undo();
     }
@@ -34,7 +34,7 @@ internal sealed class RollBack(
     {
         if (request.Answer is not { } answer)
             return;
-        ExpertId[] experts = [.. roster.Lanes.Where(static lane => lane.FirstPart < int.MaxValue).Select(static lane => lane.Peer.Id)];
+        ExpertId[] experts = [.. roster.Lanes.SelectMany(static lane => lane.Parts)];
         foreach (var expert in loop.Disownments.End(answer, experts, _first))
             loop.OnDisowned?.Invoke(expert, [answer]);
     }
@@ -47,7 +47,7 @@ internal sealed class RollBack(
         var from = length - undoable;
         var kept = undoable == 0 ? length : choice.Repeat(lanes, from);
         foreach (var lane in lanes)
-            if (routing.HasDisowned(lane.Peer.Id))
+            if (routing.HasDisowned(lane))
                 lane.Acquit(from);
         if (kept == length)
             return false;

@@ -8,7 +8,7 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
     /// <summary>A lane that lacks more tokens than this is not waited for.</summary>
     private const int NearlyThere = 32;
 
-    private static readonly Comparison<Lane> ByRank = (a, b) => a.Rank != b.Rank ? b.Rank.CompareTo(a.Rank) : a.Number.CompareTo(b.Number);
+    private static readonly Comparison<Lane> ByRank = (a, b) => a.Rank != b.Rank ? b.Rank.CompareTo(a.Rank) : (a.Precedence, a.Number).CompareTo((b.Precedence, b.Number));
 
     private readonly List<Lane> _ranked = [];
     private readonly Shortlist _shortlist = new(routing);
@@ -94,7 +94,7 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
     public List<Lane>? StandIns() => routing.Gate.AskedShare is { } share ? _shortlist.Of(_ranked, share, standsIn: true) : null;
 
     /// <summary>Whether it lacks so little of the text that it can be waited for.</summary>
-    public bool IsNear(Lane lane) => routing.Options.Deterministic || text.Count - lane.Held <= NearlyThere;
+    public bool IsNear(Lane lane) => routing.Options.Deterministic || lane.HasMoved || text.Count - lane.Held <= NearlyThere;
 
     /// <summary>They are waited for however far behind they are, for nobody else is up to date. A better one that has failed is tried again beside them.</summary>
     private void SelectFew(double share)

@@ -20,7 +20,7 @@ internal sealed class SessionRouting
     {
         (_loop, _request, _source) = (loop, request, request.Routing ?? loop.Routing);
         Snapshot = _source.Current;
-        Options = Snapshot.Options.Settled;
+        (Options, Filter) = (Snapshot.Options.Settled, FilterOf(Snapshot));
         var peers = loop.Pool.Peers;
         Gate = NewGate(peers.FirstOrDefault(static peer => peer.Writes));
         foreach (var token in request.Prompt.Span)
@@ -33,15 +33,19 @@ internal sealed class SessionRouting
 
     public IGate Gate { get; private set; }
 
-    public bool Admits(ExpertPeer peer) => peer.Writes && (_request.Only is not { } only || peer.Id == only) && Snapshot.Experts.Admits(peer.Id) && !HasDisowned(peer.Id);
+    /// <summary>The same object as long as it admits the same experts.</summary>
+    public ExpertFilter Filter { get; private set; }
 
-    public bool HasDisowned(ExpertId expert) => _disowned.Contains(expert);
+    public bool Admits(ExpertPeer peer) => Filter.Admits(peer) && !_disowned.Contains(peer.Replica.Name);
 
-    /// <summary>The expert takes no part in this session any more, whatever people say of it later.</summary>
-    public void Disown(ExpertId expert)
+    /// <summary>Whether a replica that gave this lane's votes was disowned.</summary>
+    public bool HasDisowned(Lane lane) => _disowned.Contains(lane.Peer.Replica.Name) || lane.Seat.Earlier.Exists(part => _disowned.Contains(part.Replica));
+
+    /// <summary>The replica takes no part in this session any more, whatever people say of it later.</summary>
+    public void Disown(ExpertId replica)
     {
-        if (!HasDisowned(expert))
-            _disowned.Add(expert);
+        if (!_disowned.Contains(replica))
+            _disowned.Add(replica);
     }
 
     /// <summary>Null for one that reads the session's own prompt.</summary>
@@ -49,7 +53,10 @@ internal sealed class SessionRouting
         _request.OwnPrompts?.Of(peer) is { } own && (own.Ends.Count > 0 || !own.Tokens.Span.SequenceEqual(_request.Prompt.Span)) ? new(_request.Prompt.Span, own) : null;
 
     /// <summary>An expert joins; returns its number at the gate.</summary>
-    public int Add(ExpertPeer peer) => Gate.Add(peer.Id, Sum(_loop.Priors, peer) + (Snapshot.Prior is { } own ? Sum([own], peer) : 0));
+    public int Add(ExpertPeer peer) => Gate.Add(peer.Id, BeliefIn(peer));
+
+    /// <summary>The score that an expert would begin with, in nats.</summary>
+    public double ExpectedOf(ExpertPeer peer) => Gate.Expects(peer.Id) + BeliefIn(peer);
 
     /// <summary>What counts beside the gate's score when a round's experts are selected. A deterministic session does not look at what else is going on.</summary>
     public double PriorOf(ExpertPeer peer) => Options.Deterministic ? 0 : Sum(_loop.SelectionPriors, peer);
@@ -61,6 +68,8 @@ internal sealed class SessionRouting
             return;
         var old = Snapshot;
         (Snapshot, Options) = (now, now.Options.Settled);
+        if (!ReferenceEquals(now.Experts, old.Experts))
+            Filter = FilterOf(now);
         if (!now.HasGateOf(old))
             ReplaceGate(text, lanes);
     }
@@ -76,6 +85,10 @@ internal sealed class SessionRouting
         foreach (var lane in lanes)
             lane.Foresight.Repeat(Gate, lane.Number, text.Appended);
     }
+
+    private ExpertFilter FilterOf(RoutingSnapshot snapshot) => _request.Only is { } only ? snapshot.Experts.And(new([only])) : snapshot.Experts;
+
+    private double BeliefIn(ExpertPeer peer) => Sum(_loop.Priors, peer) + (Snapshot.Prior is { } own ? Sum([own], peer) : 0);
 
     private double Sum(ReadOnlySpan<IGatePrior> priors, ExpertPeer peer)
     {

@@ -44,7 +44,7 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
             var token = _sampler.Draw(Key(text.Epoch), text.Count);
             var accepted = token == draft;
             var mode = !drafting.IsOn ? "plain" : drafts.Length == 0 ? "plain: no draft" : "speculative";
-            var trace = request.Trace ? TraceWriter.Write(lanes, token, place, place == 0 ? elapsed : TimeSpan.Zero, mode, routing.Snapshot) : null;
+            var trace = request.Trace ? TraceWriter.Write(roster, token, place, place == 0 ? elapsed : TimeSpan.Zero, mode, routing.Snapshot) : null;
             var logProbability = mixture.LogProbability(token);
             var finish = Add(token, logProbability);
             evidence.OnDrawn(lanes, place, wasShown: accepted && drafting.IsOfExperts);
@@ -141,7 +141,7 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
         _voters.Clear();
         Span<double> scores = stackalloc double[Mixture.MostExperts];
         foreach (var vote in step.Votes)
-            if (!routing.HasDisowned(lanes[vote.Expert].Peer.Id))
+            if (!routing.HasDisowned(lanes[vote.Expert]))
             {
                 (scores[_voters.Count], _distributions[_voters.Count]) = (vote.Score, vote.Distribution);
                 _voters.Add(lanes[vote.Expert]);
@@ -180,7 +180,7 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
     private void Insert(Lane lane, double score, Span<double> scores)
     {
         var index = _voters.Count;
-        while (index > 0 && (scores[index - 1] < score || (scores[index - 1] == score && _voters[index - 1].Number > lane.Number)))
+        while (index > 0 && (scores[index - 1] < score || (scores[index - 1] == score && _voters[index - 1].Precedence > lane.Precedence)))
             index--;
         if (index >= routing.Options.K)
             return;
@@ -206,10 +206,10 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
 internal static class TraceWriter
 {
     /// <param name="place">Which distribution of the answers the token was drawn from.</param>
-    public static TokenTrace Write(List<Lane> lanes, int token, int place, TimeSpan elapsed, string mode, RoutingSnapshot routing)
+    public static TokenTrace Write(Roster roster, int token, int place, TimeSpan elapsed, string mode, RoutingSnapshot routing)
     {
-        var votes = new List<ExpertVote>(lanes.Count);
-        foreach (var lane in lanes)
+        var votes = new List<ExpertVote>(roster.Lanes.Count);
+        foreach (var lane in roster.Lanes)
         {
             if (!lane.IsVoter)
                 continue;
@@ -218,7 +218,7 @@ internal static class TraceWriter
                 chance = listed.LogProbabilities[index];
             var dropped = lane.HasAnswered ? lane.Weight > 0 ? null : DropReason.Surplus : lane.Dropped ?? DropReason.Late;
             var milliseconds = lane.HasAnswered ? lane.Step.Elapsed.TotalMilliseconds : elapsed.TotalMilliseconds;
-            votes.Add(new(lane.Peer.Id, lane.Weight, chance, milliseconds, lane.HasAnswered ? lane.Reply.WireBytes : 0, dropped));
+            votes.Add(new(roster.NameOf(lane), lane.Weight, chance, milliseconds, lane.HasAnswered ? lane.Reply.WireBytes : 0, dropped) { Replica = lane.Peer.Replica });
         }
         votes.Sort(static (a, b) => b.Weight.CompareTo(a.Weight));
         return new(elapsed.TotalMilliseconds, votes, mode, routing);

@@ -8,10 +8,13 @@ public interface IExpertDirectory
     /// <summary>A snapshot of every known replica under its own name, in order of registration. An expert's first replica has the expert's name.</summary>
     IReadOnlyList<ExpertStatus> List();
 
+    /// <summary>Those of <see cref="List"/> that are on the mesh's workers, without looking at joined machines.</summary>
+    IReadOnlyList<ExpertStatus> ListOwn() => [.. List().Where(e => e.Model is not { IsJoined: true })];
+
     /// <summary>One entry of <see cref="List"/>, without looking at the others.</summary>
     ExpertStatus? Find(ExpertId name) => List().FirstOrDefault(e => e.Id == name);
 
-    /// <summary>The names of the experts, without their further replicas, in order of registration.</summary>
+    /// <summary>The names of the experts, without their further replicas, in order of registration. It is another list after every change of any state.</summary>
     IReadOnlyList<ExpertId> Experts => [.. List().Select(e => e.Id).Where(name => ExpertOf(name) == name)];
 
     /// <summary>The expert that the replica of this name is a copy of. Any other name is given back.</summary>

@@ -24,15 +24,18 @@ public static class ModelLookup
     {
         if (model == Mixture)
             return new(null, null);
-        var all = experts.List();
+        if (ById(model) is { } exact)
+            return exact;
+        var all = experts.ListOwn();
         return FindTagged(model)
             ?? (model.IndexOf(Library, StringComparison.Ordinal) is >= 0 and var at && (at == 0 || model[at - 1] == '/') ? FindTagged(model[(at + Library.Length)..]) : null);
+
+        ModelTarget? ById(string name) => ExpertId.TryParse(name, out var id) && experts.Find(id) is { } expert ? new(expert, null) : null;
 
         ModelTarget? FindTagged(string name) => Find(name) ?? Find(name.EndsWith(Latest, StringComparison.OrdinalIgnoreCase) ? name[..^Latest.Length] : name + Latest);
 
         ModelTarget? Find(string name) => name == Mixture ? new(null, null)
-            : all.FirstOrDefault(e => e.Id.Value == name) is { } expert ? new(expert, null)
-            : Given(name, StringComparer.Ordinal) ?? Given(name, StringComparer.OrdinalIgnoreCase)
+            : ById(name) ?? Given(name, StringComparer.Ordinal) ?? Given(name, StringComparer.OrdinalIgnoreCase)
             ?? (all.FirstOrDefault(e => PulledNames.Means(name, experts.SpecOf(e.Id))) is { } pulled ? new ModelTarget(pulled, null) : null);
 
         ModelTarget? Given(string name, StringComparer comparer) =>

@@ -41,11 +41,14 @@ public abstract class DelayedExperts
         }
     });
 
-    /// <summary>"a" alone is asked for each token after the first, and nobody else while it is there.</summary>
+    /// <summary>The first choice alone is asked for each token after the first, and nobody else while it is there.</summary>
     private protected static readonly EnsembleOptions FirstChoice = new()
     {
         K = 1, Gate = GateKind.Uniform, Hysteresis = 1000, RefreshInterval = 0, NegligibleWeight = 1, MinimumDeadline = TimeSpan.FromMilliseconds(100),
     };
+
+    /// <summary>Without it, the prompt decides among equals.</summary>
+    private protected static RoutingSnapshot Favouring(string expert, EnsembleOptions options) => new(options) { Prior = new Favours(expert) };
 
     private protected IEnumerable<string?> DropsOf(string expert) =>
         _events.Select(e => e.Event.Trace!.Votes.SingleOrDefault(v => v.Expert.Value == expert) is { } vote ? vote.Dropped : "not asked");

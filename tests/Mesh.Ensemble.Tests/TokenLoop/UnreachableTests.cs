@@ -112,7 +112,7 @@ public sealed class UnreachableTests : DelayedExperts
         var isCutOff = false;
         var a = Add("a", _ => TimeSpan.FromSeconds(isCutOff ? 5 : 0.02));
         var b = Add("b", Always(20));
-        Run(FirstChoice with { NoExpertGrace = TimeSpan.FromSeconds(3) }, reading: count =>
+        Run(FirstChoice, routing: Favouring("a", FirstChoice with { NoExpertGrace = TimeSpan.FromSeconds(3) }), reading: count =>
         {
             if (count == 5)
                 (isCutOff, a.Failure) = (true, new ExpertUnreachableException(a.Expert, "cut off"));
@@ -133,7 +133,7 @@ public sealed class UnreachableTests : DelayedExperts
         var again = new DelayedExpert(new(old.Expert, old.Inner.Model), _time, Always(1000));
         var askedMeanwhile = new List<int>();
         again.Answering = (_, _) => askedMeanwhile.Add(b.Asked);
-        Run(FirstChoice, reading: async count =>
+        Run(FirstChoice, routing: Favouring("a", FirstChoice), reading: async count =>
         {
             if (count != 5)
                 return;

@@ -48,7 +48,7 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions po
         var side = mesh.Of(arm);
         var phase = side.Phase is null ? new(null, null, 0, 0) : pool.PhaseOf(mesh, side);
         var experts = side.Experts.And(wanted);
-        if (phase.Effective == 0 && Alone(peers.Where(p => p.Writes && experts.Admits(p.Id))) is { } best)
+        if (phase.Effective == 0 && Alone(experts.WritersOf(pool.Experts)) is { } best)
             experts = experts.And(new([best]));
         var options = phase.Effective switch
         {
@@ -71,7 +71,7 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions po
     private ExpertId? Alone(IEnumerable<ExpertPeer> able)
     {
         var peers = able.ToList();
-        return _held?.Snapshot is { Phase.Effective: 0 } held && peers.Find(p => held.Experts.Admits(p.Id)) is { } known ? known.Id : pool.Standings.Best(peers)?.Id;
+        return _held?.Snapshot is { Phase.Effective: 0 } held && peers.Find(held.Experts.Admits) is { } known ? known.Id : pool.Standings.Best(peers)?.Id;
     }
 
     private sealed record Held(MeshRouting Mesh, ImmutableArray<ExpertPeer> Peers, SessionSnapshot Snapshot);

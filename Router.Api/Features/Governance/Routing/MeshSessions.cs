@@ -1,7 +1,10 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
 using Mesh.Governance.Phases;
+using Mesh.Pools.Experts;
 using Mesh.Serving.Answers;
 using Router.Api.Features.Governance.Canary;
 
@@ -10,19 +13,19 @@ namespace Router.Api.Features.Governance.Routing;
 /// <summary>One pool under people's decisions. Begins its sessions, and says which side of a canary each is on.</summary>
 internal sealed class MeshSessions
 {
+    private readonly IExpertDirectory _directory;
     private readonly Func<IEnumerable<ExpertId>> _unloaded;
+    private readonly ConditionalWeakTable<ArmRouting, Online> _online = [];
 
     /// <param name="own">The pool's own settings and gate.</param>
-    /// <param name="unloaded">Its experts that would write after a load.</param>
-    public MeshSessions(IExpertPool experts, RoutingSnapshot own, Func<IEnumerable<ExpertId>> unloaded, ILogger<RoutingSource> log) =>
-        (Experts, _unloaded, Routing) = (experts, unloaded, new(own, Meter, log));
+    /// <param name="unloaded">Its replicas that would write after a load.</param>
+    public MeshSessions(IExpertPool experts, RoutingSnapshot own, IExpertDirectory directory, Func<IEnumerable<ExpertId>> unloaded, ILogger<RoutingSource> log) =>
+        (Experts, _directory, _unloaded, Routing) = (experts, directory, unloaded, new(own, Meter, log));
 
     public IExpertPool Experts { get; }
     public RoutingSource Routing { get; }
     public CanaryMeter Meter { get; } = new();
     public ExpertStandings Standings { get; } = new();
-
-    private IEnumerable<ExpertId> Writers => Experts.Peers.Where(p => p.Writes).Select(p => p.Id).Union(_unloaded());
 
     /// <summary>A user's session. Its side follows from the name that the request gives it, else from <c>user</c>, else from the answer's id.</summary>
     /// <param name="isTried">The canary, if there is one, runs in this pool.</param>
@@ -31,15 +34,27 @@ internal sealed class MeshSessions
         var (mesh, peers) = (Routing.Current, Experts.Peers);
         if (!isTried || mesh.Candidate is null)
             return Peek(plan.Model.Wanted);
-        var arm = mesh.ArmOf(plan.Request.Session ?? plan.Settings.User ?? plan.Id, id => peers.Any(p => p.Id == id));
+        var arm = mesh.ArmOf(plan.Request.Session ?? plan.Settings.User ?? plan.Id, id => PeerIndex.Of(peers).ReplicasOf(id).Length > 0);
         return new(arm, IsMeasured(plan, mesh) ? Meter.Begin(plan.Id, mesh.Canary!.Proposal, arm) : null, this, plan.Model.Wanted);
     }
 
     /// <summary>What a request would be answered with that is no user's session.</summary>
     public MeshSession Peek(ExpertFilter wanted) => new(Arm.Control, null, this, wanted);
 
-    /// <summary>An expert counts whether it is loaded or not, or a phase would change with the memory.</summary>
-    public PhaseStatus PhaseOf(MeshRouting mesh, ArmRouting side) => PhaseTable.Of(side.Phase, mesh.Thresholds, Writers.Count(side.Experts.Admits));
+    /// <summary>An expert counts once, however many replicas it has. It counts whether it is loaded or not, or a phase would change with the memory.</summary>
+    public PhaseStatus PhaseOf(MeshRouting mesh, ArmRouting side) => PhaseTable.Of(side.Phase, mesh.Thresholds, OnlineOf(side));
+
+    /// <summary>Counting looks at every replica, so it is done once after each change.</summary>
+    private int OnlineOf(ArmRouting side)
+    {
+        var (names, peers) = (_directory.Experts, Experts.Peers);
+        if (_online.TryGetValue(side, out var known) && known.Names == names && known.Peers == peers)
+            return known.Count;
+        var unloaded = _unloaded().Where(replica => !_directory.IsOnlyByName(replica) && side.Experts.Admits(_directory.ExpertOf(replica), replica));
+        var count = peers.Where(side.Experts.Admits).Select(peer => peer.Id).Union(unloaded.Select(_directory.ExpertOf)).Count();
+        _online.AddOrUpdate(side, new(names, peers, count));
+        return count;
+    }
 
     /// <summary>
     /// Who names settings has the same ones on both sides. In the default pool, neither do experts that a request names say anything of the mixture. Other pools
@@ -47,5 +62,7 @@ internal sealed class MeshSessions
     /// </summary>
     private bool IsMeasured(AnswerPlan plan, MeshRouting mesh) => mesh.Pool.IsDefault || mesh.ChangesExperts
         ? plan.Model.Only is null && plan.Settings.Ensemble is null or { IsEmpty: true }
-        : (plan.Settings.Ensemble is not { } own || (own with { Experts = null }).IsEmpty) && (plan.Model.Only is null || Writers.Count() < 2);
+        : (plan.Settings.Ensemble is not { } own || (own with { Experts = null }).IsEmpty) && (plan.Model.Only is null || OnlineOf(mesh.Control) < 2);
+
+    private sealed record Online(IReadOnlyList<ExpertId> Names, ImmutableArray<ExpertPeer> Peers, int Count);
 }

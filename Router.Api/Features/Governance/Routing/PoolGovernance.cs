@@ -57,21 +57,30 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, IExpertD
         return governed.Sessions;
     }
 
-    public bool Admits(ModelPool pool, ExpertId expert) => Of(pool).Routing.Current.Control.Experts.Admits(expert);
+    public bool Admits(ModelPool pool, ExpertId expert) => Of(pool).Routing.Current.Control.Experts.Admits(experts.ExpertOf(expert), expert);
 
-    public bool MayAnswer(ModelPool pool, ExpertId expert) => Admits(pool, expert) || Of(pool).Routing.Current.Candidate?.Experts.Admits(expert) == true;
+    public bool MayAnswer(ModelPool pool, ExpertId expert) =>
+        Admits(pool, expert) || Of(pool).Routing.Current.Candidate?.Experts.Admits(experts.ExpertOf(expert), expert) == true;
+
+    public IEnumerable<string> FavouritesOf(ModelPool pool)
+    {
+        var (routing, tokenizer) = (Of(pool).Routing, pool.Tokenizers.Fingerprint);
+        var tried = _newest.Subject is { } subject ? [experts.ExpertOf(subject).Value] : Array.Empty<string>();
+        return new[] { routing.Current.Control, routing.Current.Candidate }.OfType<ArmRouting>().SelectMany(side => routing.GateFor(side, tokenizer)?.Experts ?? []).Concat(tried);
+    }
 
     public IRoutingSource RoutingOf(ModelPool pool, ExpertFilter wanted) => Of(pool).Peek(wanted);
 
-    /// <summary>The pool's experts that write when they are asked, at once or after a load, whatever people decided.</summary>
+    /// <summary>The pool's replicas that write when they are asked, at once or after a load, whatever people decided.</summary>
     public IEnumerable<ExpertStatus> Writers(ModelPool pool) => experts.List().Where(e => e.Model is { EmbeddingsOnly: false } && pools.Of(e.Id) == pool
         && !experts.IsOffline(e.Id) && (e.State is ExpertState.Ready or ExpertState.Unloaded || experts.IsLoading(e.Id)));
 
     /// <summary>The experts that a test of the pool's mixture asks: the loaded ones, or two if fewer are. A test should not push everybody's models out of memory.</summary>
     public string[] SampleOf(ModelPool pool)
     {
-        var able = Writers(pool).Where(e => Admits(pool, e.Id)).OrderBy(e => e.State != ExpertState.Ready).ToList();
-        return [.. Residency.Fitting([.. able.Take(Math.Clamp(able.Count(e => e.State == ExpertState.Ready), 2, MostInSample))], 0).Select(e => e.Id.Value)];
+        var able = Writers(pool).Where(e => Admits(pool, e.Id) && !experts.IsOnlyByName(e.Id)).OrderBy(e => e.State != ExpertState.Ready)
+            .DistinctBy(e => experts.ExpertOf(e.Id)).ToList();
+        return [.. Residency.Fitting([.. able.Take(Math.Clamp(able.Count(e => e.State == ExpertState.Ready), 2, MostInSample))], 0).Select(e => experts.ExpertOf(e.Id).Value)];
     }
 
     public void OnRating(string completion, bool up)
@@ -80,7 +89,7 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, IExpertD
             governed.Sessions.Meter.OnFeedback(completion, up);
     }
 
-    private Governed Create(ModelPool pool) => new(new(pool.Experts, pool.Settings, () => Unloaded(pool), log));
+    private Governed Create(ModelPool pool) => new(new(pool.Experts, pool.Settings, experts, () => Unloaded(pool), log));
 
     private PoolKey KeyOf(ModelPool pool) => new(pool.Family, pool == pools.All[0]);
 

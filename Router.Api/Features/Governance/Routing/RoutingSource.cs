@@ -98,7 +98,7 @@ internal sealed partial class RoutingSource
     /// <param name="otherwise">While it is not here.</param>
     private GateModel? GateOf(string? hash, Func<string, GateModel?> gateOf, GateModel? otherwise) => hash is null ? _gate : gateOf(hash) ?? otherwise;
 
-    private static ExpertFilter FilterOf(ExpertSettings experts, IEnumerable<ExpertId> tried) => new(null, [.. experts.Quarantined, .. experts.Removed, .. tried]);
+    private static ExpertFilter FilterOf(ExpertSettings experts, IEnumerable<ExpertId> tried) => new(null, [.. experts.Removed, .. tried], barred: experts.Quarantined);
 
     /// <summary>What is out of range, as sentences; null when all is well.</summary>
     private static string? Describe(RoutingSettings routing)

@@ -20,7 +20,7 @@ public sealed class PhaseTests
 
     public PhaseTests()
     {
-        _sessions = new(_pool, new(new() { K = 3, Gate = GateKind.Evidence }), () => _unloaded, NullLogger<RoutingSource>.Instance);
+        _sessions = new(_pool, new(new() { K = 3, Gate = GateKind.Evidence }), new FakeExperts(), () => _unloaded, NullLogger<RoutingSource>.Instance);
         (_routing, _standings) = (_sessions.Routing, _sessions.Standings);
         Online("a", "b", "c", "d");
     }

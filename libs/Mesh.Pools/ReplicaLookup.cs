@@ -1,0 +1,49 @@
+using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
+
+namespace Mesh.Pools;
+
+/// <summary>Which replicas could answer for a name, by their states and by what people have decided.</summary>
+/// <param name="ownMachines">Those on untrusted machines are left out.</param>
+internal sealed class ReplicaLookup(IExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines)
+{
+    public bool OwnMachines => ownMachines;
+
+    public ModelPool PoolOf(ExpertId expert) => pools.Of(expert) ?? pools.All[0];
+
+    /// <summary>Those that may, whatever their state. Also those that are only being tried.</summary>
+    /// <param name="from">Where in the list of replicas it begins, 0 or more.</param>
+    public IEnumerable<ExpertStatus> Of(ExpertId name, int from = 0)
+    {
+        var all = experts.ReplicasOf(name);
+        for (var i = 0; i < all.Count; i++)
+            if (all[(from + i) % all.Count] is var replica && (replica == name || !experts.IsOnlyByName(replica)) && !(ownMachines && experts.IsUntrusted(replica))
+                && !experts.IsOffline(replica) && rules.MayAnswer(PoolOf(replica), replica) && experts.Find(replica) is { } status)
+                yield return status;
+    }
+
+    /// <summary>The one that answers soonest: one that is ready, else one that can be loaded, else any that may. Null: none may.</summary>
+    public ExpertStatus? Best(ExpertId name)
+    {
+        ExpertStatus? best = null;
+        foreach (var replica in Of(name))
+            if (replica.State == ExpertState.Ready)
+                return replica;
+            else if (best is null || (!IsAvailable(best) && IsAvailable(replica)))
+                best = replica;
+        return best;
+    }
+
+    /// <summary>The expert in the state of its best replica, with its own card. Null: no replica may answer.</summary>
+    public ExpertStatus? Member(ExpertId name) => Best(name) switch
+    {
+        { } other when other.Id != name => other with { Id = name, Model = experts.Find(name)?.Model ?? other.Model },
+        var first => first,
+    };
+
+    /// <summary>Whether a replica answers when the name is asked for, at once or after a load.</summary>
+    public bool CanAnswer(ExpertId name) => Best(name) is { } best && IsAvailable(best) && rules.Admits(PoolOf(best.Id), best.Id);
+
+    /// <summary>Whether it answers at once or after a load.</summary>
+    public bool IsAvailable(ExpertStatus replica) => replica.State is ExpertState.Ready or ExpertState.Unloaded || experts.IsLoading(replica.Id);
+}

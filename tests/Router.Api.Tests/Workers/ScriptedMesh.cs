@@ -1,0 +1,200 @@
+using System.Collections.Concurrent;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
+using Mesh.Governance.Http;
+using Mesh.Pools.Experts;
+using Mesh.Simulation.Experts;
+using Mesh.Testing;
+using Mesh.Testing.Governance;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Router.Api.Features.Learning.Storage;
+using Router.Api.Tests.Features.Learning;
+using Router.Api.Workers;
+
+namespace Router.Api.Tests.Workers;
+
+/// <summary>A whole router over toy experts on workers and joined machines. It stands in for their actors and streams, so that a test can have hundreds.</summary>
+internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizerFiles, IAsyncDisposable
+{
+    private readonly ConcurrentDictionary<ExpertId, Host> _hosts = [];
+    private readonly List<ExpertSpec> _own = [];
+    private readonly List<JoinedExpert> _joined = [];
+    private readonly TemporaryFolder _data = new();
+    private WebApplication _router = null!;
+
+    public HttpClient Client { get; } = new() { Timeout = TimeSpan.FromMinutes(3) };
+
+    public IExpertDirectory Directory => _router.Services.GetRequiredService<IExpertDirectory>();
+
+    public Host this[string name] => _hosts[ExpertId.Parse(name)];
+
+    public IEnumerable<Host> Hosts => _hosts.Values;
+
+    public static async Task<ScriptedMesh> StartAsync(params string[] settings)
+    {
+        var mesh = new ScriptedMesh();
+        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true", .. settings]);
+        builder.Services.AddSingleton<IExpertActors>(_ => mesh).AddSingleton<IExpertTransport>(_ => mesh).AddSingleton<ITokenizerFiles>(_ => mesh)
+            .AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
+        builder.AddExperts();
+        builder.AddRouterApi();
+        builder.Services.AddSingleton<IMeshNode>(new FakeNode());
+        builder.Logging.ClearProviders();
+        mesh._router = builder.Build();
+        mesh._router.MapRouterApi();
+        await mesh._router.StartAsync();
+        mesh.Client.BaseAddress = new(mesh._router.Urls.First());
+        return mesh;
+    }
+
+    /// <param name="model">Experts with the same number have the same files.</param>
+    public ScriptedMesh OnWorker(string name, int model)
+    {
+        _own.Add(Add(name, "/models/" + name, model, speed: 100));
+        return this;
+    }
+
+    /// <param name="speed">What it claims, in tokens a second.</param>
+    public ScriptedMesh OnMachine(string name, int model, bool isOwn, float speed = 100)
+    {
+        _joined.Add(new(Add(name, MachineModel.Of(name.Split('.')[0]), model, speed), isOwn));
+        return this;
+    }
+
+    /// <summary>Tells the router of all experts, and waits until each can be asked.</summary>
+    public async Task ApplyAsync()
+    {
+        await Directory.GovernAsync([.. _own], [], CancellationToken.None, [.. _joined]);
+        await HasPeersAsync(_hosts.Count);
+    }
+
+    public Task HasPeersAsync(int count) => Eventually.HoldsAsync(
+        () => _router.Services.GetRequiredService<IExpertFamilies>().All[0].Peers.Length == count && Directory.List().Count(e => e.State == ExpertState.Ready) == count,
+        $"{count} replicas are ready");
+
+    public Task<HttpResponseMessage> PostAsync(string model, object? mesh = null, int? seed = null) => Client.PostAsJsonAsync(
+        "/v1/completions", new { model, prompt = "Once upon a time", max_tokens = 3, ignore_eos = true, seed, mesh = mesh ?? new { trace = true } });
+
+    /// <returns>Who voted on the first token, as <c>expert</c> or <c>expert@replica</c>, in order.</returns>
+    public async Task<string[]> VotersAsync(string model, object? mesh = null, int? seed = null)
+    {
+        using var response = await PostAsync(model, mesh, seed);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        var votes = (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("choices")[0].GetProperty("mesh").GetProperty("tokens")[0].GetProperty("votes");
+        return [.. votes.EnumerateArray().Select(vote => $"{vote.GetProperty("expert")}{(vote.TryGetProperty("replica", out var replica) ? $"@{replica}" : "")}").Order()];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _router, null!) is not { } router)
+            return;
+        Client.Dispose();
+        await router.StopAsync();
+        await router.DisposeAsync();
+        _data.Dispose();
+    }
+
+    Task<ExpertStatus> IExpertActors.ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) => DescribeAsync(replica, cancellationToken);
+
+    public Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => _hosts.GetValueOrDefault(replica.Name) is { IsGone: false } host
+        ? Task.FromResult(new ExpertStatus { Id = replica.Name, State = ExpertState.Ready, Model = host.Card, Worker = "worker-1" })
+        : Task.FromException<ExpertStatus>(new ExpertUnreachableException(replica.Name, "It is gone."));
+
+    Task<string> IExpertActors.DigestAsync(ReplicaId replica, CancellationToken cancellationToken) => Task.FromResult(_hosts[replica.Name].Tell());
+
+    Task<StreamAdmission> IExpertActors.AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    Task<byte[]> IExpertActors.StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    Task IExpertActors.ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    async Task<byte[]> IExpertActors.EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken)
+    {
+        await DescribeAsync(replica, cancellationToken);
+        _hosts[replica.Name].Embeddings++;
+        return EmbeddingCodec.Write([.. EmbeddingCodec.ReadTexts(texts).Select(_ => new[] { 1f, 0f })]);
+    }
+
+    Task IExpertActors.RetireAsync(ReplicaId replica, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task<IExpertConnection> IExpertTransport.ConnectAsync(ExpertStatus status, CancellationToken cancellationToken) => Task.FromResult(_hosts[status.Id].Connect());
+
+    string? ITokenizerFiles.Find(ModelCard card) => Checkout.Model("generalist");
+
+    Task ITokenizerFiles.FetchAsync(ReplicaId replica, ModelCard card, bool isProven, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private ExpertSpec Add(string name, string path, int model, float speed)
+    {
+        var (toy, digest) = (new ToyExpert(ExpertId.Parse(name), new(FakeExperts.Tokenizer.VocabularySize, model), contextLength: 512, entries: 8), $"{model:x64}");
+        var card = toy.Card with
+        {
+            ModelPath = path,
+            TokenizerFingerprint = FakeExperts.Tokenizer.Fingerprint,
+            TokenizerFile = new('0', 64),
+            Family = "toys",
+            TokensPerSecond = speed,
+            PromptTokensPerSecond = 10 * speed,
+            Digest = MachineModel.MachineOf(path) is null ? null : digest,
+        };
+        _hosts[toy.Expert] = new(toy, card, digest);
+        return new() { Id = toy.Expert, ModelPath = path };
+    }
+
+    internal sealed class Host(ToyExpert toy, ModelCard card, string digest)
+    {
+        private volatile Connection? _connection;
+        private volatile bool _isGone;
+
+        public ToyExpert Toy => toy;
+
+        public ModelCard Card => card;
+
+        public bool IsGone => _isGone;
+
+        public int Embeddings { get; set; }
+
+        public bool WasHashed { get; private set; }
+
+        public string Tell()
+        {
+            WasHashed = true;
+            return digest;
+        }
+
+        public IExpertConnection Connect() => _connection = new(toy);
+
+        public void Leave()
+        {
+            _isGone = true;
+            _connection?.End.TrySetResult("It has left.");
+        }
+
+        public void Return() => _isGone = false;
+    }
+
+    private sealed class Connection(ToyExpert toy) : IExpertConnection
+    {
+        public TaskCompletionSource<string> End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public ExpertId Expert => toy.Expert;
+
+        public Task<string> Closed => End.Task;
+
+        public Task Used => End.Task;
+
+        public bool OutlivesSidecar => true;
+
+        public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken) =>
+            Closed.IsCompleted ? ValueTask.FromException(new ExpertUnreachableException(Expert, "It has left.")) : toy.StepAsync(request, reply, cancellationToken);
+
+        public void Release(SessionId session) => toy.Release(session);
+
+        public Task FinishAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public ValueTask DisposeAsync() => default;
+    }
+}
