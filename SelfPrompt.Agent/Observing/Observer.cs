@@ -23,7 +23,9 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
         var settings = status.GetProperty("ensemble").Deserialize<EnsembleOptions>()!;
         var reader = status.TryGetProperty("gate_reader", out var named) ? named.GetString() : null;
         var pools = status.TryGetProperty("pools", out var listed) ? listed.EnumerateArray().Select(Pool).ToArray() : null;
-        var experts = (await ReadAsync("mesh/experts")).GetProperty("experts").EnumerateArray().Select(Seen).ToArray();
+        // Asked by its own name, a replica would get users' texts even where the operator keeps them off its machine.
+        var experts = (await ReadAsync("mesh/experts")).GetProperty("experts").EnumerateArray()
+            .Where(e => !e.TryGetProperty("replica_of", out var first) || first.ValueKind == JsonValueKind.Null).Select(Seen).ToArray();
         var router = (await ReadAsync("mesh/observations")).Deserialize(ObservationJson.Default.RouterObservations)!;
         var proposals = await gate.CallAsync(ToolTable.ReadMesh, new { path = "governance/proposals" }, Label.Derived, 0, OwnAsync, cancellationToken);
         return Fitted(new(time.GetUtcNow().ToUnixTimeMilliseconds(), configuration, settings, experts, router, proposals, reader) { Pools = pools });

@@ -22,7 +22,9 @@ public sealed partial class GateReader(IEmbedder embedder, ITokenizerSource toke
 
     /// <summary>What the gate makes of the question. Null where it was not read, as when there is no choice.</summary>
     /// <param name="writers">The experts that could answer.</param>
-    public async ValueTask<QuestionScores?> ReadAsync(RoutingSnapshot routing, IEnumerable<ExpertPeer> writers, string question, CancellationToken cancellationToken)
+    /// <param name="onAsked">Is told which of them gets the question.</param>
+    public async ValueTask<QuestionScores?> ReadAsync(
+        RoutingSnapshot routing, IEnumerable<ExpertPeer> writers, string question, CancellationToken cancellationToken, Action<ExpertPeer>? onAsked = null)
     {
         if (routing is not { Options: { Gate: GateKind.Learned } options, GateModel: { Question.Reader: var name } gate }
             || writers.ToArray() is not { Length: > 1 } peers || peers[0].Tokenizer != gate.Tokenizer)
@@ -32,6 +34,7 @@ public sealed partial class GateReader(IEmbedder embedder, ITokenizerSource toke
             LogUnread(name, "It is not ready, or takes no part in this answer.");
             return null;
         }
+        onAsked?.Invoke(reader);
         // The same request gets the same answer only if time decides nothing.
         var limit = options.Deterministic ? options.TokenTimeout : timeout;
         using var deadline = new CancellationTokenSource(limit, time);

@@ -1,3 +1,4 @@
+using Mesh.Ensemble.Experts;
 using Mesh.Serving.Answers;
 
 namespace Mesh.Serving;
@@ -9,10 +10,11 @@ public sealed class GateFilter : IAnswerFilter
     {
         if (plan.Settings.Ensemble is { Settings.IsEmpty: false } own)
             plan = plan.Amended(routing => routing with { Options = own.Over(routing.Options) });
+        ExpertPeer? reader = null;
         if (plan is { Question: { } question, Settings.MaxTokens: not 0 }
-            && await plan.Model.Pool.GateReader.ReadAsync(plan.Routing.Current, plan.Writers, question, cancellationToken) is { } scores)
+            && await plan.Model.Pool.GateReader.ReadAsync(plan.Routing.Current, plan.Writers, question, cancellationToken, asked => reader = asked) is { } scores)
             // The scores hold also under another gate that reads questions: a running answer keeps its expert.
             plan = plan.Amended(routing => routing.GateModel?.Question is null ? routing : routing with { Question = scores });
-        await next(plan, sink, cancellationToken);
+        await next(reader is null ? plan : plan with { GateReader = reader }, sink, cancellationToken);
     }
 }

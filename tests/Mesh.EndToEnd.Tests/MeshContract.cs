@@ -49,6 +49,7 @@ public abstract class MeshContract<TFixture>(TFixture mesh) : MeshTests<TFixture
         var (code, said) = await MeshTool.RunAsync(Fixture.Data, "verify", file);
         Assert.True(code == 0, said);
         Assert.Matches(@"with this text(.|\n)*100\.0 %  arithmetic  model [0-9a-f]{16}", said);
+        Assert.Matches(@"given the text:\s+100\.0 %  \S.*  arithmetic", said);
         await File.WriteAllTextAsync(file, answer.Replace("\"name\":\"add\"", "\"name\":\"sub\""));
         (code, said) = await MeshTool.RunAsync(Fixture.Data, "verify", file);
         Assert.True(code == 5, said);

@@ -162,7 +162,7 @@ internal sealed partial class Auditor(
     private partial void LogBreach(ExpertId expert, int sessions, string file);
 
     [LoggerMessage(LogLevel.Warning,
-        "Two readings of a session of {Expert} disagree: {First} on {FirstHost} found a breach, and {Second} on {SecondHost} did not. No breach was recorded. Check the first machine")]
+        "Two readings of a session of {Expert} disagree: {First} on {FirstHost} found a breach, and {Second} on {SecondHost} did not. No breach was recorded")]
     private partial void LogUnconfirmed(ExpertId expert, ExpertId first, string? firstHost, ExpertId second, string? secondHost);
 
     [LoggerMessage(LogLevel.Information, "A session of {Expert} was not audited: {Reason}")]

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools;
@@ -18,20 +17,21 @@ internal sealed class EqualModels(
 {
     public const string NoFiles = "no-files";
 
+    /// <summary>Ready replicas among which the least busy one is chosen.</summary>
+    private const int MostCandidates = 8;
+
     /// <summary>A copy that could not be loaded is not tried again for so long.</summary>
     private static readonly TimeSpan CopyPause = TimeSpan.FromSeconds(10);
 
     /// <summary>For so long it holds which expert has the files of a machine of an earlier release.</summary>
     private static readonly TimeSpan TwinTime = TimeSpan.FromMinutes(1);
 
-    /// <summary>An expert may have thousands of untrusted replicas. They are looked at once for each list of them.</summary>
-    private readonly ConditionalWeakTable<IReadOnlyList<ExpertId>, ExpertId[]> _trusted = [];
     private readonly ConcurrentDictionary<ExpertId, (ExpertId? Expert, long At)> _twins = new();
     private readonly Dictionary<(ExpertId Model, string? Beside), (string Reason, string Message, long At)> _failedCopies = [];
 
     /// <summary>False where it is known that no trusted machine has its model. It asks no actor.</summary>
     public bool CanAudit(ExpertId replica) =>
-        TrustedOf(directory.ExpertOf(replica)).Length > 0 || (directory.Find(replica)?.Model?.Digest is null && (!TryGetTwin(replica, out var twin) || twin is not null));
+        TrustedOf(directory.ExpertOf(replica)).Any() || (directory.Find(replica)?.Model?.Digest is null && (!TryGetTwin(replica, out var twin) || twin is not null));
 
     /// <exception cref="NoEqualModelException">It no longer exists.</exception>
     public Hosted Find(ExpertId replica)
@@ -51,7 +51,7 @@ internal sealed class EqualModels(
             throw new NoEqualModelException("halted", "The mesh is halted, so no session is audited.");
         var trusted = TrustedOf(await ExpertOfAsync(audited, cancellationToken));
         var ready = trusted.Select(ReadyOf).OfType<EqualModel>()
-            .Where(one => one.Replica.Name != audited.Name && !one.Replica.IsBeside(audited) && one.Replica.Card!.ContextLength >= tokens)
+            .Where(one => one.Replica.Name != audited.Name && !one.Replica.IsBeside(audited) && one.Replica.Card!.ContextLength >= tokens).Take(MostCandidates)
             .OrderBy(one => first is not null && one.Replica.IsBeside(first)).ThenBy(one => one.Load!.Sessions + one.Load.OtherSessions);
         foreach (var one in ready)
             if (await hashes.AreEqualAsync(audited, one.Replica, cancellationToken))
@@ -59,14 +59,15 @@ internal sealed class EqualModels(
         var specs = (audited.IsJoined ? trusted : [audited.Name]).Select(directory.SpecOf).OfType<ExpertSpec>();
         if (specs.FirstOrDefault(spec => MachineModel.MachineOf(spec.ModelPath) is null) is { } own)
             return await CopyAsync(own, audited, cancellationToken);
-        if (trusted.Length == 0)
+        if (!trusted.Any())
             throw new NoEqualModelException(NoFiles, $"No trusted machine of this mesh has the files of '{audited.Name}'.");
         // Only its own machine can load it. The next session finds it ready.
-        residency.Preload(trusted[0], evicts: false);
+        residency.Preload(trusted.First(), evicts: false);
         throw new NoEqualModelException("not-loaded", $"No trusted replica that can read the session of '{audited.Name}' is ready.");
     }
 
-    private ExpertId[] TrustedOf(ExpertId expert) => _trusted.GetValue(directory.ReplicasOf(expert), all => [.. all.Where(replica => !directory.IsUntrusted(replica))]);
+    /// <summary>They come first, so the untrusted ones, which may be thousands, are not looked at.</summary>
+    private IEnumerable<ExpertId> TrustedOf(ExpertId expert) => directory.ReplicasOf(expert).TakeWhile(replica => !directory.IsUntrusted(replica));
 
     private EqualModel? ReadyOf(ExpertId replica)
     {
@@ -102,7 +103,7 @@ internal sealed class EqualModels(
     private async Task<ExpertId> ExpertOfAsync(Hosted audited, CancellationToken cancellationToken)
     {
         var expert = directory.ExpertOf(audited.Name);
-        if (audited.Card?.Digest is not null || TrustedOf(expert).Length > 0)
+        if (audited.Card?.Digest is not null || TrustedOf(expert).Any())
             return expert;
         if (!TryGetTwin(audited.Name, out var twin))
         {
@@ -115,8 +116,8 @@ internal sealed class EqualModels(
     private async Task<ExpertId?> TwinAsync(Hosted audited, CancellationToken cancellationToken)
     {
         var identity = await hashes.IdentityAsync(audited, cancellationToken);
-        foreach (var like in directory.List().Where(e => e.State is ExpertState.Ready or ExpertState.Unloaded && e.Model?.Parameters == audited.Card?.Parameters))
-            if (Find(like.Id) is { IsJoined: false } own && await hashes.IdentityAsync(own, cancellationToken) == identity)
+        foreach (var like in directory.ListOwn().Where(e => e.State is ExpertState.Ready or ExpertState.Unloaded && e.Model?.Parameters == audited.Card?.Parameters))
+            if (await hashes.IdentityAsync(Find(like.Id), cancellationToken) == identity)
                 return directory.ExpertOf(like.Id);
         return null;
     }

@@ -44,6 +44,8 @@ internal sealed class ReceiptFilter(ReceiptDesk receipts) : IAnswerFilter
 
         public void OnGrown(AnswerEvent.Grown grown) => hashes.Add(grown);
 
+        public void OnRead(ExpertPeer replica) => OnAsked(replica);
+
         public void OnAsked(ExpertPeer replica) => Weights.TryAdd(replica, 0);
 
         public void OnWeight(ExpertPeer replica, float weight, int tokens) =>

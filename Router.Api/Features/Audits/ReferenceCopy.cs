@@ -101,7 +101,8 @@ internal sealed class ReferenceCopy(IExpertActors actors, IExpertTransport trans
                 Reserve(status, card);
                 status = await SettleAsync(id, await actors.ConfigureAsync(id, spec, cancellationToken), cancellationToken);
             }
-            return status is { State: ExpertState.Ready, Model: not null }
+            // A machine that is called "audit" may have a model of this name.
+            return status is { State: ExpertState.Ready, Model.IsJoined: false }
                 ? status
                 : throw new NoEqualModelException("not-loaded", $"The worker '{worker}' failed to load the model of '{spec.Id}': {status.Reason ?? status.State.ToString()}");
         }

@@ -20,7 +20,7 @@ public interface IExpertDirectory
     /// <summary>The expert that the replica of this name is a copy of. Any other name is given back.</summary>
     ExpertId ExpertOf(ExpertId name) => name;
 
-    /// <summary>All replicas of an expert, its first one first. For the name of a further replica, that one alone.</summary>
+    /// <summary>All replicas of an expert, its first one first and those on untrusted machines last. For the name of a further replica, that one alone.</summary>
     IReadOnlyList<ExpertId> ReplicasOf(ExpertId name) => [name];
 
     /// <inheritdoc cref="Mesh.Ensemble.Experts.ExpertPeer.IsUntrusted"/>

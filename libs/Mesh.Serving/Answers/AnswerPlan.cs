@@ -60,6 +60,9 @@ public sealed record AnswerPlan
     /// <summary>The prompt is too long, so the model was not loaded. It is thrown where the token loop would: some APIs tell it in their stream.</summary>
     internal ApiException? Overflow { get; init; }
 
+    /// <summary>The replica that was given the question for the gate.</summary>
+    internal ExpertPeer? GateReader { get; init; }
+
     /// <summary>A part of the system fingerprint.</summary>
     internal string Basis { get; private init; } = "";
 
@@ -75,6 +78,13 @@ public sealed record AnswerPlan
 
     /// <param name="basis">Changes with whatever the observer had a say in; the system fingerprint changes with it.</param>
     public AnswerPlan ObservedBy(IAnswerObserver observer, string basis = "") => this with { Observers = Observers.Add(observer), Basis = Basis + basis };
+
+    /// <inheritdoc cref="IAnswerObserver.OnRead"/>
+    internal void OnRead(ExpertPeer replica)
+    {
+        foreach (var observer in Observers)
+            observer.OnRead(replica);
+    }
 
     /// <summary>Gives the same snapshot for as long as the routing below it does, so a round allocates nothing.</summary>
     private sealed class AmendedRouting(IRoutingSource below, Func<RoutingSnapshot, RoutingSnapshot> change) : IRoutingSource

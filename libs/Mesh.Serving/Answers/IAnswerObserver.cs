@@ -1,3 +1,4 @@
+using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 
 namespace Mesh.Serving.Answers;
@@ -17,6 +18,9 @@ public interface IAnswerObserver
 {
     /// <summary>Generation begins; <see cref="OnEnd"/> follows in every case.</summary>
     void OnStart(Completion completion) { }
+
+    /// <summary>A replica is given the text outside the token loop: it reads the question for the gate, or scores a prompt.</summary>
+    void OnRead(ExpertPeer replica) { }
 
     /// <summary>Who listens to the token loop while it makes this choice. The choices of a request are made at the same time.</summary>
     IChoiceObserver? Observe(Completion completion, CompletionChoice choice) => null;

@@ -28,6 +28,8 @@ internal sealed class CompletionRunner(TimeProvider time, ILogger log)
         var ending = Ending.Abandoned;
         foreach (var observer in plan.Observers)
             observer.OnStart(completion);
+        if (plan.GateReader is { } reader)
+            plan.OnRead(reader);
         try
         {
             if (plan.Overflow is { } overflow)
@@ -137,7 +139,8 @@ internal sealed class CompletionRunner(TimeProvider time, ILogger log)
     private async Task<float[]> ScoreAsync(int[] prompt, AnswerPlan plan, BackgroundPace? pace, CancellationToken cancellationToken)
     {
         using (pace is null ? null : await pace.EnterAsync(prompt.Length, cancellationToken))
-            return await new PromptScorer(time).ScoreAsync(prompt, plan.Routing.Current, [.. plan.Writers.Take(plan.Routing.Current.Options.MaxReaders)], cancellationToken);
+            return await new PromptScorer(time, plan.OnRead)
+                .ScoreAsync(prompt, plan.Routing.Current, [.. plan.Writers.Take(plan.Routing.Current.Options.MaxReaders)], cancellationToken);
     }
 
     /// <summary>What a failure of the token loop is to the client; null when it is a defect.</summary>

@@ -15,7 +15,8 @@ namespace Mesh.Serving.Running;
 /// gate is run over it, with the K best of every token; one of the last token's keeps its place as in the token loop. Fatigue and exploration, which go with
 /// the time of a round, do not count here; the step counts in the expert's load. An expert scores the prompt as far as it fits its window and its vocabulary, and drops out there.
 /// </summary>
-internal sealed class PromptScorer(TimeProvider time)
+/// <param name="onAsked">Is told of each replica that gets the prompt.</param>
+internal sealed class PromptScorer(TimeProvider time, Action<ExpertPeer>? onAsked = null)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
@@ -56,6 +57,7 @@ internal sealed class PromptScorer(TimeProvider time)
         var length = Math.Min(lacking < 0 ? prompt.Length : lacking, peer.Card.ContextLength);
         if (length <= 0)
             return null;
+        onAsked?.Invoke(peer);
         var session = SessionId.New();
         var (request, reply) = (new StepRequest(), new StepReply());
         request.Reset(session, turn: 1, position: 0);

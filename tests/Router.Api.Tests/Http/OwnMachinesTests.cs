@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Mesh.Testing;
+using Router.Api.Tests.Features.Audits;
 
 namespace Router.Api.Tests.Http;
 
@@ -10,7 +11,7 @@ public sealed class OwnMachinesTests
     private const string Chat = """{"messages":[{"role":"user","content":"Hi"}],"max_tokens":1,"stream":false,"options":{"num_predict":1}}""";
 
     /// <summary>Every route that hands a text to a model.</summary>
-    internal static readonly (string Path, string Body)[] Routes =
+    private static readonly (string Path, string Body)[] Routes =
     [
         ("/v1/chat/completions", Chat), ("/v1/messages", Chat), ("/api/chat", Chat),
         ("/v1/completions", """{"prompt":"Hi","max_tokens":1}"""), ("/v1/completions", """{"prompt":"Hi there","max_tokens":0,"echo":true,"logprobs":0}"""),
@@ -35,6 +36,34 @@ public sealed class OwnMachinesTests
         }
     }
 
+    [Fact, Trait("Tier", "CI")]
+    public async Task In_every_API_it_keeps_the_text_off_untrusted_machines()
+    {
+        var steps = 0;
+        await using var mesh = await ReplicatedMesh.StartAsync();
+        await mesh.JoinAsync("sam", new FalseLoader(lie: _ => Interlocked.Increment(ref steps)));
+        await mesh.JoinAsync("pat", new FalseLoader(lie: _ => Interlocked.Increment(ref steps)), model: "unix");
+        foreach (var route in Routes)
+        {
+            foreach (var (model, status) in new[] { ("mesh", 200), ("code", 200), ("sam", 400), ("pat", 400) })
+                Assert.Equal((route.Path, model, status, status), (route.Path, model,
+                    (await SendAsync(mesh.Client, route, model, field: true)).Status, (await SendAsync(mesh.Client, route, model, field: false, header: "true")).Status));
+        }
+        Assert.Equal(0, steps);
+    }
+
+    [Fact, Trait("Tier", "CI")]
+    public async Task Beside_untrusted_machines_the_agent_is_shown_no_text_that_was_meant_for_one_expert()
+    {
+        await using var mesh = await ReplicatedMesh.StartAsync();
+        await mesh.JoinAsync("pat", model: "unix");
+        await mesh.AskAsync(new { model = "code", prompt = "a secret", max_tokens = 4, ignore_eos = true });
+        await mesh.AskAsync(new { model = "mesh", prompt = "no matter", max_tokens = 4, ignore_eos = true });
+        var seen = await mesh.Client.GetStringAsync("/mesh/observations");
+        Assert.Contains("no matter", seen);
+        Assert.DoesNotContain("secret", seen);
+    }
+
     [Fact]
     public async Task The_agent_is_shown_no_text_of_such_a_request_nor_of_its_rating()
     {
@@ -51,7 +80,7 @@ public sealed class OwnMachinesTests
         Assert.DoesNotContain("secret", seen);
     }
 
-    internal static async Task<(int Status, string Text)> SendAsync(HttpClient client, (string Path, string Body) route, string model, JsonNode? field = null, string? header = null)
+    private static async Task<(int Status, string Text)> SendAsync(HttpClient client, (string Path, string Body) route, string model, JsonNode? field = null, string? header = null)
     {
         var body = JsonNode.Parse(route.Body)!;
         body["model"] = model;

@@ -37,5 +37,14 @@ public sealed class ReceiptTests
         }
     }
 
+    [Fact]
+    public async Task It_names_the_machines_that_only_scored_the_prompt()
+    {
+        await using var mesh = await ReplicatedMesh.StartAsync();
+        await mesh.JoinAsync("sam", model: "unix");
+        var receipt = await mesh.ReceiptAsync(new { prompt = "ls -l", echo = true, logprobs = 0, max_tokens = 0, mesh = new { receipt = true, mix = "arithmetic" } });
+        Assert.Equal([("sam", "sam", "sam", true, 0), ("home", "code", "code", false, 0)], receipt.Machines!.Select(Facts));
+    }
+
     private static (string?, string, string, bool, int) Facts(AnswerMachine one) => (one.Machine, one.Replica.Value, one.Expert.Value, one.Untrusted, one.Share);
 }

@@ -11,7 +11,7 @@ public sealed class ReplicaAuditTests
 {
     private static readonly ExpertId Code = ExpertId.Parse("code"), Sam = ExpertId.Parse("sam");
 
-    private static FalseLoader Liar() => new(Checkout.Model("generalist"));
+    private static FalseLoader Liar() => new(lie: reply => AuditTests.Change(reply, (log, isBest) => isBest ? log - 1 : log));
 
     [Fact]
     public async Task A_lying_replica_is_taken_out_alone_whatever_build_it_tells()

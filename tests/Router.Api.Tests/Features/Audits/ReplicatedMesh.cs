@@ -95,16 +95,19 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
 
     public ExpertPeer? PeerOf(string replica) => _router.Services.GetRequiredService<ModelDirectory>().Ready.FirstOrDefault(peer => peer.Replica.Name.Value == replica);
 
-    public async Task<JsonElement> AskAsync(string model, object? mesh = null)
+    public Task<JsonElement> AskAsync(string model) => AskAsync(RequestOf(model, receipt: false));
+
+    public Task<AnswerStatement> ReceiptAsync(string model) => ReceiptAsync(RequestOf(model, receipt: true));
+
+    public async Task<JsonElement> AskAsync(object request)
     {
-        using var answer = await Client.PostAsJsonAsync(
-            "/v1/completions", new { model, prompt = "def mean(values):\n    ", max_tokens = 40, seed = 1, ignore_eos = true, mesh });
+        using var answer = await Client.PostAsJsonAsync("/v1/completions", request);
         Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
         return await answer.Content.ReadFromJsonAsync<JsonElement>();
     }
 
-    public async Task<AnswerStatement> ReceiptAsync(string model) =>
-        SignedAct.Parse<AnswerStatement>((await AskAsync(model, new { receipt = true })).GetProperty("mesh").GetProperty("receipt").GetProperty("note").GetString()!).Act;
+    public async Task<AnswerStatement> ReceiptAsync(object request) =>
+        SignedAct.Parse<AnswerStatement>((await AskAsync(request)).GetProperty("mesh").GetProperty("receipt").GetProperty("note").GetString()!).Act;
 
     public Task IsQuarantinedAsync(string answer) => AuditedMesh.IsQuarantinedAsync(Client, answer);
 
@@ -134,6 +137,9 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
             Findings.Enqueue(finding);
         return new(HttpStatusCode.OK);
     }
+
+    private static object RequestOf(string model, bool receipt) =>
+        new { model, prompt = "def mean(values):\n    ", max_tokens = 40, seed = 1, ignore_eos = true, mesh = new { receipt } };
 
     private WorkerHost HostOf(ReplicaId replica) => _machines.TryGetValue(replica.Name.Value, out var machine) ? machine.Host : _home;
 
