@@ -7,6 +7,8 @@ import { fill } from "./render.js";
 import { state } from "./state.js";
 import { date } from "./time.js";
 
+const mostFindings = 20;   // of one report; those that failed come first
+
 export function startAudits() {
   document.addEventListener("governance", () => {
     const { reports = [], breaches = [], rulings = [] } = state.audits ?? {};
@@ -26,7 +28,9 @@ const wrong = ({ expert, entry }) => element("li", { className: "card" },
 
 const row = ({ router, created, heads, findings }) => [
   router, date(created / 1000), heads.toLocaleString("en"),
-  findings.map(({ expert, sessions, breach }) => `${expert} ${sessions}${breach ? " (failed)" : ""}`).join(", ") || "–",
+  findings.toSorted((a, b) => Boolean(b.breach) - Boolean(a.breach)).slice(0, mostFindings)
+    .map(({ expert, sessions, breach }) => `${expert} ${sessions}${breach ? " (failed)" : ""}`).join(", ")
+    .concat(findings.length > mostFindings ? ` and ${findings.length - mostFindings} more` : "") || "–",
 ];
 
 const verdicts = { honest: "matches its model", breach: "does not match its model", undecided: "undecided" };

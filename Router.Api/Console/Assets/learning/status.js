@@ -37,9 +37,13 @@ const howToBegin = () => [
   hint("The mesh then prefers the experts whose answers to similar questions were liked. Programs send feedback to ", element("code", { textContent: "POST /mesh/feedback" }), "."),
 ];
 
-function changes({ experts, moves, replayed }) {
+const mostExperts = 50;   // of a larger mesh, those with the most ratings are listed
+
+function changes({ experts: all, moves, replayed }) {
+  const experts = all.length <= mostExperts ? all : all.toSorted((a, b) => b.up + b.down - a.up - a.down).slice(0, mostExperts);
   const rows = table("Ratings and leads of each expert", ["Expert", "Liked", "Disliked", "Bonus", "Leads by the gate alone", "Leads now"],
     experts.map(each => [each.expert, number(each.up), number(each.down), signed(each.bonus), number(each.led_by_gate), number(each.led_now)]));
+  if (experts !== all) rows.createTFoot().insertRow().append(element("td", { colSpan: 6, textContent: `And ${count(all.length - mostExperts, "more expert")}.` }));
   if (replayed === 0) return [rows, hint("Each rated answer came from one expert alone, so there are no leads to compare yet.")];
   withBars(rows, 4, experts.map(each => [0, each.led_by_gate / replayed, "var(--edge)"]));
   withBars(rows, 5, experts.map(each => [0, each.led_now / replayed, colour(each.expert)]));
