@@ -13,6 +13,11 @@ internal sealed class HostedExpert : IProgress<float>
     /// <summary>A session without a step for so long counts as abandoned.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long an expert that leaves waits for its routers to read its last frames.</summary>
+    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
+
+    private const string Stops = "Its worker is stopping.";
+
     private readonly CancellationTokenSource _stop = new();
     private readonly TimeProvider _time;
     private readonly long _freed;
@@ -28,7 +33,7 @@ internal sealed class HostedExpert : IProgress<float>
     public HostedExpert(ExpertSpec spec, TimeProvider time, HostedExpert? before = null)
     {
         (Spec, _time) = (spec, time);
-        Stopping = _stop.Token;
+        (Stopping, Routers) = (_stop.Token, new(() => IsAlive));
         Touch();
         if (before is not { Machine: null, IsRefused: false } || before.Spec != spec)
             return;
@@ -37,6 +42,8 @@ internal sealed class HostedExpert : IProgress<float>
     }
 
     public ExpertSpec Spec { get; }
+
+    public RouterStreams Routers { get; }
 
     /// <summary>Cancelled when it is unloaded: its streams close, its steps end.</summary>
     public CancellationToken Stopping { get; }
@@ -122,7 +129,7 @@ internal sealed class HostedExpert : IProgress<float>
         {
             Id = Spec.Id,
             State = state,
-            Reason = _refusal ?? (_draining ? "Its worker is stopping." : _fetching ?? _shortage),
+            Reason = _refusal ?? (_draining ? Stops : _fetching ?? _shortage),
             Progress = _backend is null ? progress : 1f,
             Download = IsFetching ? Download : null,
             Model = state == ExpertState.Refused || IsFetching ? null : Card,
@@ -215,11 +222,15 @@ internal sealed class HostedExpert : IProgress<float>
     public Task SettleAsync(TimeSpan atMost) =>
         (Machine?.Orders ?? Loading) is { IsCompleted: false } work ? Task.WhenAny(work, Task.Delay(atMost, _time, CancellationToken.None)) : Task.CompletedTask;
 
-    /// <summary>Begins nothing new from here on; completes when no step runs.</summary>
-    public Task DrainAsync(CancellationToken cancellationToken)
+    /// <summary>Begins nothing new from here on; completes when the routers have moved or finished its sessions, and no step runs.</summary>
+    public async Task DrainAsync(CancellationToken cancellationToken)
     {
+        // The routers hear it before the first refusal.
+        var released = Routers.LeaveAsync();
         BeginDrain();
-        return _backend?.DrainAsync(cancellationToken) ?? Task.CompletedTask;
+        await released.WaitAsync(cancellationToken);
+        await (_backend?.DrainAsync(cancellationToken) ?? Task.CompletedTask);
+        await Routers.CloseAsync(Stops).WaitAsync(Farewell, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Ends its streams and steps, and unloads the model. Once only.</summary>

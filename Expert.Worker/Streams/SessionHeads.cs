@@ -23,15 +23,19 @@ internal sealed class SessionHeads(ExpertId expert, IMeshNode node, FrameSender 
         }
     }
 
-    public void End(SessionId session)
+    /// <param name="onSent">Called when the head is on its way.</param>
+    /// <returns>False: nothing was answered in the session, so it gets no head.</returns>
+    public bool End(SessionId session, Action? onSent)
     {
         if (!_open.TryRemove(session, out var transcript))
-            return;
+            return false;
         lock (transcript)
             transcript.Seal(chain =>
             {
                 var text = SessionHead.Of(expert, session, chain).Text;
                 sender.Head(session, node.Sign(text)?.ToString() ?? text);
+                onSent?.Invoke();
             });
+        return true;
     }
 }

@@ -25,21 +25,25 @@ internal sealed class StepStream
     private readonly Action<StepSlot> _completed;
     private readonly SessionHeads? _heads;
     private readonly int _idleBeats;
+    private readonly RouterStreams.Member _member;
     private int _finishing;   // steps that are done and not answered yet: they run no more, and the stream does not end before them
     private bool _ending;
 
     /// <param name="signer">Signs what is answered, where the router wants that.</param>
     /// <param name="idleBeats">See <see cref="StreamContract.IdleBeatsHeader"/>.</param>
-    public StepStream(HostedExpert expert, TimeProvider time, IMeshNode? signer = null, int idleBeats = 1)
+    /// <param name="notices">See <see cref="StreamContract.NoticesHeader"/>.</param>
+    public StepStream(HostedExpert expert, TimeProvider time, IMeshNode? signer = null, int idleBeats = 1, bool notices = false)
     {
         (_expert, _time, _completed, _idleBeats) = (expert, time, Finish, idleBeats);
         _heads = signer is null ? null : new(expert.Spec.Id, signer, _sender);
+        _member = expert.Routers.Open(notices ? _sender : null);
     }
 
     /// <summary>Serves until the router closes its side, breaks a rule (which it is told) or <paramref name="cancellationToken"/> fires.</summary>
     /// <returns>Which rule was broken, or null.</returns>
     public async Task<string?> RunAsync(Stream input, Stream output, CancellationToken cancellationToken)
     {
+        using var member = _member;
         string? fault = null;
         var sending = _sender.RunAsync(output, cancellationToken);
         using var heart = new HeartbeatTimer(_time, _idleBeats, IsBusy, _ => Beat());
@@ -103,7 +107,7 @@ internal sealed class StepStream
     private void Accept(StepSlot slot)
     {
         var session = slot.Request.Session;
-        bool starts;
+        bool isNew, starts;
         lock (_gate)
         {
             if (_running.TryGetValue(session, out var current))
@@ -113,10 +117,12 @@ internal sealed class StepStream
                 current.Next = slot;
                 return;
             }
-            if (_sessions.Add(session) && _sessions.Count > MostSessions)
+            if ((isNew = _sessions.Add(session)) && _sessions.Count > MostSessions)
                 throw new StreamProtocolException($"More than {MostSessions} sessions on one stream that were not released.");
             starts = _running.Count < MostRunning && _running.TryAdd(session, slot);
         }
+        if (isNew)
+            _member.OnBegun(slot.Request);
         if (starts)
         {
             Start(slot);
@@ -201,9 +207,10 @@ internal sealed class StepStream
     private void Release(SessionId session)
     {
         CancellationTokenSource? running = null;
+        bool wasOpen;
         lock (_gate)
         {
-            _sessions.Remove(session);
+            wasOpen = _sessions.Remove(session);
             if (_running.TryGetValue(session, out var slot))
             {
                 slot.Released = true;
@@ -211,7 +218,9 @@ internal sealed class StepStream
                 running = slot.TakeCancellation();
             }
         }
-        _heads?.End(session);
+        // A worker that stops waits for the head too.
+        if (_heads?.End(session, wasOpen ? _member.OnReleased : null) != true && wasOpen)
+            _member.OnReleased();
         if (running is null)
             _expert.Release(session);
         else

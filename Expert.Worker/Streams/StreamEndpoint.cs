@@ -49,7 +49,7 @@ internal static partial class StreamEndpoint
                 return Results.Empty;
             }
             var idleBeats = int.TryParse(context.Request.Headers[StreamContract.IdleBeatsHeader], out var beats) ? beats : 1;
-            var steps = new StepStream(expert, time, signs ? node : null, idleBeats);
+            var steps = new StepStream(expert, time, signs ? node : null, idleBeats, context.Request.Headers.ContainsKey(StreamContract.NoticesHeader));
             using var leased = lease is null ? null : new LeasedInput(context.Request.Body, lease, steps.IsBusy, () =>
             {
                 context.Abort();

@@ -10,7 +10,7 @@ internal static class Relay
     /// <summary>An idle stream holds two of them, and a gateway has thousands of streams.</summary>
     private const int BufferBytes = 8 << 10;
 
-    private static readonly string[] Handed = ["Content-Type", "x-mesh-lamport", StreamContract.HeadsHeader, StreamContract.IdleBeatsHeader];
+    private static readonly string[] Handed = ["Content-Type", "x-mesh-lamport", StreamContract.HeadsHeader, StreamContract.IdleBeatsHeader, StreamContract.NoticesHeader];
 
     /// <param name="path">At the machine.</param>
     /// <param name="onSent">Is called before each part of the request's body goes to the machine.</param>

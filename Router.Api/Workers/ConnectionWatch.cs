@@ -99,6 +99,12 @@ internal sealed partial class ConnectionWatch(
             onStatus(now);
             return null;
         }
+        // A worker that stops answers the sessions that it has, and then closes the stream itself.
+        if (isHere && now.State == ExpertState.Draining && connection.OutlivesSidecar)
+        {
+            onStatus(now);
+            return null;
+        }
         if (isHere)
             return new(Lost: now.Reason ?? $"Its actor reports the state {now.State}.");
         if (!IsKeptDuringMove(now.State) || now.Model is { } card && card.TokenizerFingerprint != connected.Model!.TokenizerFingerprint)

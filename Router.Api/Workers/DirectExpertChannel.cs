@@ -2,6 +2,7 @@ using System.Net.Security;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
+using Mesh.Ensemble.Experts;
 using Mesh.Pools.Experts;
 
 namespace Router.Api.Workers;
@@ -11,6 +12,9 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
 {
     /// <summary>What one missed sign of life of an idle stream counts at most, so that the third ends it.</summary>
     private const int MaxMissed = StreamContract.MostSilent / 3 + 1;
+
+    /// <summary>Heartbeats without a frame, with a step under way, that make it <see cref="ExpertLoad.IsSilent"/>. The first may come at once, so they are 2 to 3 s.</summary>
+    private const int SilentBeats = 3;
 
     private readonly PendingReplies _pending;
     private readonly FrameSender _sender = new();
@@ -31,7 +35,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     private readonly ISessionRecords? _records;
     private Task _receiving = Task.CompletedTask;
     private HeartbeatTimer? _heartbeats;
-    private int _silent;
+    private int _silent, _waited;
 
     private DirectExpertChannel(ExpertId expert, ExpertMetrics metrics, TimeProvider time, ILogger logger, ISessionRecords? records)
     {
@@ -47,6 +51,8 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     public Task Used => _pending.Used;
 
     public bool OutlivesSidecar => true;
+
+    public ExpertLoad Load { get; } = new();
 
     /// <summary>Heartbeats since its worker's last frame.</summary>
     internal int Silent => Volatile.Read(ref _silent);
@@ -133,6 +139,7 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         };
         request.Headers.Authorization = new(StreamContract.TicketScheme, admission.Ticket);
         request.Headers.Add(StreamContract.IdleBeatsHeader, $"{idleBeats}");
+        request.Headers.Add(StreamContract.NoticesHeader, "1");
         if (_records is not null)
             request.Headers.Add(StreamContract.HeadsHeader, "1");
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stop.Token);
@@ -175,6 +182,13 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     /// </summary>
     private void CountSilence(int beats)
     {
+        if (!_pending.IsEmpty && Interlocked.Increment(ref _waited) >= SilentBeats)
+        {
+            Load.IsSilent = true;
+            // A frame may have come in between.
+            if (Interlocked.CompareExchange(ref _waited, 0, 0) < SilentBeats)
+                Load.IsSilent = false;
+        }
         if (Interlocked.Add(ref _silent, Math.Min(beats, MaxMissed)) > StreamContract.MostSilent)
             Close($"Its worker missed {StreamContract.MostSilent} heartbeats.");
     }
@@ -182,6 +196,10 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     private bool Take(FrameReader frame, ref string reason)
     {
         Volatile.Write(ref _silent, 0);
+        if (Interlocked.Exchange(ref _waited, 0) >= SilentBeats)
+            Load.IsSilent = false;
+        if (frame.Kind >= FrameKind.Leaving)
+            Note(frame);
         if (frame.Kind == FrameKind.Error)
             reason = $"Its worker has closed the stream: {frame.ReadError()}";
         if (frame.Kind == FrameKind.Head && frame.ReadHead() is var (session, note))
@@ -193,6 +211,16 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
         if (!_pending.Answer(ref payload, _scratch, out var error))
             LogInvalid(_logger, Expert, error);
         return true;
+    }
+
+    private void Note(FrameReader notice)
+    {
+        if (notice.Kind == FrameKind.Leaving)
+            Load.IsLeaving = true;
+        else if (notice.Kind == FrameKind.OtherSessions)
+            Load.OtherSessions = notice.ReadOtherSessions();
+        else
+            Load.Prompts.Add(notice.ReadMarks(stackalloc ulong[PromptMarks.Max]));
     }
 
     private void Close(string reason)

@@ -65,6 +65,27 @@ public sealed class FrameBuffer : IBufferWriter<byte>
 
     public void Heartbeat() => End(Begin(FrameKind.Heartbeat));
 
+    public void Leaving() => End(Begin(FrameKind.Leaving));
+
+    public void OtherSessions(int count)
+    {
+        var start = Begin(FrameKind.OtherSessions);
+        BinaryPrimitives.WriteInt32LittleEndian(GetSpan(4), count);
+        Advance(4);
+        End(start);
+    }
+
+    public void Prompt(ReadOnlySpan<ulong> marks)
+    {
+        var start = Begin(FrameKind.Prompt);
+        foreach (var mark in marks)
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(GetSpan(8), mark);
+            Advance(8);
+        }
+        End(start);
+    }
+
     private int Begin(FrameKind kind)
     {
         var start = _written;

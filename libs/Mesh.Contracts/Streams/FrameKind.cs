@@ -25,6 +25,18 @@ public enum FrameKind : byte
     /// note (UTF-8).
     /// </summary>
     Head = 5,
+
+    /// <summary>
+    /// From the expert, without a payload: its worker is about to stop. It answers the sessions that it has and begins no others. This kind and those below go only to
+    /// a router that asked for them by <see cref="StreamContract.NoticesHeader"/>.
+    /// </summary>
+    Leaving = 6,
+
+    /// <summary>From the expert, when it changes: the number of sessions on its other streams (u32).</summary>
+    OtherSessions = 7,
+
+    /// <summary>From the expert: the <see cref="PromptMarks"/> of a prompt that came over another stream (u64 each, at most <see cref="PromptMarks.Max"/>).</summary>
+    Prompt = 8,
 }
 
 /// <summary>Bounds and names of the direct stream.</summary>
@@ -55,6 +67,12 @@ public static class StreamContract
 
     /// <summary>Header of a request for a stream, with the value <c>1</c>: the router wants a <see cref="FrameKind.Head"/> of every session. A worker that does not know it sends none.</summary>
     public const string HeadsHeader = "x-mesh-heads";
+
+    /// <summary>Header of a request for a stream, with the value <c>1</c>: the router understands <see cref="FrameKind.Leaving"/> and the kinds after it.</summary>
+    public const string NoticesHeader = "x-mesh-notices";
+
+    /// <summary>A larger number in <see cref="FrameKind.OtherSessions"/> counts as this one.</summary>
+    public const int MaxOtherSessions = 1024;
 
     /// <summary>Path of an expert's stream, to be opened with POST over HTTP/2.</summary>
     public static string PathOf(Experts.ExpertId expert) => $"/experts/{expert}/stream";

@@ -46,6 +46,21 @@ public sealed class FrameReader(Stream source)
         ? (new(BinaryPrimitives.ReadUInt64LittleEndian(Payload)), Encoding.UTF8.GetString(Payload[8..Math.Min(Payload.Length, 4000)]))
         : throw new StreamProtocolException($"A head frame holds at least 8 bytes, not {Payload.Length}.");
 
+    /// <summary>The number in a <see cref="FrameKind.OtherSessions"/> frame, at most <see cref="StreamContract.MaxOtherSessions"/>.</summary>
+    /// <exception cref="StreamProtocolException">The payload is not 4 bytes.</exception>
+    public int ReadOtherSessions() => Payload.Length == 4
+        ? (int)Math.Min(BinaryPrimitives.ReadUInt32LittleEndian(Payload), StreamContract.MaxOtherSessions)
+        : throw new StreamProtocolException($"A frame with a number of sessions holds 4 bytes, not {Payload.Length}.");
+
+    /// <summary>The marks in a <see cref="FrameKind.Prompt"/> frame, as many as there is room for.</summary>
+    public ReadOnlySpan<ulong> ReadMarks(Span<ulong> room)
+    {
+        var marks = room[..Math.Min(room.Length, Payload.Length / 8)];
+        for (var i = 0; i < marks.Length; i++)
+            marks[i] = BinaryPrimitives.ReadUInt64LittleEndian(Payload[(i * 8)..]);
+        return marks;
+    }
+
     /// <summary>The text of a <see cref="FrameKind.Error"/> frame.</summary>
     public string ReadError() => Encoding.UTF8.GetString(Payload[..Math.Min(Payload.Length, 4000)]);
 
@@ -57,7 +72,7 @@ public sealed class FrameReader(Stream source)
         var length = BinaryPrimitives.ReadUInt32LittleEndian(available);
         if (length is 0 or > StreamContract.MostBytes)
             throw new StreamProtocolException($"A frame of {length} bytes; 1 to {StreamContract.MostBytes} are allowed.");
-        if (available[4] is < (byte)FrameKind.Step or > (byte)FrameKind.Head)
+        if (available[4] is < (byte)FrameKind.Step or > (byte)FrameKind.Prompt)
             throw new StreamProtocolException($"{available[4]} is not a valid frame kind.");
         if (available.Length < 4 + (int)length)
             return false;

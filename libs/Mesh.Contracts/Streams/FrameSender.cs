@@ -69,6 +69,30 @@ public sealed class FrameSender
         _signal.Set();
     }
 
+    public void Leaving()
+    {
+        lock (_gate)
+            if (Accepts)
+                _filling.Leaving();
+        _signal.Set();
+    }
+
+    public void OtherSessions(int count)
+    {
+        lock (_gate)
+            if (Accepts)
+                _filling.OtherSessions(count);
+        _signal.Set();
+    }
+
+    public void Prompt(ReadOnlySpan<ulong> marks)
+    {
+        lock (_gate)
+            if (Accepts)
+                _filling.Prompt(marks);
+        _signal.Set();
+    }
+
     /// <summary>Says that this side lives; whatever else is on its way says so too.</summary>
     public void Beat()
     {
