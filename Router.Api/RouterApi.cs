@@ -101,6 +101,7 @@ public static class RouterApi
         app.MapStatus();
         app.MapExperts();
         app.MapMachines();
+        MachineNeeds.Map(app);
         app.MapAudits();
         app.MapSelect();
         app.MapAggregate();

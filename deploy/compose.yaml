@@ -83,6 +83,7 @@ services:
       DAPR_HTTP_ENDPOINT: http://worker-1-dapr:3500
       DAPR_GRPC_ENDPOINT: http://worker-1-dapr:50001
       Mesh__Apps__governance: http://governance:8080
+      Mesh__Apps__router: http://router:8080
 
   worker-2:
     <<: *worker

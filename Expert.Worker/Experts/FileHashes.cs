@@ -34,6 +34,14 @@ internal sealed class FileHashes(string? folder)
         }
     }
 
+    /// <summary>For a file that has just been verified under another name.</summary>
+    public void Remember(string path, string hash)
+    {
+        var key = KeyOf(path);
+        _known[key] = new(Task.FromResult(hash));
+        Keep(key, hash);
+    }
+
     /// <summary>The hub's cache is made of links, whose own size and date say nothing.</summary>
     private static (string Path, string Stamp) KeyOf(string path)
     {

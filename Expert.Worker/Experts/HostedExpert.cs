@@ -98,6 +98,9 @@ internal sealed class HostedExpert : IProgress<float>
     /// <summary>Its actor has left this worker: it goes when the last stream has.</summary>
     public bool IsLeaving { get; set; }
 
+    /// <summary>Its routers released all sessions before the time to stop was over.</summary>
+    public bool WasDrained { get; private set; }
+
     public bool HasStreams => Volatile.Read(ref _streams) > 0;
 
     /// <summary>False when it computes something and does not get on: its routers shall not wait for it.</summary>
@@ -229,6 +232,7 @@ internal sealed class HostedExpert : IProgress<float>
         var released = Routers.LeaveAsync();
         BeginDrain();
         await released.WaitAsync(cancellationToken);
+        WasDrained = true;
         await (_backend?.DrainAsync(cancellationToken) ?? Task.CompletedTask);
         await Routers.CloseAsync(Stops).WaitAsync(Farewell, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

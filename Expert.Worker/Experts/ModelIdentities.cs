@@ -31,7 +31,8 @@ internal sealed class ModelIdentities(ModelRoots roots, FileHashes files)
         _ => Task.FromResult(""),
     };
 
-    private async Task<string> DigestAsync(ExpertSpec spec, ModelCard card) => Hash($"{await ListFilesAsync(spec, card)}\n{spec.ChatTemplate}");
+    /// <summary>A template that is read from a file loses its carriage returns, so they do not count.</summary>
+    private async Task<string> DigestAsync(ExpertSpec spec, ModelCard card) => Hash($"{await ListFilesAsync(spec, card)}\n{spec.ChatTemplate?.ReplaceLineEndings("\n")}");
 
     private async Task<string> ListFilesAsync(ExpertSpec spec, ModelCard card)
     {

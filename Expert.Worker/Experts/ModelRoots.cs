@@ -60,7 +60,9 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
             : throw new ExpertRefusedException($"'{adapter.Path}' is not the adapter that was named: its SHA-256 is {found}, not {wanted}.");
     }
 
-    private string Resolve(string path)
+    /// <summary>One file, with every link followed.</summary>
+    /// <exception cref="ExpertRefusedException">The path is relative or outside the roots, or there is no such file.</exception>
+    public string Resolve(string path)
     {
         if (!Path.IsPathFullyQualified(path))
             throw new ExpertRefusedException($"'{path}' is not an absolute path.");

@@ -26,6 +26,7 @@ internal static class GatewayEndpoints
         foreach (var path in (string[])["machines", "certificates"])
             gateway.MapPost($"/{path}", (HttpContext context, [FromServices] ActForwarder acts) =>
                 acts.SendAsync(CallerOf(context)?.Name, path, context.Request.Body, context.RequestAborted));
+        gateway.MapOffers(ForMachineAsync);
         gateway.MapGet("/genesis", TellGenesisAsync);
         gateway.MapGet("/tunnel", OpenAsync).DisableRequestTimeout();
         app.Map("/machines/{name}/chorus/{path}", GovernAsync).AllowAnonymous();   // on the sidecar's port, beside the node's own /chorus

@@ -8,7 +8,7 @@ public static class Admission
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>Without a token it only checks that the machine has joined before.</summary>
+    /// <summary>Without a token it only checks that the machine has joined before. Without models it fetches those that the mesh needs.</summary>
     /// <exception cref="JoinRefusedException">The mesh does not let it in, or it has neither joined nor a token.</exception>
     /// <exception cref="HttpRequestException">No gateway is reached.</exception>
     /// <exception cref="InvalidDataException">The folder is another mesh's, or damaged.</exception>
@@ -20,7 +20,7 @@ public static class Admission
                 throw NotJoined(options.Folder);
             return;
         }
-        var specs = JoinedExperts.Name(token.Machine, options.Models, options.BaseDirectory);
+        var specs = options.Models is null ? null : JoinedExperts.Name(token.Machine, options.Models, options.BaseDirectory);
         using var folder = MachineFolder.Make(options.Folder, token);
         var clock = new MeshClock(TimeProvider.System);
         using var identity = IdentityOf(folder);
@@ -29,8 +29,11 @@ public static class Admission
         using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            await entrance.ReachAsync(isNew: true, end.Token);
-            await entrance.JoinAsync([.. specs.Select(spec => spec.Id)], token, end.Token);
+            var facts = await entrance.ReachAsync(isNew: true, end.Token);
+            if (specs is null)
+                await JoinedWorker.FetchAsync(options, folder.Joined, entrance, facts, say, end.Token, cancellationToken);
+            else
+                await entrance.JoinAsync([.. specs.Select(spec => spec.Id)], token, end.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

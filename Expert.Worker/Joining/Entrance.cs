@@ -229,7 +229,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
 
     /// <summary>What the first gateway says that answers.</summary>
     /// <exception cref="HttpRequestException">None does; the message has the reason of each.</exception>
-    private async Task<T> AnyAsync<T>(Func<GatewayClient, Task<T>> ask, CancellationToken cancellationToken)
+    public async Task<T> AnyAsync<T>(Func<GatewayClient, Task<T>> ask, CancellationToken cancellationToken)
     {
         var faults = new List<Exception>();
         foreach (var address in folder.Joined.Gateways.OrderBy(address => address != _answered))

@@ -15,7 +15,7 @@ namespace Expert.Worker.Joining;
 public sealed class JoinRefusedException(string message) : Exception(message);
 
 /// <summary>One gateway, as a machine dials it. Nothing is sent to whoever cannot show a certificate of the mesh.</summary>
-internal sealed class GatewayClient : IDisposable
+internal sealed partial class GatewayClient : IDisposable
 {
     private const int MostAnswerBytes = 4 << 20, MostQuestions = 3;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20), ConnectPatience = TimeSpan.FromSeconds(5);

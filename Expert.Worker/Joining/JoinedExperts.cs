@@ -20,7 +20,7 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
     public void OnRejected(ExpertId expert, string reason) => _rejected[expert] = reason;
 
     /// <summary>Why the mesh did not take it last; null: it did.</summary>
-    public string? RejectionOf(HostedExpert expert) => expert.HasStreams ? null : _rejected.GetValueOrDefault(expert.Spec.Id);
+    public string? RejectionOf(HostedExpert expert) => expert.HasStreams && _rejected.TryRemove(expert.Spec.Id, out _) ? null : _rejected.GetValueOrDefault(expert.Spec.Id);
 
     /// <summary>Loads the models in their order, as far as they fit, until the mesh unloads one. A download keeps no other model waiting.</summary>
     public async Task LoadAsync()

@@ -12,22 +12,23 @@ using Mesh.Ledger.Leases;
 using Mesh.Platform.Paths;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Options;
 
 namespace Expert.Worker.Joining;
 
 /// <param name="Folder">What this machine keeps of the mesh.</param>
-/// <param name="Models">As <c>Mesh:Models</c>.</param>
+/// <param name="Models">As <c>Mesh:Models</c>. Null: without a token those that it served before, else those that the mesh needs.</param>
 /// <param name="BaseDirectory">Where relative paths in it start.</param>
 /// <param name="Token">Null: this machine has joined before.</param>
 /// <param name="Settings">Others, as <c>--Mesh:Inference:Threads=2</c>.</param>
-public sealed record JoinOptions(string Folder, string Models, string BaseDirectory, JoinToken? Token, string[] Settings);
+public sealed record JoinOptions(string Folder, string? Models, string BaseDirectory, JoinToken? Token, string[] Settings);
 
 /// <summary>A machine that joins the mesh of others: it hosts its models, dials the gateways and opens no port. It needs neither Dapr nor a store.</summary>
 public static class JoinedWorker
 {
     /// <summary>Until it is cancelled.</summary>
     /// <param name="say">Gets what happens, a line each, for people.</param>
-    /// <exception cref="JoinRefusedException">The mesh does not let it in or puts it out, or it has no model that runs.</exception>
+    /// <exception cref="JoinRefusedException">The mesh does not let it in or puts it out, or it has no model that runs and that the mesh takes.</exception>
     /// <exception cref="HttpRequestException">No gateway is reached.</exception>
     /// <exception cref="InvalidDataException">The folder is another mesh's, or damaged.</exception>
     public static async Task RunAsync(JoinOptions options, Action<string> say, CancellationToken cancellationToken)
@@ -35,13 +36,16 @@ public static class JoinedWorker
         using var folder = (options.Token is { } token ? MachineFolder.Make(options.Folder, token) : MachineFolder.Open(options.Folder))
             ?? throw Admission.NotJoined(options.Folder);
         var joined = folder.Joined;
-        var specs = JoinedExperts.Name(joined.Machine, options.Models, options.BaseDirectory);
+        var models = options.Models ?? (options.Token is null ? ServedModels.Recall(options.Folder) : null);
+        var specs = models is null ? null : JoinedExperts.Name(joined.Machine, models, options.BaseDirectory);
         var clock = new MeshClock(TimeProvider.System);
         using var identity = Admission.IdentityOf(folder);
         using var entrance = new Entrance(folder, new(joined.Mesh, joined.Authority), identity, clock, say);
         var facts = await entrance.ReachAsync(isNew: options.Token is not null, cancellationToken);
+        models ??= await FetchAsync(options, joined, entrance, facts, say, cancellationToken, cancellationToken);
+        specs ??= JoinedExperts.Name(joined.Machine, models, options.BaseDirectory);
         var listener = new DialledListener();
-        await using var app = Build(options, joined, specs, facts, clock, listener);
+        await using var app = Build(options with { Models = models }, joined, specs, facts, clock, listener);
         app.MapJoined(entrance);
         var experts = app.Services.GetRequiredService<JoinedExperts>();
         _ = experts.LoadAsync();   // while the mesh lets the machine in
@@ -57,6 +61,7 @@ public static class JoinedWorker
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             say("Leaving the mesh.");
+            await HandOverAsync(experts, app.Services, say);
         }
         finally
         {
@@ -69,9 +74,34 @@ public static class JoinedWorker
         async Task EnterAsync(CancellationToken ended)
         {
             await entrance.JoinAsync([.. specs.Select(s => s.Id)], options.Token, ended);
+            ServedModels.Keep(options.Folder, models);
             await app.StartAsync(ended);   // only now, with the genesis: it is governed from its first answer on
+            _ = new StandingWatch(experts, token => entrance.AnyAsync(gateway => gateway.StandingAsync(token), token), say, clock).RunAsync(ended);
             await entrance.ServeAsync(listener, ended);
         }
+    }
+
+    /// <summary>Only a machine with a certificate is told what the mesh needs. So it joins under its own name first, and names its experts later.</summary>
+    /// <param name="admission">Ends the wait to be let in. A download may take any time.</param>
+    /// <returns>Its models, as <c>Mesh:Models</c>.</returns>
+    internal static async Task<string> FetchAsync(
+        JoinOptions options, JoinedMesh joined, Entrance entrance, MeshFacts facts, Action<string> say, CancellationToken admission, CancellationToken cancellationToken)
+    {
+        // It is never started: it only finds the budget as the real one will.
+        await using var worker = Build(options, joined, [], facts, new(TimeProvider.System), new());
+        await entrance.JoinAsync([ExpertId.Parse(joined.Machine)], options.Token, admission);
+        return await ServedModels.FetchAsync(options.Folder, entrance, worker.Services, say, cancellationToken);
+    }
+
+    private static async Task HandOverAsync(JoinedExperts experts, IServiceProvider services, Action<string> say)
+    {
+        var (all, limit) = (experts.All, services.GetRequiredService<IOptions<WorkerOptions>>().Value.DrainTimeout);
+        if (all.Sum(expert => expert.Routers.Sessions) is not (> 0 and var sessions))
+            return;
+        say($"Handing over {sessions} {(sessions == 1 ? "session" : "sessions")}, for at most {limit.TotalSeconds:0.#} s. Press Ctrl+C again to stop at once.");
+        await services.GetRequiredService<ExpertHost>().DrainAsync();
+        say(all.All(expert => expert.WasDrained) ? "All sessions have moved to another replica or finished."
+            : $"Some sessions had not finished after {limit.TotalSeconds:0.#} s and were cut off. Mesh__Worker__DrainTimeout sets that time.");
     }
 
     private static WebApplication Build(JoinOptions options, JoinedMesh joined, IReadOnlyList<ExpertSpec> specs, MeshFacts facts, MeshClock clock, DialledListener listener)
@@ -85,7 +115,7 @@ public static class JoinedWorker
             [WebHostDefaults.ServerUrlsKey] = "",
             ["Mesh:Instance"] = joined.Machine,
             [PathSettings.Data] = options.Folder,
-            ["Mesh:Models"] = GivenPath.Here.ResolveAll(options.Models),
+            ["Mesh:Models"] = GivenPath.Here.ResolveAll(options.Models ?? ""),
             [$"{Governance}:Enabled"] = "true",
             // Nobody of the mesh could stop a machine that is cut off.
             [$"{Governance}:OnLeaseLost"] = "halt",
@@ -100,6 +130,7 @@ public static class JoinedWorker
         builder.Services.AddSingleton<TimeProvider>(clock);
         builder.AddMeshNode(NodeKind.Worker);
         builder.AddExperts();
+        builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();
         builder.Services.AddSingleton<IStreamGuard, DialledGuard>().AddSingleton<OnDemandLease>().AddSingleton<IConnectionListenerFactory>(listener);
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<JoinedExperts>(services, joined.Machine, specs));
         builder.WebHost.ConfigureKestrel(kestrel =>
@@ -118,7 +149,7 @@ public static class JoinedWorker
     }
 
     /// <summary>Says once what this machine computes on, and of each expert what it waits for and when the mesh asks it.</summary>
-    /// <exception cref="JoinRefusedException">None of them can run here.</exception>
+    /// <exception cref="JoinRefusedException">None of them both runs here and is taken by the mesh.</exception>
     private static async Task TellAsync(
         JoinedExperts experts, Task<Hardware> hardware, IMeshNode node, OnDemandLease lease, string mesh, Action<string> say, TimeProvider time, CancellationToken cancellationToken)
     {
@@ -132,10 +163,14 @@ public static class JoinedWorker
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
             hadLease |= node.Lease == LeaseState.Held;
-            var isHopeless = experts.All.All(e => e.IsRefused);   // before the reasons are said, so that none is missed
+            var (refused, rejected) = (0, 0);
             foreach (var expert in experts.All)
             {
-                var status = experts.Describe(expert);
+                var (status, rejection) = (experts.Describe(expert), experts.RejectionOf(expert));
+                if (status.State == ExpertState.Refused)
+                    refused++;
+                else if (rejection is not null)
+                    rejected++;
                 if (status.State == ExpertState.Unloaded)
                     asked.Remove(status.Id);
                 else if (expert.HasStreams)
@@ -143,10 +178,10 @@ public static class JoinedWorker
                 var now = status switch
                 {
                     { State: ExpertState.Refused } => $"{status.Id} cannot run here: {status.Reason}",
+                    _ when rejection is not null => $"The mesh rejected {status.Id}: {rejection}",
                     { State: ExpertState.Ready } when node.IsHalted => $"The mesh is halted. {status.Id} will answer again when it is resumed.",
                     { State: ExpertState.Ready } when lease.IsMissed =>
                         $"This machine has lost contact with governance. {status.Id} will answer again when contact is back.",
-                    { State: ExpertState.Ready or ExpertState.Unloaded } when experts.RejectionOf(expert) is { } reason => $"The mesh rejected {status.Id}: {reason}",
                     { State: ExpertState.Ready } when expert.HasStreams => $"{status.Id} answers in the mesh '{mesh}'. Press Ctrl+C to leave.",
                     { State: ExpertState.Ready } when asked.Contains(status.Id) => $"{status.Id} is waiting for the mesh.",
                     { State: ExpertState.Ready } => $"{status.Id} is loaded.",
@@ -159,8 +194,17 @@ public static class JoinedWorker
                 if (now is not null && told.GetValueOrDefault(status.Id) != now)
                     say(told[status.Id] = now);
             }
-            if (isHopeless)
-                throw new JoinRefusedException("No model of this machine can run. Run the command again with different --models.");
+            if (refused + rejected == experts.All.Count)
+                throw new JoinRefusedException(
+                    $"{(rejected > 0 ? "The mesh takes no model of this machine" : "No model of this machine can run")}. Run the command again with different --models.");
         }
+    }
+
+    /// <summary>The caller handles Ctrl+C. The host's own lifetime would swallow the second one.</summary>
+    private sealed class CallersLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

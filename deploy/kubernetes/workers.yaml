@@ -63,6 +63,7 @@ spec:
             - { name: Mesh__Instance, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: Mesh__StreamHost, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: Mesh__Apps__governance, value: "http://governance:8080" }
+            - { name: Mesh__Apps__router, value: "http://router:8080" }
           ports: [{ name: http, containerPort: 8080 }, { name: stream, containerPort: 8081 }, { name: gateway, containerPort: 8443 }]
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
           startupProbe: { httpGet: { path: /alive, port: 8080 }, periodSeconds: 2, failureThreshold: 60 }

@@ -94,6 +94,28 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         }
     }
 
+    [SkippableFact]
+    public async Task A_machine_without_models_fetches_what_the_mesh_needs_and_serves_it_again_after_leaving()
+    {
+        Skip.If(mesh.Missing is not null, mesh.Missing);
+        await using (var stranger = new JoinedProcess(Path.Combine(_folder, "stranger"), await mesh.InviteAsync("eve"), models: ""))
+        {
+            Assert.Equal(1, await stranger.ExitAsync(Limit));
+            await stranger.SaysAsync("Mesh__UntrustedReplicas=true", Limit);
+        }
+        await using (var machine = new JoinedProcess(_folder, await mesh.InviteAsync("pi", "--own"), models: ""))
+        {
+            await mesh.AnswersAsync("pi.arithmetic", machine);
+            await machine.SaysAsync("pi.arithmetic answers as a replica of 'arithmetic'.", Limit);
+            machine.Interrupt();
+            Assert.Equal(0, await machine.ExitAsync(Limit));
+        }
+        await using var again = new JoinedProcess(_folder, null, models: "");
+        await again.SaysAsync("pi.arithmetic answers in the mesh", Limit);
+        Assert.DoesNotContain("This machine takes", again.Said);
+        Assert.Equal((0, 0), ((await mesh.RevokeAsync("eve")).Code, (await mesh.RevokeAsync("pi")).Code));
+    }
+
     /// <summary>Its users can see who is in the mesh, and by whose word. Who only reaches a gateway cannot.</summary>
     [SkippableFact]
     public async Task Who_is_invited_and_who_joined_is_on_record()

@@ -8,14 +8,15 @@ namespace Mesh.EndToEnd.Tests;
 /// <summary>`mesh join` in a process of its own, as on another machine.</summary>
 /// <param name="folder">For what the machine keeps.</param>
 /// <param name="token">Null: it has joined before.</param>
-/// <param name="models">Null: the one that adds.</param>
+/// <param name="models">Null: the one that adds. Empty: none are named.</param>
 /// <param name="launcher">What starts it, as on another host.</param>
 internal sealed class JoinedProcess(string folder, string? token, string[]? launcher = null, string? models = null) : IAsyncDisposable
 {
     private const int CtrlC = 2;
     public static readonly string Model = Path.Combine(Checkout.Root, "models", "arithmetic.gguf");
     private readonly long _started = Stopwatch.GetTimestamp();
-    private readonly ChildProcess _process = Start([.. launcher ?? [], "dotnet", MeshTool.Program, "join", "--models", models ?? Model, "--data", folder], token, folder);
+    private readonly ChildProcess _process = Start(
+        [.. launcher ?? [], "dotnet", MeshTool.Program, "join", .. models is "" ? [] : new[] { "--models", models ?? Model }, "--data", folder], token, folder);
 
     public TimeSpan Age => Stopwatch.GetElapsedTime(_started);
 

@@ -63,7 +63,7 @@ public sealed class SameProcessesTests : IAsyncLifetime
             Assert.Empty(told.Keys.Except(process.Settings.Keys).Except(["Mesh__GrpcPort", "Mesh__Gateway__Port", "Mesh__Port", "Mesh__Sidecar", .. lacks.Select(Full)]).Except(ForWorkers(process)));
             // Containers are reached by name and by people elsewhere, so that they need names, addresses and keys.
             Assert.Empty(process.Settings.Keys.Except(told.Keys).Except(["Mesh__ApiKeysFile", "Mesh__StreamHost", "Mesh__StreamAddress", "Mesh__Apps__governance", "Mesh__Apps__selfprompt", "Mesh__Governance__LeaseTime", .. has.Select(Full)])
-                .Except(["Mesh__Governance__NodeUrls"]));
+                .Except(["Mesh__Governance__NodeUrls", "Mesh__Apps__router"]));
             Assert.Equal(process.Name == "router", process.Settings["Mesh__Models"].Trim('\'') == "workers:");
             foreach (var (name, value) in told.Where(s => s.Value is "true" or "false" || int.TryParse(s.Value as string, out _)))
                 if (process.Settings.TryGetValue(name, out var other))

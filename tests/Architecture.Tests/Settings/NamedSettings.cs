@@ -19,7 +19,7 @@ internal static class NamedSettings
         new("Mesh__StreamAddress", "`127.0.0.1`", "Address on which a worker listens for routers."),
         new("Mesh__StreamPort", "`0`", "Its port. 0: a free one."),
         new("Mesh__StreamHost", "", "Host name that routers connect to. Default: that address, or the machine's name for `0.0.0.0`."),
-        new("Mesh__Apps", "", "`Apps__governance=URL`, `Apps__selfprompt=URL`: call that service directly, without Dapr."),
+        new("Mesh__Apps", "", "`Apps__governance=URL`, `Apps__selfprompt=URL`, `Apps__router=URL`: call that service directly, without Dapr."),
         new("Mesh__AppsToken", "", "Token for those calls. Default: `APP_API_TOKEN`."),
     ];
 

@@ -120,6 +120,38 @@ public sealed class HostileWorkerTests
     }
 
     [Fact]
+    public async Task A_worker_is_silent_from_the_third_missed_heartbeat_of_a_step_until_its_next_frame()
+    {
+        var time = new FakeTimeProvider();
+        await using var worker = await StartAsync(request => request.Turn == 1 ? [] : [Frame(Encode(Answer(request)))], time);
+        using var patience = new CancellationTokenSource();
+        var unanswered = worker.Channel.StepAsync(Request(1), new(), patience.Token).AsTask();
+        time.Advance(2 * StreamContract.Heartbeat);
+        Assert.False(worker.Channel.Load.IsSilent);
+        time.Advance(StreamContract.Heartbeat);
+        Assert.True(worker.Channel.Load.IsSilent);
+
+        await patience.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => unanswered);
+        await StepAsync(worker, Request(2));
+        Assert.False(worker.Channel.Load.IsSilent);
+    }
+
+    [Fact]
+    public async Task What_a_worker_tells_of_leaving_and_of_other_routers_is_noted()
+    {
+        int[] prompt = [.. Enumerable.Range(1, 40)];
+        var (notices, marks) = (new FrameBuffer(), new ulong[PromptMarks.Max]);
+        notices.Leaving();
+        notices.OtherSessions(int.MaxValue);
+        notices.Prompt(marks.AsSpan(0, PromptMarks.Write(prompt, marks)));
+        await using var worker = await StartAsync(request => [notices.Written.ToArray(), Frame(Encode(Answer(request)))]);
+        await StepAsync(worker, Request(1));
+        var load = worker.Channel.Load;
+        Assert.Equal((true, StreamContract.MaxOtherSessions, prompt.Length), (load.IsLeaving, load.OtherSessions, load.Prompts.LengthOf(PromptMarks.AllOf(prompt))));
+    }
+
+    [Fact]
     public async Task One_that_is_slow_and_lives_is_awaited()
     {
         var time = new FakeTimeProvider();

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.InteropServices;
 using Expert.Worker.Joining;
 using Mesh.Contracts.Settings;
 using Mesh.Governance.Http.Joining;
@@ -15,18 +16,30 @@ internal static class JoinVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Verb("join", "Join a mesh with this machine's models.", "mesh join mesh-join-AQNkZXY... --models model.gguf");
+        var command = new Verb("join", "Join a mesh, and serve the models that it needs or your own. Ctrl+C hands running answers over first.",
+            "mesh join mesh-join-AQNkZXY...\nmesh join mesh-join-AQNkZXY... --models model.gguf");
+        command.HandlesInterrupt = true;
         Define(command, terminal, async (_, options, cancellationToken) =>
         {
+            using var leave = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Leave);
+            using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Leave);
             try
             {
-                await JoinedWorker.RunAsync(options, line => terminal.Say($"{line}"), cancellationToken);
+                await JoinedWorker.RunAsync(options, line => terminal.Say($"{line}"), leave.Token);
             }
-            catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+            catch (OperationCanceledException) when (leave.IsCancellationRequested)
             {
                 // Leaving is how it ends.
             }
             return ExitCode.Ok;
+
+            // A second Ctrl+C is left to end the process.
+            void Leave(PosixSignalContext signal)
+            {
+                signal.Cancel = signal.Signal == PosixSignal.SIGTERM || !leave.IsCancellationRequested;
+                leave.Cancel();
+            }
         });
         return command;
     }
@@ -35,7 +48,11 @@ internal static class JoinVerb
     public static void Define(Verb command, Terminal terminal, Func<ParseResult, JoinOptions, CancellationToken, Task<int>> work)
     {
         var token = new Argument<string?>("token") { Description = "From `mesh invite`; only needed once.", Arity = ArgumentArity.ZeroOrOne };
-        var models = new Option<string>("--models") { Description = "Models to serve, as in Mesh__Models: a file, a folder, ollama:NAME or lmstudio:NAME.", Required = true };
+        var models = new Option<string?>("--models")
+        {
+            Description = "Models to serve, as in Mesh__Models: a file, a folder, ollama:NAME or lmstudio:NAME. "
+                + "Default: with a token, those that the mesh needs most and that fit; without one, the same as last time.",
+        };
         var data = new Option<string?>("--data") { Description = "State folder. Default: joined in the data folder." };
         command.Add(token);
         command.Add(models);
@@ -47,8 +64,8 @@ internal static class JoinVerb
             try
             {
                 var given = arguments.GetValue(token) is { } text ? JoinToken.Parse(text) : null;
-                var all = Preset.ExpandAll(arguments.GetValue(models)!, Installation.Models);
-                foreach (var notice in ModelCatalog.Notices(all, Environment.CurrentDirectory))
+                var all = arguments.GetValue(models) is { } list ? Preset.ExpandAll(list, Installation.Models) : null;
+                foreach (var notice in ModelCatalog.Notices(all ?? "", Environment.CurrentDirectory))
                     terminal.Say($"{notice}");
                 return await work(arguments, new(folder, all, Environment.CurrentDirectory, given, []), cancellationToken);
             }

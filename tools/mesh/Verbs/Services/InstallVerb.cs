@@ -37,7 +37,7 @@ internal sealed class InstallVerb(Terminal terminal)
     /// <summary>The invitation is used here, so the service never needs it.</summary>
     private Verb Join()
     {
-        var join = new Verb("join", "Run `mesh join`. The token is used at once and is not stored.", "mesh service install join mesh-join-AQNkZXY... --models model.gguf");
+        var join = new Verb("join", "Run `mesh join`. The token is used at once and is not stored.", "mesh service install join mesh-join-AQNkZXY...");
         JoinVerb.Define(join, terminal, (arguments, options, cancellationToken) =>
         {
             var given = arguments.CommandResult.Children.OfType<OptionResult>().Where(option => !option.Implicit && join.Options.Contains(option.Option));

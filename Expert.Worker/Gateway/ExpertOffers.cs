@@ -1,0 +1,75 @@
+using Expert.Worker.Experts;
+using Mesh.Contracts.Experts;
+using Mesh.Hub;
+using Mesh.Platform.Catalog;
+
+namespace Expert.Worker.Gateway;
+
+/// <summary>Decides which files a machine gets: only those of the mesh's own experts, from the model roots, and only if it may serve them. No path is told.</summary>
+internal sealed class ExpertOffers(ModelRoots roots, HubModels hub, FileHashes hashes)
+{
+    /// <param name="isOwn">The machine was invited as one of the mesh's own.</param>
+    public Offers List(MeshNeeds needs, bool isOwn)
+    {
+        var (offers, weights) = (new List<Offer>(), new Dictionary<string, int>());
+        NeededExpert[] allowed = [.. needs.Experts.Where(need => MayHave(needs, need.Spec, isOwn))];
+        foreach (var (spec, memory, told) in allowed)
+        {
+            if (FilesOf(spec) is not var (parts, adapters) || (told > 0 ? told : HubModels.IsNamed(spec) ? CachedBytes(spec) : Bytes(parts)) is not (> 0 and var bytes))
+                continue;
+            weights.TryAdd(parts.FirstOrDefault() ?? spec.ModelPath, weights.Count);
+            // A model that was refused has no card. A usual KV cache adds a quarter.
+            offers.Add(new(spec.Id, HubModels.IsNamed(spec) ? spec.ModelPath : null, weights[parts.FirstOrDefault() ?? spec.ModelPath], bytes, Bytes(adapters),
+                memory > 0 ? memory : bytes + bytes / 4 + Bytes(adapters)));
+        }
+        return new(offers, needs.Experts.Count - allowed.Length, allowed.Length - offers.Count);
+    }
+
+    /// <summary>Null: this machine does not get it.</summary>
+    /// <param name="one">The router's answer for one expert.</param>
+    public Task<OfferedFiles>? Describe(MeshNeeds one, bool isOwn) => Allowed(one, isOwn) is { } spec && FilesOf(spec) is var (parts, adapters)
+        ? DescribeAsync(spec, parts, adapters)
+        : null;
+
+    /// <inheritdoc cref="Describe"/>
+    public string? PathOf(MeshNeeds one, bool isOwn, int file) =>
+        Allowed(one, isOwn) is { } spec && FilesOf(spec) is var (parts, adapters) ? parts.Concat(adapters).ElementAtOrDefault(file) : null;
+
+    private static ExpertSpec? Allowed(MeshNeeds one, bool isOwn) => one.Experts is [{ Spec: var spec }] && MayHave(one, spec, isOwn) ? spec : null;
+
+    private static bool MayHave(MeshNeeds needs, ExpertSpec spec, bool isOwn) =>
+        isOwn || needs.UntrustedReplicas || (HubModels.IsNamed(spec) && spec is { Adapters.Count: 0, ChatTemplate: null });
+
+    private async Task<OfferedFiles> DescribeAsync(ExpertSpec spec, string[] parts, string[] adapters) => new(
+        await Task.WhenAll(parts.Select(path => DescribeAsync(path, 1f))),
+        await Task.WhenAll(adapters.Select((path, i) => DescribeAsync(path, spec.Adapters[i].Scale))), spec.ChatTemplate, spec.Description, spec.ContextLength);
+
+    private async Task<OfferedFile> DescribeAsync(string path, float scale) => new(await hashes.OfAsync(path), new FileInfo(path).Length, scale);
+
+    /// <summary>Null: one of them is not here.</summary>
+    private (string[] Parts, string[] Adapters)? FilesOf(ExpertSpec spec)
+    {
+        try
+        {
+            return (HubModels.IsNamed(spec) ? [] : [.. SplitFile.All(spec.ModelPath).Select(roots.Resolve)], [.. spec.Adapters.Select(adapter => roots.Resolve(adapter.Path))]);
+        }
+        catch (ExpertRefusedException)
+        {
+            return null;
+        }
+    }
+
+    private long CachedBytes(ExpertSpec spec)
+    {
+        try
+        {
+            return hub.Find(spec) is { } path ? roots.Resolve(spec with { Adapters = [], DraftModelPath = null }, path).Bytes : 0;
+        }
+        catch (Exception fault) when (fault is HubException or IOException)
+        {
+            return 0;
+        }
+    }
+
+    private static long Bytes(string[] files) => files.Sum(path => new FileInfo(path).Length);
+}

@@ -1,0 +1,21 @@
+using Mesh.Contracts.Experts;
+
+namespace Expert.Worker.Gateway;
+
+/// <summary>What a gateway tells a machine that has no models of its own.</summary>
+/// <param name="Experts">Those that the machine can get, the most needed first.</param>
+/// <param name="Withheld">Number of those whose files an untrusted machine does not get.</param>
+/// <param name="Missing">Number of those whose files are not on the gateway.</param>
+internal sealed record Offers(IReadOnlyList<Offer> Experts, int Withheld, int Missing);
+
+/// <param name="Hub">The model's name on the hub; null: the mesh sends it.</param>
+/// <param name="Weights">The same for experts that share their model's file.</param>
+/// <param name="MemoryBytes">With its weights.</param>
+internal sealed record Offer(ExpertId Expert, string? Hub, int Weights, long WeightBytes, long AdapterBytes, long MemoryBytes);
+
+/// <summary>What an expert is made of. Its files are numbered from 0: the parts of the model, then the adapters.</summary>
+/// <param name="Parts">None for a model of the hub.</param>
+internal sealed record OfferedFiles(IReadOnlyList<OfferedFile> Parts, IReadOnlyList<OfferedFile> Adapters, string? ChatTemplate, string? Description, int? ContextLength);
+
+/// <param name="Scale">Of an adapter.</param>
+internal sealed record OfferedFile(string Sha256, long Bytes, float Scale = 1f);

@@ -1,0 +1,179 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Expert.Worker.Experts;
+using Expert.Worker.Gateway;
+using Mesh.Contracts.Experts;
+using Mesh.Hub.Progress;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Files;
+
+namespace Expert.Worker.Joining;
+
+/// <summary>Gets the experts that the mesh needs most into a folder, with a catalogue of them. Models of the hub are only named: they are downloaded when they load.</summary>
+/// <param name="folder">Holds nothing else. Files are named by their hashes, so the mesh chooses no path.</param>
+/// <param name="ask">Makes a call to any gateway that answers.</param>
+/// <param name="progress">Gets a line for each tenth of a download.</param>
+internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>, Task> ask, FileHashes hashes, Action<string> say, TextWriter progress, TimeProvider time)
+{
+    private const string Partial = ".partial";
+
+    /// <summary>Stays free on the disk.</summary>
+    private const long Reserve = 64L << 20;
+
+    /// <summary>It gives up after so long without an answer or a byte.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1), Pause = TimeSpan.FromSeconds(1);
+
+    private long _heard;
+
+    public static string CatalogueIn(string folder) => Path.Combine(folder, "catalogue.json");
+
+    /// <param name="memory">The machine's budget.</param>
+    /// <param name="isCached">See <see cref="ModelChoice.Of"/>.</param>
+    /// <returns>The path of the catalogue.</returns>
+    /// <exception cref="JoinRefusedException">Nothing fits, or nothing can be had.</exception>
+    public async Task<string> FetchAsync(long memory, Func<Offer, bool> isCached, CancellationToken cancellationToken)
+    {
+        try
+        {
+            Offers offers = null!;
+            await RetryAsync(async source => offers = await source.OffersAsync(cancellationToken), cancellationToken);
+            var before = Directory.CreateDirectory(folder).GetFiles("*.gguf*");
+            var chosen = ModelChoice.Of(offers, memory, new DriveInfo(folder).AvailableFreeSpace + before.Sum(file => file.Length) - Reserve, isCached);
+            foreach (var notice in ModelChoice.Notices(offers))
+                say(notice);
+            say($"This machine takes {chosen.Count} of the mesh's experts: {string.Join(", ", chosen.Select(offer => offer.Expert))}.");
+            var experts = new List<Fetched>();
+            foreach (var offer in chosen)
+                experts.Add(new(offer, await FilesAsync(offer.Expert, cancellationToken)));
+            var names = experts.SelectMany(expert => expert.Names).ToHashSet();
+            foreach (var old in before.Where(file => !names.Contains(file.Name.Replace(Partial, "", StringComparison.Ordinal))))
+                old.Delete();
+            foreach (var expert in experts)
+                await DownloadAsync(expert, cancellationToken);
+            DurableFile.Write(CatalogueIn(folder), JsonSerializer.SerializeToUtf8Bytes(new JsonObject { ["experts"] = new JsonArray([.. experts.Select(EntryOf)]) }));
+            return CatalogueIn(folder);
+        }
+        catch (Exception fault) when (fault is HttpRequestException or IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            throw new JoinRefusedException($"Failed to fetch the mesh's models. {fault.Message} {ModelChoice.Advice}");
+        }
+        // Only an unknown path is refused without a reason.
+        catch (JoinRefusedException refused) when (refused.Message.Length == 0)
+        {
+            throw new JoinRefusedException($"The mesh runs an earlier release, which sends no models. {ModelChoice.Advice}");
+        }
+    }
+
+    private async Task<OfferedFiles> FilesAsync(ExpertId expert, CancellationToken cancellationToken)
+    {
+        OfferedFiles? files = null;
+        // The gateway waits some seconds before it answers with nothing.
+        for (var round = 0; files is null; round++)
+        {
+            if (round == 1)
+                say($"The mesh is computing the hash of the files of {expert}.");
+            await RetryAsync(async source => files = await source.FilesAsync(expert, cancellationToken), cancellationToken);
+        }
+        return files.Parts.Concat(files.Adapters).All(file => file is { Sha256.Length: 64, Bytes: >= 0 } && file.Sha256.All(char.IsAsciiHexDigitLower))
+            ? files
+            : throw new InvalidDataException($"The list of the files of '{expert}' is invalid.");
+    }
+
+    private async Task DownloadAsync(Fetched expert, CancellationToken cancellationToken)
+    {
+        var (id, lines) = (expert.Offer.Expert, new ProgressLines(progress, isTerminal: false, time));
+        var (done, total) = (0L, expert.All.Sum(file => file.Bytes));
+        foreach (var (index, file) in expert.All.Index())
+        {
+            var path = Path.Combine(folder, expert.Names[index]);
+            // What an earlier try has left may be damaged, so a wrong hash gets a second download.
+            for (var tries = 0; !File.Exists(path) || await hashes.OfAsync(path).WaitAsync(cancellationToken) != file.Sha256; tries++)
+            {
+                if (tries == 2)
+                    throw new InvalidDataException($"A file of '{id}' does not have the hash that the mesh gave for it.");
+                File.Delete(path);
+                await DownloadAsync(id, index, file, path, bytes => lines.Report(new(id.Value, done + bytes, total)), cancellationToken);
+            }
+            done += file.Bytes;
+        }
+    }
+
+    /// <summary>Goes on where an earlier try has stopped. The file gets its name only if its hash is right.</summary>
+    private async Task DownloadAsync(ExpertId expert, int index, OfferedFile file, string path, Action<long> report, CancellationToken cancellationToken)
+    {
+        string hash;
+        await using (var partial = new FileStream(path + Partial, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0))
+        {
+            partial.Seek(0, SeekOrigin.End);
+            while (partial.Position < file.Bytes)
+                await RetryAsync(source => source.DownloadAsync(expert, index, partial.Position, file.Bytes, async bytes =>
+                {
+                    await partial.WriteAsync(bytes, cancellationToken);
+                    _heard = time.GetTimestamp();
+                    report(partial.Position);
+                }, cancellationToken), cancellationToken);
+            partial.Flush(flushToDisk: true);
+            partial.Position = 0;
+            hash = Convert.ToHexStringLower(await SHA256.HashDataAsync(new BufferedStream(partial, 1 << 20), cancellationToken));
+        }
+        if (hash != file.Sha256)
+        {
+            File.Delete(path + Partial);
+            return;
+        }
+        File.Move(path + Partial, path);
+        hashes.Remember(path, hash);
+    }
+
+    private async Task RetryAsync(Func<IOfferSource, Task> call, CancellationToken cancellationToken)
+    {
+        _heard = time.GetTimestamp();
+        for (var isSaid = false; ; isSaid = true)
+            try
+            {
+                await ask(call);
+                return;
+            }
+            catch (HttpRequestException fault) when (time.GetElapsedTime(_heard) < Patience)
+            {
+                if (!isSaid)
+                    say($"{fault.Message} Trying again.");
+                await Task.Delay(Pause, time, cancellationToken);
+            }
+    }
+
+    private JsonObject EntryOf(Fetched expert)
+    {
+        var (files, template) = (expert.Files, $"{expert.Offer.Expert}.jinja");
+        if (files.ChatTemplate is { } text)
+            DurableFile.Write(Path.Combine(folder, template), Encoding.UTF8.GetBytes(text));
+        return new()
+        {
+            ["name"] = expert.Offer.Expert.Value,
+            ["path"] = files.Parts.Count > 0 ? expert.Names[0]
+                : expert.Offer.Hub is { } name && ModelName.IsOfHub(name) ? name
+                : throw new InvalidDataException($"The mesh names no model for '{expert.Offer.Expert}'."),
+            ["adapters"] = new JsonArray([.. files.Adapters.Select((adapter, i) => new JsonObject { ["path"] = expert.Names[files.Parts.Count + i], ["scale"] = adapter.Scale })]),
+            ["chat_template"] = files.ChatTemplate is null ? null : template,
+            ["description"] = files.Description,
+            ["contextLength"] = files.ContextLength,
+        };
+    }
+
+    private sealed record Fetched(Offer Offer, OfferedFiles Files)
+    {
+        public OfferedFile[] All { get; } = [.. Files.Parts, .. Files.Adapters];
+
+        /// <summary>Of <see cref="All"/>, in the folder.</summary>
+        public string[] Names { get; } = [.. NamesOf(Files.Parts), .. Files.Adapters.Select(adapter => $"{adapter.Sha256}.gguf")];
+
+        /// <summary>llama.cpp finds the parts of a model by their common name.</summary>
+        private static IEnumerable<string> NamesOf(IReadOnlyList<OfferedFile> parts)
+        {
+            var common = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(parts.Select(part => part.Sha256)))));
+            return parts.Select((part, i) => parts.Count == 1 ? $"{part.Sha256}.gguf" : new SplitFile(common, 1, parts.Count).PathOf(i + 1));
+        }
+    }
+}

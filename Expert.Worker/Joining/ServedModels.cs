@@ -1,0 +1,71 @@
+using System.Text;
+using Expert.Worker.Experts;
+using Mesh.Contracts.Experts;
+using Mesh.Hub;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Files;
+using Mesh.Platform.Paths;
+
+namespace Expert.Worker.Joining;
+
+/// <summary>The models of a machine whose user names none: those that it served before, or those that the mesh needs.</summary>
+internal static class ServedModels
+{
+    /// <summary>What it served last, as <c>Mesh:Models</c>. Null: nothing, or files that it had fetched are gone.</summary>
+    public static string? Recall(string folder)
+    {
+        if (!File.Exists(PathIn(folder)))
+            return null;
+        var models = TextFile.Read(PathIn(folder));
+        return models != ModelFetcher.CatalogueIn(CacheIn(folder)) || IsComplete(models) ? models : null;
+    }
+
+    public static void Keep(string folder, string models) => DurableFile.Write(PathIn(folder), Encoding.UTF8.GetBytes(GivenPath.Here.ResolveAll(models)));
+
+    /// <summary>For a machine that has a certificate.</summary>
+    /// <param name="services">Of a worker.</param>
+    /// <inheritdoc cref="ModelFetcher.FetchAsync"/>
+    public static async Task<string> FetchAsync(string folder, Entrance entrance, IServiceProvider services, Action<string> say, CancellationToken cancellationToken)
+    {
+        var memory = services.GetRequiredService<MemoryBudget>().With(await services.GetRequiredService<IHardwareSource>().Found.WaitAsync(cancellationToken));
+        var fetcher = new ModelFetcher(CacheIn(folder), AskAsync, services.GetRequiredService<FileHashes>(), say, Console.Out, TimeProvider.System);
+        var catalogue = await fetcher.FetchAsync(memory.BudgetBytes, offer => offer.Hub is { } name && IsCached(new() { Id = offer.Expert, ModelPath = name }), cancellationToken);
+        Keep(folder, catalogue);
+        return catalogue;
+
+        Task AskAsync(Func<IOfferSource, Task> call) => entrance.AnyAsync(async gateway =>
+        {
+            await call(gateway);
+            return true;
+        }, cancellationToken);
+
+        bool IsCached(ExpertSpec spec)
+        {
+            try
+            {
+                return services.GetRequiredService<HubModels>().Find(spec) is not null;
+            }
+            catch (HubException)
+            {
+                return false;
+            }
+        }
+    }
+
+    private static bool IsComplete(string catalogue)
+    {
+        try
+        {
+            return ModelCatalog.Read(catalogue, Path.GetDirectoryName(catalogue)!)
+                .SelectMany(spec => spec.Adapters.Select(adapter => adapter.Path).Concat(HubModels.IsNamed(spec) ? [] : SplitFile.All(spec.ModelPath))).All(File.Exists);
+        }
+        catch (CatalogException)
+        {
+            return false;
+        }
+    }
+
+    private static string CacheIn(string folder) => Path.Combine(folder, "fetched");
+
+    private static string PathIn(string folder) => Path.Combine(folder, "served.txt");
+}

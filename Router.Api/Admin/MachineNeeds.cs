@@ -1,0 +1,88 @@
+using System.Text.Json;
+using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
+using Mesh.Governance.Members;
+using Mesh.Pools.Experts;
+using Microsoft.Extensions.Options;
+using Router.Api.Settings;
+
+namespace Router.Api.Admin;
+
+/// <summary>Answers the questions of <see cref="NeedsContract"/>.</summary>
+internal sealed class MachineNeeds(IExpertDirectory experts, IMeshNode node, IOptions<RegistryOptions> options, TimeProvider time)
+{
+    /// <summary>A ranking looks at every expert, so machines that join together share one.</summary>
+    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private (long Time, MeshNeeds Needs)? _last;
+
+    public static void Map(IEndpointRouteBuilder app)
+    {
+        var needs = ActivatorUtilities.CreateInstance<MachineNeeds>(app.ServiceProvider);
+        var routes = app.MapGroup("").ExcludeFromDescription();
+        routes.MapGet(NeedsContract.Needs, () => needs.Rank() is { } all ? Json(all) : Results.StatusCode(StatusCodes.Status503ServiceUnavailable));
+        routes.MapGet(NeedsContract.Needs + "/{name}", (string name) => Json(needs.Rank(Ids([name]))));
+        routes.MapGet(NeedsContract.Standing + "/{machine}", (string machine, HttpRequest request) =>
+            Json(Ids(request.Query["expert"].Take(Machine.MostExperts)).Select(id => needs.StandingOf(machine, id)).ToArray()));
+    }
+
+    /// <summary>Null while the catalogue is being read.</summary>
+    public MeshNeeds? Rank()
+    {
+        if (experts.IsStarting)
+            return null;
+        lock (_gate)
+        {
+            if (_last is not { } last || time.GetElapsedTime(last.Time) > Fresh)
+                _last = last = (time.GetTimestamp(), Rank(experts.Experts));
+            return last.Needs;
+        }
+    }
+
+    public ReplicaStanding StandingOf(string machine, ExpertId id)
+    {
+        if (experts.SpecOf(id) is not { } spec)
+            return new(id, Rejection: node.Configuration?.Routing.Experts.Removed.Contains(id) == true ? "It was removed by a vote." : null);
+        if (MachineModel.MachineOf(spec.ModelPath) != machine)
+            return new(id, Rejection: $"The mesh already has an expert named '{id}'. Ask for an invitation with another name.");
+        return experts.ExpertOf(id) is var expert && expert != id ? new(id, experts.NameOf(expert), experts.IsOnlyByName(id)) : new(id);
+    }
+
+    /// <summary>By missing replicas, then by sessions for each ready replica, then in the given order.</summary>
+    private MeshNeeds Rank(IEnumerable<ExpertId> names) => new(options.Value.UntrustedReplicas,
+    [
+        .. names.Select(NeedOf).OfType<Need>().OrderByDescending(need => need.Missing).ThenByDescending(need => need.Load)
+            .Take(NeedsContract.MaxExperts).Select(need => need.Expert),
+    ]);
+
+    /// <summary>Null where the mesh has no files of it, does not ask it, or cannot run it for another reason than memory.</summary>
+    private Need? NeedOf(ExpertId name)
+    {
+        if (!IsOfWorker(name) || experts.SpecOf(name) is not { } spec || experts.ExpertOf(name) != name)
+            return null;
+        var names = experts.ReplicasOf(name);
+        var replicas = names.Where(replica => !experts.IsOffline(replica) && !experts.IsOnlyByName(replica)).Select(experts.Find).OfType<ExpertStatus>().ToArray();
+        if (replicas.All(replica => replica.State == ExpertState.Refused && replica.Reason?.Contains(" of memory", StringComparison.Ordinal) != true))
+            return null;
+        var ready = Array.FindAll(replicas, replica => replica.State == ExpertState.Ready);
+        // What a joined machine says of sizes is only a claim.
+        var card = replicas.Select(replica => replica.Model).FirstOrDefault(model => model is { IsJoined: false });
+        return new(
+            new(spec, card?.MemoryBytes ?? 0, card?.Weights?.Bytes ?? 0),
+            Math.Max(0, names.Count(IsOfWorker) - ready.Length), ready.Sum(replica => (double)replica.ActiveSessions) / Math.Max(1, ready.Length));
+    }
+
+    private bool IsOfWorker(ExpertId name) => experts.ModelPathOf(name) is { } path && MachineModel.MachineOf(path) is null;
+
+    private static IEnumerable<ExpertId> Ids(IEnumerable<string?> names)
+    {
+        foreach (var name in names)
+            if (ExpertId.TryParse(name, out var id))
+                yield return id;
+    }
+
+    private static IResult Json<T>(T value) => Results.Json(value, JsonSerializerOptions.Web);
+
+    private sealed record Need(NeededExpert Expert, int Missing, double Load);
+}

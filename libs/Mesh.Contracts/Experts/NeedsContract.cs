@@ -1,0 +1,28 @@
+namespace Mesh.Contracts.Experts;
+
+/// <summary>What a gateway asks a router for the machines that join. Only the router's sidecar may call these paths.</summary>
+public static class NeedsContract
+{
+    public const string AppId = "router";
+
+    /// <summary>GET: <see cref="MeshNeeds"/>. With <c>/NAME</c> after it: of that expert alone.</summary>
+    public const string Needs = "/dapr/needs";
+
+    /// <summary>GET, with <c>/MACHINE?expert=A&amp;expert=B</c> after it: a <see cref="ReplicaStanding"/> for each.</summary>
+    public const string Standing = "/dapr/standing";
+
+    public const int MaxExperts = 256;
+}
+
+/// <param name="UntrustedReplicas">Whether untrusted machines may serve the mesh's own experts, and so get their files.</param>
+/// <param name="Experts">The mesh's own experts, the most needed first.</param>
+public sealed record MeshNeeds(bool UntrustedReplicas, IReadOnlyList<NeededExpert> Experts);
+
+/// <param name="MemoryBytes">With its weights. Both sizes are 0 where no worker has told them.</param>
+public sealed record NeededExpert(ExpertSpec Spec, long MemoryBytes, long WeightBytes);
+
+/// <summary>What the mesh makes of a joined machine's model.</summary>
+/// <param name="ReplicaOf">The expert that has the same files, as clients call it; null: none has.</param>
+/// <param name="OnlyByName">It may not answer for that expert.</param>
+/// <param name="Rejection">Why the mesh does not take it, for people.</param>
+public sealed record ReplicaStanding(ExpertId Id, string? ReplicaOf = null, bool OnlyByName = false, string? Rejection = null);
