@@ -55,7 +55,8 @@ internal static class MachineEndpoints
         return TypedResults.Ok(new MachineRecords(
             [.. (state.Configuration!.Machines ?? []).Where(m => (name is null || m.Name == name) && names?.Contains(m.Name) != false)
                 .Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name)))],
-            [.. state.Invitations.Values.Where(i => i.Act.Expires > now && (name is null || i.Act.Machine == name) && (names is null || i.UsedBy is null)).OrderBy(i => i.Act.Expires)
+            [.. state.Invitations.Values.Where(i => i.Act.Expires > now && (name is null || i.Act.Machine == name) && (names is null || i.UsedBy is null))
+                .OrderBy(i => i.Act.Expires)
                 .Select(i => new InvitationView(i.Act.Machine, i.Act.Member, i.Act.Expires, i.Act.Own, i.UsedBy is not null))],
             [.. gateways.Known.Select(g => new GatewayView(g.Gateway, g.Address))], office.Authority.Fingerprint));
     }

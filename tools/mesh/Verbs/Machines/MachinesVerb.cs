@@ -35,7 +35,8 @@ internal static class MachinesVerb
                 return ExitCode.Ok;
             }
             if (known.Machines.Count + workers.Count > 0)
-                Show(terminal, [.. workers.Select(w => ((MachineAnswer?)null, (MachineFacts?)w.Facts)), .. known.Machines.Select(m => (m, joined.GetValueOrDefault(m.Name)?.Facts))]);
+                Show(terminal,
+                    [.. workers.Select(w => ((MachineAnswer?)null, (MachineFacts?)w.Facts)), .. known.Machines.Select(m => (m, joined.GetValueOrDefault(m.Name)?.Facts))]);
             if (known.Machines.Count == 0)
                 terminal.Say($"No machine has joined.");
             var open = known.Invitations.Where(i => !i.Used).ToList();
