@@ -34,7 +34,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
 
     public int Failed => _experts.Values.Count(expert => expert.Status.State == "refused");
 
-    public int Unloaded => _experts.Values.Count(expert => expert.Status.State == "unloaded");
+    public int Unloaded => _experts.Values.Count(expert => expert.Status is { State: "unloaded", Reason: null });
 
     /// <summary>Those that the start waits for; what makes progress comes first.</summary>
     public StatusLine[] Pending => [.. _experts.Values.Select(expert => expert.Status).Where(IsPending).OrderByDescending(status => status.Percent)];
@@ -68,7 +68,8 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
         if (!_isCounted && (_isCounted = Count > 0))
             write(Count == 1 ? "Loading 1 expert." : $"Loading {Count} experts.");
         _devices.SayDownloads(Pending, isTerminal);
-        var isListed = Count <= MaxListed;
+        // Until the workers have started, a replica that waits for one is no news.
+        var (isListed, hasStarted) = (Count <= MaxListed, Pending.Length == 0);
         foreach (var (name, expert) in _experts)
         {
             var status = expert.Status;
@@ -77,6 +78,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
             {
                 { State: "refused" } => $"failed: {status.Reason}",
                 _ when !isListed => null,
+                { State: "unloaded", Reason: { } reason } when hasStarted => $"not loaded: {reason}",
                 { State: "ready" or "offline" or "quarantined" or "canary" } => status.State,
                 { State: "downloading" } when !isTerminal && DeviceNews.LibrariesOf(status) is null => $"downloading, {Math.Min(status.Percent, 99) / 25 * 25} %",
                 _ => null,

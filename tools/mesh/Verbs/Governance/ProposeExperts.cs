@@ -75,8 +75,31 @@ internal static class ProposeExperts
     {
         var (expert, number) = (Expert(), new Argument<int>("number") { Description = $"Workers to run it on, 1 to {ExpertSpec.MaxReplicas}.", CustomParser = Number });
         var command = new Verb("replicas", "Change an expert's number of replicas.", "mesh propose replicas code 2 --reason 'the queue is long'") { expert, number };
-        ProposalFlow.Attach(command, terminal, arguments => new SetReplicas(arguments.GetValue(expert), arguments.GetValue(number)));
+        ProposalFlow.Attach(command, terminal, async context => new SetReplicas(await OwnExpertAsync(context, context.Arguments.GetValue(expert)), context.Arguments.GetValue(number)));
         return command;
+    }
+
+    /// <summary>Governance does not know the catalogue, so it would take a vote that has no effect. Where no router answers, the name is believed.</summary>
+    private static async Task<ExpertId> OwnExpertAsync(ProposalContext context, ExpertId id)
+    {
+        IReadOnlyList<ExpertAnswer> experts;
+        try
+        {
+            experts = await context.Client.ExpertsAsync(context.Cancellation);
+        }
+        catch (ToolException)
+        {
+            return id;
+        }
+        var machines = (await context.Client.ConfigurationWithMachinesAsync(context.Cancellation)).Machines;
+        return experts.FirstOrDefault(expert => expert.IsCalled(id.Value)) switch
+        {
+            null => throw new ToolException(ExitCode.Refused, $"There is no expert '{id}'. `mesh experts` lists them."),
+            { ReplicaOf: { } first } => throw new ToolException(ExitCode.Refused, $"'{id}' is a replica of the expert '{first}'. Name that expert instead."),
+            _ when machines?.Any(machine => machine.Experts.Contains(id)) == true =>
+                throw new ToolException(ExitCode.Refused, $"'{id}' runs on a joined machine. To add a replica, join another machine with the same model."),
+            var found => ExpertId.TryParse(found.Id, out var named) ? named : id,
+        };
     }
 
     private static int Number(ArgumentResult result)
