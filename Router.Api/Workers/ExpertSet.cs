@@ -102,8 +102,8 @@ internal sealed partial class ExpertSet
             Put(All.Except(gone), _layers);
         foreach (var expert in gone)
             await RetireAsync(expert, cancellationToken);
-        var replaced = All.Where(e => e.Spec.Id == again || specs[e.Spec.Id] != e.Spec || (e.IsJoined && untrusted.Contains(e.Spec.Id) != IsUntrusted(e.Spec.Id)))
-            .ToHashSet();
+        var replaced = All.Where(e => (e.Spec.ReplicaOf ?? e.Spec.Id) == again || specs[e.Spec.Id] != e.Spec
+            || (e.IsJoined && untrusted.Contains(e.Spec.Id) != IsUntrusted(e.Spec.Id))).ToHashSet();
         await Task.WhenAll(replaced.Select(e => e.StopAsync()));
         lock (_gate)
         {

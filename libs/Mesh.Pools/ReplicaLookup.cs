@@ -44,6 +44,7 @@ internal sealed class ReplicaLookup(IExpertDirectory experts, IPoolSource pools,
     /// <summary>Whether a replica answers when the name is asked for, at once or after a load.</summary>
     public bool CanAnswer(ExpertId name) => Best(name) is { } best && IsAvailable(best) && rules.Admits(PoolOf(best.Id), best.Id);
 
-    /// <summary>Whether it answers at once or after a load.</summary>
-    public bool IsAvailable(ExpertStatus replica) => replica.State is ExpertState.Ready or ExpertState.Unloaded || experts.IsLoading(replica.Id);
+    /// <summary>Whether it answers at once or after a load. One that waits for a worker has a reason and no memory.</summary>
+    public bool IsAvailable(ExpertStatus replica) =>
+        replica is { State: ExpertState.Ready } or ({ State: ExpertState.Unloaded } and not { Memory: null, Reason: not null }) || experts.IsLoading(replica.Id);
 }
