@@ -46,7 +46,8 @@ internal static class RunEndpoints
         if (request?.Idea is { ValueKind: not JsonValueKind.Null } asked)
         {
             kind ??= TaskKind.ConfigTuning;
-            idea = IdeaOf(asked, kind.Value, (await mesh.GetAsync("governance/configuration?machines=false", cancellationToken)).Deserialize(GovernanceJson.Default.MeshConfiguration)!);
+            idea = IdeaOf(asked, kind.Value,
+                (await mesh.GetAsync("governance/configuration?machines=false", cancellationToken)).Deserialize(GovernanceJson.Default.MeshConfiguration)!);
         }
         if (request?.Run is { } id && !(id.Length == 32 && SelfStep.IsRun(id)))
             throw Invalid("invalid_run", "A run id must be 32 lowercase hex digits.");

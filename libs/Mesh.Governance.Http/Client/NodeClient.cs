@@ -61,7 +61,8 @@ public sealed class NodeClient(HttpClient http, TimeSpan deadline, TimeProvider 
 
     /// <summary>Gives a node the next entries of the ledger; it knows their machines when this returns.</summary>
     public Task<NodeStatus> GiveAsync(Uri node, LedgerPage page, CancellationToken cancellationToken) =>
-        AskAsync(HttpMethod.Post, node, "entries", Bytes(JsonSerializer.SerializeToUtf8Bytes(page, MachinesJson.Default.LedgerPage)), NodeJson.Default.NodeStatus, cancellationToken);
+        AskAsync(HttpMethod.Post, node, "entries", Bytes(JsonSerializer.SerializeToUtf8Bytes(page, MachinesJson.Default.LedgerPage)),
+            NodeJson.Default.NodeStatus, cancellationToken);
 
     /// <summary>The halts in force at a node and the resumes that it remembers.</summary>
     public Task<ActsSnapshot> ActsAsync(Uri node, CancellationToken cancellationToken) =>

@@ -53,7 +53,7 @@ public static class ConfigurationCheck
             faults.Unless(canary.Share is > 0 and <= 1 && SignedAct.IsHash(canary.Proposal), "A canary must have a share above 0 and at most 1, and the hash of its proposal.");
         }
         if (faults.Count == 0)
-            faults.Unless(Bytes(configuration.WithoutMachines()) + JsonSerializer.SerializeToUtf8Bytes(configuration.Routing, GovernanceJson.Default.RoutingSettings).Length <= MostBytes,
+            faults.Unless(Bytes(configuration) + JsonSerializer.SerializeToUtf8Bytes(configuration.Routing, GovernanceJson.Default.RoutingSettings).Length <= MostBytes,
                 $"The configuration is too large. The limit is {MostBytes} bytes of JSON, with the routing counted twice.");
         return faults;
     }
@@ -133,7 +133,8 @@ public static class ConfigurationCheck
 
     private static bool HasOwnKeys(MeshConfiguration configuration)
     {
-        VerifierKey[] keys = [.. configuration.Members.Select(m => m.Verifier), .. configuration.Nodes.Select(n => n.Verifier), .. Unchecked(configuration).Select(m => m.Verifier)];
+        VerifierKey[] keys =
+            [.. configuration.Members.Select(m => m.Verifier), .. configuration.Nodes.Select(n => n.Verifier), .. Unchecked(configuration).Select(m => m.Verifier)];
         return keys.DistinctBy(key => Convert.ToHexString(key.PublicKeyBytes)).Count() == keys.Length
             && !(configuration.Machines is MachineRoster roster && keys.Any(key => roster.HasKey(key.As(KeyKind.Note).Text)));
     }
@@ -220,7 +221,8 @@ public static class ConfigurationCheck
         }
     }
 
-    private static int Bytes(MeshConfiguration configuration) => JsonSerializer.SerializeToUtf8Bytes(configuration, GovernanceJson.Default.MeshConfiguration).Length;
+    private static int Bytes(MeshConfiguration configuration) =>
+        JsonSerializer.SerializeToUtf8Bytes(configuration.WithoutMachines(), GovernanceJson.Default.MeshConfiguration).Length;
 }
 
 /// <summary>A list of sentences.</summary>

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 
 namespace Mesh.Governance.Members;
 
-/// <summary>The machines of a mesh in the order of their joining. Immutable; a change shares nearly all with the roster before, and neither it nor a lookup scans the machines.</summary>
+/// <summary>The machines of a mesh in the order of their joining. Immutable; neither a change nor a lookup scans or copies the machines.</summary>
 public sealed class MachineRoster : IReadOnlyList<Machine>
 {
     private static readonly Comparer<Placed> ByPlace = Comparer<Placed>.Create((a, b) => a.Place.CompareTo(b.Place));
