@@ -32,6 +32,9 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
     private readonly Dictionary<string, string?> _faults = [];
     private bool _isSaidCutOff;
 
+    /// <inheritdoc cref="JoinHooks.Connect"/>
+    public Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
+
     private string Machine => folder.Joined.Machine;
 
     /// <summary>Asks the gateways what this mesh is. A machine that was there before waits for the mesh.</summary>
@@ -250,7 +253,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
     private GatewayClient ClientOf(string address)
     {
         lock (_gateways)
-            return _gateways.TryGetValue(address, out var known) ? known : _gateways[address] = new(address, trust, identity, clock);
+            return _gateways.TryGetValue(address, out var known) ? known : _gateways[address] = new(address, trust, identity, clock, Connect);
     }
 
     private static TimeSpan Longer(TimeSpan pause) => pause * 2 < LongestPause ? pause * 2 : LongestPause;

@@ -24,11 +24,13 @@ internal sealed partial class GatewayClient : IDisposable
     private string? _foreign;
 
     /// <param name="address"><c>host:port</c>.</param>
-    public GatewayClient(string address, MeshTrust trust, TlsIdentity identity, MeshClock clock)
+    public GatewayClient(
+        string address, MeshTrust trust, TlsIdentity identity, MeshClock clock, Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? connect = null)
     {
         (Address, _clock) = (address, clock);
         _http = new(new SocketsHttpHandler
         {
+            ConnectCallback = connect,
             ConnectTimeout = ConnectPatience,
             AllowAutoRedirect = false,
             UseCookies = false,

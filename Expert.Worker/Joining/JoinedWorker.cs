@@ -21,7 +21,10 @@ namespace Expert.Worker.Joining;
 /// <param name="BaseDirectory">Where relative paths in it start.</param>
 /// <param name="Token">Null: this machine has joined before.</param>
 /// <param name="Settings">Others, as <c>--Mesh:Inference:Threads=2</c>.</param>
-public sealed record JoinOptions(string Folder, string? Models, string BaseDirectory, JoinToken? Token, string[] Settings);
+public sealed record JoinOptions(string Folder, string? Models, string BaseDirectory, JoinToken? Token, string[] Settings)
+{
+    internal JoinHooks Hooks { get; init; } = new();
+}
 
 /// <summary>A machine that joins the mesh of others: it hosts its models, dials the gateways and opens no port. It needs neither Dapr nor a store.</summary>
 public static class JoinedWorker
@@ -40,7 +43,7 @@ public static class JoinedWorker
         var specs = models is null ? null : JoinedExperts.Name(joined.Machine, models, options.BaseDirectory);
         var clock = new MeshClock(TimeProvider.System);
         using var identity = Admission.IdentityOf(folder);
-        using var entrance = new Entrance(folder, new(joined.Mesh, joined.Authority), identity, clock, say);
+        using var entrance = new Entrance(folder, new(joined.Mesh, joined.Authority), identity, clock, say) { Connect = options.Hooks.Connect };
         var facts = await entrance.ReachAsync(isNew: options.Token is not null, cancellationToken);
         models ??= await FetchAsync(options, joined, entrance, facts, say, cancellationToken, cancellationToken);
         specs ??= JoinedExperts.Name(joined.Machine, models, options.BaseDirectory);
@@ -53,7 +56,7 @@ public static class JoinedWorker
         using var end = new CancellationTokenSource();
         var hardware = app.Services.GetRequiredService<IHardwareSource>().Found;
         var (node, lease) = (app.Services.GetRequiredService<IMeshNode>(), app.Services.GetRequiredService<OnDemandLease>());
-        Task[] running = [TellAsync(experts, hardware, node, lease, joined.Mesh, say, clock, end.Token), EnterAsync(end.Token)];
+        Task[] running = [TellAsync(experts, hardware, node, lease, joined.Mesh, say, options.Hooks.Poll, clock, end.Token), EnterAsync(end.Token)];
         try
         {
             await await Task.WhenAny(running).WaitAsync(cancellationToken);
@@ -143,6 +146,7 @@ public static class JoinedWorker
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Listen(listener.EndPoint, listen => listen.Protocols = HttpProtocols.Http2);
         });
+        options.Hooks.Configure?.Invoke(builder);
         var app = builder.Build();
         app.UseRouting();
         return app;
@@ -151,7 +155,8 @@ public static class JoinedWorker
     /// <summary>Says once what this machine computes on, and of each expert what it waits for and when the mesh asks it.</summary>
     /// <exception cref="JoinRefusedException">None of them both runs here and is taken by the mesh.</exception>
     private static async Task TellAsync(
-        JoinedExperts experts, Task<Hardware> hardware, IMeshNode node, OnDemandLease lease, string mesh, Action<string> say, TimeProvider time, CancellationToken cancellationToken)
+        JoinedExperts experts, Task<Hardware> hardware, IMeshNode node, OnDemandLease lease, string mesh, Action<string> say, TimeSpan poll, TimeProvider time,
+        CancellationToken cancellationToken)
     {
         var gpus = (await hardware.WaitAsync(cancellationToken)).Gpus;
         say($"This machine computes on {(gpus.Count == 0 ? "the CPU" : string.Join(", ", gpus.Select(gpu => $"{gpu.Name} ({gpu.Description})")))}.");
@@ -159,7 +164,7 @@ public static class JoinedWorker
         var asked = new HashSet<ExpertId>();
         var hadLease = false;   // every machine starts without one, which is no news
         var started = time.GetTimestamp();
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100), time);
+        using var timer = new PeriodicTimer(poll, time);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
             hadLease |= node.Lease == LeaseState.Held;

@@ -8,9 +8,12 @@ using Mesh.Bench.Inference;
 using Mesh.Bench.Labs;
 using Mesh.Bench.Latency;
 using Mesh.Bench.Peer;
+using Mesh.Bench.Replicas;
 using Mesh.Bench.Running;
 using Mesh.Bench.SelfWork;
 using Mesh.Bench.Sidecars;
+using Mesh.Bench.Size;
+using Mesh.Bench.Size.Players;
 using Mesh.Bench.Together;
 using Mesh.Bench.Transports;
 
@@ -37,6 +40,8 @@ internal static class Program
         new("busy", "[router]", "Greedy answers of a running mesh under load, against its answers when idle.", BusyBench.Help, BusyBench.RunAsync),
         new("selfwork", "[rounds]", "Users' time per token with and without background work.", SelfWorkBench.Help, SelfWorkBench.RunAsync),
         new("failover", "[meshes]", "The pause in a streamed answer when a worker is killed with SIGKILL.", FailoverBench.Help, FailoverBench.RunAsync),
+        new("size", "[--machines N] [option...]", "Hundreds of machines with scripted experts join a real mesh over TLS.", SizeBench.Help, SizeBench.RunAsync),
+        new("replicas", "[rounds] [part...]", "Machines that serve the same model: speed, choice of replica, prompt cache and failover.", ReplicasBench.Help, ReplicasBench.RunAsync),
         new("durability", "[seeds] [first] [part...]", "Workflows while their app or sidecar is killed with SIGKILL.", DurabilityBench.Help, DurabilityBench.RunAsync),
         new("governance", "[percent] [part...]", "Halts of 64 streams, ledger appends and proofs, rules and approvals.", GovernanceBench.Help, GovernanceBench.RunAsync),
         new("sidecars", "[rounds] [part...]", "Workflows, actor calls, invocation and publishing on daprd and the embedded sidecar.", SidecarHelp, SidecarBench.RunAsync),
@@ -56,6 +61,8 @@ internal static class Program
     {
         if (args is [DurabilityBench.App, var grpc, var http, var journal, ..])
             return await DurableApp.RunAsync(grpc, http, journal, args[4..]);
+        if (args is [Player.Verb, var folder])
+            return await Player.RunAsync(folder);
         if (args is [] or ["--help" or "-h" or "help"])
         {
             Usage(args is [] ? Console.Error : Console.Out);

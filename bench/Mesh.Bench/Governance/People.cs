@@ -4,6 +4,7 @@ using System.Text.Json;
 using Mesh.Bench.Hosting;
 using Mesh.Bench.Running;
 using Mesh.Governance.Acts;
+using Mesh.Governance.Http.Joining;
 using Mesh.Governance.Operations;
 using Mesh.Ledger.Signing;
 
@@ -38,7 +39,43 @@ internal sealed class People : IDisposable
     private static string Nonce => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
     /// <summary>A text for people: one of them says whether it is used, and nothing is deployed.</summary>
-    public SignedAct<Proposal> Suggestion() => SignedAct.Sign(new Proposal(Mesh, Ada, new SuggestText("Be kind."), "A benchmark.", Now, Now + 7 * 24 * 3600, Nonce), _keys[Ada]);
+    public SignedAct<Proposal> Suggestion() => Proposal(new SuggestText("Be kind."));
+
+    /// <summary>Proposes, has the others approve, and waits until the change is made or undone.</summary>
+    public async Task<(bool IsMade, string Outcome)> DecideAsync(Operation operation)
+    {
+        var proposal = Proposal(operation);
+        await ProposeAsync(proposal);
+        await VoteAsync(Vote(proposal, Ben));
+        await VoteAsync(Vote(proposal, Cleo));
+        using var limit = new CancellationTokenSource(LiveMesh.Limit * 2);   // a canary alone may take two minutes
+        while (true)
+        {
+            var view = JsonElement.Parse(await _governance.GetStringAsync($"/governance/proposals/{proposal.Hash}", limit.Token));
+            if (view.GetProperty("status").GetString() is not ("open" or "approved" or "deploying") and var status)
+                return (status == "promoted", $"{status}: {view.GetProperty("outcome")}");
+            await Task.Delay(250, limit.Token);
+        }
+    }
+
+    /// <summary>The token that <c>mesh invite</c> would print.</summary>
+    public async Task<string> InviteAsync(string machine, bool own, string authority, IReadOnlyList<string> gateways)
+    {
+        var seed = RandomNumberGenerator.GetBytes(32);
+        using var key = SigningKey.FromSeed(machine, seed);
+        var invitation = SignedAct.Sign(new Invitation(Mesh, Ada, machine, key.Verifier.Text, Now, Now + 3600, own), _keys[Ada]);
+        await PostAsync("/governance/machines/invitations", invitation.Note, 200);
+        return new JoinToken(Mesh, machine, authority, invitation.Hash, seed, gateways).ToString();
+    }
+
+    /// <summary>Of the entries from this index on.</summary>
+    public async Task<long> LedgerBytesAsync(long first)
+    {
+        var bytes = 0L;
+        for (var (index, size) = (first, await LedgerSizeAsync()); index < size; index++)
+            bytes += (await _governance.GetByteArrayAsync($"/ledger/entry/{index}")).Length;
+        return bytes;
+    }
 
     public SignedAct<Vote> Vote(SignedAct<Proposal> proposal, string voter, string? reason = null) =>
         SignedAct.Sign(new Vote(Mesh, proposal.Hash, VoteChoice.Approve, proposal.Act.Deadline, voter, reason), _keys[voter]);
@@ -83,6 +120,8 @@ internal sealed class People : IDisposable
         foreach (var key in _keys.Values)
             key.Dispose();
     }
+
+    private SignedAct<Proposal> Proposal(Operation operation) => SignedAct.Sign(new Proposal(Mesh, Ada, operation, "A benchmark.", Now, Now + 7 * 24 * 3600, Nonce), _keys[Ada]);
 
     private async Task<bool> IsHaltedAsync(string node) => JsonElement.Parse(await _mesh.Router.GetStringAsync(new Uri(_mesh.UrlOf(node), "/chorus/node"))).GetProperty("halted").GetBoolean();
 

@@ -12,6 +12,13 @@ internal static class Models
 
     public static string Arithmetic => Path.Combine(Bundled, "arithmetic.gguf");
 
+    /// <summary>The program of the command line, in the configuration of this one.</summary>
+    /// <exception cref="BenchException">It is not built.</exception>
+    public static string Tool => new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory)) is var own
+        && Path.Combine(Root, "tools", "mesh", "bin", own.Parent!.Name, own.Name, "mesh.dll") is var tool && File.Exists(tool)
+            ? tool
+            : throw new BenchException($"This benchmark needs the mesh command. Run: dotnet build -c {own.Parent!.Name} tools/mesh");
+
     /// <summary>Other people's files, which a plain clone does not have.</summary>
     public static string Shared => Path.GetFullPath(Path.Combine(Root, "..", "shared"));
 
