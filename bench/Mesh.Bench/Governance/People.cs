@@ -10,19 +10,19 @@ using Mesh.Ledger.Signing;
 
 namespace Mesh.Bench.Governance;
 
-/// <summary>The development members of a mesh: each act is signed with the key in its data folder and goes to governance itself, but halts and resumes, which go to the router.</summary>
+/// <summary>The development members of a mesh: each act is signed with the key in its data folder and goes through the router.</summary>
 internal sealed class People : IDisposable
 {
     public const string Ada = "ada", Ben = "ben", Cleo = "cleo";
     private const string Mesh = "dev";
     private readonly LiveMesh _mesh;
-    private readonly HttpClient _governance;
+    private readonly HttpClient _router;
     private readonly Dictionary<string, SigningKey> _keys;
 
     private People(LiveMesh mesh)
     {
         _mesh = mesh;
-        _governance = new HttpClient(new SocketsHttpHandler { PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5) }) { BaseAddress = mesh.UrlOf("governance"), Timeout = TimeSpan.FromMinutes(1) };
+        _router = new HttpClient(new SocketsHttpHandler { PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5) }) { BaseAddress = mesh.UrlOf("router"), Timeout = TimeSpan.FromMinutes(1) };
         _keys = new[] { Ada, Ben, Cleo }.ToDictionary(name => name, name => SigningKey.Load(Path.Combine(mesh.Data, "governance", "members", name + ".key")));
     }
 
@@ -51,7 +51,7 @@ internal sealed class People : IDisposable
         using var limit = new CancellationTokenSource(LiveMesh.Limit * 2);   // a canary alone may take two minutes
         while (true)
         {
-            var view = JsonElement.Parse(await _governance.GetStringAsync($"/governance/proposals/{proposal.Hash}", limit.Token));
+            var view = JsonElement.Parse(await _router.GetStringAsync($"/governance/proposals/{proposal.Hash}", limit.Token));
             if (view.GetProperty("status").GetString() is not ("open" or "approved" or "deploying") and var status)
                 return (status == "promoted", $"{status}: {view.GetProperty("outcome")}");
             await Task.Delay(250, limit.Token);
@@ -73,7 +73,7 @@ internal sealed class People : IDisposable
     {
         var bytes = 0L;
         for (var (index, size) = (first, await LedgerSizeAsync()); index < size; index++)
-            bytes += (await _governance.GetByteArrayAsync($"/ledger/entry/{index}")).Length;
+            bytes += (await _router.GetByteArrayAsync($"/ledger/entry/{index}")).Length;
         return bytes;
     }
 
@@ -90,7 +90,7 @@ internal sealed class People : IDisposable
     public Task VoteInVainAsync(SignedAct<Vote> vote) => PostAsync($"/governance/proposals/{vote.Act.Proposal}/votes", vote.Note, 403, 409);
 
     /// <summary>Entries of the ledger.</summary>
-    public async Task<long> LedgerSizeAsync() => JsonElement.Parse(await _governance.GetStringAsync("/governance/status")).GetProperty("quorum").GetProperty("size").GetInt64();
+    public async Task<long> LedgerSizeAsync() => JsonElement.Parse(await _router.GetStringAsync("/governance/status")).GetProperty("quorum").GetProperty("size").GetInt64();
 
     /// <summary>Two who did not halt. A halt that governance has not heard of yet is waited for.</summary>
     public async Task ResumeAsync(string halt)
@@ -108,7 +108,7 @@ internal sealed class People : IDisposable
     /// <summary>Whether the report of a halt's effect is in the ledger: the last thing that its workflow does.</summary>
     public async Task<bool> IsReportedAsync(string halt)
     {
-        using var answer = await _governance.GetAsync($"/ledger/proof/report/{halt}/effect");
+        using var answer = await _router.GetAsync($"/ledger/proof/report/{halt}/effect");
         return answer.IsSuccessStatusCode;
     }
 
@@ -116,7 +116,7 @@ internal sealed class People : IDisposable
 
     public void Dispose()
     {
-        _governance.Dispose();
+        _router.Dispose();
         foreach (var key in _keys.Values)
             key.Dispose();
     }
@@ -128,7 +128,7 @@ internal sealed class People : IDisposable
     private async Task PostAsync(string path, SignedNote note, params int[] expected)
     {
         using var content = Content(note);
-        using var answer = await _governance.PostAsync(path, content);
+        using var answer = await _router.PostAsync(path, content);
         if (!expected.Contains((int)answer.StatusCode))
             throw new BenchException($"{path}: {(int)answer.StatusCode} {await answer.Content.ReadAsStringAsync()}");
     }

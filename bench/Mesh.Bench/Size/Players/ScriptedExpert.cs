@@ -11,7 +11,7 @@ namespace Mesh.Bench.Size.Players;
 /// </summary>
 /// <param name="step">What a step takes. Steps wait for each other.</param>
 /// <param name="onPrompt">Gets a hash of the beginning of each prompt that it reads.</param>
-internal sealed class ScriptedExpert(ModelCard family, TimeSpan step, Action<ulong> onPrompt) : IExpertLoader, IExpertBackend
+internal sealed class ScriptedExpert(ModelCard card, TimeSpan step, Action<ulong> onPrompt) : IExpertLoader, IExpertBackend
 {
     private const int Listed = 16, Beginning = 12;
     private const float Tail = 0.001f, Other = 0.002f;
@@ -22,7 +22,7 @@ internal sealed class ScriptedExpert(ModelCard family, TimeSpan step, Action<ulo
     private TimeSpan _busyUntil;
     private long _steps;
 
-    public ModelCard Card { get; private set; } = family;
+    public ModelCard Card { get; private set; } = card;
 
     public ExpertSpeed Speed { get; } = new(step > TimeSpan.Zero ? (float)(1 / step.TotalSeconds) : 2000, 100_000, 1);
 
@@ -37,11 +37,11 @@ internal sealed class ScriptedExpert(ModelCard family, TimeSpan step, Action<ulo
         }
     }
 
-    public ModelCard Inspect(ExpertSpec spec, long mostBytes) => Card = family with
+    public ModelCard Inspect(ExpertSpec spec, long mostBytes) => Card = Card with
     {
         Name = spec.Id.Value,
         ModelPath = spec.ModelPath,
-        Weights = family.Weights! with { Id = Mesh.Inference.Loading.FileStamp.Of(spec.ModelPath).Id },
+        Weights = Card.Weights! with { Id = Mesh.Inference.Loading.FileStamp.Of(spec.ModelPath).Id },
         TokensPerSecond = Speed.TokensPerSecond,
         PromptTokensPerSecond = Speed.PromptTokensPerSecond,
         KeepsContinuation = false,
@@ -57,7 +57,7 @@ internal sealed class ScriptedExpert(ModelCard family, TimeSpan step, Action<ulo
             onPrompt(tokens[..Math.Min(Beginning, tokens.Length)].ToArray().Aggregate(PromptMarks.Empty, PromptMarks.Add));
         reply.Reset(request.Session, request.Turn);
         for (var i = Math.Max(1, tokens.Length - request.Scores); i < tokens.Length; i++)
-            reply.AddScore((tokens[i] - After(tokens[i - 1])) switch { 0 => LogFirst, > 0 and < Listed => LogOther, _ => MathF.Log(Tail / (family.VocabularySize - Listed)) });
+            reply.AddScore((tokens[i] - After(tokens[i - 1])) switch { 0 => LogFirst, > 0 and < Listed => LogOther, _ => MathF.Log(Tail / (Card.VocabularySize - Listed)) });
         foreach (var token in tokens[^(request.Drafts + 1)..])
         {
             var distribution = reply.AddDistribution();
@@ -90,5 +90,5 @@ internal sealed class ScriptedExpert(ModelCard family, TimeSpan step, Action<ulo
     public ValueTask DisposeAsync() => default;
 
     /// <summary>From the third quarter of the vocabulary, where neither special tokens nor single bytes are.</summary>
-    private int After(int token) => family.VocabularySize / 2 + (int)((token * 37L + 11) % (family.VocabularySize / 4));
+    private int After(int token) => Card.VocabularySize / 2 + (int)((token * 37L + 11) % (Card.VocabularySize / 4));
 }
