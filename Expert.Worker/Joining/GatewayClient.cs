@@ -125,7 +125,9 @@ internal sealed partial class GatewayClient : IDisposable
         var why = DetailOf(await response.Content.ReadAsStringAsync(either.Token));
         // 408 and 429 are about the line and the moment.
         var status = (int)response.StatusCode;
-        throw status is >= 400 and < 500 and not (408 or 429) ? new JoinRefusedException(why) : new HttpRequestException($"{Address} answers {status}: {why}", null, response.StatusCode);
+        throw status is >= 400 and < 500 and not (408 or 429)
+            ? new JoinRefusedException(why)
+            : new HttpRequestException($"{Address} answers {status}: {why}", null, response.StatusCode);
     }
 
     /// <summary>With words for what people can do something about.</summary>

@@ -13,8 +13,8 @@ using Mesh.Ledger.Signing;
 namespace Governance.Workflows.Witnessing;
 
 /// <summary>
-/// Hands the committed head to every node; gateways hand it on to their machines. What one missed (a halt, a resume, a version of the configuration) comes to it, and what governance
-/// missed comes from it. Orders go round also while the store or the quorum is away.
+/// Hands the committed head to every node; gateways hand it on to their machines. What one missed (a halt, a resume, a version of the configuration)
+/// comes to it, and what governance missed comes from it. Orders go round also while the store or the quorum is away.
 /// </summary>
 internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes nodes, Gateways gateways, IMeshNode node, ILedgerStore store, ILogger<NewsDelivery> log)
 {

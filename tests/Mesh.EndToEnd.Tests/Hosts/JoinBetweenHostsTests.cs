@@ -9,7 +9,7 @@ namespace Mesh.EndToEnd.Tests.Hosts;
 
 /// <summary>
 /// A machine at somebody's home in the mesh, and what lies between them. Whoever waits for one that is gone waits as long as its gateway does, 5 s
-/// (<c>MachineTunnel</c>), and no longer than for any expert, ten heartbeats of a second (<c>StreamContract</c>); TCP alone would take a quarter of an hour.
+/// (<c>TunnelLease</c>), and no longer than for any expert, ten heartbeats of a second (<c>StreamContract</c>); TCP alone would take a quarter of an hour.
 /// </summary>
 [Trait("Tier", "Full")]
 public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper output) : IClassFixture<NeighbourMesh>, IDisposable
