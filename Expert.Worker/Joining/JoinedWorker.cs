@@ -155,7 +155,8 @@ public static class JoinedWorker
     /// <summary>Says once what this machine computes on, and of each expert what it waits for and when the mesh asks it.</summary>
     /// <exception cref="JoinRefusedException">None of them both runs here and is taken by the mesh.</exception>
     private static async Task TellAsync(
-        JoinedExperts experts, Task<Hardware> hardware, IMeshNode node, OnDemandLease lease, string mesh, Action<string> say, TimeSpan poll, TimeProvider time,
+        JoinedExperts experts, Task<Hardware> hardware, IMeshNode node, OnDemandLease lease, string mesh,
+        Action<string> say, TimeSpan poll, TimeProvider time,
         CancellationToken cancellationToken)
     {
         var gpus = (await hardware.WaitAsync(cancellationToken)).Gpus;
