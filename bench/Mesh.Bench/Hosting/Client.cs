@@ -24,7 +24,7 @@ internal sealed record Answer(string Text, IReadOnlyList<double> Times, int Toke
     public bool IsDegraded => Traces.Last(trace => trace.TryGetProperty("degraded", out _)).GetProperty("degraded").GetBoolean();
 }
 
-/// <summary>Asks a router for greedy, streamed answers.</summary>
+/// <summary>Asks a router for streamed answers, by default greedy ones.</summary>
 internal sealed class Client(HttpClient router)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
@@ -37,8 +37,8 @@ internal sealed class Client(HttpClient router)
     /// <param name="mesh">The request's <c>mesh</c> object.</param>
     /// <param name="onPiece">Gets the number of pieces so far.</param>
     /// <exception cref="HttpRequestException">The request failed, or its stream did.</exception>
-    public Task<Answer> CompleteAsync(string model, string prompt, int tokens, object? mesh = null, Action<int>? onPiece = null) =>
-        AskAsync("/v1/completions", new { model, prompt, max_tokens = tokens, temperature = 0, stream = true, stream_options = WithUsage, mesh }, onPiece);
+    public Task<Answer> CompleteAsync(string model, string prompt, int tokens, object? mesh = null, Action<int>? onPiece = null, double temperature = 0) =>
+        AskAsync("/v1/completions", new { model, prompt, max_tokens = tokens, temperature, stream = true, stream_options = WithUsage, mesh }, onPiece);
 
     /// <param name="turns">The user's and the model's, in turns.</param>
     /// <exception cref="HttpRequestException">The request failed, or its stream did.</exception>

@@ -109,8 +109,9 @@ internal sealed class SizeChecks(OpenMesh mesh, Crowd crowd, Results results)
     private async Task<int> VoteAsync(string kind, Func<string> prompt)
     {
         var (voters, requests, most) = (new HashSet<string>(), 0, 5 * crowd.Experts + 50);
+        // Not greedy: a small ensemble gives a greedy prompt the same voters every time, to give it the same text.
         for (; voters.Count < crowd.Experts && requests < most; requests++)
-            voters.UnionWith((await mesh.Client.CompleteAsync("mesh", prompt(), 4, Traced)).Voters);
+            voters.UnionWith((await mesh.Client.CompleteAsync("mesh", prompt(), 4, Traced, temperature: 1)).Voters);
         results.Check($"every expert votes, with {kind}", voters.Count == crowd.Experts, $"{voters.Count} of {crowd.Experts} in {requests} requests");
         return requests;
     }
