@@ -28,7 +28,11 @@ internal sealed partial class ExpertRegistry(
 
     public IReadOnlyList<ExpertStatus> ListOwn() => [.. experts.Own.Select(e => e.Status)];
 
-    public ExpertStatus? Find(ExpertId name) => experts.IsUnsorted(name) ? new() { Id = name, State = ExpertState.Loading } : experts.Find(name)?.Status;
+    public ExpertStatus? Find(ExpertId name) => experts.Find(name)?.Status switch
+    {
+        { } status when experts.IsUnsorted(name) => status with { State = ExpertState.Loading, Model = experts.Families.Of(name) is null ? null : status.Model },
+        var status => status,
+    };
 
     public IReadOnlyList<ExpertId> Experts => experts.Groups.Experts;
 

@@ -73,8 +73,9 @@ internal sealed partial class ExpertSet
 
     public bool IsUntrusted(ExpertId id) => _now.Untrusted.Contains(id);
 
-    /// <summary>Its card has only just come, so its family is not known yet.</summary>
-    public bool IsUnsorted(ExpertId id) => Volatile.Read(ref _isDue) > 0 && Families.Of(id) is null && Find(id) is { Status: { Model: not null, State: not ExpertState.Refused } };
+    /// <summary>Its card or its connection has only just come, so no pool has it yet.</summary>
+    public bool IsUnsorted(ExpertId id) => Volatile.Read(ref _isDue) > 0 && Find(id) is { Status: { Model: not null, State: not ExpertState.Refused } status } expert
+        && (Families.Of(id) is null || (status.State == ExpertState.Ready && _groups.PeerOf(expert) is null));
 
     public bool IsOffline(ExpertId id) => _offline.Contains(id);
 
@@ -192,9 +193,9 @@ internal sealed partial class ExpertSet
     {
         lock (_gate)
         {
-            if (!_stopping)
-                _groups = new(All, _now.Untrusted, _with.Options.UntrustedReplicas, _digests, _groups);
-            Families.Update(All, _offline, _groups, isComplete: _layers.Catalogue is not null);
+            var groups = _stopping ? _groups : new(All, _now.Untrusted, _with.Options.UntrustedReplicas, _digests, _groups);
+            Families.Update(All, _offline, groups, isComplete: _layers.Catalogue is not null);
+            _groups = groups;
             // In order, so that the same ones are loaded at every start where not all fit.
             foreach (var expert in All.TakeWhile(e => !(e is { Card: null, IsLoading: true } && _first.Contains(e))).Where(e => e.Card is not null && !_offered.Contains(e)))
                 Offer(expert);

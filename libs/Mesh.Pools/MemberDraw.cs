@@ -18,14 +18,14 @@ internal sealed class MemberDraw
     private long _next;
 
     /// <param name="all">The names of all experts, of any pool.</param>
-    /// <param name="favourites">They are drawn besides, if they can answer.</param>
+    /// <param name="favourites">They are drawn besides.</param>
     /// <param name="memberOf">Null for one that cannot answer this request.</param>
     /// <param name="readers">See <see cref="Ensemble.EnsembleOptions.MaxReaders"/>.</param>
     /// <param name="key">See <see cref="Rotation.KeyOf"/>. Null: the request need not be repeatable.</param>
-    public List<ExpertStatus> Draw(IReadOnlyList<ExpertId> all, IEnumerable<ExpertId> favourites, Func<ExpertId, ExpertStatus?> memberOf, int readers, ulong? key)
+    public List<ExpertStatus> Draw(IReadOnlyList<ExpertId> all, IEnumerable<ExpertStatus> favourites, Func<ExpertId, ExpertStatus?> memberOf, int readers, ulong? key)
     {
-        var seen = new HashSet<ExpertId>();
-        List<ExpertStatus> drawn = [.. favourites.Where(seen.Add).Select(memberOf).OfType<ExpertStatus>()];
+        var drawn = favourites.ToList();
+        var seen = drawn.Select(e => e.Id).ToHashSet();
         if (all.Count == 0)
             return drawn;
         var (start, stride, wanted) = ((long)((key ?? (ulong)Interlocked.Add(ref _next, readers)) % (ulong)all.Count), StrideOf(all.Count), drawn.Count + PerReader * readers);

@@ -66,14 +66,33 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
         [.. (ensemble?.Experts ?? experts.Experts.Where(name => pools.Of(name) == pools.All[0])).Select(WriterOf).OfType<ExpertStatus>()];
 
     /// <summary>The members of a choice that <see cref="ModelChoice.IsPartial"/>, for this prompt.</summary>
+    /// <param name="onUnloaded">Gets the workers' experts that were passed over: to wait for others with every request would push the loaded ones out in turn.</param>
     /// <inheritdoc cref="MemberDraw.Draw"/>
-    public ModelChoice Draw(ModelChoice choice, int[] prompt, int readers, ulong? key)
+    public ModelChoice Draw(ModelChoice choice, int[] prompt, int readers, ulong? key, Action<ExpertId> onUnloaded)
     {
+        if (prompt.Length > ContextWindow.Of(choice.Members.Select(e => e.Model!)))
+            return choice;
         var favourites = rules.FavouritesOf(choice.Pool).Select(name => ExpertId.TryParse(name, out var id) ? id : default).Where(name => experts.ExpertOf(name) == name)
-            .Concat(key is null ? choice.Pool.Loop.ExpertsBefore(prompt) : []);
-        var drawn = _draw.Draw(
-            experts.Experts, favourites, name => AbleOf(choice.Pool, name) is { } member && member.Model!.ContextLength > prompt.Length ? member : null, readers, key);
-        return drawn.Count == 0 ? choice : choice with { Members = drawn };
+            .Concat(key is null ? choice.Pool.Loop.ExpertsBefore(prompt) : []).Distinct().Select(Fitting).OfType<ExpertStatus>();
+        var drawn = _draw.Draw(experts.Experts, favourites, Loaded, readers, key);
+        // The first members are the same for every request, so they stay loaded.
+        if (drawn.Count < readers)
+            return choice with { Members = [.. drawn.UnionBy(choice.Members, e => e.Id)] };
+        // A stranger's weight is capped only beside an expert that is trusted.
+        if (drawn.TrueForAll(e => experts.IsUntrusted(e.Id)) && choice.Members.Where(e => !experts.IsUntrusted(e.Id)).ToList() is { Count: > 0 } trusted)
+            drawn.Add(trusted[(int)((key ?? (ulong)Random.Shared.Next()) % (ulong)trusted.Count)]);
+        return choice with { Members = drawn };
+
+        ExpertStatus? Fitting(ExpertId name) => AbleOf(choice.Pool, name) is { } member && member.Model!.ContextLength >= prompt.Length ? member : null;
+
+        ExpertStatus? Loaded(ExpertId name)
+        {
+            var member = Fitting(name);
+            if (member is not { State: not ExpertState.Ready, Model.IsJoined: false })
+                return member;
+            onUnloaded(name);
+            return null;
+        }
     }
 
     /// <summary>Whether it has a member that can answer, and no two of different families.</summary>

@@ -35,7 +35,15 @@ internal sealed class ModelClaim(
     private ExpertId? Only => Choice.IsAlone ? Members[0].Id : null;
 
     /// <inheritdoc cref="ModelChooser.Draw"/>
-    public void Draw(int[] prompt, int readers, ulong? key) => Members = Residency.Fitting((Choice = chooser.Draw(Choice, prompt, readers, key)).Members, 0);
+    public void Draw(int[] prompt, int readers, ulong? key)
+    {
+        var unloaded = new List<ExpertId>();
+        Choice = chooser.Draw(Choice, prompt, readers, key, unloaded.Add);
+        Members = Residency.Fitting(Choice.Members, 0);
+        // They get their turn later, if there is room for them.
+        foreach (var expert in unloaded.Take(keepAlive == TimeSpan.Zero ? 0 : readers))
+            residency.Preload(expert, evicts: false);
+    }
 
     /// <summary>Starts the load, and waits until llama.cpp has accepted the vocabulary. The router can then read it while the worker reads the weights.</summary>
     public async Task BeginAsync(CancellationToken cancellationToken)

@@ -128,7 +128,7 @@ public sealed class ModelLease : IDisposable
         var (peers, name) = (PeerIndex.Of(Pool.Experts.Peers), Only!.Value);
         var admitted = peers.ReplicasOf(peers.ExpertOf(name)).Where(peer => (peer.Replica.Name == name || (peer.Id == name && !peer.OnlyByName))
             && !(Wanted.OwnMachines && peer.IsUntrusted) && _rules.Admits(Pool, peer.Replica.Name));
-        return admitted.OrderBy(peer => (peer.Load.IsLeaving, (1 + peer.Load.Outstanding) / Math.Max(1, peer.Card.PromptTokensPerSecond))).Take(MaxEmbedders).ToArray()
+        return admitted.OrderBy(peer => peer.Backlog).Take(MaxEmbedders).ToArray()
             is { Length: > 0 } replicas ? replicas : throw new NotReadyException("No expert is ready.", Only);
     }
 }

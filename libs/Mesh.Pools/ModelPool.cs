@@ -32,11 +32,12 @@ public sealed class ModelPool : IDisposable
     /// <summary>The experts that could write an answer now, each as its first replica that may.</summary>
     public IEnumerable<ExpertPeer> Writers(RoutingSnapshot routing) => routing.Experts.WritersOf(Experts);
 
-    public void Dispose()
-    {
-        GateReader.Dispose();
-        Queue.Dispose();
-    }
+    /// <summary>The replica of this writer's expert that would do a single step soonest.</summary>
+    public ExpertPeer Readiest(ExpertPeer writer, RoutingSnapshot routing) =>
+        PeerIndex.Of(Experts.Peers).ReplicasOf(writer.Id).Where(peer => routing.Experts.Admits(peer) && peer.Card.ContextLength >= writer.Card.ContextLength)
+            .MinBy(peer => peer.Backlog) ?? writer;
+
+    public void Dispose() => Queue.Dispose();
 }
 
 /// <summary>The pools, which come and go with their experts.</summary>
@@ -61,7 +62,7 @@ public interface IPoolRules : IHaltSwitch
     /// <summary>As <see cref="Admits"/>, and also true for one that is being tried.</summary>
     bool MayAnswer(ModelPool pool, ExpertId expert) => Admits(pool, expert);
 
-    /// <summary>The experts that every request considers, however many the pool has: those that a trained gate knows, and one that is being tried.</summary>
+    /// <summary>The experts that every request considers, however many the pool has: those that a trained gate knows, one that is being tried, and the best one in phase 0.</summary>
     IEnumerable<string> FavouritesOf(ModelPool pool) => pool.Settings.GateModel?.Experts ?? [];
 
     /// <summary>What a request is answered with that is no user's session. It follows later decisions.</summary>

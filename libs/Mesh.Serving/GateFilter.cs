@@ -10,9 +10,10 @@ public sealed class GateFilter : IAnswerFilter
     {
         if (plan.Settings.Ensemble is { Settings.IsEmpty: false } own)
             plan = plan.Amended(routing => routing with { Options = own.Over(routing.Options) });
+        var (pool, now) = (plan.Model.Pool, plan.Routing.Current);
         ExpertPeer? reader = null;
         if (plan is { Question: { } question, Settings.MaxTokens: not 0 }
-            && await plan.Model.Pool.GateReader.ReadAsync(plan.Routing.Current, plan.Writers, question, cancellationToken, asked => reader = asked) is { } scores)
+            && await pool.GateReader.ReadAsync(now, plan.Writers, question, cancellationToken, first => reader = pool.Readiest(first, now)) is { } scores)
             // The scores hold also under another gate that reads questions: a running answer keeps its expert.
             plan = plan.Amended(routing => routing.GateModel?.Question is null ? routing : routing with { Question = scores });
         await next(reader is null ? plan : plan with { GateReader = reader }, sink, cancellationToken);

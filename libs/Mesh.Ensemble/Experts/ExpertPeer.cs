@@ -31,6 +31,9 @@ public sealed class ExpertPeer(ModelCard card, IExpertChannel channel)
     /// <summary>Fingerprint of the tokenizer whose ids it is asked with, which a trained gate must be for; its own may have other special tokens.</summary>
     public string Tokenizer { get; set; } = card.TokenizerFingerprint;
 
+    /// <summary>An order among replicas for work that is one step, such as an embedding: the lowest is done first.</summary>
+    public (bool IsUnsound, double Seconds) Backlog => (Load.IsLeaving || Load.IsSilent, (1.0 + Load.Outstanding + Load.OtherSessions) / Math.Max(1, Card.PromptTokensPerSecond));
+
     /// <summary>It can be asked for tokens; one that only embeds is no part of any mixture.</summary>
     public bool Writes => !Card.EmbeddingsOnly;
 }

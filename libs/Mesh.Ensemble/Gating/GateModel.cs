@@ -55,6 +55,9 @@ public sealed class GateModel
 
     public IReadOnlyList<string> Experts { get; }
 
+    /// <summary>The place of each of <see cref="Experts"/>.</summary>
+    internal Dictionary<string, int> Columns => field ??= Experts.Index().ToDictionary(expert => expert.Item, expert => expert.Index);
+
     /// <summary>What speaks for each expert before anything was read, in nats.</summary>
     public IReadOnlyList<float> Biases { get; }
 

@@ -23,13 +23,7 @@ public sealed class LearnedPrior(GateModel model, QuestionScores? question = nul
     }
 
     /// <summary>The column of an expert, or -1: an expert that was not there when the gate was trained is neither better nor worse than the others.</summary>
-    public int ColumnOf(string expert)
-    {
-        for (var i = 0; i < model.Experts.Count; i++)
-            if (model.Experts[i] == expert)
-                return i;
-        return -1;
-    }
+    public int ColumnOf(string expert) => model.Columns.GetValueOrDefault(expert, -1);
 
     /// <summary>In nats, relative to an expert that it does not know.</summary>
     public double Score(int column) => column < 0 ? 0 : _biases[column] + _sums[column];

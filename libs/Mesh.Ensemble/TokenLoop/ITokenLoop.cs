@@ -78,6 +78,9 @@ public sealed record GenerationRequest
 
     public IGenerationObserver? Observer { get; init; }
 
+    /// <summary>The same object for all answers to one request, so that no more experts read it than read one.</summary>
+    public SharedReaders Readers { get; init; } = new();
+
     /// <summary>Is told before the first token how many of the prompt's tokens every expert that answered had cached.</summary>
     public Action<int>? OnCached { get; init; }
 
@@ -89,6 +92,13 @@ public sealed record GenerationRequest
 
     /// <summary>List this many most probable tokens of the mixture with every event; 0 to 20.</summary>
     public int TopLogProbabilities { get; init; }
+}
+
+/// <summary>The experts that have read a request. A session that has to choose among many takes these first.</summary>
+public sealed class SharedReaders
+{
+    /// <summary>Null until somebody has chosen.</summary>
+    public IReadOnlyList<ExpertId>? Experts { get; set; }
 }
 
 /// <summary>The prompt for experts that were trained on another markup.</summary>

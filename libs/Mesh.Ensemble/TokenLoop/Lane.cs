@@ -1,4 +1,3 @@
-using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Tracing;
@@ -77,12 +76,6 @@ internal sealed class Lane
     /// <summary>Its share of the mixture.</summary>
     public float Weight { get; private set; }
 
-    /// <summary>The first token of the answer, from 0, that its replica had weight in; <see cref="int.MaxValue"/> while there is none.</summary>
-    public int FirstPart { get; private set; }
-
-    /// <summary>The replicas that had weight in the answer.</summary>
-    public IEnumerable<ExpertId> Parts => Seat.Earlier.Append((Replica: Peer.Replica.Name, FirstPart)).Where(part => part.FirstPart < int.MaxValue).Select(part => part.Replica);
-
     /// <summary>It voted, and its new replica has not answered yet. It is waited for, so that the text is the one that it would have been.</summary>
     public bool HasMoved { get; private set; }
 
@@ -116,22 +109,19 @@ internal sealed class Lane
     {
         (Peer, Pace, Number, _text, _trace, _translation) = (peer, pace, number, text, trace, translation);
         (Admission, Part, State, _asked, Dropped) = (Admission.Listed, RoundPart.None, LaneState.Idle, null, null);
-        (_isGivenUp, _isUnsettled, _isOutdated, _wasUnreachable, IsOvertaken, FirstPart) = (false, false, false, false, false, int.MaxValue);
-        (Held, Round, Rank, _prior, Weight, _epoch, _failures, _resends, _due, _retryAt) = (0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
-        (HasMoved, Precedence) = (false, 0);
+        (_isGivenUp, _isUnsettled, _isOutdated, _wasUnreachable, IsOvertaken) = (false, false, false, false, false);
+        (Held, Round, Rank, _prior, Weight, _epoch, _failures, _resends, _due, _retryAt, HasMoved) = (0, 0, 0, 0, 0, 0, 0, 0, 0, 0, false);
         Foresight.Clear();
-        Seat.Earlier.Clear();
+        Seat.Begin(peer.Replica);
     }
 
     /// <summary>Another replica takes over. What the old one is still asked will not be looked at.</summary>
     public void MoveTo(ExpertPeer peer, ExpertPace pace)
     {
-        if (FirstPart < int.MaxValue)
-            Seat.Earlier.Add((Peer.Replica.Name, FirstPart));
-        Seat.Vacate();
+        Seat.MoveTo(peer.Replica);
         DropQuestion();
-        (Peer, Pace, Seat.Session, Admission, _asked, HasMoved) = (peer, pace, SessionId.New(), Admission.Listed, null, IsVoter);
-        (Held, _failures, _retryAt, _isUnsettled, _wasUnreachable, FirstPart) = (0, 0, 0, false, false, int.MaxValue);
+        (Peer, Pace, Admission, _asked, HasMoved) = (peer, pace, Admission.Listed, null, IsVoter);
+        (Held, _failures, _retryAt, _isUnsettled, _wasUnreachable) = (0, 0, 0, false, false);
     }
 
     /// <summary>The pool lists the expert, perhaps as one that has registered anew.</summary>
@@ -178,11 +168,7 @@ internal sealed class Lane
     }
 
     /// <summary>It made no difference from this token of the answer on.</summary>
-    public void Acquit(int from)
-    {
-        FirstPart = FirstPart < from ? FirstPart : int.MaxValue;
-        Seat.Acquit(from);
-    }
+    public void Acquit(int from) => Seat.Acquit(from);
 
     /// <summary>How it would stand with this score.</summary>
     public double RankWith(double score) => score + _prior;
@@ -242,9 +228,9 @@ internal sealed class Lane
     {
         State = LaneState.Idle;
         Seat.OnRead();
-        if (_isOutdated || (IsOvertaken && Step.Failure is OperationCanceledException))
+        if (_isOutdated || (IsOvertaken && !_isGivenUp && Step.Failure is OperationCanceledException))
         {
-            _isOutdated = false;
+            (IsOvertaken, _isOutdated) = (IsOvertaken && !_isOutdated, false);
             Held = Math.Min(Held, Request.Position);
             return false;
         }
@@ -283,7 +269,7 @@ internal sealed class Lane
     }
 
     /// <param name="token">Of the answer, from 0, where it has a part in one.</param>
-    public void Weigh(float weight, int token = int.MaxValue) => (Weight, FirstPart) = (weight, Math.Min(FirstPart, token));
+    public void Weigh(float weight, int token = int.MaxValue) => (Weight, Seat.FirstPart) = (weight, Math.Min(Seat.FirstPart, token));
 
     /// <summary>Counts a voter that kept the round waiting, or was left out.</summary>
     public void EndRound(long now)

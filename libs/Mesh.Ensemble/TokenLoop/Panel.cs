@@ -39,8 +39,10 @@ internal sealed class Panel(Rotation rotation, GenerationRequest request, Sessio
     private List<ExpertPeer[]> Few(List<ExpertPeer[]> experts, int seats)
     {
         var (earlier, key) = IsRepeatable ? ([], Key) : (rotation.ExpertsBefore(request.Prompt.Span, forgets: true), (ulong)_number);
+        var readers = request.Readers.Experts ?? [];
         var ranked = experts.OrderBy(replicas => (
             replicas[0].Card.ContextLength <= request.Prompt.Length,
+            !readers.Contains(replicas[0].Id),
             -Math.Round(routing.ExpectedOf(replicas[0]) / Alike),
             !earlier.Contains(replicas[0].Id),
             IsRepeatable ? default : (SessionsOf(replicas), rotation.LastOf(replicas[0].Id)),
@@ -48,9 +50,11 @@ internal sealed class Panel(Rotation rotation, GenerationRequest request, Sessio
         var chosen = ranked[..seats];
         // A stranger's weight is capped only beside one that has proven more.
         var proven = ranked.MaxBy(replicas => replicas[0].Standing.Proven)!;
-        if (seats > 1 && !chosen.Contains(proven))
+        if (seats > 1 && readers.Count == 0 && !chosen.Contains(proven))
             chosen[^1] = proven;
-        rotation.Record(request.Prompt.Span, [.. chosen.Select(replicas => replicas[0].Id)], _number);
+        ExpertId[] names = [.. chosen.Select(replicas => replicas[0].Id)];
+        rotation.Record(request.Prompt.Span, names, _number);
+        request.Readers.Experts ??= names;
         return chosen;
     }
 

@@ -34,7 +34,7 @@ internal sealed class RollBack(
     {
         if (request.Answer is not { } answer)
             return;
-        ExpertId[] experts = [.. roster.Lanes.SelectMany(static lane => lane.Parts)];
+        ExpertId[] experts = [.. roster.Lanes.SelectMany(static lane => lane.Seat.Parts)];
         foreach (var expert in loop.Disownments.End(answer, experts, _first))
             loop.OnDisowned?.Invoke(expert, [answer]);
     }

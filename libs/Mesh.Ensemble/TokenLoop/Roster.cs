@@ -83,7 +83,7 @@ internal sealed class Roster(EnsembleTokenLoop loop, GenerationRequest request, 
     {
         routing.Disown(replica);
         Renew(replacesAll: false);
-        return Lanes.Exists(lane => lane.Parts.Contains(replica));
+        return Lanes.Exists(lane => lane.Seat.Parts.Contains(replica));
     }
 
     /// <summary>From now on a change of the pool sets the signal, once.</summary>

@@ -7,6 +7,8 @@ namespace Mesh.Ensemble.TokenLoop;
 /// <summary>Where a lane's expert computes: the replicas that could, those that did, and what the session adds to the load of the one that does. Pooled with its lane.</summary>
 internal sealed class Seat
 {
+    /// <summary>The replicas in the order in which they had the seat, each with its <see cref="FirstPart"/>.</summary>
+    private readonly List<(ExpertId Replica, int FirstPart)> _sitters = [];
     private ExpertLoad? _load;
     private int _unread;
 
@@ -16,10 +18,34 @@ internal sealed class Seat
     /// <summary>A replica that takes over gets a new one, so that no replica ever sees the same session twice.</summary>
     public SessionId Session { get; set; }
 
-    /// <summary>The replicas before this one, each with its <see cref="Lane.FirstPart"/>.</summary>
-    public List<(ExpertId Replica, int FirstPart)> Earlier { get; } = [];
+    /// <summary>The first token of the answer, from 0, that the present replica had weight in; <see cref="int.MaxValue"/> while there is none.</summary>
+    public int FirstPart
+    {
+        get => _sitters[^1].FirstPart;
+        set => _sitters[^1] = (_sitters[^1].Replica, value);
+    }
+
+    /// <summary>The replicas that had weight in the answer.</summary>
+    public IEnumerable<ExpertId> Parts => _sitters.Where(sitter => sitter.FirstPart < int.MaxValue).Select(sitter => sitter.Replica);
 
     public bool HasChoice => Replicas.Length > 1;
+
+    public void Begin(ReplicaId replica)
+    {
+        _sitters.Clear();
+        _sitters.Add((replica.Name, int.MaxValue));
+    }
+
+    public void MoveTo(ReplicaId replica)
+    {
+        Vacate();
+        if (FirstPart == int.MaxValue)
+            _sitters.RemoveAt(_sitters.Count - 1);
+        _sitters.Add((replica.Name, int.MaxValue));
+        Session = SessionId.New();
+    }
+
+    public bool HasHadAny(List<ExpertId> replicas) => _sitters.Exists(sitter => replicas.Contains(sitter.Replica));
 
     /// <summary>The session counts in this load until <see cref="Vacate"/>.</summary>
     /// <param name="unread">Tokens that the replica has to read first; they count until <see cref="OnRead"/>.</param>
@@ -50,8 +76,8 @@ internal sealed class Seat
     /// <inheritdoc cref="Lane.Acquit"/>
     public void Acquit(int from)
     {
-        for (var i = 0; i < Earlier.Count; i++)
-            if (Earlier[i].FirstPart >= from)
-                Earlier[i] = (Earlier[i].Replica, int.MaxValue);
+        for (var i = 0; i < _sitters.Count; i++)
+            if (_sitters[i].FirstPart >= from)
+                _sitters[i] = (_sitters[i].Replica, int.MaxValue);
     }
 }

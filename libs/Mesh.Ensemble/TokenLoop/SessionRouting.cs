@@ -39,7 +39,7 @@ internal sealed class SessionRouting
     public bool Admits(ExpertPeer peer) => Filter.Admits(peer) && !_disowned.Contains(peer.Replica.Name);
 
     /// <summary>Whether a replica that gave this lane's votes was disowned.</summary>
-    public bool HasDisowned(Lane lane) => _disowned.Contains(lane.Peer.Replica.Name) || lane.Seat.Earlier.Exists(part => _disowned.Contains(part.Replica));
+    public bool HasDisowned(Lane lane) => lane.Seat.HasHadAny(_disowned);
 
     /// <summary>The replica takes no part in this session any more, whatever people say of it later.</summary>
     public void Disown(ExpertId replica)

@@ -5,6 +5,7 @@ using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
+using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
 
@@ -62,6 +63,8 @@ public sealed record AnswerPlan
 
     /// <summary>The replica that was given the question for the gate.</summary>
     internal ExpertPeer? GateReader { get; init; }
+
+    internal SharedReaders Readers { get; } = new();
 
     /// <summary>A part of the system fingerprint.</summary>
     internal string Basis { get; private init; } = "";

@@ -128,6 +128,7 @@ internal sealed class CompletionRunner(TimeProvider time, ILogger log)
             TakesBack = settings.TakesBack,
             Answer = plan.Id,
             Observer = observer,
+            Readers = plan.Readers,
             // A prompt that is scored first was computed by this very request.
             OnCached = settings is { Echo: true, LogProbabilities: not null } ? null : tokens => choice.CachedTokens = tokens,
             Pace = pace,
@@ -138,9 +139,12 @@ internal sealed class CompletionRunner(TimeProvider time, ILogger log)
 
     private async Task<float[]> ScoreAsync(int[] prompt, AnswerPlan plan, BackgroundPace? pace, CancellationToken cancellationToken)
     {
+        var routing = plan.Routing.Current;
+        var readers = plan.Writers.OrderByDescending(peer => (peer.Card.ContextLength >= prompt.Length, peer.Standing.Proven)).Take(routing.Options.MaxReaders).ToList();
+        plan.Readers.Experts ??= readers.ConvertAll(peer => peer.Id);
         using (pace is null ? null : await pace.EnterAsync(prompt.Length, cancellationToken))
             return await new PromptScorer(time, plan.OnRead)
-                .ScoreAsync(prompt, plan.Routing.Current, [.. plan.Writers.Take(plan.Routing.Current.Options.MaxReaders)], cancellationToken);
+                .ScoreAsync(prompt, routing, [.. readers.Select(peer => plan.Model.Pool.Readiest(peer, routing))], cancellationToken);
     }
 
     /// <summary>What a failure of the token loop is to the client; null when it is a defect.</summary>

@@ -73,6 +73,19 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public void A_replica_that_takes_over_and_never_answers_is_given_up_for_a_third()
+    {
+        var (pool, first) = Create(isAlone: true);
+        pool.Add("mute", "a", milliseconds: 12).IsAsleep = true;
+        var events = pool.Ask(Request(Prompt(1)), count =>
+        {
+            if (count == 5)
+                Break(pool, first, "sleeps");
+        });
+        Assert.Equal(["a", "sam"], ReplicasOf(events));
+    }
+
+    [Fact]
     public void A_text_that_outgrows_a_replica_moves_to_one_with_a_longer_context()
     {
         var pool = new ToyPool();

@@ -24,6 +24,15 @@ public sealed class PanelTests
     }
 
     [Fact]
+    public void The_answers_to_one_request_share_their_readers()
+    {
+        var (pool, experts) = Create(40, new());
+        var request = Request(Prompt(1), seed: null);
+        pool.Time.Run(() => Task.WhenAll(Enumerable.Range(0, 4).Select(_ => pool.AskAsync(request))));
+        Assert.Equal(8, experts.Count(e => e.Prompts > 0));
+    }
+
+    [Fact]
     public void Busy_experts_are_passed_over()
     {
         var (pool, experts) = Create(20, new());

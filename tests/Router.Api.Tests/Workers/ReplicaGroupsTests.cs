@@ -94,6 +94,22 @@ public sealed class ReplicaGroupsTests
     }
 
     [Fact]
+    public async Task Among_many_strangers_an_own_expert_always_takes_part_and_a_request_can_keep_to_it()
+    {
+        await using var mesh = await ScriptedMesh.StartAsync();
+        mesh.OnWorker("own", 1000);
+        for (var i = 0; i < 100; i++)
+            mesh.OnMachine($"m{i}", i + 1, isOwn: false);
+        await mesh.ApplyAsync();
+        Assert.Equal(["own"], await mesh.VotersAsync("mesh", new { trace = true, own_machines = true }));
+        using var refused = await mesh.PostAsync("m1", new { own_machines = true });
+        Assert.Equal(HttpStatusCode.BadRequest, refused.StatusCode);
+        Assert.Single(mesh.Hosts, host => host.Toy.Steps > 0);
+        for (var i = 0; i < 10; i++)
+            Assert.Contains("own", await mesh.VotersAsync("mesh"));
+    }
+
+    [Fact]
     public async Task Of_hundreds_of_experts_each_gets_its_turn_and_few_read_one_prompt_also_while_a_third_is_away()
     {
         const int Count = 280;

@@ -42,18 +42,21 @@ internal sealed class MeshSessions
     public MeshSession Peek(ExpertFilter wanted) => new(Arm.Control, null, this, wanted);
 
     /// <summary>An expert counts once, however many replicas it has. It counts whether it is loaded or not, or a phase would change with the memory.</summary>
-    public PhaseStatus PhaseOf(MeshRouting mesh, ArmRouting side) => PhaseTable.Of(side.Phase, mesh.Thresholds, OnlineOf(side));
+    public PhaseStatus PhaseOf(MeshRouting mesh, ArmRouting side) => PhaseTable.Of(side.Phase, mesh.Thresholds, OnlineOf(side).Count);
+
+    /// <summary>The expert that answers alone on that side; null where the phase lets several answer.</summary>
+    public ExpertId? AloneOf(MeshRouting mesh, ArmRouting side) => side.Phase is not null && PhaseOf(mesh, side).Effective == 0 ? OnlineOf(side).Best : null;
 
     /// <summary>Counting looks at every replica, so it is done once after each change.</summary>
-    private int OnlineOf(ArmRouting side)
+    private Online OnlineOf(ArmRouting side)
     {
         var (names, peers) = (_directory.Experts, Experts.Peers);
         if (_online.TryGetValue(side, out var known) && known.Names == names && known.Peers == peers)
-            return known.Count;
+            return known;
         var unloaded = _unloaded().Where(replica => !_directory.IsOnlyByName(replica) && side.Experts.Admits(_directory.ExpertOf(replica), replica));
         var count = peers.Where(side.Experts.Admits).Select(peer => peer.Id).Union(unloaded.Select(_directory.ExpertOf)).Count();
-        _online.AddOrUpdate(side, new(names, peers, count));
-        return count;
+        _online.AddOrUpdate(side, known = new(names, peers, count, Standings.Best(side.Experts.WritersOf(Experts))?.Id));
+        return known;
     }
 
     /// <summary>
@@ -62,7 +65,7 @@ internal sealed class MeshSessions
     /// </summary>
     private bool IsMeasured(AnswerPlan plan, MeshRouting mesh) => mesh.Pool.IsDefault || mesh.ChangesExperts
         ? plan.Model.Only is null && plan.Settings.Ensemble is null or { IsEmpty: true }
-        : (plan.Settings.Ensemble is not { } own || (own with { Experts = null }).IsEmpty) && (plan.Model.Only is null || OnlineOf(mesh.Control) < 2);
+        : (plan.Settings.Ensemble is not { } own || (own with { Experts = null }).IsEmpty) && (plan.Model.Only is null || OnlineOf(mesh.Control).Count < 2);
 
-    private sealed record Online(IReadOnlyList<ExpertId> Names, ImmutableArray<ExpertPeer> Peers, int Count);
+    private sealed record Online(IReadOnlyList<ExpertId> Names, ImmutableArray<ExpertPeer> Peers, int Count, ExpertId? Best);
 }

@@ -64,9 +64,11 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, IExpertD
 
     public IEnumerable<string> FavouritesOf(ModelPool pool)
     {
-        var (routing, tokenizer) = (Of(pool).Routing, pool.Tokenizers.Fingerprint);
-        var tried = _newest.Subject is { } subject ? [experts.ExpertOf(subject).Value] : Array.Empty<string>();
-        return new[] { routing.Current.Control, routing.Current.Candidate }.OfType<ArmRouting>().SelectMany(side => routing.GateFor(side, tokenizer)?.Experts ?? []).Concat(tried);
+        var (sessions, tokenizer) = (Of(pool), pool.Tokenizers.Fingerprint);
+        var mesh = sessions.Routing.Current;
+        var sides = new[] { mesh.Control, mesh.Candidate }.OfType<ArmRouting>().ToList();
+        var single = sides.Select(side => sessions.AloneOf(mesh, side)).Append(_newest.Subject).OfType<ExpertId>().Select(name => experts.ExpertOf(name).Value);
+        return sides.SelectMany(side => sessions.Routing.GateFor(side, tokenizer)?.Experts ?? []).Concat(single);
     }
 
     public IRoutingSource RoutingOf(ModelPool pool, ExpertFilter wanted) => Of(pool).Peek(wanted);
