@@ -88,13 +88,14 @@ internal sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, 
 
     private async Task FollowNodeAsync(CancellationToken cancellationToken)
     {
-        object? seen = null;
+        IReadOnlyList<Machine>? seen = null;
         for (var revision = node.Revision; ; revision = await node.WaitForChangeAsync(revision, cancellationToken))
         {
             Publish(null);
-            if (node.Configuration is var configuration && ReferenceEquals(configuration, seen))
-                continue;
-            seen = configuration;
+            var before = seen;
+            seen = node.Configuration?.Machines;
+            if (seen is MachineRoster now && before is MachineRoster earlier && now.Extends(earlier))
+                continue;   // joins cut nobody off
             foreach (var (_, tunnel) in _open)
                 Check(tunnel);
         }

@@ -4,6 +4,7 @@ using Governance.Workflows.Ledger;
 using Governance.Workflows.Nodes;
 using Governance.Workflows.Witnessing;
 using Mesh.Contracts.Experts;
+using Mesh.Governance.Members;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Governance.Workflows.Machines;
@@ -52,9 +53,9 @@ internal static class MachineEndpoints
         var state = await ledger.RefreshAsync(cancellationToken);
         var now = time.GetUtcNow().ToUnixTimeSeconds();
         var names = only?.Split(',').ToHashSet();
+        var machines = (name is null ? names : [name])?.Select(state.Configuration!.FindMachine).OfType<Machine>() ?? state.Configuration!.Machines ?? [];
         return TypedResults.Ok(new MachineRecords(
-            [.. (state.Configuration!.Machines ?? []).Where(m => (name is null || m.Name == name) && names?.Contains(m.Name) != false)
-                .Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name)))],
+            [.. machines.Where(m => names?.Contains(m.Name) != false).Select(m => new MachineView(m.Name, m.Own, m.Experts, gateways.Of(m.Name)))],
             [.. state.Invitations.Values.Where(i => i.Act.Expires > now && (name is null || i.Act.Machine == name) && (names is null || i.UsedBy is null))
                 .OrderBy(i => i.Act.Expires)
                 .Select(i => new InvitationView(i.Act.Machine, i.Act.Member, i.Act.Expires, i.Act.Own, i.UsedBy is not null))],

@@ -6,6 +6,7 @@ using Governance.Workflows.Witnessing;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
+using Mesh.Governance.Http.Nodes;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Phases;
@@ -29,7 +30,13 @@ public sealed record QuorumView(int Needed, long Size, long Committed, IReadOnly
 public sealed record PhaseView(int Current, int Effective, int Experts, int Threshold, string? Degraded);
 
 /// <param name="Configuration">The version that it runs.</param>
-public sealed record NodeView(string Name, NodeKind Kind, bool Reachable, long? Configuration, bool Halted, LeaseState? Lease);
+/// <param name="UnreadEntries">Committed entries that a router or worker has not read; it may accept machines that they revoke. An earlier release reads none.</param>
+public sealed record NodeView(string Name, NodeKind Kind, bool Reachable, long? Configuration, bool Halted, LeaseState? Lease, long? UnreadEntries = null)
+{
+    internal static NodeView Of(MeshNode node, NodeStatus? status, long committed) => status is null ? new(node.Name, node.Kind, false, null, false, null)
+        : new(node.Name, node.Kind, true, status.Configuration, status.Halted, status.Lease,
+            node.Kind == NodeKind.Governance ? null : Math.Max(0, committed - (status.Entries ?? 0)));
+}
 
 /// <param name="Proposal">The rejected one.</param>
 public sealed record LockView(Domain Domain, string Proposal);
@@ -67,7 +74,7 @@ internal static class StatusEndpoints
     private static async Task<Ok<GovernanceStatus>> StatusAsync(GovernanceLedger ledger, Cosigning cosigning, MeshNodes nodes, HaltOffice halts, IMeshNode node, CancellationToken cancellationToken)
     {
         var state = await ledger.RefreshAsync(cancellationToken);
-        var configuration = state.Configuration!;
+        var (configuration, committed) = (state.Configuration!, ledger.Committed);
         var seen = (await nodes.StatusesAsync(cancellationToken)).ToDictionary(n => n.Name, n => n.Status);
         var cosigned = cosigning.Witnesses.ToDictionary(w => w.Name, w => w.Seen);
         return TypedResults.Ok(new GovernanceStatus(
@@ -76,7 +83,7 @@ internal static class StatusEndpoints
             await PhaseAsync(configuration, nodes, cancellationToken), node.IsHalted || state.IsHalted, HaltView.Of(state, node, halts),
             state.Unfinished.Count(h => state.Proposals[h].Status == ProposalStatus.Open), configuration.Canary?.Proposal,
             [.. state.Locked.Select(l => new LockView(l.Key, l.Value))],
-            [.. configuration.Nodes.Select(n => seen[n.Name] is { } s ? new NodeView(n.Name, n.Kind, true, s.Configuration, s.Halted, s.Lease) : new NodeView(n.Name, n.Kind, false, null, false, null))]));
+            [.. configuration.Nodes.Select(n => NodeView.Of(n, seen[n.Name], committed))]));
     }
 
     private static async Task<PhaseView?> PhaseAsync(MeshConfiguration configuration, MeshNodes nodes, CancellationToken cancellationToken)

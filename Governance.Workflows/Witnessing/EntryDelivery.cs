@@ -9,8 +9,10 @@ internal static class EntryDelivery
 {
     /// <param name="read">The entries that the node has.</param>
     /// <param name="send">Returns how many it has then; null: it did not take the page.</param>
-    /// <returns>Whether it has all entries of the head.</returns>
-    public static async Task<bool> SendAsync(GovernanceLedger ledger, long read, SignedCheckpoint head, Func<LedgerPage, Task<long?>> send, CancellationToken cancellationToken)
+    /// <param name="hasNews">Asked after each page; true ends the delivery early, because heads and halts must not wait for a long ledger.</param>
+    /// <returns>Whether it took all that was sent.</returns>
+    public static async Task<bool> SendAsync(
+        GovernanceLedger ledger, long read, SignedCheckpoint head, Func<LedgerPage, Task<long?>> send, Func<bool> hasNews, CancellationToken cancellationToken)
     {
         var size = head.Checkpoint.Size;
         IReadOnlyList<byte[]> waiting = [];
@@ -24,6 +26,8 @@ internal static class EntryDelivery
             var proof = end == size ? [] : await ledger.Log.ProveConsistencyAsync(end, size, cancellationToken);
             if (await send(new(read, entries, [.. proof.Select(hash => hash.Base64)], head.ToString())) is not { } now || now <= read)
                 return false;
+            if (hasNews())
+                return true;
             // Another governance process may have been first.
             (waiting, read) = (now == end ? [.. waiting.Skip(entries.Length)] : [], now);
         }

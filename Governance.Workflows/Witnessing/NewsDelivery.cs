@@ -16,12 +16,16 @@ namespace Governance.Workflows.Witnessing;
 /// Hands the committed head to every node; gateways hand it on to their machines. What one missed (a halt, a resume, a version of the configuration)
 /// comes to it, and what governance missed comes from it. Orders go round also while the store or the quorum is away.
 /// </summary>
-internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes nodes, Gateways gateways, IMeshNode node, ILedgerStore store, ILogger<NewsDelivery> log)
+internal sealed partial class NewsDelivery(
+    GovernanceLedger ledger, MeshNodes nodes, Gateways gateways, IMeshNode node, ILedgerStore store, TimeProvider time, ILogger<NewsDelivery> log)
 {
     private readonly ConcurrentDictionary<string, CoalescingRunner> _handingOut = [];
-    private readonly MachineDelivery _machines = new();
+    private readonly MachineDelivery _machines = new(time);
+
+    /// <summary>What was last logged about each node that is not up to date, so that it is not logged in every round.</summary>
+    private readonly ConcurrentDictionary<string, string> _warned = [];
     private volatile SignedCheckpoint? _committed;
-    private long _version;
+    private long _version, _round;
 
     /// <summary>Brings machines that have just dialled a gateway up to date, now and not in the next round.</summary>
     public void Greet(IEnumerable<string> machines) => _machines.Send(machines, TellMachineAsync);
@@ -30,6 +34,7 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
     public void HandOut(SignedCheckpoint? committed, CancellationToken cancellationToken)
     {
         _committed = committed;
+        Interlocked.Increment(ref _round);
         foreach (var node in ledger.View.WitnessesAfter(ledger.Committed).Nodes.UnionBy(ledger.State.Configuration!.Nodes, n => n.Name))
             HandOut(node, cancellationToken);
         // A machine hears from here only when there is a new version, or when it did not take the last one.
@@ -41,14 +46,19 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
 
     /// <summary>It is told what nodes are told, and asked to cosign nothing.</summary>
     /// <returns>False: it is to be tried again.</returns>
-    private async Task<bool> TellMachineAsync(string name) => ledger.State.Configuration!.FindMachine(name) is not { } machine || gateways.Of(name) is []
-        || await HandOutAsync(new(name, machine.Verifier.As(KeyKind.Cosignature).Text, NodeKind.Worker), CancellationToken.None);
+    private async Task<bool> TellMachineAsync(string name)
+    {
+        if (ledger.State.Configuration!.FindMachine(name) is { } machine && gateways.Of(name) is not [])
+            return await HandOutAsync(new(name, machine.Verifier.As(KeyKind.Cosignature).Text, NodeKind.Worker), CancellationToken.None);
+        _warned.TryRemove(name, out _);
+        return true;
+    }
 
     private async Task<bool> HandOutAsync(MeshNode to, CancellationToken cancellationToken)
     {
         try
         {
-            return await TellAsync(to, _committed, cancellationToken);
+            return await TellAsync(to, Interlocked.Read(ref _round), _committed, cancellationToken);
         }
         catch (Exception fault)
         {
@@ -59,7 +69,7 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
     }
 
     /// <returns>Whether it has the newest version now.</returns>
-    private async Task<bool> TellAsync(MeshNode to, SignedCheckpoint? head, CancellationToken cancellationToken)
+    private async Task<bool> TellAsync(MeshNode to, long round, SignedCheckpoint? head, CancellationToken cancellationToken)
     {
         var state = ledger.State;
         var versions = ledger.View.Versions.Where(v => v.Index < head?.Checkpoint.Size).ToArray();
@@ -80,15 +90,35 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
             var proof = await ledger.Log.ProveAsync(index, await HeadForAsync(index, head, cancellationToken), cancellationToken);
             if (!await nodes.ConfigureAsync(to.Name, ConfigurationReceipt.Of(entry, proof), cancellationToken))
             {
-                LogNotConfigured(to.Name, version);
+                if (IsNewFault(to, $"version {version}"))
+                    LogNotConfigured(to.Name, version);
                 return false;
             }
         }
         // Whatever a joined machine says of itself, it gets no entries: they name other machines.
-        if (status.Entries is { } read && nodes.Known.Any(n => n.Name == to.Name)
-            && !await EntryDelivery.SendAsync(ledger, read, head, page => nodes.GiveAsync(to.Name, page, cancellationToken), cancellationToken))
-            LogNotRead(to.Name, read);
+        var readsEntries = nodes.Known.Any(n => n.Name == to.Name && n.Kind != NodeKind.Governance);
+        if (readsEntries && status.Entries is null && status.Configuration == state.Configuration!.Version)
+        {
+            if (IsNewFault(to, "release"))
+                LogReadsNoEntries(to.Name);
+        }
+        // A later round has asked for another turn, which brings its head and halts and then goes on with the entries.
+        else if (readsEntries && status.Entries is { } read && !await EntryDelivery.SendAsync(
+            ledger, read, head, page => nodes.GiveAsync(to.Name, page, cancellationToken), () => Interlocked.Read(ref _round) != round, cancellationToken))
+        {
+            if (IsNewFault(to, $"entry {read}"))
+                LogNotRead(to.Name, read);
+        }
+        else
+            _warned.TryRemove(to.Name, out _);
         return true;
+    }
+
+    private bool IsNewFault(MeshNode of, string fault)
+    {
+        var isNew = _warned.GetValueOrDefault(of.Name) != fault;
+        _warned[of.Name] = fault;
+        return isNew;
     }
 
     /// <summary>The head that the witnesses of the version before cosigned: the newest one, or the one that committed the change of witnesses which came next.</summary>
@@ -122,11 +152,14 @@ internal sealed partial class NewsDelivery(GovernanceLedger ledger, MeshNodes no
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Node {Node} did not accept version {Version} of the configuration; retrying.")]
+    [LoggerMessage(LogLevel.Warning, "Node {Node} did not accept version {Version} of the configuration; retrying. If it runs an earlier release, upgrade it.")]
     private partial void LogNotConfigured(string node, long version);
 
-    [LoggerMessage(LogLevel.Warning, "Node {Node} did not accept the ledger's entries from {First} on; retrying.")]
+    [LoggerMessage(LogLevel.Warning, "Node {Node} did not accept the ledger's entries from {First} on, so it may accept revoked machines; retrying.")]
     private partial void LogNotRead(string node, long first);
+
+    [LoggerMessage(LogLevel.Warning, "Node {Node} runs an earlier release that does not learn of joined or revoked machines. Upgrade it.")]
+    private partial void LogReadsNoEntries(string node);
 
     [LoggerMessage(LogLevel.Warning, "Failed to send the latest checkpoint to node {Node}; it will get the next one: {Fault}")]
     private partial void LogNotHandedOut(string node, string fault);

@@ -11,7 +11,7 @@ internal sealed class ExpertQuery
     [FromQuery(Name = "search"), Description("Words that must all occur in a name, the source, the worker or the state.")]
     public string? Search { get; set; }
 
-    [FromQuery(Name = "only"), Description("Ids of the only entries to list, separated by commas.")]
+    [FromQuery(Name = "only"), Description("Ids or names of the only entries to list, separated by commas.")]
     public string? Only { get; set; }
 
     [FromQuery(Name = "offset"), Description("Experts to skip.")]
@@ -28,10 +28,12 @@ internal sealed class ExpertQuery
         var (words, offset) = (ListQuery.Words(Search), ListQuery.Number("offset", Offset) ?? 0);
         var (limit, replicas) = (ListQuery.Number("limit", Limit) ?? int.MaxValue, ListQuery.Number("replicas", Replicas) ?? int.MaxValue);
         var known = Only is null ? experts.List()
-            : Only.Split(',').Distinct().Select(name => ExpertId.TryParse(name, out var id) ? experts.Find(id) : null).OfType<ExpertStatus>();
+            : Only.Split(',').Select(Find).OfType<ExpertStatus>().DistinctBy(status => status.Id);
         var groups = known.Where(status => words.Length == 0 || ListQuery.Matches(words, TextsOf(status))).GroupBy(status => experts.ExpertOf(status.Id)).ToList();
         var page = groups.Skip(offset).Take(limit).SelectMany(group => group.Where(e => e.Id == group.Key).Concat(group.Where(e => e.Id != group.Key).Take(replicas)));
         return new([.. page.Select(views.Of)]) { Total = groups.Count };
+
+        ExpertStatus? Find(string name) => (ExpertId.TryParse(name, out var id) ? experts.Find(id) : null) ?? experts.Named(name)?.Expert;
 
         string?[] TextsOf(ExpertStatus status) =>
         [

@@ -10,7 +10,7 @@ namespace SelfPrompt.Agent.Observing;
 /// <param name="At">When it was seen, unix ms.</param>
 /// <param name="Configuration">What people govern, as it stood.</param>
 /// <param name="Settings">What the router runs with, its own settings and the governed ones together.</param>
-/// <param name="Experts">All that the router knows.</param>
+/// <param name="Experts">Those that the router knows; of many, the busiest.</param>
 /// <param name="Proposals">This agent's earlier proposals and how they ended.</param>
 /// <param name="GateReader">The expert that reads questions for the gate, where that chooses by them.</param>
 public sealed record MeshObservation(
@@ -19,6 +19,10 @@ public sealed record MeshObservation(
 {
     /// <summary>Null in what an earlier release observed, which knew one pool.</summary>
     public IReadOnlyList<SeenPool>? Pools { get; init; }
+
+    /// <summary>How many experts were left out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int MoreExperts { get; init; }
 
     /// <summary>Set in the part of an observation that is about one pool.</summary>
     [JsonIgnore]

@@ -12,6 +12,8 @@ namespace SelfPrompt.Agent.Observing;
 /// <summary>Reads what a run looks at, with tools that change nothing.</summary>
 internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider time)
 {
+    internal const int MostExperts = 128;
+    private const int ExpertsPerPage = 1000;
     private const int MostProposals = 500;
     private const int MostDescription = 500;
     private const int MostBytes = 900_000;   // of an artifact's 1 MiB
@@ -23,12 +25,18 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
         var settings = status.GetProperty("ensemble").Deserialize<EnsembleOptions>()!;
         var reader = status.TryGetProperty("gate_reader", out var named) ? named.GetString() : null;
         var pools = status.TryGetProperty("pools", out var listed) ? listed.EnumerateArray().Select(Pool).ToArray() : null;
-        // Asked by its own name, a replica would get users' texts even where the operator keeps them off its machine.
-        var experts = (await ReadAsync("mesh/experts")).GetProperty("experts").EnumerateArray()
-            .Where(e => !e.TryGetProperty("replica_of", out var first) || first.ValueKind == JsonValueKind.Null).Select(Seen).ToArray();
+        var experts = new List<SeenExpert>();
+        for (int offset = 0, total = 1; offset < total; offset += ExpertsPerPage)
+        {
+            // Asked by its own name, a replica would get users' texts even where the operator keeps them off its machine.
+            var page = await ReadAsync($"mesh/experts?replicas=0&offset={offset}&limit={ExpertsPerPage}");
+            experts.AddRange(page.GetProperty("experts").EnumerateArray()
+                .Where(e => !e.TryGetProperty("replica_of", out var first) || first.ValueKind == JsonValueKind.Null).Select(Seen));
+            total = page.TryGetProperty("total", out var all) ? all.GetInt32() : 0;
+        }
         var router = (await ReadAsync("mesh/observations")).Deserialize(ObservationJson.Default.RouterObservations)!;
         var proposals = await gate.CallAsync(ToolTable.ReadMesh, new { path = "governance/proposals" }, Label.Derived, 0, OwnAsync, cancellationToken);
-        return Fitted(new(time.GetUtcNow().ToUnixTimeMilliseconds(), configuration, settings, experts, router, proposals, reader) { Pools = pools });
+        return Fitted(new(time.GetUtcNow().ToUnixTimeMilliseconds(), configuration, settings, [.. experts.DistinctBy(e => e.Id)], router, proposals, reader) { Pools = pools });
 
         Task<JsonElement> ReadAsync(string path) => gate.CallAsync(ToolTable.ReadMesh, new { path }, Label.Derived, 0, stop => mesh.GetAsync(path, stop), cancellationToken);
     }
@@ -40,9 +48,20 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
             .Where(p => p.GetProperty("proposer").GetString() == keys.Member).Select(Own),
     ];
 
-    /// <summary>With as much of what people wrote as an artifact holds.</summary>
+    /// <summary>With the busiest experts, and as much of what people wrote as an artifact holds.</summary>
     internal static MeshObservation Fitted(MeshObservation seen)
     {
+        if (seen.Experts.Count > MostExperts)
+        {
+            var uses = seen.Router.Experts.ToLookup(use => use.Expert, use => use.Asked);
+            var kept = seen.Experts.OrderByDescending(e => uses[e.Id].Sum()).ThenByDescending(e => e.State == "ready").Take(MostExperts).Select(e => e.Id).ToHashSet();
+            seen = seen with
+            {
+                Experts = [.. seen.Experts.Where(e => kept.Contains(e.Id))],
+                MoreExperts = seen.Experts.Count - kept.Count,
+                Router = seen.Router with { Experts = [.. seen.Router.Experts.Where(use => kept.Contains(use.Expert))] },
+            };
+        }
         while (JsonSerializer.SerializeToUtf8Bytes(seen, AgentJson.Options).Length > MostBytes && seen.Router.Feedback.Count + seen.Router.Security.Count + seen.Router.LowConfidence.Count > 0)
             seen = seen with
             {

@@ -8,9 +8,13 @@ namespace Router.Api.Features.Observations;
 /// <summary>What was counted in one part of the window. Tokens are counted without a lock, and allocate nothing once every expert has answered.</summary>
 internal sealed class ObservationSlice(DateTimeOffset from)
 {
+    /// <summary>Those that vote first are counted, and the busiest are among them.</summary>
+    private const int MostExperts = 4 * RouterObservations.MostExperts;
+
     private readonly Lock _gate = new();
     private readonly PriorityQueue<ObservedAnswer, double> _answers = new();   // the most probable one first, which is the next to go
     private readonly Dictionary<string, KeyCounts> _keys = [];
+    private volatile bool _isFull;
 
     public DateTimeOffset From => from;
 
@@ -19,6 +23,16 @@ internal sealed class ObservationSlice(DateTimeOffset from)
     public LatencyCounts TokenTimes { get; } = new();
     public LatencyCounts FirstTokens { get; } = new();
     public ConcurrentDictionary<ExpertId, ExpertCounts> Experts { get; } = new();
+
+    /// <returns>Null: there is no room for another expert.</returns>
+    public ExpertCounts? CountsOf(ExpertId expert, string? pool)
+    {
+        if (Experts.TryGetValue(expert, out var counts) || _isFull)
+            return counts;
+        counts = Experts.GetOrAdd(expert, static (_, family) => new(family), pool);
+        _isFull = Experts.Count >= MostExperts;
+        return counts;
+    }
 
     /// <summary>Whether an answer of this log-probability would be kept, so that nobody words one in vain.</summary>
     public bool Wants(double logProbability)

@@ -69,7 +69,7 @@ internal sealed class ObservationWindow(IOptions<RouterOptions> options, ApiKeys
     }
 
     public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens, string? pool = null) =>
-        Current.Experts.GetOrAdd(expert, static (_, family) => new(family), pool).Add(weight, answered, tokens);
+        Current.CountsOf(expert, pool)?.Add(weight, answered, tokens);
 
     /// <param name="prompt">Tokens.</param>
     /// <param name="answer">Tokens, the first ones.</param>
@@ -122,9 +122,10 @@ internal sealed class ObservationWindow(IOptions<RouterOptions> options, ApiKeys
     {
         var parts = slices.SelectMany(s => s.Experts).ToLookup(e => e.Key, e => e.Value);
         var pools = parts.GroupBy(p => p.Last().Pool ?? "").ToDictionary(pool => pool.Key, pool => pool.Sum(p => p.Sum(c => c.Weight)));
+        var busiest = parts.OrderByDescending(p => p.Sum(c => c.Asked)).Take(RouterObservations.MostExperts);
         return
         [
-            .. parts.OrderBy(p => p.Key.Value, StringComparer.Ordinal).Select(p => new ExpertUse(
+            .. busiest.OrderBy(p => p.Key.Value, StringComparer.Ordinal).Select(p => new ExpertUse(
                 p.Key.Value, pools[p.Last().Pool ?? ""] is > 0 and var all ? p.Sum(c => c.Weight) / all : 0, p.Sum(c => c.Asked), p.Sum(c => c.Dropped),
                 LatencyCounts.Percentile(p.Select(c => c.Times), 0.5), LatencyCounts.Percentile(p.Select(c => c.Times), 0.99)) { Pool = p.Last().Pool }),
         ];

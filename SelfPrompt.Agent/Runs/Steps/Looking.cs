@@ -23,6 +23,7 @@ internal sealed class ObserveActivity(StepServices steps, Observer observer) : W
             var traffic = seen.Router.Traffic;
             return (seen, string.Create(CultureInfo.InvariantCulture,
                 $"Version {seen.Configuration.Version}, {seen.Experts.Count(e => e.State is "ready" or "unloaded")} of {seen.Experts.Count} experts ready, "
+                + $"{(seen.MoreExperts > 0 ? $"{seen.MoreExperts} less busy ones left out, " : "")}"
                 + $"{traffic.Completions} completions, {traffic.TokensPerSecond:0.#} tokens/s, p99 token latency {traffic.TokenP99:0.#} ms, "
                 + $"{seen.Router.Feedback.Count(f => !f.Up)} negative ratings, {seen.Router.Security.Count} refusals."), (string?)null);
         });

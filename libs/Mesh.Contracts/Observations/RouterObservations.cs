@@ -6,6 +6,7 @@ namespace Mesh.Contracts.Observations;
 /// </summary>
 /// <param name="Run">Which start of the router's process counted, by chance: another one has lost what was counted before.</param>
 /// <param name="From">Since when it counts.</param>
+/// <param name="Experts">The busiest ones, at most 256.</param>
 /// <param name="LowConfidence">The answers of the window whose tokens the mixture gave least, worst first.</param>
 /// <param name="Feedback">Of people, newest first.</param>
 /// <param name="Security">What was refused, newest first.</param>
@@ -14,6 +15,7 @@ public sealed record RouterObservations(
     string Run, DateTimeOffset From, DateTimeOffset To, Traffic Traffic, IReadOnlyList<ExpertUse> Experts, IReadOnlyList<ObservedAnswer> LowConfidence,
     IReadOnlyList<ObservedFeedback> Feedback, IReadOnlyList<SecurityEvent> Security, IReadOnlyList<KeyUse> Keys)
 {
+    public const int MostExperts = 256;
     public const int MostAnswers = 32;
     public const int MostFeedback = 200;
     public const int MostEvents = 1000;

@@ -15,14 +15,18 @@ internal sealed class MachineJournal
     /// <summary>The file is rewritten when it has so many lines and changes more than twice its machines.</summary>
     private const int Slack = 1024;
 
-    private readonly string _path;
+    private readonly string _path, _marker;
     private MachineRoster _read = MachineRoster.Empty;
-    private bool _isCurrent;
+    private bool _isCurrent, _isMarked;
+    private volatile bool _isUnsaved;
     private long _written, _length, _weight;
 
-    public MachineJournal(string path)
+    /// <param name="marker">An empty file that outlives the journal, and says that there was one.</param>
+    public MachineJournal(string path, string marker)
     {
-        _path = path;
+        (_path, _marker, _isMarked) = (path, marker, Path.Exists(marker));
+        if (_isMarked)
+            Machines = MachineRoster.Empty;
         if (!Path.Exists(path))
             return;
         try
@@ -34,14 +38,14 @@ internal sealed class MachineJournal
                 var line = JsonSerializer.Deserialize(bytes.AsSpan((int)_length, end), MachinesJson.Default.JournalLine) ?? throw new JsonException("A line is null.");
                 if (line.Changes.Contains(null))
                     throw new JsonException("A change is null.");
-                Take(new(line.Size, [.. Hash.ManyFrom(line.Peaks)]), After(line.Changes), line.Current);
+                Take(new(line.Size, [.. Hash.ManyFrom(line.Peaks)]), line.Changes, line.Current);
                 (_written, _length, _weight) = (line.Size, _length + end + 1, _weight + 1 + line.Changes.Count);
             }
         }
         catch (Exception damaged) when (damaged is JsonException or FormatException or ArgumentException)
         {
             // A lost line may have been a revocation, so no machine counts until the ledger is read again.
-            Take(CompactTree.Empty, MachineRoster.Empty, isCurrent: true);
+            (Tree, _read, Machines) = (CompactTree.Empty, MachineRoster.Empty, MachineRoster.Empty);
             (Fault, _written, _length, _weight) = (damaged.Message, 0, 0, 0);
         }
     }
@@ -49,45 +53,73 @@ internal sealed class MachineJournal
     /// <summary>Of the entries that were read.</summary>
     public CompactTree Tree { get; private set; } = CompactTree.Empty;
 
-    /// <summary>As of the last time that all committed entries were read: half-way there would be machines that are revoked by now. Null: that never was so.</summary>
+    /// <summary>
+    /// As of the last time that all committed entries were read, without those revoked since: half-way there would be machines that are revoked by now.
+    /// Null: this node has never read them all.
+    /// </summary>
     public MachineRoster? Machines { get; private set; }
 
     /// <summary>Why the file could not be used; null: it could.</summary>
     public string? Fault { get; }
 
+    /// <summary>The last write failed. Any thread may ask.</summary>
+    public bool IsUnsaved => _isUnsaved;
+
     /// <summary>A change is on disk when this returns.</summary>
     /// <param name="tree">With the entries that made the changes.</param>
     /// <param name="isCurrent">No later entry is known to be committed.</param>
-    /// <exception cref="IOException">Nothing has changed.</exception>
+    /// <exception cref="IOException">The changes count all the same; <see cref="Save"/> writes them later.</exception>
     public void Add(CompactTree tree, IReadOnlyList<MachineChange> changes, bool isCurrent)
     {
-        var read = After(changes);
-        if (_length == 0 || (isCurrent && _weight > 2L * read.Count + Slack))
-            Rewrite(tree, read, isCurrent);
-        else if (changes.Count > 0 || isCurrent != _isCurrent || tree.Size - _written >= MostUnwritten)
-            Append(tree, changes, isCurrent);
-        Take(tree, read, isCurrent);
+        var wasCurrent = _isCurrent;
+        Take(tree, changes, isCurrent);
+        if (_length == 0 || (isCurrent && _weight > 2L * _read.Count + Slack))
+            Save();
+        else if (changes.Count > 0 || isCurrent != wasCurrent || tree.Size - _written >= MostUnwritten)
+            Write(() => Append(tree, changes, isCurrent));
     }
 
-    private MachineRoster After(IReadOnlyList<MachineChange> changes) => changes.Aggregate(_read, (roster, change) => change.ApplyTo(roster));
+    /// <summary>Makes the file anew.</summary>
+    public void Save() => Write(Rewrite);
 
-    private void Take(CompactTree tree, MachineRoster read, bool isCurrent) => (Tree, _read, _isCurrent, Machines) = (tree, read, isCurrent, isCurrent ? read : Machines);
-
-    private void Rewrite(CompactTree tree, MachineRoster read, bool isCurrent)
+    private void Take(CompactTree tree, IReadOnlyList<MachineChange> changes, bool isCurrent)
     {
-        var line = Line(tree, [.. read.Select(machine => new MachineChange(machine.Name, machine))], isCurrent);
-        // After a restart, no machine is better than those of a version of an earlier format.
-        if (!isCurrent && Machines is not null)
-            line = [.. Line(CompactTree.Empty, [], isCurrent: true), .. line];
-        _length = 0;   // if the write fails, it is not known which file is there
+        (Tree, _read, _isCurrent) = (tree, changes.Aggregate(_read, (roster, change) => change.ApplyTo(roster)), isCurrent);
+        Machines = isCurrent ? _read : changes.Where(change => change.Machine is null).Aggregate(Machines, (roster, change) => roster?.Without(change.Name));
+    }
+
+    private void Write(Action write)
+    {
+        try
+        {
+            if (!_isMarked && Machines is not null)
+            {
+                DurableFile.Write(_marker, Array.Empty<byte>());
+                _isMarked = true;
+            }
+            write();
+            _isUnsaved = false;
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            (_length, _isUnsaved) = (0, true);
+            // The file may list a machine that is revoked now, and even a full disk lets it be deleted.
+            if (_isMarked && File.Exists(_path))
+                File.Delete(_path);
+            throw;
+        }
+    }
+
+    private void Rewrite()
+    {
+        var line = Line(Tree, [.. _read.Select(machine => new MachineChange(machine.Name, machine))], _isCurrent);
         DurableFile.Write(_path, line);
-        (_written, _length, _weight) = (tree.Size, line.Length, 1 + read.Count);
+        (_written, _length, _weight) = (Tree.Size, line.Length, 1 + _read.Count);
     }
 
     private void Append(CompactTree tree, IReadOnlyList<MachineChange> changes, bool isCurrent)
     {
         var (line, length) = (Line(tree, changes, isCurrent), _length);
-        _length = 0;   // if the write fails, the next one makes the file anew
         using (var file = File.OpenHandle(_path, FileMode.Open, FileAccess.Write))
         {
             RandomAccess.SetLength(file, length);

@@ -32,6 +32,9 @@ internal sealed partial class GovernedNode
     [LoggerMessage(LogLevel.Warning, "{File} is damaged, so this node accepts no machine until governance has sent the ledger again: {Fault}")]
     private partial void LogMachinesLost(string file, string fault);
 
+    [LoggerMessage(LogLevel.Warning, "Cannot write {File}; joins and revocations still apply, and the write is retried: {Fault}")]
+    private partial void LogMachinesUnsaved(string file, string fault);
+
     [LoggerMessage(LogLevel.Warning, "This node has only {Read} of {Committed} committed entries, so it may not know of a revoked machine. Check the log of governance.")]
     private partial void LogEntriesMissing(long read, long committed);
 

@@ -19,10 +19,10 @@ internal sealed partial class GovernedNode
     /// <summary>The entries that it has read; null: it needs none. Governance has the ledger itself, and a joined machine is told nothing of others.</summary>
     private long? EntriesRead => _kind != NodeKind.Governance && _configuration?.Nodes.Any(n => n.Name == Name) == true ? _journal!.Tree.Size : null;
 
-    /// <summary>Takes the next entries of the ledger; what they change of the machines is on disk and in force when this returns.</summary>
+    /// <summary>Takes the next entries of the ledger; what they change of the machines is in force when this returns, even if the disk fails.</summary>
     /// <returns>False: they are not the next ones.</returns>
     /// <exception cref="FormatException">The page is malformed.</exception>
-    /// <exception cref="NodeRefusedException">It is not shown that they are committed, or there is no disk for them.</exception>
+    /// <exception cref="NodeRefusedException">It is not shown that they are committed.</exception>
     public bool Read(LedgerPage page)
     {
         if (page.Entries.Count is 0 or > LedgerPage.MostEntries || page.Proof.Count > MerkleProofs.MostHashes || page.Entries.Contains(null) || page.Proof.Contains(null))
@@ -38,7 +38,7 @@ internal sealed partial class GovernedNode
             if (!MerkleProofs.IsConsistent(tree.Size, tree.Root, head.Checkpoint.Size, head.Checkpoint.Root, proof))
                 throw new NodeRefusedException(403, "unproven", $"These are not the entries {page.First} to {tree.Size - 1} of the committed ledger.");
             var changes = ChangesIn(page);
-            Durably(() => journal.Add(tree, changes, isCurrent: tree.Size >= _follower!.Head!.Size));
+            WriteJournal(() => journal.Add(tree, changes, isCurrent: tree.Size >= _follower!.Head!.Size));
             if (journal.Machines == before)
                 return true;
             lock (_changing)
@@ -46,6 +46,21 @@ internal sealed partial class GovernedNode
         }
         Publish();
         return true;
+    }
+
+    /// <summary>Called under <see cref="_configuring"/>. A revocation must not wait for a disk.</summary>
+    private void WriteJournal(Action write)
+    {
+        var isSaid = _journal!.IsUnsaved;
+        try
+        {
+            write();
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            if (!isSaid)
+                LogMachinesUnsaved(_files.Machines, fault.Message);
+        }
     }
 
     private static MachineChange[] ChangesIn(LedgerPage page)
@@ -60,14 +75,17 @@ internal sealed partial class GovernedNode
         }
     }
 
-    /// <summary>Until the ledger is read, the machines that a version of an earlier format lists are all that is known.</summary>
+    /// <summary>Until the ledger is read for the first time, the machines that a version of an earlier format lists are all that is known.</summary>
     private MeshConfiguration WithMachines(MeshConfiguration version) => version.With(_journal!.Machines ?? MachineRoster.Of(version.Machines));
 
-    /// <summary>Says once when heads come and their entries do not: a revocation may be among them.</summary>
+    /// <summary>Retries a failed write, and says once when heads come and their entries do not: a revocation may be among them.</summary>
     private void WatchEntries(long committed)
     {
         if (EntriesRead is not { } read)
             return;
+        if (_journal!.IsUnsaved)
+            lock (_configuring)
+                WriteJournal(_journal.Save);
         lock (_changing)
         {
             if (read >= _awaited.Size)

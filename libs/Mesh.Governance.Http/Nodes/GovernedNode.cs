@@ -91,7 +91,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
             if (_genesis is not null)
                 return;
             Keep(genesis);
-            _journal = new(_files.Machines);
+            _journal = new(_files.Machines, _files.LedgerRead);
             if (_journal.Fault is { } fault)
                 LogMachinesLost(_files.Machines, fault);
             var configuration = WithMachines(Path.Exists(_files.Configuration) ? Kept(genesis) : genesis.Configuration);

@@ -56,6 +56,9 @@ internal sealed class NodeFiles : IDisposable
 
     public string Machines => PathOf("machines.jsonl");
 
+    /// <summary>Exists once the node has read the whole ledger, and is never deleted: from then on no version's list of machines counts.</summary>
+    public string LedgerRead => PathOf("ledger-read");
+
     public string Genesis => PathOf("genesis.json");
 
     /// <summary>Replaces a file of this folder; durable when it returns. Tests make it slow.</summary>

@@ -11,8 +11,11 @@ public sealed class MachineRoster : IReadOnlyList<Machine>
     private readonly ImmutableDictionary<string, Placed> _byName;
     private readonly ImmutableHashSet<string> _keys;
 
-    private MachineRoster(ImmutableList<Placed> inOrder, ImmutableDictionary<string, Placed> byName, ImmutableHashSet<string> keys) =>
-        (_inOrder, _byName, _keys) = (inOrder, byName, keys);
+    /// <summary>Replaced whenever a machine is removed or changed.</summary>
+    private readonly object _era;
+
+    private MachineRoster(ImmutableList<Placed> inOrder, ImmutableDictionary<string, Placed> byName, ImmutableHashSet<string> keys, object? era = null) =>
+        (_inOrder, _byName, _keys, _era) = (inOrder, byName, keys, era ?? new());
 
     public static MachineRoster Empty { get; } = new([], ImmutableDictionary<string, Placed>.Empty, []);
 
@@ -28,13 +31,17 @@ public sealed class MachineRoster : IReadOnlyList<Machine>
     /// <summary>Whether a machine has the public key of this verifier key for notes, under whatever name.</summary>
     public bool HasKey(string key) => _keys.Contains(PublicPart(key));
 
+    /// <summary>Whether this one was made from the earlier one by nothing but adding machines.</summary>
+    public bool Extends(MachineRoster earlier) =>
+        _era == earlier._era && Count >= earlier.Count && (earlier.Count == 0 || ReferenceEquals(_inOrder[earlier.Count - 1], earlier._inOrder[^1]));
+
     /// <summary>One that is there under this name keeps its place.</summary>
     public MachineRoster With(Machine machine)
     {
         if (_byName.GetValueOrDefault(machine.Name) is not { } known)
         {
             var last = new Placed(_inOrder.IsEmpty ? 0 : _inOrder[^1].Place + 1, machine);
-            return new(_inOrder.Add(last), _byName.Add(machine.Name, last), _keys.Add(PublicPart(machine.Key)));
+            return new(_inOrder.Add(last), _byName.Add(machine.Name, last), _keys.Add(PublicPart(machine.Key)), _era);
         }
         var placed = known with { Machine = machine };
         var keys = _keys.Remove(PublicPart(known.Machine.Key)).Add(PublicPart(machine.Key));

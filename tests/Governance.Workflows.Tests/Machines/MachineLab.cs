@@ -128,7 +128,7 @@ internal sealed class MachineLab : IAsyncDisposable, ILogger<GovernedNode>
     /// <summary>Brings the node up to date.</summary>
     /// <param name="after">Called after each page.</param>
     /// <returns>The bytes that were sent.</returns>
-    public async Task<long> DeliverAsync(Action<LedgerPage>? after = null)
+    public async Task<long> DeliverAsync(Action<LedgerPage>? after = null, bool hasNews = false)
     {
         var bytes = 0L;
         Assert.True(await EntryDelivery.SendAsync(Ledger, Node.Status().Entries!.Value, Head, page =>
@@ -138,7 +138,7 @@ internal sealed class MachineLab : IAsyncDisposable, ILogger<GovernedNode>
             Node.Read(page);
             after?.Invoke(page);
             return Task.FromResult(Node.Status().Entries);
-        }, default));
+        }, () => hasNews, default));
         return bytes;
     }
 

@@ -1,8 +1,10 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
+using Governance.Workflows.Status;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Machines;
+using Mesh.Governance.Members;
 using Mesh.Governance.State;
 using Mesh.Ledger.Entries;
 using Mesh.Testing;
@@ -105,6 +107,76 @@ public sealed class ManyMachinesTests : IDisposable
         Assert.Equal(["sam", "kim"], lab.Known);
     }
 
+    [Fact]
+    public async Task Catching_up_gives_way_to_news_after_each_page_and_revocations_count_at_once()
+    {
+        await using var lab = await MachineLab.MakeAsync(_data.Path);
+        await lab.JoinAsync("sam");
+        await lab.DeliverAsync();
+        await lab.RevokeAsync("sam");
+        await Task.WhenAll(Enumerable.Range(0, 130).Select(i => lab.JoinAsync($"m{i}")));
+        await lab.DeliverAsync(hasNews: true);
+        Assert.Equal(3 + LedgerPage.MostEntries, lab.Node.Status().Entries);
+        Assert.Empty(lab.Known);
+        await lab.DeliverAsync(hasNews: true);
+        Assert.Equal(130, lab.Known.Length);
+    }
+
+    [Fact]
+    public async Task A_revocation_applies_while_the_file_cannot_be_written_and_is_written_later()
+    {
+        await using var lab = await MachineLab.MakeAsync(_data.Path);
+        await lab.JoinAsync("sam");
+        await lab.JoinAsync("kim");
+        await lab.DeliverAsync();
+        File.Delete(lab.Journal);
+        Directory.CreateDirectory(lab.Journal);
+        await lab.RevokeAsync("sam");
+        await lab.DeliverAsync();
+        Assert.Equal(["kim"], lab.Known);
+        HearAgain();
+        Assert.Single(lab.Warnings, warning => warning.StartsWith("Cannot write", StringComparison.Ordinal));
+
+        Directory.Delete(lab.Journal);
+        HearAgain();
+        lab.RestartNode();
+        Assert.Equal(["kim"], lab.Known);
+
+        void HearAgain()
+        {
+            lab.Time.Advance(TimeSpan.FromSeconds(1));
+            lab.Node.Hear(lab.Head);
+        }
+    }
+
+    [Fact]
+    public async Task The_status_counts_the_entries_that_a_node_has_not_read()
+    {
+        await using var lab = await MachineLab.MakeAsync(_data.Path);
+        await lab.DeliverAsync();
+        await lab.JoinAsync("sam");
+        var (node, status) = (lab.Ledger.State.Configuration!.Nodes[0], lab.Node.Status());
+        Assert.Equal(2, NodeView.Of(node, status, 3).UnreadEntries);
+        Assert.Equal(3, NodeView.Of(node, status with { Entries = null }, 3).UnreadEntries);
+    }
+
+    [Fact]
+    public async Task A_gateway_can_tell_joins_from_revocations_without_a_scan()
+    {
+        await using var lab = await MachineLab.MakeAsync(_data.Path);
+        var (one, two) = (await JoinAsync("sam"), await JoinAsync("kim"));
+        await lab.RevokeAsync("kim");
+        var other = await JoinAsync("lee");
+        Assert.Equal([true, false, false, false], [two.Extends(one), one.Extends(two), other.Extends(two), other.Extends(one)]);
+
+        async Task<MachineRoster> JoinAsync(string name)
+        {
+            await lab.JoinAsync(name);
+            await lab.DeliverAsync();
+            return Assert.IsType<MachineRoster>(lab.Node.Configuration!.Machines);
+        }
+    }
+
     /// <summary>The archive is a data folder that commit 9830ebfe wrote.</summary>
     [Fact]
     public async Task Machines_join_and_are_revoked_in_a_ledger_of_format_3()
@@ -128,5 +200,10 @@ public sealed class ManyMachinesTests : IDisposable
         Assert.Equal(["kim"], lab.Known);
         await using var again = await lab.ReadLedgerAsync();
         Assert.Equal(again.State.State.Configuration, lab.Node.Configuration);
+
+        lab.RestartNode(() => File.Delete(lab.Journal));
+        Assert.Empty(lab.Known);
+        await lab.DeliverAsync();
+        Assert.Equal(["kim"], lab.Known);
     }
 }

@@ -25,4 +25,14 @@ public sealed class ObserverTests
         Assert.Equal("f0", fitted.Router.Feedback[0].Completion);
         Assert.Equal(fitted.Configuration, seen.Configuration);
     }
+
+    [Fact]
+    public void Of_thousands_of_experts_the_busiest_are_kept()
+    {
+        var seen = Sightings.Of(new SyntheticMesh());
+        var fitted = Observer.Fitted(seen with { Experts = [.. Enumerable.Range(0, 5000).Select(i => new SeenExpert($"e{i}", "ready", new('<', 500))), .. seen.Experts] });
+        Assert.InRange(JsonSerializer.SerializeToUtf8Bytes(fitted, AgentJson.Options).Length, 1, 1 << 20);
+        Assert.Equal(seen.Experts, fitted.Experts.TakeLast(seen.Experts.Count));
+        Assert.Equal(5000 + seen.Experts.Count - Observer.MostExperts, fitted.MoreExperts);
+    }
 }

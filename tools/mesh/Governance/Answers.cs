@@ -51,7 +51,7 @@ internal sealed record QuorumAnswer(int Needed, int Size, long Committed, IReadO
 
 internal sealed record PhaseAnswer(int? Current = null, int? Effective = null, int? Experts = null, int? Threshold = null, string? Degraded = null);
 
-internal sealed record NodeAnswer(string Name, string Kind, bool Reachable, long? Configuration = null, bool Halted = false, string? Lease = null);
+internal sealed record NodeAnswer(string Name, string Kind, bool Reachable, long? Configuration = null, bool Halted = false, string? Lease = null, long? UnreadEntries = null);
 
 internal sealed record HaltAnswer(string Id, string Requester, string Reason, long Time, IReadOnlyList<string>? Reached = null, IReadOnlyList<string>? Unreached = null);
 

@@ -13,7 +13,8 @@ import { date } from "./time.js";
 
 const most = 50;   // that are listed
 const believed = "The ledger's key is the one this browser first saw. The witness keys and the quorum come from governance. `mesh ledger verify` trusts only the genesis entry.";
-const stages = { promoted: "Promoted", canary: "Canary", undone: "Undone", halt_undo: "Undone by a halt", lifted: "Lifted", genesis: "Genesis" };
+const stages = { promoted: "Promoted", canary: "Canary", undone: "Undone", halt_undo: "Undone by a halt", lifted: "Lifted", genesis: "Genesis",
+  joined: "Machine joined", revoked: "Machine revoked" };
 
 export function startHistory() {
   document.addEventListener("governance", () => {

@@ -23,6 +23,15 @@ public sealed class StatusVerbTests : ServedTests
     }
 
     [Fact]
+    public async Task A_node_that_has_not_read_the_ledger_is_named()
+    {
+        var status = JsonSerializer.SerializeToNode(ServerViews.Status(Mesh))!;
+        status["nodes"]![0]!["unread_entries"] = 7;
+        Server.Instead = request => request.Path == "/governance/status" ? Results.Json(status) : null;
+        Assert.Contains("has not read 7 of the entries", (await Cli.RunAsync("status")).Output);
+    }
+
+    [Fact]
     public async Task Experts_are_listed_with_how_far_their_downloads_are()
     {
         Server.Instead = request => request.Path != "/mesh/experts" ? null : Results.Json(new

@@ -130,6 +130,31 @@ public sealed class VerifyVerbTests : ServedTests
         Assert.Contains("differs from the one in the ledger", ran.Error);
     }
 
+    [Fact]
+    public async Task A_machine_that_the_ledger_lacks_is_found_while_other_entries_are_committed()
+    {
+        var (hash, reports) = (await ProposeAsync(), 0);
+        Server.Instead = request =>
+        {
+            if (request.Path != "/governance/configuration")
+                return null;
+            Mesh.AppendAsync(EntryTypes.Report, EntryIds.Report(hash, $"{reports++}"), new("It goes on.", Proposal: hash), GovernanceJson.Default.ReportBody)
+                .GetAwaiter().GetResult();
+            var configuration = Mesh.State.Configuration! with { Machines = [new("sam", Mesh.Key("ada").Verifier.Text, [], Own: false)] };
+            return Results.Json(configuration, GovernanceJson.Default.MeshConfiguration);
+        };
+        Cli.Clock = new ShortPauses();
+        var ran = await Cli.RunAsync("ledger", "verify");
+        Assert.Equal(ExitCode.Unverified, ran.Code);
+        Assert.Contains("differs from the one in the ledger", ran.Error);
+    }
+
+    private sealed class ShortPauses : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, dueTime == TimeSpan.FromSeconds(1) ? TimeSpan.FromMilliseconds(1) : dueTime, period);
+    }
+
     /// <summary>A minor change all the way: 7 entries.</summary>
     private async Task ChangeAsync()
     {

@@ -17,6 +17,16 @@ public sealed class ObservationWindowTests
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddYears(60));
 
     [Fact]
+    public void Of_thousands_of_experts_the_busiest_are_listed()
+    {
+        var window = Window();
+        for (var i = 0; i < 3000; i++)
+            window.OnVote(i % 100 == 99 ? Beta : ExpertId.Parse($"a{i}"), 1, TimeSpan.FromMilliseconds(8), 1);
+        var experts = window.Read([]).Experts;
+        Assert.Equal((RouterObservations.MostExperts, "beta", 30L), (experts.Count, experts[^1].Expert, experts[^1].Asked));
+    }
+
+    [Fact]
     public void Traffic_and_experts_add_up_over_the_window_and_leave_with_it()
     {
         var window = Window();

@@ -18,6 +18,9 @@ internal static class StatusView
             ProposalView.Row(grid, "", $"{ProposalView.Short(halt.Id)} by {halt.Requester}, {DateTimeOffset.FromUnixTimeSeconds(halt.Time):u}: {halt.Reason}{(halt.Unreached is { Count: > 0 } unreached ? $"; not reached: {string.Join(", ", unreached)}" : "")}");
         foreach (var domain in status.Locked ?? [])
             ProposalView.Row(grid, "read-only", $"{domain.Domain}, since {ProposalView.Short(domain.Proposal)} was rejected");
+        foreach (var node in status.Nodes.Where(n => n.UnreadEntries > 0))
+            ProposalView.Row(grid, "behind",
+                $"{node.Name} has not read {node.UnreadEntries} of the entries and may accept revoked machines. If this lasts, check its log or upgrade it.");
         var parts = new List<IRenderable> { grid, Nodes(status, now) };
         if (pools.Count > 1)
             parts.Add(Pools(pools));

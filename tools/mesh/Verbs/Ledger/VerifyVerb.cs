@@ -29,15 +29,15 @@ internal static class VerifyVerb
             var audit = new LedgerAudit(source, genesis);
             var (head, cosigned) = await RunAsync(terminal, source, audit, cancellationToken);
             var inForce = client is null ? null : await client.ConfigurationWithMachinesAsync(cancellationToken);
-            var size = head.Checkpoint.Size;
+            var before = audit.State.Configuration!;
             for (var tries = 0; inForce is not null && IsAhead(inForce, audit.State.Configuration!) && tries < MostTries; tries++)
             {
-                size = head.Checkpoint.Size;
+                before = audit.State.Configuration!;
                 await Task.Delay(Pause, terminal.Clock, cancellationToken);   // a version may be there a moment before it is committed
                 (head, cosigned) = await RunAsync(terminal, source, audit, cancellationToken);
                 inForce = await client!.ConfigurationWithMachinesAsync(cancellationToken);
             }
-            if (inForce is not null && head.Checkpoint.Size > size && !HaveSameMachines(inForce, audit.State.Configuration!))
+            if (inForce is not null && !HaveSameMachines(before, audit.State.Configuration!) && !HaveSameMachines(inForce, audit.State.Configuration!))
             {
                 terminal.Say($"[yellow]Machines keep joining or leaving, so the mesh's list of them was not compared with the ledger.[/]");
                 inForce = inForce with { Machines = audit.State.Configuration!.Machines };

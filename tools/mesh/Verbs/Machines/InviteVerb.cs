@@ -33,7 +33,7 @@ internal static class InviteVerb
                 throw new ToolException(ExitCode.Refused,
                     "This mesh has no gateway for machines to join. Start it with Mesh__Gateway__Address set to an address that the other machine can reach.");
             // A machine replaces nobody's expert, so it would join and never be asked.
-            var experts = await client.ExpertsAsync(cancellationToken);
+            var experts = (await client.GetAsync($"mesh/experts?only={Uri.EscapeDataString(machine)}", AnswerJson.Default.ExpertsAnswer, cancellationToken)).Experts;
             if (known.Machines.All(m => m.Name != machine) && experts.Any(e => e.IsCalled(machine)))
                 throw new ToolException(ExitCode.Refused, $"The mesh already has an expert '{machine}'. Give the machine another name.");
             var until = terminal.Now + (long)(arguments.GetValue(expires) ?? DefaultValidity).TotalSeconds;
