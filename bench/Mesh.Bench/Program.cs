@@ -41,7 +41,7 @@ internal static class Program
         new("selfwork", "[rounds]", "Users' time per token with and without background work.", SelfWorkBench.Help, SelfWorkBench.RunAsync),
         new("failover", "[meshes]", "The pause in a streamed answer when a worker is killed with SIGKILL.", FailoverBench.Help, FailoverBench.RunAsync),
         new("size", "[--machines N] [option...]", "Hundreds of machines with scripted experts join a real mesh over TLS.", SizeBench.Help, SizeBench.RunAsync),
-        new("replicas", "[rounds] [part...]", "Machines that serve the same model: speed, choice of replica, prompt cache and failover.", ReplicasBench.Help, ReplicasBench.RunAsync),
+        new("replicas", "[rounds] [part...]", "Two machines with the same model: speed, choice, prompt cache and failover.", ReplicasBench.Help, ReplicasBench.RunAsync),
         new("durability", "[seeds] [first] [part...]", "Workflows while their app or sidecar is killed with SIGKILL.", DurabilityBench.Help, DurabilityBench.RunAsync),
         new("governance", "[percent] [part...]", "Halts of 64 streams, ledger appends and proofs, rules and approvals.", GovernanceBench.Help, GovernanceBench.RunAsync),
         new("sidecars", "[rounds] [part...]", "Workflows, actor calls, invocation and publishing on daprd and the embedded sidecar.", SidecarHelp, SidecarBench.RunAsync),

@@ -90,7 +90,8 @@ internal sealed class Client(HttpClient router)
             onPiece?.Invoke(times.Count);
         }
         return Find(usage, "completion_tokens")?.GetInt32() is { } tokens
-            ? new(text.ToString(), times, tokens, usage.GetProperty("prompt_tokens").GetInt32(), Find(Find(usage, "prompt_tokens_details"), "cached_tokens")?.GetInt32() ?? 0, traces)
+            ? new(text.ToString(), times, tokens, usage.GetProperty("prompt_tokens").GetInt32(),
+                Find(Find(usage, "prompt_tokens_details"), "cached_tokens")?.GetInt32() ?? 0, traces)
             : throw new HttpRequestException("The stream ended before the answer did.");
     }
 

@@ -42,8 +42,10 @@ internal sealed class RealReplicas(OpenMesh mesh, Results results, int rounds) :
             using var changed = await mesh.Live.Router.PostAsync($"/mesh/experts/{_machines[1].Name}/{state}", null);
             changed.EnsureSuccessStatusCode();
             await mesh.ReadyAsync(machines);
+            var before = _machines.Select(machine => machine.ProcessorTime).ToArray();
             speeds.Add(await Client.ThroughputAsync(ReplicasBench.Clients, Round, AskAsync));
-            Progress.Say($"{machines} of 2 machines: {speeds[^1]:0.0} tokens/s");
+            var seconds = _machines.Zip(before, (machine, then) => $"{(machine.ProcessorTime - then).TotalSeconds:0.0}");
+            Progress.Say($"{machines} of 2 machines: {speeds[^1]:0.0} tokens/s; their CPU times were {string.Join(" and ", seconds)} s");
         }
     }
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Mesh.Bench.Hosting;
 using Mesh.Bench.Running;
 using Mesh.Ensemble;
+using Mesh.Governance;
 using Mesh.Governance.Operations;
 using Mesh.Governance.Tiers;
 
@@ -23,7 +24,7 @@ internal sealed class SizeChecks(OpenMesh mesh, Crowd crowd, Results results)
     /// <summary>A development mesh begins with thresholds of a few experts.</summary>
     public async Task UseRealThresholdsAsync()
     {
-        var configuration = JsonSerializer.Deserialize(await mesh.Live.Router.GetStringAsync("/governance/configuration"), Mesh.Governance.GovernanceJson.Default.MeshConfiguration)!;
+        var configuration = JsonSerializer.Deserialize(await mesh.Live.Router.GetStringAsync("/governance/configuration"), GovernanceJson.Default.MeshConfiguration)!;
         if (await mesh.People.DecideAsync(new SetPolicy(configuration.Policy with { PhaseThresholds = Thresholds })) is (false, var outcome))
             throw new InvalidOperationException($"The vote on the thresholds of the phases ended as {outcome}");
     }
