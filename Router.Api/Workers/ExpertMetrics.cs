@@ -1,11 +1,13 @@
 using System.Diagnostics.Metrics;
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
 
 namespace Router.Api.Workers;
 
 /// <summary>What happens between the router and its experts, per expert. Meter <c>Mesh.Router.Experts</c>.</summary>
 public sealed class ExpertMetrics : IDisposable
 {
+    private readonly ExpertTags _tags = new();
     private readonly Meter _meter = new("Mesh.Router.Experts");
     private readonly Counter<long> _sent, _received, _steps, _failures, _invalid, _connections;
 
@@ -19,21 +21,19 @@ public sealed class ExpertMetrics : IDisposable
         _connections = _meter.CreateCounter<long>("mesh.expert.connections", "{connection}", "Connections opened, including reconnects");
     }
 
-    public void OnSent(ExpertId expert, int bytes) => _sent.Add(bytes, Tag(expert));
+    public void OnSent(ExpertId expert, int bytes) => _sent.Add(bytes, _tags.Of(expert));
 
     public void OnAnswered(ExpertId expert, int bytes)
     {
-        _steps.Add(1, Tag(expert));
-        _received.Add(bytes, Tag(expert));
+        _steps.Add(1, _tags.Of(expert));
+        _received.Add(bytes, _tags.Of(expert));
     }
 
-    public void OnFailed(ExpertId expert) => _failures.Add(1, Tag(expert));
+    public void OnFailed(ExpertId expert) => _failures.Add(1, _tags.Of(expert));
 
-    public void OnInvalid(ExpertId expert) => _invalid.Add(1, Tag(expert));
+    public void OnInvalid(ExpertId expert) => _invalid.Add(1, _tags.Of(expert));
 
-    public void OnConnected(ExpertId expert) => _connections.Add(1, Tag(expert));
+    public void OnConnected(ExpertId expert) => _connections.Add(1, _tags.Of(expert));
 
     public void Dispose() => _meter.Dispose();
-
-    private static KeyValuePair<string, object?> Tag(ExpertId expert) => new("expert", expert.Value);
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
 
 namespace Mesh.Ensemble.TokenLoop;
 
@@ -12,6 +13,7 @@ public static class EnsembleMetrics
     private static readonly InstrumentAdvice<double> Milliseconds =
         new() { HistogramBucketBoundaries = [0.25, 0.5, 1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 2048, 4096, 8192] };
     private static readonly InstrumentAdvice<double> Shares = new() { HistogramBucketBoundaries = [0.01, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9, 0.95, 0.99] };
+    private static readonly ExpertTags Tags = new();
     private static readonly Meter Meter = new(MeterName);
     private static readonly Counter<long> Tokens = Meter.CreateCounter<long>("mesh.tokens", "{token}", "Tokens chosen.");
     private static readonly Counter<long> Drops = Meter.CreateCounter<long>("mesh.drops", "{answer}", "Answers not used, by expert and reason.");
@@ -34,21 +36,19 @@ public static class EnsembleMetrics
 
     internal static void OnStep(ExpertId expert, TimeSpan elapsed, int bytes)
     {
-        StepTime.Record(elapsed.TotalMilliseconds, Tag(expert));
-        Bytes.Add(bytes, Tag(expert));
+        StepTime.Record(elapsed.TotalMilliseconds, Tags.Of(expert));
+        Bytes.Add(bytes, Tags.Of(expert));
     }
 
-    internal static void OnDropped(ExpertId expert, string reason) => Drops.Add(1, Tag(expert), new("reason", reason));
+    internal static void OnDropped(ExpertId expert, string reason) => Drops.Add(1, Tags.Of(expert), new("reason", reason));
 
-    internal static void OnAwaited(ExpertId expert, TimeSpan past) => Awaited.Record(past.TotalMilliseconds, Tag(expert));
+    internal static void OnAwaited(ExpertId expert, TimeSpan past) => Awaited.Record(past.TotalMilliseconds, Tags.Of(expert));
 
-    internal static void OnWeight(ExpertId expert, float weight) => Weight.Record(weight, Tag(expert));
+    internal static void OnWeight(ExpertId expert, float weight) => Weight.Record(weight, Tags.Of(expert));
 
     internal static void OnDrafts(int accepted, int rejected)
     {
         Drafts.Add(accepted, Accepted);
         Drafts.Add(rejected, Rejected);
     }
-
-    private static KeyValuePair<string, object?> Tag(ExpertId expert) => new("expert", expert.Value);
 }
