@@ -224,6 +224,8 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     {
         // With the speed of now: what it was at load says little of how long to wait.
         var card = status.Speed is { } speed ? status.Model! with { TokensPerSecond = speed.TokensPerSecond, PromptTokensPerSecond = speed.PromptTokensPerSecond } : status.Model!;
+        if (IsJoined)
+            with.Standings?.OnDeclared(replica, card.Digest);
         _peer = new(card, connection) { Id = spec.Id, Standing = _standing, Load = connection.Load ?? new(), Host = MachineModel.MachineOf(spec.ModelPath) ?? status.Worker };
         // A request that sees it ready must find it in its pool.
         with.Changed();

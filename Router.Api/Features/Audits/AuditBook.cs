@@ -19,7 +19,8 @@ namespace Router.Api.Features.Audits;
 /// <summary>What the audits of one replica have shown so far.</summary>
 /// <param name="Sessions">Audited ones.</param>
 /// <param name="Passed">Of those, the ones since it was last found wrong.</param>
-public sealed record ExpertAudits(int Sessions, int Passed, AuditTest Test)
+/// <param name="Digest">Of the files that a joined machine has declared; empty if it tells none. Null on workers and in books of earlier releases.</param>
+public sealed record ExpertAudits(int Sessions, int Passed, AuditTest Test, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Digest = null)
 {
     public static ExpertAudits None { get; } = new(0, 0, new());
 }
@@ -37,6 +38,7 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
     private readonly Lock _gate = new(), _saving = new();
     private readonly ConcurrentDictionary<ExpertId, ExpertStanding> _standings = new();
     private readonly ConcurrentDictionary<ExpertId, bool> _suspects = new();
+    private readonly ConcurrentDictionary<ExpertId, string> _digests = new();
     private readonly ITimer _save;
     private readonly FieldprintOptions _options;
     private readonly string _path;
@@ -82,6 +84,15 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
             return _standings[replica.Name] = new() { IsOwn = isOwn, Proven = ProvenOf(replica.Name) };
     }
 
+    /// <summary>With other files it is audited as a new replica is. What speaks against it stays.</summary>
+    public void OnDeclared(ReplicaId replica, string? digest)
+    {
+        var declared = _digests[replica.Name] = digest ?? "";
+        Change(replica.Name, known => known == ExpertAudits.None ? known
+            : (known.Digest ?? declared) == declared ? known with { Digest = declared }
+            : new(0, 0, known.Test, declared));
+    }
+
     /// <summary>While a breach waits for its second reading, all sessions of the replica are audited.</summary>
     public void SetSuspect(ExpertId expert, bool isSuspect)
     {
@@ -95,7 +106,7 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
     public ExpertAudits Add(ExpertId expert, IReadOnlyCollection<PrintComparison> session, PrintLimits limits) => Change(expert, known =>
     {
         var test = known.Test.Add(session, limits);
-        return new(known.Sessions + 1, test.Verdict == AuditVerdict.Breach ? 0 : known.Passed + 1, test);
+        return new(known.Sessions + 1, test.Verdict == AuditVerdict.Breach ? 0 : known.Passed + 1, test, _digests.GetValueOrDefault(expert) ?? known.Digest);
     });
 
     /// <summary>Keeps the session in which an expert was found wrong, for whoever disputes it: <c>nodes/ROUTER/breaches/EXPERT.json</c>.</summary>

@@ -4,6 +4,8 @@ using Mesh.Ensemble.Experts;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Microsoft.Extensions.Options;
+using Router.Api.Settings;
 
 namespace Router.Api.Features.Audits;
 
@@ -13,7 +15,7 @@ namespace Router.Api.Features.Audits;
 /// </summary>
 internal sealed class EqualModels(
     IExpertDirectory directory, ModelDirectory pools, IPoolRules rules, IExpertTransport transport, Residency residency, AuditBook book, ReferenceCopy copy, ModelHashes hashes,
-    TimeProvider time)
+    IOptions<RegistryOptions> registry, TimeProvider time)
 {
     public const string NoFiles = "no-files";
 
@@ -42,7 +44,7 @@ internal sealed class EqualModels(
     }
 
     /// <param name="tokens">That it must hold at once.</param>
-    /// <param name="first">The reference of the first reading. It is taken again only if no other machine has a ready replica.</param>
+    /// <param name="first">The reference of the first reading. Its host is taken again only if no other can read the session, and only if it is one's own.</param>
     /// <exception cref="NoEqualModelException">There is none.</exception>
     /// <exception cref="ExpertUnreachableException">A worker did not answer.</exception>
     public async Task<EqualModel> OpenAsync(Hosted audited, int tokens, Hosted? first, CancellationToken cancellationToken)
@@ -50,14 +52,13 @@ internal sealed class EqualModels(
         if (transport.IsSuspended)
             throw new NoEqualModelException("halted", "The mesh is halted, so no session is audited.");
         var trusted = TrustedOf(await ExpertOfAsync(audited, cancellationToken));
-        var ready = trusted.Select(ReadyOf).OfType<EqualModel>()
-            .Where(one => one.Replica.Name != audited.Name && !one.Replica.IsBeside(audited) && one.Replica.Card!.ContextLength >= tokens).Take(MostCandidates)
-            .OrderBy(one => first is not null && one.Replica.IsBeside(first)).ThenBy(one => one.Load!.Sessions + one.Load.OtherSessions);
-        foreach (var one in ready)
-            if (await hashes.AreEqualAsync(audited, one.Replica, cancellationToken))
-                return one;
         var specs = (audited.IsJoined ? trusted : [audited.Name]).Select(directory.SpecOf).OfType<ExpertSpec>();
-        if (specs.FirstOrDefault(spec => MachineModel.MachineOf(spec.ModelPath) is null) is { } own)
+        var own = specs.FirstOrDefault(spec => MachineModel.MachineOf(spec.ModelPath) is null);
+        if (first is not null && await FindSecondAsync(audited, first, trusted, own, tokens, cancellationToken) is { } second)
+            return second;
+        if (await FindReadyAsync(audited, null, trusted, tokens, cancellationToken) is { } ready)
+            return ready;
+        if (own is not null)
             return await CopyAsync(own, audited, cancellationToken);
         if (!trusted.Any())
             throw new NoEqualModelException(NoFiles, $"No trusted machine of this mesh has the files of '{audited.Name}'.");
@@ -65,6 +66,46 @@ internal sealed class EqualModels(
         residency.Preload(trusted.First(), evicts: false);
         throw new NoEqualModelException("not-loaded", $"No trusted replica that can read the session of '{audited.Name}' is ready.");
     }
+
+    /// <returns>A reference on another host than <paramref name="first"/>. Null: there is none, and that one may confirm its own finding.</returns>
+    private async Task<EqualModel?> FindSecondAsync(Hosted audited, Hosted first, IEnumerable<ExpertId> trusted, ExpertSpec? own, int tokens, CancellationToken cancellationToken)
+    {
+        if (await FindReadyAsync(audited, first, trusted, tokens, cancellationToken) is { } ready)
+            return ready;
+        // No reference is on an untrusted machine, so a joined one is one's own.
+        var isOwn = first.IsJoined || registry.Value.OwnWorkers;
+        try
+        {
+            if (own is not null && copy.Find(own, audited) is { } open && !open.Replica.IsBeside(first))
+                return await CheckAsync(open, audited, cancellationToken);
+            if (own is not null && await copy.PlaceAsync(own, [audited, first], cancellationToken) is { } place)
+                return await CheckAsync(await copy.OpenAsync(own, place, cancellationToken), audited, cancellationToken);
+        }
+        catch (Exception fault) when (isOwn && fault is NoEqualModelException or ExpertUnreachableException)
+        {
+            return null;
+        }
+        // With two workers and no replicas, the copy on the other worker is the only reference that the mesh can have.
+        return isOwn || ReferenceCopy.IsName(first.Name) ? null : throw new NoEqualModelException(
+            "unconfirmed", $"'{first.Name}' found a breach, but its worker is not trusted (Mesh__OwnWorkers), and no other worker can confirm it. Add a worker.");
+    }
+
+    /// <param name="other">Its host is left out, as that of <paramref name="audited"/> is.</param>
+    private async Task<EqualModel?> FindReadyAsync(Hosted audited, Hosted? other, IEnumerable<ExpertId> trusted, int tokens, CancellationToken cancellationToken)
+    {
+        var ready = trusted.Select(ReadyOf).OfType<EqualModel>()
+            .Where(one => one.Replica.Name != audited.Name && !one.Replica.IsBeside(audited) && other?.IsBeside(one.Replica) != true && one.Replica.Card!.ContextLength >= tokens)
+            .Take(MostCandidates).OrderBy(one => one.Load!.Sessions + one.Load.OtherSessions);
+        foreach (var one in ready)
+            if (await hashes.AreEqualAsync(audited, one.Replica, cancellationToken))
+                return one;
+        return null;
+    }
+
+    private async Task<EqualModel> CheckAsync(EqualModel model, Hosted audited, CancellationToken cancellationToken) =>
+        await hashes.AreEqualAsync(audited, model.Replica, cancellationToken)
+            ? model
+            : throw new NoEqualModelException("other-files", $"The worker '{model.Replica.Host}' has different model files than '{audited.Name}' declares.");
 
     /// <summary>They come first, so the untrusted ones, which may be thousands, are not looked at.</summary>
     private IEnumerable<ExpertId> TrustedOf(ExpertId expert) => directory.ReplicasOf(expert).TakeWhile(replica => !directory.IsUntrusted(replica));
@@ -87,9 +128,7 @@ internal sealed class EqualModels(
         {
             var model = copy.Find(spec, audited) ?? await copy.OpenAsync(spec, audited, cancellationToken);
             _failedCopies.Remove(key);
-            return await hashes.AreEqualAsync(audited, model.Replica, cancellationToken)
-                ? model
-                : throw new NoEqualModelException("other-files", $"The worker '{model.Replica.Host}' has different model files than '{audited.Name}' declares.");
+            return await CheckAsync(model, audited, cancellationToken);
         }
         // A fault of a machine must not keep other machines from being audited.
         catch (NoEqualModelException none) when (!audited.IsJoined || copy.Find(spec, audited) is null)

@@ -35,15 +35,35 @@ internal sealed class ReferenceCopy(IExpertActors actors, IExpertTransport trans
     /// <summary>No audit has asked for it for as long as it is kept.</summary>
     public bool IsIdle => time.GetElapsedTime(_used) > Keep;
 
+    /// <summary>A name for a copy on a worker that hosts none of <paramref name="others"/>. Null: there is no such worker.</summary>
+    /// <exception cref="ExpertUnreachableException">A worker did not answer.</exception>
+    public async Task<ReplicaId?> PlaceAsync(ExpertSpec spec, Hosted[] others, CancellationToken cancellationToken)
+    {
+        for (var number = 1; number <= MostNames; number++)
+        {
+            var id = NameOf(spec.Id, number);
+            if ((await actors.DescribeAsync(id, cancellationToken)).Worker is { } worker && !others.Any(other => !other.IsJoined && other.Host == worker))
+                return id;
+        }
+        return null;
+    }
+
     /// <summary>Loads it in the place of the one that is open, on a worker that does not host <paramref name="audited"/>.</summary>
     /// <exception cref="NoEqualModelException">There is no such worker, or it has no room.</exception>
     /// <exception cref="ExpertUnreachableException">A worker did not answer.</exception>
-    public async Task<EqualModel> OpenAsync(ExpertSpec spec, Hosted audited, CancellationToken cancellationToken)
+    public async Task<EqualModel> OpenAsync(ExpertSpec spec, Hosted audited, CancellationToken cancellationToken) => await OpenAsync(
+        spec,
+        await PlaceAsync(spec, [audited], cancellationToken)
+            ?? throw new NoEqualModelException("one-worker", $"The only worker is '{audited.Host}', and a worker cannot audit itself."),
+        cancellationToken);
+
+    /// <param name="place">From <see cref="PlaceAsync"/>.</param>
+    public async Task<EqualModel> OpenAsync(ExpertSpec spec, ReplicaId place, CancellationToken cancellationToken)
     {
         await CloseAsync(cancellationToken);
         try
         {
-            var status = await LoadAsync(spec, audited.IsJoined ? null : audited.Host, cancellationToken);
+            var status = await LoadAsync(spec, place, cancellationToken);
             var connection = await transport.ConnectAsync(status, cancellationToken);
             _open = (spec, connection, new(new(status.Id, IsJoined: false, status.Worker, status.Model), connection, Needed: Needed));
             _used = time.GetTimestamp();
@@ -87,26 +107,19 @@ internal sealed class ReferenceCopy(IExpertActors actors, IExpertTransport trans
         }
     }
 
-    private async Task<ExpertStatus> LoadAsync(ExpertSpec spec, string? host, CancellationToken cancellationToken)
+    private async Task<ExpertStatus> LoadAsync(ExpertSpec spec, ReplicaId id, CancellationToken cancellationToken)
     {
-        for (var number = 1; number <= MostNames; number++)
+        _taken = id;
+        var status = await SettleAsync(id, await actors.InspectAsync(id, spec, cancellationToken), cancellationToken);
+        if (status is { State: ExpertState.Unloaded, Model: { } card })
         {
-            var id = NameOf(spec.Id, number);
-            if ((await actors.DescribeAsync(id, cancellationToken)).Worker is not { } worker || worker == host)
-                continue;
-            _taken = id;
-            var status = await SettleAsync(id, await actors.InspectAsync(id, spec, cancellationToken), cancellationToken);
-            if (status is { State: ExpertState.Unloaded, Model: { } card })
-            {
-                Reserve(status, card);
-                status = await SettleAsync(id, await actors.ConfigureAsync(id, spec, cancellationToken), cancellationToken);
-            }
-            // A machine that is called "audit" may have a model of this name.
-            return status is { State: ExpertState.Ready, Model.IsJoined: false }
-                ? status
-                : throw new NoEqualModelException("not-loaded", $"The worker '{worker}' failed to load the model of '{spec.Id}': {status.Reason ?? status.State.ToString()}");
+            Reserve(status, card);
+            status = await SettleAsync(id, await actors.ConfigureAsync(id, spec, cancellationToken), cancellationToken);
         }
-        throw new NoEqualModelException("one-worker", $"The only worker is '{host}', and a worker cannot audit itself.");
+        // A machine that is called "audit" may have a model of this name.
+        return status is { State: ExpertState.Ready, Model.IsJoined: false }
+            ? status
+            : throw new NoEqualModelException("not-loaded", $"The worker '{status.Worker}' failed to load the model of '{spec.Id}': {status.Reason ?? status.State.ToString()}");
     }
 
     /// <summary>An audit takes only memory that is free.</summary>

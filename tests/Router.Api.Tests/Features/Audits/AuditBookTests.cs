@@ -60,6 +60,30 @@ public sealed class AuditBookTests : IDisposable
         Assert.Equal(0, sam.Proven);
     }
 
+    [Fact]
+    public void With_other_files_a_replica_proves_itself_anew_also_after_a_restart_and_a_breach_stays()
+    {
+        using (var earlier = Open())
+        {
+            earlier.Add(Sam, Honest, PrintLimits.Embedded);
+            Assert.Null(earlier.Of(Sam).Digest);
+        }
+        using (var upgraded = Open())
+            upgraded.OnDeclared(new(Sam), "one");
+        using var book = Open();
+        var sam = book.StandingOf(new(Sam), isOwn: false);
+        Assert.Equal(0.25f, sam.Proven);
+        book.OnDeclared(new(Sam), "two");
+        Assert.Equal((0f, 0), (sam.Proven, book.Of(Sam).Sessions));
+
+        book.Add(Sam, Honest, PrintLimits.Embedded);
+        book.OnDeclared(new(Sam), "two");
+        Assert.Equal(0.25f, sam.Proven);
+        book.Add(Sam, False, PrintLimits.Embedded);
+        book.OnDeclared(new(Sam), "one");
+        Assert.True(book.IsWrong(Sam));
+    }
+
     public void Dispose() => _data.Dispose();
 
     private T Saved<T>(Func<AuditBook, T> read)

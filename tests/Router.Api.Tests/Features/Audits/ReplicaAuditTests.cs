@@ -29,6 +29,7 @@ public sealed class ReplicaAuditTests
 
         await mesh.AskAsync("pat");
         Assert.Equal(AuditVerdict.Honest, (await mesh.AuditsAsync("pat")).Test.Verdict);
+        Assert.Equal(mesh.PeerOf("pat")!.Card.Digest, mesh.Book.Of(ExpertId.Parse("pat")).Digest);
         Assert.Equal((0.25f, false), (mesh.PeerOf("pat")!.Standing.Proven, mesh.Directory.IsOffline(Code)));
         Assert.DoesNotContain((await mesh.ReceiptAsync("code")).Machines!, machine => machine.Replica == Sam);
     }
@@ -44,6 +45,20 @@ public sealed class ReplicaAuditTests
         var audits = await mesh.AuditsAsync("sam");
         Assert.Equal((AuditVerdict.Honest, 1, false), (audits.Test.Verdict, audits.Passed, mesh.Directory.IsOffline(Sam)));
         Assert.NotEqual(0, read);
+    }
+
+    [Fact]
+    public async Task A_worker_that_is_not_trusted_never_confirms_its_own_accusation()
+    {
+        await using var mesh = await ReplicatedMesh.StartAsync(Liar(), "--Mesh:OwnWorkers=false");
+        await mesh.JoinAsync("sam");
+        await mesh.AskAsync("sam");
+        await Eventually.HoldsAsync(() => mesh.HasSoughtAllPlaces, "no other worker is found");
+        Assert.Equal((0, false), (mesh.Book.Of(Sam).Sessions, mesh.Directory.IsOffline(Sam)));
+
+        await mesh.AddWorkerAsync();
+        await mesh.AskAsync("sam");
+        Assert.Equal((AuditVerdict.Honest, true), ((await mesh.AuditsAsync("sam")).Test.Verdict, mesh.HasLoadedCopy));
     }
 
     [Fact]

@@ -35,6 +35,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
     private readonly ConcurrentDictionary<string, (WorkerHost Host, string Model)> _machines = new();
     private readonly ConcurrentQueue<ExpertId> _inspected = new();
     private WorkerHost _home = null!;
+    private WorkerHost? _spare;
     private WebApplication _router = null!;
 
     public HttpClient Client { get; private set; } = null!;
@@ -47,6 +48,9 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
     public ConcurrentQueue<AuditFinding> Findings { get; } = new();
 
     public bool HasLoadedCopy => _inspected.Any(ReferenceCopy.IsName);
+
+    /// <summary>The router has asked where the last name for a copy lies.</summary>
+    public bool HasSoughtAllPlaces { get; private set; }
 
     /// <summary>The replica that tells another build of llama.cpp.</summary>
     public string? OtherBuild { get; set; }
@@ -93,6 +97,13 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
         return host;
     }
 
+    /// <summary>A second worker, on which the copies for audits are placed.</summary>
+    public async Task AddWorkerAsync()
+    {
+        _spare = await WorkerHost.StartAsync(null, "--Mesh:Worker:Name=spare");
+        _spare.Unsigned = "";
+    }
+
     public ExpertPeer? PeerOf(string replica) => _router.Services.GetRequiredService<ModelDirectory>().Ready.FirstOrDefault(peer => peer.Replica.Name.Value == replica);
 
     public Task<JsonElement> AskAsync(string model) => AskAsync(RequestOf(model, receipt: false));
@@ -122,7 +133,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
         Client.Dispose();
         await _router.StopAsync();
         await _router.DisposeAsync();
-        foreach (var host in _machines.Values.Select(machine => machine.Host).Append(_home))
+        foreach (var host in _machines.Values.Select(machine => machine.Host).Append(_home).Append(_spare).OfType<WorkerHost>())
             await host.DisposeAsync();
         _data.Dispose();
         Dispose();
@@ -141,7 +152,10 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
     private static object RequestOf(string model, bool receipt) =>
         new { model, prompt = "def mean(values):\n    ", max_tokens = 40, seed = 1, ignore_eos = true, mesh = new { receipt } };
 
-    private WorkerHost HostOf(ReplicaId replica) => _machines.TryGetValue(replica.Name.Value, out var machine) ? machine.Host : _home;
+    private WorkerHost HostOf(ReplicaId replica) =>
+        _machines.TryGetValue(replica.Name.Value, out var machine) ? machine.Host : ReferenceCopy.IsName(replica.Name) ? _spare ?? _home : _home;
+
+    private bool IsOnWorker(ReplicaId replica) => !_machines.ContainsKey(replica.Name.Value);
 
     private string DigestOf(ReplicaId replica) => ValueHash.Of(_machines.TryGetValue(replica.Name.Value, out var machine) ? machine.Model : "code");
 
@@ -149,18 +163,20 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
     public async Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken)
     {
         var status = await HostOf(replica).DescribeAsync(replica, cancellationToken);
-        return HostOf(replica) == _home
+        if (replica.Name.Value == "audit.12.code")
+            HasSoughtAllPlaces = true;
+        return IsOnWorker(replica)
             ? status
             : status with { Memory = null, Model = status.Model! with { ModelPath = MachineModel.Of(replica.Name.Value), Digest = IsOfEarlierRelease ? null : DigestOf(replica) } };
     }
 
     public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
-        HostOf(replica) == _home ? _home.ConfigureAsync(replica, spec, cancellationToken) : DescribeAsync(replica, cancellationToken);
+        IsOnWorker(replica) ? HostOf(replica).ConfigureAsync(replica, spec, cancellationToken) : DescribeAsync(replica, cancellationToken);
 
     public Task<ExpertStatus> InspectAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken)
     {
         _inspected.Enqueue(replica.Name);
-        return HostOf(replica) == _home ? _home.InspectAsync(replica, spec, cancellationToken) : DescribeAsync(replica, cancellationToken);
+        return IsOnWorker(replica) ? HostOf(replica).InspectAsync(replica, spec, cancellationToken) : DescribeAsync(replica, cancellationToken);
     }
 
     public Task<ExpertStatus> UnloadAsync(ReplicaId replica, CancellationToken cancellationToken) => HostOf(replica).UnloadAsync(replica, cancellationToken);
