@@ -44,11 +44,13 @@ internal static class GatewayEndpoints
     {
         if (context.Features.Get<IHttpUpgradeFeature>() is not { IsUpgradableRequest: true } upgrade || context.Request.Headers.Upgrade != Protocol)
             return Problem(StatusCodes.Status426UpgradeRequired, $"A tunnel begins with 'Upgrade: {Protocol}'.");
+        var stopping = context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        if (stopping.IsCancellationRequested)
+            return Problem(StatusCodes.Status503ServiceUnavailable, "This gateway is stopping.");
         context.RequestServices.GetRequiredService<GatewayListener>().Connections.Release(context.Connection.Id);
         await using var stream = await upgrade.UpgradeAsync();
         // A server that stops would wait for its tunnels, while their machines could go on through another gateway.
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(
-            context.RequestAborted, context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         await tunnels.HoldAsync(machine, stream, end.Token);
         return Results.Empty;
     });

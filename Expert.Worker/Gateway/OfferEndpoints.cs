@@ -27,9 +27,10 @@ internal static class OfferEndpoints
                 return !files.IsCompleted ? Results.Text("null", "application/json") : files.IsCompletedSuccessfully ? Json(await files) : NotOffered(name);
             }));
 
-        gateway.MapGet("/offers/{name}/{file:int}", (string name, int file, HttpContext context, [FromServices] ExpertOffers offers) =>
-            AskAsync<MeshNeeds>(context, _ => PathOf(name), (machine, one) => Task.FromResult(
-                offers.PathOf(one, machine.Own, file) is { } path ? Results.File(path, enableRangeProcessing: true) : NotOffered(name)))).DisableRequestTimeout();
+        gateway.MapGet("/offers/{name}/{file:int}", (string name, int file, HttpContext context, [FromServices] ExpertOffers offers, [FromServices] MachineDownloads downloads) =>
+            AskAsync<MeshNeeds>(context, _ => PathOf(name), (machine, one) => offers.PathOf(one, machine.Own, file) is { } path
+                ? downloads.SendAsync(context, machine, Results.File(path, enableRangeProcessing: true))
+                : Task.FromResult(NotOffered(name)))).DisableRequestTimeout();
 
         gateway.MapGet("/standing", (HttpContext context, CancellationToken _) => AskAsync<ReplicaStanding[]>(
             context, machine => $"{NeedsContract.Standing}/{machine.Name}?{string.Join('&', machine.Experts.Select(id => $"expert={id}"))}",

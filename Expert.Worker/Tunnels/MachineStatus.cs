@@ -22,7 +22,7 @@ internal static class MachineStatus
             { State: ExpertState.Unloaded, Model: not null, Memory: not null } => told.State,
             _ => ExpertState.Loading,
         },
-        Reason = told.Reason is { Length: > MostReasonLength } reason ? reason[..MostReasonLength] : told.Reason,
+        Reason = Line(told.Reason, MostReasonLength),
         Progress = Clamp(told.Progress, 1),
         Model = told.Model is { } card ? Clean(card, machine) : null,
         ActiveSessions = Math.Clamp(told.ActiveSessions, 0, MostCount),

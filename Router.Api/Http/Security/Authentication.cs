@@ -1,3 +1,4 @@
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Platform.Keys;
 using Microsoft.Extensions.Options;
@@ -25,6 +26,9 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
         // Without keys a browser would let any page it shows act here.
         if (!keys.Required)
             origins.Check(context.Request);
+        // Without a token anybody passes for the sidecar, and these answers hold the paths of models.
+        if (keys.Required && !_sidecar.IsSet && IsOfGateway(context.Request.Path))
+            throw HttpErrors.Unauthorized("This router requires API keys, so it answers gateways only with APP_API_TOKEN. Set it for the router and its Dapr sidecar.", WrongKey);
         if (IsOfSidecar(context.Request.Path))
             return _sidecar.IsShownBy(context.Request)
                 ? next(context)
@@ -73,6 +77,8 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
                 return key;
         return null;
     }
+
+    private static bool IsOfGateway(PathString path) => path.StartsWithSegments(NeedsContract.Needs) || path.StartsWithSegments(NeedsContract.Standing);
 
     /// <summary>Which topics the router takes, and their messages.</summary>
     private static bool IsOfSidecar(PathString path) => path.StartsWithSegments("/dapr") || path.StartsWithSegments("/chorus/topics");

@@ -87,6 +87,14 @@ public sealed class GatewayConnectionsTests : IAsyncLifetime
         Assert.StartsWith("HTTP/1.1 101", await SendAsync(await ConnectAsync(_sam.Certificate, SslProtocols.Tls12), Dial));
 
     [Fact]
+    public async Task A_gateway_that_is_stopping_opens_no_tunnel()
+    {
+        var line = await ConnectAsync(_sam.Certificate);
+        _app.Lifetime.StopApplication();
+        Assert.StartsWith("HTTP/1.1 503", await SendAsync(line, Dial));
+    }
+
+    [Fact]
     public async Task A_node_offers_TLS_1_2_and_1_3_when_it_dials_another()
     {
         var options = await _app.Services.GetRequiredService<NodeCertificate>().DialAsync(default, CancellationToken.None);

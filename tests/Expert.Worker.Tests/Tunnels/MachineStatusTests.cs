@@ -25,6 +25,10 @@ public sealed class MachineStatusTests
     }
 
     [Fact]
+    public void Its_reason_cannot_steer_a_terminal() =>
+        Assert.Equal("[2Jno room", MachineStatus.Clean(new() { Id = ExpertId.Parse("sam"), State = ExpertState.Refused, Reason = "\e[2Jno\nroom" }, "sam").Reason);
+
+    [Fact]
     public void Its_hardware_is_passed_on_within_bounds()
     {
         var own = OwnComputer.With(new("cuda", [new("CUDA0", "RTX 4090", 24, 20, false)]));

@@ -36,6 +36,16 @@ public sealed class SecurityTests : IDisposable
             Assert.Equal(code, error.GetProperty("code").GetString());
     }
 
+    [Theory, InlineData("", HttpStatusCode.Unauthorized), InlineData("secret", HttpStatusCode.OK)]
+    public async Task With_keys_only_a_sidecar_with_a_token_may_ask_for_gateways(string token, HttpStatusCode status)
+    {
+        Write("sk-right");
+        await using var router = await RouterHost.StartAsync(settings: [$"--Mesh:ApiKeysFile={_file}", $"--APP_API_TOKEN={token}"]);
+        router.Client.DefaultRequestHeaders.Add("dapr-api-token", "secret");
+        foreach (var path in (string[])["/dapr/needs", "/DAPR/Needs/code", "/dapr/standing/sam"])
+            Assert.Equal(status, (await router.Client.GetAsync(path)).StatusCode);
+    }
+
     [Fact]
     public async Task The_right_key_opens_and_health_needs_none()
     {
