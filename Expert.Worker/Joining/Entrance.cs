@@ -154,10 +154,13 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
                     await gateway.AskAsync(cancellationToken);   // the clock of a machine that slept stood still
                 await using var stream = await gateway.DialAsync(cancellationToken);
                 say($"Connected to {gateway.Address}.");
-                (pause, _answered) = (Pause, gateway.Address);
+                (var connected, _answered) = (clock.GetTimestamp(), gateway.Address);
                 Note(gateway, isConnected: true);
                 await listener.ServeAsync(stream, cancellationToken);
                 cancellationToken.ThrowIfCancellationRequested();
+                // A gateway that drops each connection at once must not be dialled in a tight loop.
+                if (clock.GetElapsedTime(connected) >= LongestPause)
+                    pause = Pause;
                 say($"The connection to {gateway.Address} was lost. Reconnecting.");
             }
             catch (AuthenticationException)

@@ -79,7 +79,9 @@ public static class JoinedWorker
             await entrance.JoinAsync([.. specs.Select(s => s.Id)], options.Token, ended);
             ServedModels.Keep(options.Folder, models);
             await app.StartAsync(ended);   // only now, with the genesis: it is governed from its first answer on
-            _ = new StandingWatch(experts, token => entrance.AnyAsync(gateway => gateway.StandingAsync(token), token), say, clock).RunAsync(ended);
+            _ = new StandingWatch(
+                () => experts.All.Count(expert => expert.HasStreams), token => entrance.AnyAsync(gateway => gateway.StandingAsync(token), token), experts.OnRejected, say, clock)
+                .RunAsync(ended);
             await entrance.ServeAsync(listener, ended);
         }
     }
@@ -154,7 +156,7 @@ public static class JoinedWorker
 
     /// <summary>Says once what this machine computes on, and of each expert what it waits for and when the mesh asks it.</summary>
     /// <exception cref="JoinRefusedException">None of them both runs here and is taken by the mesh.</exception>
-    private static async Task TellAsync(
+    internal static async Task TellAsync(
         JoinedExperts experts, Task<Hardware> hardware, IMeshNode node, OnDemandLease lease, string mesh,
         Action<string> say, TimeSpan poll, TimeProvider time,
         CancellationToken cancellationToken)

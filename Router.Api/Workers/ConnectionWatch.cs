@@ -31,7 +31,7 @@ internal sealed partial class ConnectionWatch(
                 return default;
             if (connection.Closed.IsCompletedSuccessfully)
                 return new(Lost: await connection.Closed);
-            if (route?.Check() is { } gone)
+            if (route?.Check(connection is { OutlivesSidecar: true, Load: { Sessions: > 0 } or { Outstanding: > 0 } }) is { } gone)
                 return new(Lost: gone);
             pause = with.Options.WatchInterval;
             try

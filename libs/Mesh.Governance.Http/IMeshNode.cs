@@ -27,6 +27,9 @@ public interface IMeshNode
 
     LeaseState Lease { get; }
 
+    /// <summary>How long a lease that is held lasts without another head.</summary>
+    TimeSpan LeaseLeft => TimeSpan.MaxValue;
+
     /// <summary>Whether shared state may change here (registrations, weights, gates, promotions): not while halted, and where people govern, with the lease alone.</summary>
     bool MayChange { get; }
 

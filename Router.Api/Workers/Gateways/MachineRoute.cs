@@ -33,8 +33,9 @@ internal sealed class MachineRoute(string machine, ReplicaId replica, LiveGatewa
     }
 
     /// <summary>For an expert that has a connection. If only the calls to its gateway fail and there is no other, the stream may still work.</summary>
+    /// <param name="hasSessions">Its stream carries answers. They are not cut off because another gateway recovers first from an outage of the sidecars.</param>
     /// <returns>Why the connection is to be given up; null: it is kept.</returns>
-    public string? Check()
+    public string? Check(bool hasSessions = false)
     {
         var found = Look();
         // A gateway that was down for long is known anew.
@@ -43,7 +44,7 @@ internal sealed class MachineRoute(string machine, ReplicaId replica, LiveGatewa
             actors.Route(replica, machine, _gateway = same);
             return null;
         }
-        return !_gateway!.IsDown ? "Its machine has disconnected." : found.Length > 0 ? "Its gateway does not answer." : null;
+        return !_gateway!.IsDown ? "Its machine has disconnected." : found.Length > 0 && !hasSessions ? "Its gateway does not answer." : null;
     }
 
     /// <summary>What is shown while the machine is away.</summary>

@@ -14,6 +14,8 @@ internal sealed partial class GovernedNode
     private SignedCheckpoint? _head;
     private TaskCompletionSource? _nextHead;
 
+    public TimeSpan LeaseLeft => _lease.Remaining;
+
     public async Task<string> WaitForHeadAsync(string? seen, CancellationToken cancellationToken)
     {
         while (true)

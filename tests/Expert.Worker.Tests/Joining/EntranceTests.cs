@@ -136,6 +136,19 @@ public sealed class EntranceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Connections_that_end_at_once_are_dialled_with_growing_pauses()
+    {
+        using var leave = new CancellationTokenSource(Limit);
+        var (listener, time) = (new DialledListener(), new HurriedTime { StandsStill = true });
+        var serving = EnterAsync(Address, entrance => entrance.ServeAsync(listener, leave.Token), time);
+        for (var count = 0; count < 5; count++)
+            await (await listener.AcceptAsync(leave.Token))!.DisposeAsync();
+        Assert.Contains(time.Pauses, pause => pause.TotalMilliseconds is > 200 and <= 800);
+        await leave.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+    }
+
+    [Fact]
     public async Task After_an_hour_it_takes_a_new_certificate()
     {
         _own.Take(Issue(SignedNote.Sign(_own.OrderOf("lab", "sam"), _node).ToString(), _node, isMachine: true));
@@ -244,7 +257,16 @@ public sealed class EntranceTests : IAsyncLifetime
     /// <summary>Pauses end at once; timeouts, which are longer, last as they do.</summary>
     private sealed class HurriedTime : TimeProvider
     {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, dueTime <= TimeSpan.FromSeconds(5) ? TimeSpan.Zero : dueTime, period);
+        public ConcurrentQueue<TimeSpan> Pauses { get; } = [];
+
+        public bool StandsStill { get; init; }
+
+        public override long GetTimestamp() => StandsStill ? 0 : base.GetTimestamp();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Pauses.Enqueue(dueTime);
+            return base.CreateTimer(callback, state, dueTime <= TimeSpan.FromSeconds(5) ? TimeSpan.Zero : dueTime, period);
+        }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Expert.Worker.Experts;
@@ -75,6 +76,22 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
         _says = status => status with { Memory = new("the router's", -1), UsedBytes = -5, Model = status.Model! with { MemoryBytes = long.MaxValue, BytesPerToken = -1 } };
         var status = await ReachAsync(Unix);
         Assert.Equal((new MachineMemory("machine:sam", 1), 0, 1L << 46, 0), (status.Memory, status.UsedBytes, status.Model!.MemoryBytes, status.Model.BytesPerToken));
+    }
+
+    /// <summary><c>mesh join</c> exits with 1 for this exception.</summary>
+    [Fact]
+    public async Task A_machine_gives_up_when_the_mesh_has_rejected_all_its_models()
+    {
+        var (experts, said) = (_endpoints.Services.GetRequiredService<JoinedExperts>(), new ConcurrentQueue<string>());
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        var telling = JoinedWorker.TellAsync(
+            experts, Task.FromResult(new Hardware("cpu", [])), _machine.Node, new(_machine.Node, TimeProvider.System), "lab", said.Enqueue, TimeSpan.FromMilliseconds(5),
+            TimeProvider.System, limit.Token);
+        experts.OnRejected(Unix.Id, "It was removed by a vote.");
+        await Eventually.HoldsAsync(() => said.Contains("The mesh rejected unix: It was removed by a vote."));
+        Assert.False(telling.IsCompleted);
+        experts.OnRejected(Code.Id, "Its name is taken.");
+        Assert.StartsWith("The mesh takes no model of this machine.", (await Assert.ThrowsAsync<JoinRefusedException>(() => telling)).Message, StringComparison.Ordinal);
     }
 
     public async Task InitializeAsync()

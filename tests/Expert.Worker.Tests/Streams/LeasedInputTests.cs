@@ -47,6 +47,30 @@ public sealed class LeasedInputTests : IDisposable
         Assert.False(_lease.IsMissed);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task After_a_rest_a_step_does_not_begin_under_a_lease_that_is_about_to_end(bool lapses)
+    {
+        _node.Lease = LeaseState.Held;
+        _node.Renew(TimeSpan.FromMilliseconds(5));
+        var reading = ReadAsync();
+        Assert.False(reading.IsCompleted);
+        if (lapses)
+            _node.Lease = LeaseState.Lost;
+        _node.Renew(TimeSpan.FromSeconds(3));
+        _node.Lease = LeaseState.Held;
+        Assert.Equal((1, false), (await reading, _isCut));
+    }
+
+    [Fact]
+    public async Task No_step_waits_under_a_fresh_lease_or_within_an_answer()
+    {
+        _node.Lease = LeaseState.Held;
+        _node.Renew(TimeSpan.FromSeconds(2));
+        Assert.NotNull(await _lease.WaitAsync(default).AsTask().WaitAsync(Limit));
+        _node.Renew(TimeSpan.FromMilliseconds(500));
+        Assert.Equal(1, await ReadAsync());
+    }
+
     [Fact]
     public async Task A_halt_cuts_an_idle_stream()
     {

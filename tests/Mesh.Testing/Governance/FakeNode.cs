@@ -14,6 +14,7 @@ public sealed class FakeNode : IMeshNode
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MeshConfiguration? _configuration;
     private LeaseState _lease;
+    private volatile string? _head;
 
     public string Name => "router-1";
 
@@ -37,6 +38,8 @@ public sealed class FakeNode : IMeshNode
                 halted.Cancel();
         }
     }
+
+    public TimeSpan LeaseLeft { get; private set; } = TimeSpan.MaxValue;
 
     /// <summary>It may not speak without its lease, as a joined machine.</summary>
     public bool NeedsLease { get; init; }
@@ -95,6 +98,16 @@ public sealed class FakeNode : IMeshNode
             }
             await changed.WaitAsync(cancellationToken);
         }
+    }
+
+    /// <summary>A new head has come, with which the lease lasts so long.</summary>
+    public void Renew(TimeSpan left) => Change(() => (LeaseLeft, _head) = (left, $"head {Revision}"));
+
+    public async Task<string> WaitForHeadAsync(string? seen, CancellationToken cancellationToken)
+    {
+        for (var revision = Revision; ; revision = await WaitForChangeAsync(revision, cancellationToken))
+            if (_head is { } head && head != seen)
+                return head;
     }
 
     /// <summary>When it returns, every stream has been told.</summary>

@@ -37,7 +37,7 @@ public sealed class LiveGatewaysTests : IGatewayActors, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_stream_is_kept_while_its_gateway_does_not_answer_until_another_one_has_the_machine()
+    public async Task A_stream_is_kept_while_its_gateway_does_not_answer_until_it_has_no_sessions_and_another_one_has_the_machine()
     {
         _feeds["one"]!.Add("sam", isConnected: true);
         await GoesToAsync("one");
@@ -47,6 +47,7 @@ public sealed class LiveGatewaysTests : IGatewayActors, IAsyncLifetime
 
         _feeds["two"]!.Add("sam", isConnected: true);
         await Eventually.HoldsAsync(() => _route.Check() is not null);
+        Assert.Null(_route.Check(hasSessions: true));
         await GoesToAsync("two");
     }
 
