@@ -134,14 +134,15 @@ public sealed class DeadlineTests : DelayedExperts
     [Fact]
     public void Bad_answers_are_dropped_and_counted_by_reason()
     {
-        var reasons = new List<string>();
+        var (reasons, isThisTest) = (new List<string>(), new AsyncLocal<bool> { Value = true });
         using var listener = new MeterListener { InstrumentPublished = (i, l) => { if (i.Meter.Name == EnsembleMetrics.MeterName && i.Name == "mesh.drops") l.EnableMeasurementEvents(i); } };
         listener.SetMeasurementEventCallback<long>((_, _, tags, _) =>
         {
             var (expert, reason) = ("", "");
             foreach (var tag in tags)
                 (expert, reason) = tag.Key == "expert" ? ((string)tag.Value!, reason) : (expert, (string)tag.Value!);
-            if (expert == "bad-metrics")
+            // Other tests of this process may have used up the names.
+            if (isThisTest.Value && expert is "bad-metrics" or ExpertTags.Other)
                 reasons.Add(reason);
         });
         listener.Start();
