@@ -1,5 +1,5 @@
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Router.Api.Workers;
 
 namespace Router.Api.Admin;
 
@@ -10,7 +10,7 @@ internal static class AdminServices
     {
         services.AddSingleton<ExpertViews>().AddSingleton<MachineViews>().AddSingleton<PhaseHealth>();
         services.AddSingleton<RecentWork>().AddHostedService(provider => provider.GetRequiredService<RecentWork>());
-        services.TryAddSingleton<WorkerList>(provider => () => provider.GetService<ExpertSet>()?.Workers() ?? []);
+        services.TryAddSingleton<WorkerList>(() => []);
         services.AddHealthChecks().AddCheck<PhaseHealth>("phase");
     }
 }

@@ -30,7 +30,7 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
             : node.IsHalted && status is { State: ExpertState.Loading, Progress: 0, Model: not null } ? ("halted", "The mesh is halted; it will be loaded afterwards.")
             : status.State is ExpertState.Ready or ExpertState.Unloaded && !routing.Current.Control.Experts.Admits(status.Id)
             ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "It serves only canary sessions.")
-                : ("quarantined", "It was quarantined by a vote. It answers nothing.")
+                : ("quarantined", "It was quarantined by a vote. " + (experts.ServingReplicasOf(status.Id).Count > 1 ? "Its other replicas go on." : "It answers nothing."))
             : (StateNames[status.State], status.Reason);
     }
 

@@ -5,7 +5,6 @@ using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
-using Router.Api.Workers;
 
 namespace Router.Api.Admin;
 

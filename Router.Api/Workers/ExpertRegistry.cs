@@ -40,6 +40,8 @@ internal sealed partial class ExpertRegistry(
 
     public IReadOnlyList<ExpertId> ReplicasOf(ExpertId name) => experts.Groups.ReplicasOf(name);
 
+    public IReadOnlyList<ExpertId> ServingReplicasOf(ExpertId name) => experts.Groups.ServingReplicasOf(name);
+
     public bool IsUntrusted(ExpertId replica) => experts.IsUntrusted(replica);
 
     public bool IsOnlyByName(ExpertId replica) => experts.Groups.IsOnlyByName(replica);

@@ -26,6 +26,7 @@ internal static class ExpertServices
         services.AddSingleton<ExpertSet>().AddSingleton<ExpertRegistry>();
         services.AddSingleton<IExpertDirectory>(provider => provider.GetRequiredService<ExpertRegistry>());
         services.AddSingleton<IExpertFamilies>(provider => provider.GetRequiredService<ExpertSet>().Families);
+        services.AddSingleton<WorkerList>(provider => provider.GetRequiredService<ExpertSet>().Workers);
         services.AddHostedService(provider => provider.GetRequiredService<ExpertRegistry>());
         if (ModelName.IsOfWorkers(builder.Configuration["Mesh:Models"]))
             services.AddHostedService(provider => ActivatorUtilities.CreateInstance<WorkerCatalogue>(

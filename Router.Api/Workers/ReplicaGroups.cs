@@ -74,6 +74,9 @@ internal sealed class ReplicaGroups
 
     public IReadOnlyList<ExpertId> ReplicasOf(ExpertId name) => _groups.GetValueOrDefault(name) is { } group && group.Expert == name ? group.Replicas : [name];
 
+    public IReadOnlyList<ExpertId> ServingReplicasOf(ExpertId name) =>
+        _groups.GetValueOrDefault(name) is { } group && group.Expert == name ? group.Serving ??= group.Replicas.FindAll(replica => !IsOnlyByName(replica)) : [name];
+
     public bool IsOnlyByName(ExpertId name) => _onlyByName.Contains(name);
 
     /// <summary>With its expert's name. Null: it is not ready, or has become so since.</summary>
@@ -95,6 +98,8 @@ internal sealed class ReplicaGroups
         public ExpertId Expert => expert;
 
         public List<ExpertId> Replicas { get; } = [];
+
+        public List<ExpertId>? Serving { get; set; }
 
         public HashSet<string> Machines => field ??= [];
     }

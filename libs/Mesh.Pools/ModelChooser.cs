@@ -115,7 +115,8 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
     private ExpertStatus? WriterOf(ExpertId name) => Replicas.Member(name) is { Model.EmbeddingsOnly: false, State: not ExpertState.Refused } member ? member : null;
 
     /// <summary>Null unless it writes in that pool, at once or after a load.</summary>
-    private ExpertStatus? AbleOf(ModelPool pool, ExpertId name) => pools.Of(name) == pool && WriterOf(name) is { } member && Replicas.IsAvailable(member) ? member : null;
+    private ExpertStatus? AbleOf(ModelPool pool, ExpertId name) =>
+        !(ownMachines && experts.IsUntrusted(name)) && pools.Of(name) == pool && WriterOf(name) is { } member && Replicas.IsAvailable(member) ? member : null;
 
     /// <returns>It in the state of its best replica.</returns>
     private ExpertStatus Checked(ExpertStatus expert)

@@ -15,7 +15,8 @@ internal sealed class ModelClaim(
 
     private readonly long _began = wait.Now;
     private readonly ReplicaLookup _replicas = chooser.Replicas;
-    private Hold? _hold, _ofJoined, _ofSpares;
+    private readonly List<Hold> _ofSpares = [];
+    private Hold? _hold, _ofJoined;
 
     public ModelChoice Choice { get; private set; } = choice;
 
@@ -70,7 +71,7 @@ internal sealed class ModelClaim(
     {
         _hold?.Dispose();
         _ofJoined?.Dispose();
-        _ofSpares?.Dispose();
+        _ofSpares.ForEach(hold => hold.Dispose());
     }
 
     private async ValueTask HoldAsync(long tokens, CancellationToken cancellationToken)
@@ -93,13 +94,23 @@ internal sealed class ModelClaim(
     /// <summary>They are loaded only into memory that is free, and nobody waits for them.</summary>
     private void HoldSpares(List<ExpertStatus> best)
     {
-        var spares = Members.Select(e => (e.Id, experts.ReplicasOf(e.Id).Count)).Where(expert => expert.Count > 1)
+        var spares = Members.Select(e => (e.Id, experts.ServingReplicasOf(e.Id).Count)).Where(expert => expert.Count > 1 && _ofSpares.Count == 0)
             .SelectMany(expert => _replicas.Of(expert.Id, Random.Shared.Next(expert.Count)).Where(e => !best.Exists(held => held.Id == e.Id)).Take(MaxSpares)).ToList();
-        if (spares.Count == 0)
-            return;
-        _ofSpares = residency.Hold(spares.Where(e => e.State == ExpertState.Ready).Select(e => e.Id), 0, keepAlive, _ofSpares);
-        foreach (var spare in spares.Where(e => e.State == ExpertState.Unloaded && keepAlive != TimeSpan.Zero))
-            residency.Preload(spare.Id, evicts: false);
+        foreach (var spare in spares)
+            if (spare.State == ExpertState.Ready)
+                HoldAtOnce(spare.Id);
+            else if (spare.State == ExpertState.Unloaded && keepAlive != TimeSpan.Zero)
+                residency.Preload(spare.Id, evicts: false);
+    }
+
+    /// <summary>A hold that waits would later push another model out, for a replica that the request does not need.</summary>
+    private void HoldAtOnce(ExpertId spare)
+    {
+        var hold = residency.Hold([spare], 0, keepAlive);
+        if (hold.IsGranted)
+            _ofSpares.Add(hold);
+        else
+            hold.Dispose();
     }
 
     /// <summary>The best replica of each member, under its own name.</summary>

@@ -15,9 +15,9 @@ internal sealed class ReplicaLookup(IExpertDirectory experts, IPoolSource pools,
     /// <param name="from">Where in the list of replicas it begins, 0 or more.</param>
     public IEnumerable<ExpertStatus> Of(ExpertId name, int from = 0)
     {
-        var all = experts.ReplicasOf(name);
+        var all = experts.ServingReplicasOf(name);
         for (var i = 0; i < all.Count; i++)
-            if (all[(from + i) % all.Count] is var replica && (replica == name || !experts.IsOnlyByName(replica)) && !(ownMachines && experts.IsUntrusted(replica))
+            if (all[(from + i) % all.Count] is var replica && !(ownMachines && experts.IsUntrusted(replica))
                 && !experts.IsOffline(replica) && rules.MayAnswer(PoolOf(replica), replica) && experts.Find(replica) is { } status)
                 yield return status;
     }

@@ -23,6 +23,9 @@ public interface IExpertDirectory
     /// <summary>All replicas of an expert, its first one first and those on untrusted machines last. For the name of a further replica, that one alone.</summary>
     IReadOnlyList<ExpertId> ReplicasOf(ExpertId name) => [name];
 
+    /// <summary>Those of <see cref="ReplicasOf"/> that a request for this name may get.</summary>
+    IReadOnlyList<ExpertId> ServingReplicasOf(ExpertId name) => [.. ReplicasOf(name).Where(replica => replica == name || !IsOnlyByName(replica))];
+
     /// <inheritdoc cref="Mesh.Ensemble.Experts.ExpertPeer.IsUntrusted"/>
     bool IsUntrusted(ExpertId replica) => false;
 

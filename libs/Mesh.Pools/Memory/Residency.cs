@@ -42,7 +42,7 @@ public sealed class Residency : IDisposable
         }
     }
 
-    /// <summary>Claims memory for a request. Experts whose memory is not known are passed over, and so are replicas that have no worker or no free memory.</summary>
+    /// <summary>Claims memory for a request. Experts whose memory is not known are passed over, and so are replicas that have no worker.</summary>
     /// <param name="experts">They fit together, see <see cref="Fitting"/>.</param>
     /// <param name="tokens">That each of them will hold for the request.</param>
     /// <param name="keepAlive">How long they stay loaded afterwards. Negative: until memory is short. Null: as their entries or machines say.</param>
@@ -55,7 +55,7 @@ public sealed class Residency : IDisposable
                 _accounts.Withdraw(earlier);
             var asked = Find(experts).FindAll(r => !r.IsBarred);
             // Where the first replica is asked for too, it has the first right to free memory.
-            var held = asked.FindAll(r => !r.IsFurther || r.IsIn || (!asked.Exists(first => first.Id == r.Expert) && TryEnter(r)));
+            var held = asked.FindAll(r => !r.IsFurther || r.IsIn || !asked.Exists(first => first.Id == r.Expert));
             var hold = new Hold(this, earlier?.Ticket ?? ++LastTicket, held, tokens, keepAlive);
             _accounts.Enqueue(hold);
             _accounts.Settle();

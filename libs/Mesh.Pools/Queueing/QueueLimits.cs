@@ -26,7 +26,7 @@ public sealed record QueueLimits(int MaxConcurrent, int MaxQueued, TimeSpan Queu
     {
         var (replicas, writers) = (1, 0);
         foreach (var expert in peers.Experts)
-            (replicas, writers) = (Math.Max(replicas, expert.Count(peer => !peer.OnlyByName)), writers + expert.Count(peer => peer.Writes));
+            (replicas, writers) = (Math.Max(replicas, expert.Count(peer => !peer.OnlyByName)), writers + expert.Count(peer => peer is { Writes: true, OnlyByName: false }));
         var factor = Math.Min(Math.Max(replicas, writers / WritersAsOne), MaxFactor);
         return this with { MaxConcurrent = MaxConcurrent * factor, MaxQueued = MaxQueued * (QueuedGrows ? Math.Min(factor, MaxQueuedFactor) : 1) };
     }

@@ -13,6 +13,21 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace Mesh.Workflows.Hosting;
 
 /// <summary>The official Dapr.Workflow, with what it lacks put around it.</summary>
+/// <remarks>
+/// A workflow must tolerate these faults of daprd 1.16, which the embedded sidecar does not have.
+/// <list type="table">
+/// <item><term>the sidecar dies while a workflow advances</term><description>a finished step can run again, and a child can miss its start</description></item>
+/// <item><term>an app's first or last workflow host comes or goes</term><description>calls fail for seconds, and an event can come twice</description></item>
+/// <item><term>the last host dies as a workflow wakes</term><description>daprd can lock up; the library then ends it, so that it is restarted</description></item>
+/// <item><term>two hosts share a sidecar</term><description>a workflow can stall for minutes</description></item>
+/// <item><term>SendEvent, detached workflows</term><description>retry forever; raise the event in an activity</description></item>
+/// <item><term>terminating a suspended workflow</term><description>never returns</description></item>
+/// <item><term>timers</term><description>fire up to a second early</description></item>
+/// <item><term>more than 20 continue-as-new in a row; a child id that is taken</term><description>fails or waits (read in daprd's source, not tested)</description></item>
+/// <item><term>a thousand workflows at once on SQLite</term><description>need a longer busyTimeout</description></item>
+/// <item><term>listing instances and reading histories</term><description>is not supported</description></item>
+/// </list>
+/// </remarks>
 public static class MeshWorkflows
 {
     /// <summary>The package's own name of its gRPC client.</summary>

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Experiments.Tests.Priors;
 
-/// <summary>The options in the token loop: four experts that are as good as each other, one of them a token, so without more the first is asked for all.</summary>
+/// <summary>The options in the token loop: four experts that are as good as each other, one of them a token, so without more the one that the seed picks is asked for all.</summary>
 public sealed class SelectionPriorTests
 {
     private const int Sessions = 12, Tokens = 60;
@@ -32,7 +32,7 @@ public sealed class SelectionPriorTests
     [Fact]
     public void A_deterministic_session_does_not_look_at_them() => Assert.Equal([1, 0, 0, 0], Shares(Options with { Fatigue = 1, Exploration = 1, Deterministic = true }));
 
-    /// <summary>Of the votes of all sessions.</summary>
+    /// <summary>Of the votes of all sessions, the largest first.</summary>
     private static double[] Shares(EnsembleOptions options, Func<TimeProvider, IGatePrior>? prior = null)
     {
         var (time, pool, votes) = (new VirtualTime(1), new SimulatedPool(), new double[4]);
@@ -45,16 +45,16 @@ public sealed class SelectionPriorTests
         {
             var loop = new EnsembleTokenLoop(pool, options, time, NullLogger<EnsembleTokenLoop>.Instance,
                 selectionPriors: prior is null ? SelectionPriors.Of(options, time) : [prior(time)]);
-            await Task.WhenAll(Enumerable.Range(0, Sessions).Select(ReadAsync));
+            await Task.WhenAll(Enumerable.Range(0, Sessions).Select(_ => ReadAsync()));
 
-            async Task ReadAsync(int seed)
+            async Task ReadAsync()
             {
-                await foreach (var token in loop.RunAsync(new() { Prompt = new[] { 1, 2 }, EndTokens = new HashSet<int>(), MaxTokens = Tokens, Sampling = new() { Seed = seed }, Trace = true }))
+                await foreach (var token in loop.RunAsync(new() { Prompt = new[] { 1, 2 }, EndTokens = new HashSet<int>(), MaxTokens = Tokens, Sampling = new() { Seed = 1 }, Trace = true }))
                     foreach (var vote in token.Trace!.Votes)
                         votes[vote.Expert.Value[1] - '0'] += vote.Weight;
             }
         });
         Assert.All(pool.Peers, p => Assert.Equal(0, p.Load.Outstanding));
-        return [.. votes.Select(v => v / votes.Sum())];
+        return [.. votes.Select(v => v / votes.Sum()).OrderDescending()];
     }
 }

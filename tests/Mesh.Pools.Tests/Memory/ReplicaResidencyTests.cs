@@ -27,7 +27,6 @@ public sealed class ReplicaResidencyTests : IDisposable
 
     [Theory]
     [InlineData("a")]
-    [InlineData("a.2")]
     [InlineData("a a.2")]
     public void A_further_replica_never_evicts_another_expert(string asked)
     {
@@ -36,6 +35,15 @@ public sealed class ReplicaResidencyTests : IDisposable
 
         Assert.Equal("a b", _machine.Loaded);
         Assert.Contains("free memory", _machine.ResidentOf("a.2").Obstacle);
+    }
+
+    [Fact]
+    public void A_further_replica_makes_room_for_a_request_that_has_no_other()
+    {
+        foreach (var names in new[] { "b", "a", "a.2" })
+            _machine.Use(names);
+
+        Assert.Contains("a.2", _machine.Loaded);
     }
 
     [Fact]

@@ -26,6 +26,7 @@ internal static partial class CliPage
         Group("proposal", command => _ = new ProposalFlow(command, Terminal.System)),
         Group("ledger", command => _ = new LedgerOptions(command, Terminal.System)),
         Group("ratings", command => _ = new FeedbackOptions(command, Terminal.System)),
+        Group("pool", command => _ = new PoolOption(command)),
         Group("texts", command => _ = new Corpus(command)),
     ];
 
@@ -51,8 +52,9 @@ internal static partial class CliPage
 
 
             """);
+        var described = new HashSet<string>();
         foreach (var (name, command) in Commands("", MeshCommand.Create(Terminal.System)))
-            Append(page, name.Trim(), command);
+            Append(page, name.Trim(), command, described);
         page.Append("\n## Shared options\n\n");
         foreach (var (name, options) in Groups)
         {
@@ -72,19 +74,21 @@ internal static partial class CliPage
         return page.ToString().ReplaceLineEndings("\n");
     }
 
-    private static void Append(StringBuilder page, string name, Command command)
+    /// <param name="described">The lines of the options so far. One that repeats is only named.</param>
+    private static void Append(StringBuilder page, string name, Command command, HashSet<string> described)
     {
         var options = command.Options.Where(option => option is not HelpOption && !option.Hidden).ToArray();
         var groups = GroupsIn(options);
         var own = Outside(groups, options).ToArray();
         string[] usage = [name, .. command.Arguments.Select(Usage), .. own.Where(option => option.Name == Yes).Select(_ => $"[{Yes}]")];
         page.Append($"- **`{string.Join(' ', usage)}`** {Text(command.Description)}{(groups.Length > 0 ? $" {Tags(groups)}" : "")}\n");
-        foreach (var argument in command.Arguments)
+        // "NAME: Member name." would say nothing.
+        foreach (var argument in command.Arguments.Where(argument => !BareName().IsMatch(argument.Description ?? "")))
             page.Append($"  - `{argument.Name.ToUpperInvariant()}` {Text(argument.Description)}{(Choices(argument) is { Length: > 0 } choices ? $" `{choices}`" : "")}\n");
         // These are described with the settings.
         var settings = own.Where(option => EnsembleSetting.Governed.Any(setting => setting.Help == option.Description)).ToArray();
         foreach (var option in own.Except(settings).Where(option => option.Name != Yes))
-            page.Append(Line(option));
+            page.Append(described.Add(Line(option)) || option.Required ? Line(option) : $"  - `{Usage(option)}` As above.\n");
         if (settings.Length > 0)
             page.Append($"  - {string.Join(", ", settings.Select(option => $"`{Usage(option)}`"))}: see [settings](settings.md).\n");
         // AppHost reads these itself.
@@ -141,6 +145,9 @@ internal static partial class CliPage
 
     [GeneratedRegex(@"\b(Mesh__\w+|MESH_\w+)")]
     private static partial Regex Variable();
+
+    [GeneratedRegex(@"^[\w ]+ name\.$")]
+    private static partial Regex BareName();
 
     [GeneratedRegex(@"<summary>(.*)</summary>\s*public const int \w+ = (\d+)")]
     private static partial Regex ExitCodes();

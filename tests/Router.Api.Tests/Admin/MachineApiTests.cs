@@ -1,11 +1,11 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Router.Api.Admin;
 using Router.Api.Tests.Features.Governance;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Admin;
 

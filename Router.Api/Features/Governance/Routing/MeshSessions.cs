@@ -41,7 +41,7 @@ internal sealed class MeshSessions
     /// <summary>What a request would be answered with that is no user's session.</summary>
     public MeshSession Peek(ExpertFilter wanted) => new(Arm.Control, null, this, wanted);
 
-    /// <summary>An expert counts once, however many replicas it has. It counts whether it is loaded or not, or a phase would change with the memory.</summary>
+    /// <summary>Phases go by the size of the mesh, so every replica counts. It counts whether it is loaded or not, or a phase would change with the memory.</summary>
     public PhaseStatus PhaseOf(MeshRouting mesh, ArmRouting side) => PhaseTable.Of(side.Phase, mesh.Thresholds, OnlineOf(side).Count);
 
     /// <summary>The expert that answers alone on that side; null where the phase lets several answer.</summary>
@@ -53,8 +53,7 @@ internal sealed class MeshSessions
         var (names, peers) = (_directory.Experts, Experts.Peers);
         if (_online.TryGetValue(side, out var known) && known.Names == names && known.Peers == peers)
             return known;
-        var unloaded = _unloaded().Where(replica => !_directory.IsOnlyByName(replica) && side.Experts.Admits(_directory.ExpertOf(replica), replica));
-        var count = peers.Where(side.Experts.Admits).Select(peer => peer.Id).Union(unloaded.Select(_directory.ExpertOf)).Count();
+        var count = peers.Where(peer => peer.Writes).Select(peer => peer.Replica.Name).Union(_unloaded()).Count(name => side.Experts.Admits(_directory.ExpertOf(name), name));
         _online.AddOrUpdate(side, known = new(names, peers, count, Standings.Best(side.Experts.WritersOf(Experts))?.Id));
         return known;
     }
@@ -65,7 +64,9 @@ internal sealed class MeshSessions
     /// </summary>
     private bool IsMeasured(AnswerPlan plan, MeshRouting mesh) => mesh.Pool.IsDefault || mesh.ChangesExperts
         ? plan.Model.Only is null && plan.Settings.Ensemble is null or { IsEmpty: true }
-        : (plan.Settings.Ensemble is not { } own || (own with { Experts = null }).IsEmpty) && (plan.Model.Only is null || OnlineOf(mesh.Control).Count < 2);
+        : (plan.Settings.Ensemble is not { } own || (own with { Experts = null }).IsEmpty) && (plan.Model.Only is null || HasOneWriter);
+
+    private bool HasOneWriter => !Experts.Peers.Where(p => p.Writes).Select(p => p.Id).Concat(_unloaded().Select(_directory.ExpertOf)).Distinct().Skip(1).Any();
 
     private sealed record Online(IReadOnlyList<ExpertId> Names, ImmutableArray<ExpertPeer> Peers, int Count, ExpertId? Best);
 }

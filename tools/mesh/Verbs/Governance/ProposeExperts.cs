@@ -13,7 +13,7 @@ internal static class ProposeExperts
     public static Command Quarantine(Terminal terminal)
     {
         var (expert, why) = (Expert(), new Option<string>("--why") { Description = "What the expert did.", Required = true });
-        var command = new Verb("quarantine", "Stop using an expert, but keep it loaded.",
+        var command = new Verb("quarantine", "Stop using one replica of an expert, but keep it loaded.",
             "mesh propose quarantine scripture --why 'repeats itself' --reason 'reported by three users'") { expert, why };
         ProposalFlow.Attach(command, terminal, arguments => new QuarantineExpert(arguments.GetValue(expert), arguments.GetValue(why)!));
         return command;

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Experts;
 
-namespace Router.Api.Workers;
+namespace Mesh.Pools.Experts;
 
 /// <summary>The mesh's own workers, also those without an expert. Workers of an earlier release are not in it.</summary>
-internal delegate IReadOnlyList<WorkerProfile> WorkerList();
+public delegate IReadOnlyList<WorkerProfile> WorkerList();
