@@ -42,6 +42,7 @@ internal sealed partial class GatewayClient : IDisposable
             {
                 EnabledSslProtocols = NodeCertificate.Protocols,
                 AllowTlsResume = false,   // a resumed session shows the certificate of before, or none
+                CertificateChainPolicy = MeshTrust.NoSystemRoots(),
                 LocalCertificateSelectionCallback = (_, _, _, _, _) => identity.Certificate!,
                 RemoteCertificateValidationCallback = (_, shown, _, _) => IsGateway(trust, shown),
             },

@@ -8,7 +8,7 @@ namespace Expert.Worker.Tunnels;
 internal sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, ILogger<MachineTunnels> log) : BackgroundService, ITunnelHost
 {
     /// <summary>The more machines there are, the more rarely an idle one is checked: all together cost about the same.</summary>
-    private const double WaitSecondsPerMachine = 0.05, MinWaitSeconds = 2, MaxWaitSeconds = 45, MinTimeoutSeconds = 5;
+    private const double WaitSecondsPerMachine = 0.5, MinWaitSeconds = 2, MaxWaitSeconds = 120, MinTimeoutSeconds = 5, MaxTimeoutSeconds = 15;
 
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, MachineTunnel> _open = [];
@@ -31,7 +31,7 @@ internal sealed partial class MachineTunnels(IMeshNode node, TimeProvider time, 
     public TimeSpan IdleWait => TimeSpan.FromSeconds(Math.Clamp(_count * WaitSecondsPerMachine, MinWaitSeconds, MaxWaitSeconds));
 
     /// <summary>Longer in a large mesh, where thousands may connect at once.</summary>
-    public TimeSpan Timeout => TimeSpan.FromSeconds(Math.Max(MinTimeoutSeconds, IdleWait.TotalSeconds / 3));
+    public TimeSpan Timeout => TimeSpan.FromSeconds(Math.Clamp(IdleWait.TotalSeconds / 3, MinTimeoutSeconds, MaxTimeoutSeconds));
 
     /// <summary>None that has ended and is about to go: whoever got it would ask for another one, and get it again.</summary>
     public MachineTunnel? Find(string machine) => _open.GetValueOrDefault(machine) is { Ended.IsCancellationRequested: false } tunnel ? tunnel : null;

@@ -18,6 +18,14 @@ public sealed class MeshTrust(string mesh, string fingerprint)
     /// <summary>Of the authority that signed a process's own certificate, which governance gave it.</summary>
     public static MeshTrust Of(X509Certificate2 own, string mesh) => new(mesh, FingerprintOf(own.Extensions[RootExtension]!.RawData));
 
+    /// <summary>For TLS too, where <see cref="Read"/> decides: by default each handshake sorts all of the system's roots, which takes longer than the rest of it.</summary>
+    public static X509ChainPolicy NoSystemRoots() => new()
+    {
+        TrustMode = X509ChainTrustMode.CustomRootTrust,
+        RevocationMode = X509RevocationMode.NoCheck,   // who is revoked is no longer in the configuration
+        DisableCertificateDownloads = true,
+    };
+
     internal static string FingerprintOf(ReadOnlySpan<byte> certificate) => Convert.ToHexStringLower(SHA256.HashData(certificate));
 
     /// <summary>Null: the mesh's authority did not sign it, or it is not valid at that time.</summary>
@@ -29,11 +37,8 @@ public sealed class MeshTrust(string mesh, string fingerprint)
         if (certificate.Extensions[RootExtension] is not { } extension || FingerprintOf(extension.RawData) != fingerprint)
             return null;
         using var root = X509CertificateLoader.LoadCertificate(extension.RawData);
-        using var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        using var chain = new X509Chain { ChainPolicy = NoSystemRoots() };
         chain.ChainPolicy.CustomTrustStore.Add(root);
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;   // who is revoked is no longer in the configuration
-        chain.ChainPolicy.DisableCertificateDownloads = true;
         chain.ChainPolicy.VerificationTime = now.UtcDateTime;
         chain.ChainPolicy.VerificationTimeIgnored = false;
         return chain.Build(certificate) && CertifiedName.Read(certificate) is { } name && name.Mesh == mesh ? name : null;

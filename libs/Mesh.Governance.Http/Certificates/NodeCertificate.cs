@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -29,6 +30,7 @@ public sealed class NodeCertificate : IDisposable
     private readonly TimeProvider _clock;
     private readonly SemaphoreSlim _asking = new(1);
     private readonly Lazy<X509Certificate2> _beforeGenesis = new(MakeOwn);
+    private readonly ConditionalWeakTable<X509Certificate2, SslStreamCertificateContext> _contexts = [];
     private Task _renewing = Task.CompletedTask;
 
     public NodeCertificate(IMeshNode node, IConfiguration configuration, CertificateOffice office, TimeProvider clock)
@@ -62,7 +64,9 @@ public sealed class NodeCertificate : IDisposable
     /// <param name="admits">Whether a caller may go on; null asks nobody for a certificate that is needed.</param>
     public async ValueTask<SslServerAuthenticationOptions> ServeAsync(Func<X509Certificate?, bool>? admits, CancellationToken cancellationToken) => new()
     {
-        ServerCertificate = await GetAsync(cancellationToken),
+        ServerCertificateContext = ContextOf(await GetAsync(cancellationToken)),
+        CertificateChainPolicy = MeshTrust.NoSystemRoots(),
+        AllowTlsResume = false,   // a resumed session shows the certificate of before, or none
         EnabledSslProtocols = Protocols,
         ClientCertificateRequired = true,
         RemoteCertificateValidationCallback = (_, shown, _, _) => admits is null || admits(shown),
@@ -76,7 +80,9 @@ public sealed class NodeCertificate : IDisposable
         return new()
         {
             EnabledSslProtocols = Protocols,
-            LocalCertificateSelectionCallback = (_, _, _, _, _) => own,
+            ClientCertificateContext = ContextOf(own),
+            CertificateChainPolicy = MeshTrust.NoSystemRoots(),
+            AllowTlsResume = false,
             // Who it is counts, and not the name that it was dialled by.
             RemoteCertificateValidationCallback = (_, shown, _, _) => IsOf(shown, kind),
         };
@@ -97,6 +103,9 @@ public sealed class NodeCertificate : IDisposable
         using var made = new CertificateRequest("CN=no mesh yet", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(200));
         return X509CertificateLoader.LoadPkcs12(made.Export(X509ContentType.Pkcs12), null);
     }
+
+    /// <summary>Without one, every handshake would look for the certificate's issuer among the system's.</summary>
+    private SslStreamCertificateContext ContextOf(X509Certificate2 own) => _contexts.GetValue(own, static own => SslStreamCertificateContext.Create(own, null, offline: true));
 
     private CertifiedName? Read(X509Certificate? shown) =>
         _identity.Value.Certificate is { } own && _node.Configuration is { } configuration ? MeshTrust.Of(own, configuration.Mesh).Read(shown, _clock.GetUtcNow()) : null;
