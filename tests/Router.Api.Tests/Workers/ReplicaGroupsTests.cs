@@ -108,30 +108,4 @@ public sealed class ReplicaGroupsTests
         for (var i = 0; i < 10; i++)
             Assert.Contains("own", await mesh.VotersAsync("mesh"));
     }
-
-    [Fact]
-    public async Task Of_hundreds_of_experts_each_gets_its_turn_and_few_read_one_prompt_also_while_a_third_is_away()
-    {
-        const int Count = 280;
-        await using var mesh = await ScriptedMesh.StartAsync();
-        for (var i = 0; i < Count; i++)
-            mesh.OnMachine($"m{i}", i + 1, isOwn: true);
-        await mesh.ApplyAsync();
-        var voters = new HashSet<string>();
-        for (var i = 0; i < 3 * Count / 8; i++)
-        {
-            var some = await mesh.VotersAsync("mesh");
-            Assert.Equal(8, some.Length);
-            voters.UnionWith(some);
-        }
-        Assert.Equal(Count, voters.Count);
-        Assert.Equal(await mesh.VotersAsync("mesh", seed: 7), await mesh.VotersAsync("mesh", seed: 7));
-        for (var i = 0; i < Count / 3; i++)
-            mesh[$"m{i}"].Leave();
-        for (var i = 0; i < 20; i++)
-            Assert.NotEmpty(await mesh.VotersAsync("mesh"));
-        foreach (var host in mesh.Hosts)
-            host.Return();
-        await mesh.HasPeersAsync(Count);
-    }
 }

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Governance.Http;
+using Mesh.Governance.Members;
 using Mesh.Pools.Experts;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
@@ -71,6 +72,24 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
         await Directory.GovernAsync([.. _own], [], CancellationToken.None, [.. _joined]);
         await HasPeersAsync(_hosts.Count);
     }
+
+    /// <summary>As <see cref="ApplyAsync"/>, by a configuration with the default thresholds and the joined machines.</summary>
+    public async Task GovernAsync(int phase)
+    {
+        var node = (FakeNode)_router.Services.GetRequiredService<IMeshNode>();
+        var version = (node.Configuration?.Version ?? 0) + 1;
+        node.Configuration = new()
+        {
+            Mesh = "test",
+            Version = version,
+            Routing = new() { Phase = phase },
+            Machines = [.. _joined.Select(joined => new Machine(joined.Spec.Id.Value, "", [joined.Spec.Id], joined.IsOwn))],
+        };
+        await HasPeersAsync(_hosts.Count);
+        await Eventually.HoldsAsync(async () => (await GovernanceAsync()).GetProperty("configuration").GetInt64() == version);
+    }
+
+    public async Task<JsonElement> GovernanceAsync() => (await Client.GetFromJsonAsync<JsonElement>("/mesh/status")).GetProperty("governance");
 
     public Task HasPeersAsync(int count) => Eventually.HoldsAsync(
         () => _router.Services.GetRequiredService<IExpertFamilies>().All[0].Peers.Length == count && Directory.List().Count(e => e.State == ExpertState.Ready) == count,
