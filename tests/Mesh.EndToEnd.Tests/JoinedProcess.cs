@@ -14,9 +14,11 @@ internal sealed class JoinedProcess(string folder, string? token, string[]? laun
 {
     private const int CtrlC = 2;
     public static readonly string Model = Path.Combine(Checkout.Root, "models", "arithmetic.gguf");
+    // A job in the background hands down that Ctrl+C is ignored.
+    private static readonly string[] Terminal = OperatingSystem.IsLinux() ? ["env", "--default-signal"] : [];
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly ChildProcess _process = Start(
-        [.. launcher ?? [], "dotnet", MeshTool.Program, "join", .. models is "" ? [] : new[] { "--models", models ?? Model }, "--data", folder], token, folder);
+        [.. launcher ?? Terminal, "dotnet", MeshTool.Program, "join", .. models is "" ? [] : new[] { "--models", models ?? Model }, "--data", folder], token, folder);
 
     public TimeSpan Age => Stopwatch.GetElapsedTime(_started);
 
