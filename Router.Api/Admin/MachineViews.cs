@@ -32,7 +32,7 @@ internal sealed class MachineViews(
             var isJoined = machine is not null;
             if (!rows.TryGetValue((name, isJoined), out var row))
                 rows[(name, isJoined)] = row = new(name, isJoined, isJoined ? !experts.IsUntrusted(status.Id) : options.Value.OwnWorkers);
-            var sessions = loads.GetValueOrDefault(status.Id) is { } load ? load.Sessions + load.OtherSessions : 0;
+            var sessions = loads.GetValueOrDefault(status.Id)?.AllSessions ?? 0;
             row.Add(new(status, views.StateOf(status).State, sessions, tokens.GetValueOrDefault(status.Id)));
         }
         List<MachineRow> all = [.. rows.Values];

@@ -95,7 +95,7 @@ internal sealed class EqualModels(
     {
         var ready = trusted.Select(ReadyOf).OfType<EqualModel>()
             .Where(one => one.Replica.Name != audited.Name && !one.Replica.IsBeside(audited) && other?.IsBeside(one.Replica) != true && one.Replica.Card!.ContextLength >= tokens)
-            .Take(MostCandidates).OrderBy(one => one.Load!.Sessions + one.Load.OtherSessions);
+            .Take(MostCandidates).OrderBy(one => one.Load!.AllSessions);
         foreach (var one in ready)
             if (await hashes.AreEqualAsync(audited, one.Replica, cancellationToken))
                 return one;

@@ -17,6 +17,8 @@ public sealed class ExpertLoad
     /// <summary>The sessions of other routers, as its worker last said.</summary>
     public int OtherSessions { get => _otherSessions; set => _otherSessions = value; }
 
+    public int AllSessions => Sessions + OtherSessions;
+
     /// <summary>Tokens of this router's answers that it has voted on.</summary>
     public long Tokens => Interlocked.Read(ref _tokens);
 

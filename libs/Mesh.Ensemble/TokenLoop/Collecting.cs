@@ -74,7 +74,9 @@ internal sealed partial class Collecting(
             // Cached tokens would make the expert look far faster than it is.
             tokens -= Math.Clamp(reply.Cached, 0, tokens - drafts - 1);
             var (load, compute) = (lane.Peer.Load, TimeSpan.FromMicroseconds(reply.ComputeMicroseconds));
-            lane.Pace.Record(tokens, reply.ContinuationCount, elapsed, compute, drafts, load.Outstanding == 0, load.Sessions - 1 + load.OtherSessions);
+            // The last step of a crowd has waited for sessions that are gone when it ends.
+            var others = Math.Max(lane.Step.Others, load.AllSessions - 1);
+            lane.Pace.Record(tokens, reply.ContinuationCount, elapsed, compute, drafts, load.Outstanding == 0, others);
             lane.Answer(round.Number);
             // The prompt's scores wait for the end of the first round, when its mixture is known.
             if (round.Number > 1)

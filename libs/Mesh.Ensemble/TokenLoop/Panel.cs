@@ -34,7 +34,7 @@ internal sealed class Panel(Rotation rotation, GenerationRequest request, Sessio
     }
 
     /// <summary>Replicas share their expert's sessions, so one stands for all.</summary>
-    private static int SessionsOf(ExpertPeer[] replicas) => replicas[0].Load.Sessions + replicas[0].Load.OtherSessions;
+    private static int SessionsOf(ExpertPeer[] replicas) => replicas[0].Load.AllSessions;
 
     private List<ExpertPeer[]> Few(List<ExpertPeer[]> experts, int seats)
     {

@@ -29,6 +29,9 @@ internal sealed class Step
     public TimeSpan Elapsed => TimeSpan.FromTicks(EndedAt - StartedAt);
     public bool IsUnderWay => Volatile.Read(ref _state) == UnderWay;
 
+    /// <summary>The replica's other sessions when the step was sent.</summary>
+    public int Others { get; private set; }
+
     /// <summary>A session begins.</summary>
     /// <param name="signal">Set when a step ends.</param>
     public void Reset(TimeProvider time, Signal signal) => (_time, _signal, _state) = (time, signal, None);
@@ -39,7 +42,7 @@ internal sealed class Step
     {
         if (_cancellation.IsCancellationRequested)
             _cancellation = new();
-        (StartedAt, Failure, _load) = (now, null, peer.Load.Begin(_time));
+        (StartedAt, Failure, Others, _load) = (now, null, peer.Load.AllSessions - 1, peer.Load.Begin(_time));
         Volatile.Write(ref _state, UnderWay);
         try
         {

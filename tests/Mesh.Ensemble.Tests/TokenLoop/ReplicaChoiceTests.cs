@@ -44,6 +44,18 @@ public sealed class ReplicaChoiceTests
         Assert.Equal(0, slow.Prompts);
     }
 
+    [Theory, InlineData(7), InlineData(8), InlineData(12)]
+    public void The_end_of_a_crowd_does_not_make_the_faster_replica_look_slow(int clients)
+    {
+        var pool = new ToyPool(Plain);
+        var slow = pool.Add("a", milliseconds: 50);
+        pool.Add("sam", "a");
+        pool.Time.Run(() => Task.WhenAll(Enumerable.Range(0, clients).Select(i => pool.AskAsync(Request(Prompt(i))))));
+        var before = slow.Prompts;
+        pool.Ask(Request(Prompt(clients)));
+        Assert.Equal(before, slow.Prompts);
+    }
+
     [Fact]
     public void What_a_replica_claims_counts_only_until_it_is_measured()
     {
