@@ -66,13 +66,15 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
         [.. (ensemble?.Experts ?? experts.Experts.Where(name => pools.Of(name) == pools.All[0])).Select(WriterOf).OfType<ExpertStatus>()];
 
     /// <summary>The members of a choice that <see cref="ModelChoice.IsPartial"/>, for this prompt.</summary>
+    /// <param name="named">The request's own favourites.</param>
     /// <param name="onUnloaded">Gets the workers' experts that were passed over: to wait for others with every request would push the loaded ones out in turn.</param>
     /// <inheritdoc cref="MemberDraw.Draw"/>
-    public ModelChoice Draw(ModelChoice choice, int[] prompt, int readers, ulong? key, Action<ExpertId> onUnloaded)
+    public ModelChoice Draw(ModelChoice choice, int[] prompt, IEnumerable<string> named, int readers, ulong? key, Action<ExpertId> onUnloaded)
     {
         if (prompt.Length > ContextWindow.Of(choice.Members.Select(e => e.Model!)))
             return choice;
-        var favourites = rules.FavouritesOf(choice.Pool).Select(name => ExpertId.TryParse(name, out var id) ? id : default).Where(name => experts.ExpertOf(name) == name)
+        var favourites = rules.FavouritesOf(choice.Pool).Concat(named)
+            .Select(name => ExpertId.TryParse(name, out var id) ? id : default).Where(name => experts.ExpertOf(name) == name)
             .Concat(key is null ? choice.Pool.Loop.ExpertsBefore(prompt) : []).Distinct().Select(Fitting).OfType<ExpertStatus>();
         var drawn = _draw.Draw(experts.Experts, favourites, Loaded, readers, key);
         // The first members are the same for every request, so they stay loaded.

@@ -36,10 +36,10 @@ internal sealed class ModelClaim(
     private ExpertId? Only => Choice.IsAlone ? Members[0].Id : null;
 
     /// <inheritdoc cref="ModelChooser.Draw"/>
-    public void Draw(int[] prompt, int readers, ulong? key)
+    public void Draw(int[] prompt, IEnumerable<string> named, int readers, ulong? key)
     {
         var unloaded = new List<ExpertId>();
-        Choice = chooser.Draw(Choice, prompt, readers, key, unloaded.Add);
+        Choice = chooser.Draw(Choice, prompt, named, readers, key, unloaded.Add);
         Members = Residency.Fitting(Choice.Members, 0);
         // They get their turn later, if there is room for them.
         foreach (var expert in unloaded.Take(keepAlive == TimeSpan.Zero ? 0 : readers))

@@ -53,14 +53,15 @@ public sealed class ModelLease : IDisposable
     /// <summary>Why the work was stopped by the mesh; null where it was not.</summary>
     public ApiException? StopReason => Halted.IsCancellationRequested ? ApiErrors.Halted() : Pool.Queue.Shutdown.Over.IsCancellationRequested ? ApiErrors.Stopping() : null;
 
+    /// <summary>The ensemble is too large to be considered whole.</summary>
+    public bool NeedsDraw => _claim.Choice.IsPartial;
+
     /// <summary>Of a large ensemble, draws the experts that this request considers. Before <see cref="LoadAsync"/>; without it they are the first ones.</summary>
-    /// <param name="options">Gives the settings that the request is answered with.</param>
-    public void Draw(int[] prompt, long? seed, Func<EnsembleOptions> options)
+    /// <param name="options">The settings that the request is answered with.</param>
+    /// <param name="favourites">Of this request, beside those of <see cref="IPoolRules.FavouritesOf"/>.</param>
+    public void Draw(int[] prompt, long? seed, EnsembleOptions options, IEnumerable<string> favourites)
     {
-        if (!_claim.Choice.IsPartial)
-            return;
-        var settings = options();
-        _claim.Draw(prompt, settings.MaxReaders, seed is not null || settings.Deterministic ? Rotation.KeyOf(prompt, seed) : null);
+        _claim.Draw(prompt, favourites, options.MaxReaders, seed is not null || options.Deterministic ? Rotation.KeyOf(prompt, seed) : null);
         (Wanted, _routing) = (_claim.Wanted, null);
     }
 

@@ -17,14 +17,15 @@ public sealed class ModelServer
 
     private readonly ModelDirectory _models;
     private readonly int _maxTokens;
+    private readonly IAnswerFilter[] _filters;
     private readonly AnswerStep _answer;
 
     /// <param name="filters">The first is the outermost.</param>
     /// <param name="maxTokens">Most tokens of an answer whose request names no limit, 1 or more.</param>
     public ModelServer(ModelDirectory models, IEnumerable<IAnswerFilter> filters, int maxTokens, TimeProvider time, ILogger<ModelServer> log)
     {
-        (_models, _maxTokens) = (models, maxTokens);
-        _answer = filters.Reverse().Aggregate<IAnswerFilter, AnswerStep>(
+        (_models, _maxTokens, _filters) = (models, maxTokens, [.. filters]);
+        _answer = Enumerable.Reverse(_filters).Aggregate<IAnswerFilter, AnswerStep>(
             new CompletionRunner(time, log).RunAsync, (next, filter) => (plan, sink, cancellationToken) => filter.RunAsync(plan, sink, next, cancellationToken));
     }
 
@@ -37,7 +38,8 @@ public sealed class ModelServer
         using var model = await AwaitModelAsync(_models.LeaseAsync(settings.Model, needs, cancellationToken).AsTask(), sink, cancellationToken);
         var prompts = PromptWriter.Write(request, model);
         Check(request, model, prompts);
-        model.Draw(prompts.MaxBy(prompt => prompt.Length)!, settings.Sampling.Seed, () => Options(request, model));
+        if (model.NeedsDraw)
+            model.Draw(prompts.MaxBy(prompt => prompt.Length)!, settings.Sampling.Seed, Options(request, model), await FavouritesAsync(request, model.Pool, cancellationToken));
         var maxTokens = settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, _maxTokens);
         var overflow = await AwaitModelAsync(LoadAsync(request, model, prompts, maxTokens, cancellationToken), sink, cancellationToken);
         try
@@ -48,6 +50,14 @@ public sealed class ModelServer
         {
             throw reason;
         }
+    }
+
+    private async Task<List<string>> FavouritesAsync(AnswerRequest request, ModelPool pool, CancellationToken cancellationToken)
+    {
+        var favourites = new List<string>();
+        foreach (var filter in _filters)
+            favourites.AddRange(await filter.FavouritesAsync(request, pool, cancellationToken));
+        return favourites;
     }
 
     /// <summary>The work is awaited even if the reader has left: a lease that nobody disposes would keep its model loaded for ever.</summary>

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Gating;
+using Mesh.Pools;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
@@ -22,6 +23,9 @@ internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts 
         }
         await next(gate is null ? plan : plan.Amended(routing => routing with { GateModel = gate }), sink, cancellationToken);
     }
+
+    public async ValueTask<IEnumerable<string>> FavouritesAsync(AnswerRequest request, ModelPool pool, CancellationToken cancellationToken) =>
+        request.Settings.Ensemble?.GateHash is { } hash ? (await BringAsync(hash, pool.Tokenizers.Fingerprint, cancellationToken)).Experts : [];
 
     /// <param name="tokenizer">Fingerprint of the one that the experts have.</param>
     /// <exception cref="ApiException">Invalid: there is no such gate, or it is of no use here. Unavailable: governance, which has it, does not answer.</exception>

@@ -1,3 +1,5 @@
+using Router.Api.Tests.Features.Governance;
+
 namespace Router.Api.Tests.Workers;
 
 /// <summary>The real router with simulated machines, at the real thresholds of the phases. <c>bench/run size</c> does it over TLS, as far as a machine holds them.</summary>
@@ -10,6 +12,18 @@ public sealed class LargeMeshTests
 
     [Theory, Trait("Tier", "CI"), InlineData(2, 1000), InlineData(3, 5000)]
     public Task Later_phases_with_thousands(int phase, int machines) => RunAsync(phase, machines);
+
+    [Fact]
+    public async Task The_gate_that_a_request_names_finds_its_expert_among_hundreds()
+    {
+        await using var mesh = await ScriptedMesh.StartAsync();
+        for (var i = 1; i <= 200; i++)
+            mesh.OnMachine(i == 150 ? "alpha" : $"m{i}", i, isOwn: true);
+        await mesh.ApplyAsync();
+        var hash = mesh.Gates.Put(GateStore.GateFile(alpha: 16));
+        for (var i = 0; i < 10; i++)
+            Assert.Contains("alpha", await mesh.VotersAsync("mesh", new { trace = true, gate_hash = hash }));
+    }
 
     private static async Task RunAsync(int phase, int machines)
     {

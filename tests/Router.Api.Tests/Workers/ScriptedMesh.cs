@@ -12,7 +12,9 @@ using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Router.Api.Features;
 using Router.Api.Features.Learning.Storage;
+using Router.Api.Tests.Features.Governance;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Workers;
 
@@ -29,6 +31,8 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
 
     public HttpClient Client { get; } = new() { Timeout = TimeSpan.FromMinutes(3) };
 
+    public GateStore Gates { get; } = new();
+
     public IExpertDirectory Directory => _router.Services.GetRequiredService<IExpertDirectory>();
 
     public Host this[string name] => _hosts[ExpertId.Parse(name)];
@@ -43,7 +47,7 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
             .AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
         builder.AddRouterApi();
-        builder.Services.AddSingleton<IMeshNode>(new FakeNode());
+        builder.Services.AddSingleton<IMeshNode>(new FakeNode()).AddSingleton<IArtifactSource>(mesh.Gates);
         builder.Logging.ClearProviders();
         mesh._router = builder.Build();
         mesh._router.MapRouterApi();
