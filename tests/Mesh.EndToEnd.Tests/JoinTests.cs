@@ -116,6 +116,29 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         Assert.Equal((0, 0), ((await mesh.RevokeAsync("eve")).Code, (await mesh.RevokeAsync("pi")).Code));
     }
 
+    [SkippableTheory, InlineData("kay", true), InlineData("ivy", false)]
+    public async Task An_answer_goes_on_at_another_replica_when_its_machine_dies_or_leaves(string name, bool dies)
+    {
+        Skip.If(mesh.Missing is not null, mesh.Missing);
+        await using var machine = new JoinedProcess(_folder, await mesh.InviteAsync(name, "--own"));
+        await machine.SaysAsync($"{name} answers as a replica of 'arithmetic'.", Limit);
+        await mesh.AnswersAsync(name, machine);
+        await SetWorkersReplicaAsync("offline");
+        using var answer = await LongAnswer.BeginSumAsync(mesh.Router, "arithmetic");
+        await SetWorkersReplicaAsync("online");
+        await Eventually.AnswersAsync(() => mesh.IsReadyAsync("arithmetic"), "the worker's replica is back", Limit);
+        if (dies)
+            machine.Kill();
+        else
+            machine.Interrupt();
+        await answer.FinishAsync();
+        if (!dies)
+            Assert.Equal(0, await machine.ExitAsync(Limit));
+        Assert.Equal(0, (await mesh.RevokeAsync(name)).Code);
+
+        async Task SetWorkersReplicaAsync(string state) => (await mesh.Router.PostAsync($"/mesh/experts/arithmetic/{state}", null)).EnsureSuccessStatusCode().Dispose();
+    }
+
     /// <summary>Its users can see who is in the mesh, and by whose word. Who only reaches a gateway cannot.</summary>
     [SkippableFact]
     public async Task Who_is_invited_and_who_joined_is_on_record()

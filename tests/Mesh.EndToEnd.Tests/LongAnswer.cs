@@ -9,7 +9,7 @@ namespace Mesh.EndToEnd.Tests;
 /// </summary>
 internal sealed class LongAnswer : IDisposable
 {
-    private const int Tokens = 440, FirstTokens = 5;
+    private const int FirstTokens = 5;
 
     /// <summary>The router's read-ahead of 256 KiB, Kestrel's 64 KiB, and both sockets with room to spare.</summary>
     private const int MaxBufferedBytes = 512 << 10;
@@ -17,24 +17,29 @@ internal sealed class LongAnswer : IDisposable
     private readonly HttpClient _client;
     private readonly IAsyncEnumerator<string> _lines;
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(5));
+    private readonly int _length;
     private int _tokens;
 
-    private LongAnswer(Uri router, object request)
+    private LongAnswer(Uri router, int length, object request)
     {
+        _length = length;
         _client = new(new SocketsHttpHandler { ConnectCallback = ConnectAsync }) { BaseAddress = router };
         _lines = _client.StreamAsync(request, cancellationToken: _limit.Token).GetAsyncEnumerator();
     }
 
+    /// <summary>Of the expert that adds. Its tokens are short, so it needs more of them.</summary>
+    public static Task<LongAnswer> BeginSumAsync(HttpClient router, string model) => BeginAsync(router, "What is 17 + 25?", model, length: 490);
+
     /// <summary>Reads the first tokens and pauses.</summary>
-    public static async Task<LongAnswer> BeginAsync(HttpClient router, string question, string model = "mesh")
+    public static async Task<LongAnswer> BeginAsync(HttpClient router, string question, string model = "mesh", int length = 440)
     {
         // The log probabilities and the trace make a token about 2 KB large.
-        var answer = new LongAnswer(router.BaseAddress!, new
+        var answer = new LongAnswer(router.BaseAddress!, length, new
         {
             model,
             messages = new[] { new { role = "user", content = question } },
             temperature = 0,
-            max_tokens = Tokens,
+            max_tokens = length,
             ignore_eos = true,
             logprobs = true,
             top_logprobs = 20,
@@ -54,7 +59,7 @@ internal sealed class LongAnswer : IDisposable
     {
         var rest = await RestAsync();
         rest.ForEach(Count);
-        Assert.Equal(("[DONE]", Tokens), (rest[^1], _tokens));
+        Assert.Equal(("[DONE]", _length), (rest[^1], _tokens));
         var bytes = rest.Sum(line => line.Length);
         Assert.True(bytes > MaxBufferedBytes, $"Only {bytes} bytes came after the pause. The router may have made them all before.");
     }

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Governance.Operations;
 using Mesh.Testing;
-using Mesh.Testing.Sidecars;
 
 namespace Mesh.EndToEnd.Tests.Learning;
 
@@ -22,7 +21,7 @@ public abstract class LearningTogether<TMesh>(TMesh mesh) : IClassFixture<TMesh>
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
         using var lab = new HttpClient { BaseAddress = new($"http://127.0.0.1:{MeshFixture.FreePort()}"), Timeout = Limit };
-        await using var process = StartRouter(lab.BaseAddress);
+        await using var process = SecondRouter.Start(mesh, lab.BaseAddress);
         _people = await new People(mesh.Router, mesh.Data).ReadyAsync(Limit);
         await ChangeAsync(new SetPolicy((await _people.ConfigurationAsync()).Policy with { MajorReviewSeconds = 0 }));
         await Eventually.AnswersAsync(async () => (await lab.ExpertsAsync()).Count(e => e.State == "ready") == 6, "the second router has all experts", Limit);
@@ -58,18 +57,6 @@ public abstract class LearningTogether<TMesh>(TMesh mesh) : IClassFixture<TMesh>
         await ChangeAsync(new SetPhase(0));
         Assert.Null((await _people.ConfigurationAsync()).Routing.Learning);
         await _people.VerifyLedgerAsync();
-    }
-
-    /// <summary>The program of the first router with its settings, under another name and with another book of lessons.</summary>
-    private ChildProcess StartRouter(Uri address)
-    {
-        Assert.True(mesh.App.ResourceNotifications.TryGetCurrentState("router", out var first));
-        var settings = first.Snapshot.EnvironmentVariables.Where(v => v is { IsFromSpec: true, Value: not null }).ToDictionary(v => v.Name, v => v.Value!);
-        (settings["ASPNETCORE_URLS"], settings["Mesh__GrpcPort"], settings["Mesh__Instance"], settings["Mesh__Learning__Member"]) =
-            ($"{address}", $"{MeshFixture.FreePort()}", "lab", "lab");
-        var own = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
-        var folder = Path.Combine(Checkout.Root, "Router.Api");
-        return new("dotnet", [Path.Combine(folder, "bin", own.Parent!.Name, own.Name, "Router.Api.dll")], folder, settings, comesBack: false);
     }
 
     private static async Task RateAsync(HttpClient router, string expert, string vote)
