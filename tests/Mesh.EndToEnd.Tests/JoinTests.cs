@@ -116,8 +116,8 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         Assert.Equal((0, 0), ((await mesh.RevokeAsync("eve")).Code, (await mesh.RevokeAsync("pi")).Code));
     }
 
-    [SkippableTheory, InlineData("kay", true), InlineData("ivy", false)]
-    public async Task An_answer_goes_on_at_another_replica_when_its_machine_dies_or_leaves(string name, bool dies)
+    [SkippableTheory, InlineData("kay", "dies"), InlineData("zoe", "sleeps"), InlineData("ivy", "leaves")]
+    public async Task An_answer_goes_on_at_another_replica_when_its_machine_is_gone(string name, string fault)
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
         await using var machine = new JoinedProcess(_folder, await mesh.InviteAsync(name, "--own"));
@@ -127,12 +127,10 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         using var answer = await LongAnswer.BeginSumAsync(mesh.Router, "arithmetic");
         await SetWorkersReplicaAsync("online");
         await Eventually.AnswersAsync(() => mesh.IsReadyAsync("arithmetic"), "the worker's replica is back", Limit);
-        if (dies)
-            machine.Kill();
-        else
-            machine.Interrupt();
+        Action strike = fault switch { "dies" => machine.Kill, "sleeps" => machine.Freeze, _ => machine.Interrupt };
+        strike();
         await answer.FinishAsync();
-        if (!dies)
+        if (fault == "leaves")
             Assert.Equal(0, await machine.ExitAsync(Limit));
         Assert.Equal(0, (await mesh.RevokeAsync(name)).Code);
 

@@ -12,7 +12,7 @@ namespace Mesh.EndToEnd.Tests;
 /// <param name="launcher">What starts it, as on another host.</param>
 internal sealed class JoinedProcess(string folder, string? token, string[]? launcher = null, string? models = null) : IAsyncDisposable
 {
-    private const int CtrlC = 2;
+    private const int CtrlC = 2, Stop = 19;
     public static readonly string Model = Path.Combine(Checkout.Root, "models", "arithmetic.gguf");
     // A job in the background hands down that Ctrl+C is ignored.
     private static readonly string[] Terminal = OperatingSystem.IsLinux() ? ["env", "--default-signal"] : [];
@@ -30,6 +30,9 @@ internal sealed class JoinedProcess(string folder, string? token, string[]? laun
 
     /// <summary>As Ctrl+C does.</summary>
     public void Interrupt() => Assert.Equal(0, MeshFixture.Kill(_process.Id, CtrlC));
+
+    /// <summary>As when a laptop's lid is closed: its connections stay open, and nothing answers.</summary>
+    public void Freeze() => Assert.Equal(0, MeshFixture.Kill(_process.Id, Stop));
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
