@@ -123,18 +123,15 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         await using var machine = new JoinedProcess(_folder, await mesh.InviteAsync(name, "--own"));
         await machine.SaysAsync($"{name} answers as a replica of 'arithmetic'.", Limit);
         await mesh.AnswersAsync(name, machine);
-        await SetWorkersReplicaAsync("offline");
+        await mesh.SetOwnReplicaAsync(online: false);
         using var answer = await LongAnswer.BeginSumAsync(mesh.Router, "arithmetic");
-        await SetWorkersReplicaAsync("online");
-        await Eventually.AnswersAsync(() => mesh.IsReadyAsync("arithmetic"), "the worker's replica is back", Limit);
+        await mesh.SetOwnReplicaAsync(online: true);
         Action strike = fault switch { "dies" => machine.Kill, "sleeps" => machine.Freeze, _ => machine.Interrupt };
         strike();
         await answer.FinishAsync();
         if (fault == "leaves")
             Assert.Equal(0, await machine.ExitAsync(Limit));
         Assert.Equal(0, (await mesh.RevokeAsync(name)).Code);
-
-        async Task SetWorkersReplicaAsync(string state) => (await mesh.Router.PostAsync($"/mesh/experts/arithmetic/{state}", null)).EnsureSuccessStatusCode().Dispose();
     }
 
     /// <summary>Its users can see who is in the mesh, and by whose word. Who only reaches a gateway cannot.</summary>

@@ -45,6 +45,14 @@ public abstract class JoinableMesh(string sidecar, int gateway, string address =
         Assert.Equal("17 + 25 = 42", answer);
     }
 
+    /// <summary>Switches the workers' own replica of the expert that adds. While it is offline, only joined machines serve that expert.</summary>
+    internal async Task SetOwnReplicaAsync(bool online)
+    {
+        (await Router.PostAsync($"/mesh/experts/arithmetic/{(online ? "online" : "offline")}", null)).EnsureSuccessStatusCode().Dispose();
+        if (online)
+            await Eventually.AnswersAsync(() => IsReadyAsync("arithmetic"), "the workers' replica is back", Limit);
+    }
+
     internal async Task<bool> IsReadyAsync(string expert) => (await Router.ExpertsAsync()).Any(e => e.Id == expert && e.State == "ready");
 
     /// <returns>What an expert says to 17 + 25; null: it does not answer.</returns>
