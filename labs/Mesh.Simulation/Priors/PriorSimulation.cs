@@ -32,11 +32,13 @@ public sealed class PriorSimulation
     {
         (_scenario, _random, _time, _length) = (scenario, new(seed), new(seed), length);
         _domains = new(scenario.Domains, seed);
-        for (var i = 0; i < Experts; i++)
+        // The one that joins is the eighth. A ninth would measure EnsembleOptions.MaxReaders, which keeps it out of running sessions, and not the gate.
+        var atStart = scenario.Change == ExpertChange.Joins ? Experts - 1 : Experts;
+        for (var i = 0; i < atStart; i++)
             _pool.Peers = _pool.Peers.Add(NewExpert(i, scenario.Domains == 2 ? i / 4 : i % 4, scenario.Domains == 2 ? 0.85 - 0.01 * (i % 4) : i < 4 ? 0.85 : 0.7));
-        _changing = ExpertId.Parse(scenario.Change switch { ExpertChange.Improves => $"e{Experts - 1}", ExpertChange.Joins => $"e{Experts}", _ => "e0" });
+        _changing = ExpertId.Parse(scenario.Change is ExpertChange.Improves or ExpertChange.Joins ? $"e{Experts - 1}" : "e0");
         var model = scenario.Gate == GateKind.Learned
-            ? _domains.Train([.. _pool.Peers.Select(p => p.Id.Value)], [.. Enumerable.Range(0, Experts).Select(i => scenario.Domains == 2 ? i / 4 : i % 4)], new(seed)) : null;
+            ? _domains.Train([.. _pool.Peers.Select(p => p.Id.Value)], [.. Enumerable.Range(0, atStart).Select(i => scenario.Domains == 2 ? i / 4 : i % 4)], new(seed)) : null;
         var options = new EnsembleOptions { K = K, Gate = scenario.Gate, RefreshInterval = mechanism.Refresh, Speculation = 0 };
         var priors = mechanism.Create is { } create ? new[] { create(_time, seed) } : [];
         _loop = new(
@@ -95,7 +97,7 @@ public sealed class PriorSimulation
                 _experts[^1].Model.Shares = Shares(home: 0, 0.97);
                 break;
             case ExpertChange.Joins:
-                _pool.Peers = _pool.Peers.Add(NewExpert(Experts, home: 0, 0.97));
+                _pool.Peers = _pool.Peers.Add(NewExpert(Experts - 1, home: 0, 0.97));
                 break;
             case ExpertChange.Dies:
                 _experts[0].Channel.IsDown = true;
