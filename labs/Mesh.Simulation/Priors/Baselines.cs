@@ -4,13 +4,15 @@ using Mesh.Experiments.Priors;
 
 namespace Mesh.Simulation.Priors;
 
+// The token loop asks a prior about one expert at a time, so those that compare experts look at the pool.
+
 /// <summary>The most loaded expert falls back by the bound, an idle one not at all, the others in proportion.</summary>
-public sealed class LeastOutstanding(double bound) : IGatePrior
+public sealed class LeastOutstanding(IExpertPool pool, double bound) : IGatePrior
 {
     public void Add(ReadOnlySpan<int> prompt, ReadOnlySpan<ExpertPeer> experts, Span<double> scores)
     {
         var most = 1;
-        foreach (var expert in experts)
+        foreach (var expert in pool.Peers)
             most = Math.Max(most, expert.Load.Outstanding);
         for (var i = 0; i < experts.Length; i++)
             scores[i] -= bound * experts[i].Load.Outstanding / most;
@@ -28,22 +30,23 @@ public sealed class OutstandingShare(double bound) : IGatePrior
 }
 
 /// <summary>Each expert is compared with another one, drawn at random: the more loaded of the two falls back by the bound.</summary>
-public sealed class PowerOfTwoChoices(double bound, Random random) : IGatePrior
+public sealed class PowerOfTwoChoices(IExpertPool pool, double bound, Random random) : IGatePrior
 {
     public void Add(ReadOnlySpan<int> prompt, ReadOnlySpan<ExpertPeer> experts, Span<double> scores)
     {
         for (var i = 0; i < experts.Length; i++)
-            if (experts[i].Load.Outstanding > experts[random.Next(experts.Length)].Load.Outstanding)
+            if (experts[i].Load.Outstanding > pool.Peers[random.Next(pool.Peers.Length)].Load.Outstanding)
                 scores[i] -= bound;
     }
 }
 
-/// <summary>Once in a while one expert, drawn at random, comes forward by the bound.</summary>
-public sealed class EpsilonGreedy(double bound, double epsilon, Random random) : IGatePrior
+/// <summary>Experts come forward by the bound at random, on average <paramref name="epsilon"/> of them in a round.</summary>
+public sealed class EpsilonGreedy(IExpertPool pool, double bound, double epsilon, Random random) : IGatePrior
 {
     public void Add(ReadOnlySpan<int> prompt, ReadOnlySpan<ExpertPeer> experts, Span<double> scores)
     {
-        if (random.NextDouble() < epsilon)
-            scores[random.Next(experts.Length)] += bound;
+        for (var i = 0; i < experts.Length; i++)
+            if (random.NextDouble() < epsilon / pool.Peers.Length)
+                scores[i] += bound;
     }
 }

@@ -40,7 +40,7 @@ public sealed class PriorSimulation
         var model = scenario.Gate == GateKind.Learned
             ? _domains.Train([.. _pool.Peers.Select(p => p.Id.Value)], [.. Enumerable.Range(0, atStart).Select(i => scenario.Domains == 2 ? i / 4 : i % 4)], new(seed)) : null;
         var options = new EnsembleOptions { K = K, Gate = scenario.Gate, RefreshInterval = mechanism.Refresh, Speculation = 0 };
-        var priors = mechanism.Create is { } create ? new[] { create(_time, seed) } : [];
+        var priors = mechanism.Create is { } create ? new[] { create(_pool, _time, seed) } : [];
         _loop = new(
             _pool, options, _time, NullLogger<EnsembleTokenLoop>.Instance, mechanism.AtStart ? priors : null, model, mechanism.AtStart ? null : priors);
         _tally = new(_time, _time.GetTimestamp() + (WarmUp * length).Ticks, _time.GetTimestamp() + (ChangeAt * length).Ticks, _time.GetTimestamp() + length.Ticks, _changing, scenario.Change);

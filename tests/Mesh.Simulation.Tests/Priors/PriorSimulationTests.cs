@@ -31,6 +31,13 @@ public sealed class PriorSimulationTests
     }
 
     [Fact]
+    public void Every_mechanism_for_load_changes_the_run()
+    {
+        var runs = PriorMechanism.ForLoad.Select(mechanism => PriorSimulation.Run(Load("skewed, in bursts of 8"), mechanism, 1, TimeSpan.FromSeconds(5)));
+        Assert.Distinct(runs);
+    }
+
+    [Fact]
     public void Among_equals_fatigue_shares_the_work_but_the_load_alone_does_it_better()
     {
         var scenario = Load("four equals, in bursts of 8");
