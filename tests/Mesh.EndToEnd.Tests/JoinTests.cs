@@ -123,9 +123,9 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         await using var machine = new JoinedProcess(_folder, await mesh.InviteAsync(name, "--own"));
         await machine.SaysAsync($"{name} answers as a replica of 'arithmetic'.", Limit);
         await mesh.AnswersAsync(name, machine);
-        await mesh.SetOwnReplicaAsync(online: false);
+        await mesh.SetWorkersReplicaAsync(online: false);
         using var answer = await LongAnswer.BeginSumAsync(mesh.Router, "arithmetic");
-        await mesh.SetOwnReplicaAsync(online: true);
+        await mesh.SetWorkersReplicaAsync(online: true);
         Action strike = fault switch { "dies" => machine.Kill, "sleeps" => machine.Freeze, _ => machine.Interrupt };
         strike();
         await answer.FinishAsync();

@@ -45,8 +45,8 @@ public abstract class JoinableMesh(string sidecar, int gateway, string address =
         Assert.Equal("17 + 25 = 42", answer);
     }
 
-    /// <summary>Switches the workers' own replica of the expert that adds. While it is offline, only joined machines serve that expert.</summary>
-    internal async Task SetOwnReplicaAsync(bool online)
+    /// <summary>Switches the workers' replica of the expert that adds. While it is offline, only joined machines serve that expert.</summary>
+    internal async Task SetWorkersReplicaAsync(bool online)
     {
         (await Router.PostAsync($"/mesh/experts/arithmetic/{(online ? "online" : "offline")}", null)).EnsureSuccessStatusCode().Dispose();
         if (online)

@@ -46,8 +46,8 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
         var (count, longest, last) = (0, TimeSpan.Zero, "");
         try
         {
-            // The machine is a replica. It is sure to get the session only as the last one, and then nobody can take over.
-            await mesh.SetOwnReplicaAsync(online: false);
+            // The machine must be the only replica, so that it gets the session and no other one takes over.
+            await mesh.SetWorkersReplicaAsync(online: false);
             // So slow that the answer is not over before the cable is out: everybody is awaited for every token.
             mesh.Home.Line.Delay = TimeSpan.FromMilliseconds(20);
             var before = Stopwatch.GetTimestamp();
@@ -72,7 +72,7 @@ public sealed class JoinBetweenHostsTests(NeighbourMesh mesh, ITestOutputHelper 
         {
             mesh.Home.Line.Delay = TimeSpan.Zero;
             await mesh.Home.PlugAsync(true);
-            await mesh.SetOwnReplicaAsync(online: true);
+            await mesh.SetWorkersReplicaAsync(online: true);
         }
         Say("The cable is in.");
         await mesh.AnswersAsync("cable", machine);
