@@ -53,13 +53,9 @@ public sealed record QuestionMap(
         }
         Softmax.Weights(logits, chances);
         var least = Doubt / experts.Count;
-        return new(experts.Index().ToFrozenDictionary(e => e.Item, e => Math.Log((chances[e.Index] + (e.Item == Reader ? ReaderDoubt : least)) / least)));
+        return new(experts.Index().ToFrozenDictionary(e => e.Item, e => Math.Log((chances[e.Index] + (e.Item == Reader ? ReaderDoubt : least)) / least)))
+        {
+            State = new(Reader, state.ToArray()),
+        };
     }
-}
-
-/// <summary>What a <see cref="QuestionMap"/> makes of one question.</summary>
-public sealed class QuestionScores(IReadOnlyDictionary<string, double> scores)
-{
-    /// <summary>The log-probability that it is the one to answer, in nats above the least that there is. An expert that the gate does not know has the least: 0.</summary>
-    public double Of(string expert) => scores.GetValueOrDefault(expert);
 }

@@ -38,6 +38,9 @@ public interface IExpertDirectory
     /// <summary>Further names that the catalogue gives it.</summary>
     IReadOnlyList<string> AliasesOf(ExpertId id) => [];
 
+    /// <summary>Questions of the expert's field; empty where it has none. It is the same list until they change.</summary>
+    IReadOnlyList<string> ExamplesOf(ExpertId id) => [];
+
     /// <summary>Those of the catalogue.</summary>
     IReadOnlyList<EnsembleSpec> Ensembles => [];
 
