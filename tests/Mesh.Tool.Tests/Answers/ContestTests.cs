@@ -1,32 +1,34 @@
+using System.Collections.Concurrent;
+using System.Globalization;
 using System.Text.Json;
 using Mesh.Tool.Answers;
 using Spectre.Console;
 using Spectre.Console.Testing;
-using CheckedQuestion = Mesh.Tool.Learning.CheckedQuestion;
 
 namespace Mesh.Tool.Tests.Answers;
 
 public sealed class ContestTests
 {
-    private static readonly CheckedQuestion[] Questions = [new("sums", "1 + 1?", ["2"]), new("sums", "2 + 2?", ["4"]), new("words", "Not hot?", ["cold"])];
+    private static readonly TestQuestion[] Questions = [Single("sums", "1 + 1?", "2"), Single("sums", "2 + 2?", "4"), Single("words", "Not hot?", "cold")];
+
+    /// <summary>Each is its own number, and "yes" is right.</summary>
+    private static readonly TestQuestion[] Numbered = [.. Enumerable.Range(0, 96).Select(i => Single(i < 48 ? "low" : "high", $"{i}", "yes"))];
+
+    private readonly ConcurrentQueue<(string Model, int Number, bool MayStop)> _asked = [];
 
     [Fact]
     public async Task The_likeliest_try_is_chosen_without_knowing_what_is_right()
     {
         // The first question's likeliest try is right, the second's is wrong although another is right, and the third has no right one.
         string[][] tries = [["3", "2", "5"], ["4", "44", "5"], ["warm", "colder", "ice"]];
-        var best = await new TestConsole().Progress().StartAsync(async progress =>
+        var best = (await RunAsync(Questions, new(["base"]) { Passes = 3 }, (_, question, attempt, isEnough, _) =>
         {
-            var contest = new Contest(Questions, (_, question, attempt, _) => Task.FromResult(Try(question, attempt)), 2, progress);
-            var first = await contest.AloneAsync("base", default);
-            Assert.Equal([false, true, false], first.Right);
-            return await contest.BestOfAsync(first, 3, default);
-        });
+            Assert.Null(isEnough);
+            return Task.FromResult(new Reply(tries[Array.FindIndex(Questions, q => q.Question == question)][attempt], 1, 1, 0, attempt == 1 ? -0.1 : -1, "base"));
+        })).Tries;
         Assert.Equal(["base, likeliest of 3", "base, any of 3"], best.Select(one => one.Name));
         Assert.Equal([true, false, false], best[0].Right);
         Assert.Equal([true, true, false], best[1].Right);
-
-        Reply Try(string question, int attempt) => new(tries[Array.FindIndex(Questions, q => q.Question == question)][attempt], 1, 1, 0, attempt == 1 ? -0.1 : -1, "base");
     }
 
     [Theory]
@@ -40,17 +42,124 @@ public sealed class ContestTests
     {
         Reply[] replies = [new("a", 10, 10, 0, 0, "sums"), new("b", 10, 15, 5, 0, "sums"), new("c", 5, 5, 0, 0, "base")];
         var (mesh, rival) = (new Contender("mesh", replies, [true, true, false]), new Contender("[base]", replies, [false, true, true]));
-        var results = new Results(Questions, mesh, [rival], [rival], TimeSpan.FromSeconds(0.5));
+        var results = new Results(Questions, mesh, [rival], TimeSpan.FromSeconds(0.5));
 
         var json = JsonElement.Parse(results.AsJson());
         Assert.Equal([50, -100, 0], json.GetProperty("lead")[0].GetProperty("domains").EnumerateArray().Select(d => d.GetProperty("points").GetProperty("value").GetDouble()));
         Assert.Equal((1.2, 0.2, 50), (Number("experts_asked"), Number("mixed_share"), Number("tokens_per_second")));
 
-        var output = new TestConsole().Width(200);
-        results.Show(new(output, new TestConsole(), false, TimeProvider.System, _ => null), 8);
-        Assert.Matches(@"\| mesh +\| +100 \[34, 100\] \| +0 \[0, 79\] \| +67 \[21, 94\] \|", output.Output);
-        Assert.Contains("| [base]", output.Output);
+        Assert.Matches(@"\| mesh +\| +100 \[34, 100\] \| +0 \[0, 79\] \| +67 \[21, 94\] \|", Shown(results));
+        Assert.Contains("| [base]", Shown(results));
 
         double Number(string name) => json.GetProperty(name).GetDouble();
+    }
+
+    [Fact]
+    public async Task An_expert_that_is_clearly_behind_is_dropped_but_the_best_one_answers_everything()
+    {
+        var results = await RunAsync(Numbered, new(["poor", "half"]), Knowing((model, i) => model == "mesh" || (model == "half" && i % 2 == 0)));
+        Assert.Equal((96, 96, 16), (Count("mesh"), Count("half"), Count("poor")));
+        Assert.All(_asked, one => Assert.Equal(one.Model != "mesh", one.MayStop));
+        Assert.Contains("poor (only 16)", Shown(results));
+        Assert.Contains("stopped poor after 16.", Shown(results));
+        Assert.Equal(
+            "The mesh pays: its lead over its best expert, half, is 50 points (95 % interval 39 to 59) on 96 questions, at a cost of 1.50 experts per token instead of 1.",
+            Shown(results).Trim().Split('\n')[^1]);
+        var json = JsonElement.Parse(results.AsJson());
+        Assert.Equal("pays", json.GetProperty("verdict").GetProperty("outcome").GetString());
+        Assert.Equal([100, 50], json.GetProperty("lead").EnumerateArray().Select(one => one.GetProperty("domains")[2].GetProperty("points").GetProperty("value").GetDouble()));
+    }
+
+    [Fact]
+    public async Task A_full_contest_leaves_nothing_out()
+    {
+        var results = await RunAsync(Numbered, new(["poor", "half"]) { IsFull = true }, Knowing((model, i) => model == "mesh" || (model == "half" && i % 2 == 0)));
+        Assert.Equal(3 * 96, _asked.Count(one => !one.MayStop));
+        Assert.Empty(JsonElement.Parse(results.AsJson()).GetProperty("left_out").EnumerateArray());
+    }
+
+    [Fact]
+    public async Task When_the_time_is_up_the_questions_so_far_are_a_sample_of_the_whole_file_and_always_the_same()
+    {
+        var rules = new ContestRules(["base"]) { Time = TimeSpan.FromSeconds(50) };
+        var results = await RunAsync(Numbered, rules, Knowing((_, _) => true));
+        int[] first = [.. _asked.Select(one => one.Number).Distinct().Order()];
+        Assert.Equal((32, 32), (Count("mesh"), Count("base")));
+        Assert.InRange(first.Count(i => i < 48), 8, 24);
+        Assert.Contains("The time ran out after 32 of 96 questions", Shown(results));
+
+        _asked.Clear();
+        await RunAsync(Numbered, rules, Knowing((_, _) => true));
+        Assert.Equal(first, _asked.Select(one => one.Number).Distinct().Order());
+    }
+
+    [Theory]
+    [InlineData(true, 96)]
+    [InlineData(false, 0)]
+    public async Task An_expert_that_wrote_for_the_mesh_is_asked_every_question_unless_experts_are_named(bool addsWriters, int asked)
+    {
+        var knowing = Knowing((_, _) => true);
+        await RunAsync(Numbered, new(["base"]) { AddsWriters = addsWriters }, async (model, question, attempt, isEnough, stop) =>
+            await knowing(model, question, attempt, isEnough, stop) with { Writers = Count("mesh") > 40 ? ["base", "qwen"] : ["base"] });
+        Assert.Equal((96, asked), (Count("base"), Count("qwen")));
+    }
+
+    [Theory]
+    [InlineData(96, 96, 96, "The mesh does not pay: use base alone, since the mesh's lead over it is 0 points (95 % interval -2 to 2) on 96 questions")]
+    [InlineData(96, 60, 96, "The mesh does not pay: use base alone")]
+    [InlineData(20, 20, 18, "Too few questions to tell: the mesh's lead over base is 10 points")]
+    [InlineData(3, 3, 0, "Too few questions to tell")]
+    public async Task The_verdict_says_no_only_when_the_lead_is_known_to_be_small(int questions, int mesh, int expert, string verdict) =>
+        Assert.StartsWith(verdict, (await RunAsync(Numbered[..questions], new(["base"]), Knowing((model, i) => i < (model == "mesh" ? mesh : expert)))).Verdict.Text);
+
+    [Fact]
+    public async Task Without_experts_there_is_no_verdict() => Assert.Equal(Outcome.NotCompared, (await RunAsync(Numbered, new([]), Knowing((_, _) => true))).Verdict.Outcome);
+
+    [Fact]
+    public async Task A_question_is_right_when_all_its_parts_are_and_is_counted_where_each_is_right_alone()
+    {
+        var replies = new Dictionary<string, string> { ["a"] = "A", ["b"] = "B", ["c"] = "C", ["d"] = "no idea", ["ab"] = "A and B", ["ac"] = "A", ["ad"] = "A and D" };
+        var results = await RunAsync([Joined("ab"), Joined("ac"), Joined("ad")], new(["base"]), (model, question, _, _, _) =>
+            Task.FromResult(new Reply(model == "mesh" ? replies[question] : "A", 1, 1, 0, 0, null)));
+        Assert.Matches(@"\| mesh +\| +67 \[21, 94\] \|\s", Shown(results));
+        Assert.Contains("all parts right in 1 of 2 questions whose parts are each right alone; base did in 0.", Shown(results));
+
+        static TestQuestion Joined(string letters) => new(null, letters, [.. letters.Select(letter => Single("", $"{letter}", $"{letter}").Parts[0])]);
+    }
+
+    [Theory]
+    [InlineData("It is 4", false)]
+    [InlineData("It is 4,", false)]
+    [InlineData("It is 4,000 ", false)]
+    [InlineData("It is 4. So", true)]
+    [InlineData("4\n", true)]
+    public void A_reply_is_stopped_only_when_nothing_that_follows_can_make_it_wrong(string beginning, bool stays) => Assert.Equal(stays, Questions[1].StaysRight(beginning));
+
+    private static TestQuestion Single(string domain, string question, string answer) => new(domain, question, [new(domain, question, [answer])]);
+
+    private static string Shown(Results results)
+    {
+        var output = new TestConsole().Width(300);
+        results.Show(new(output, new TestConsole(), false, TimeProvider.System, _ => null), 8);
+        return output.Output;
+    }
+
+    private int Count(string model) => _asked.Count(one => one.Model == model);
+
+    private Ask Knowing(Func<string, int, bool> knows) => (model, question, _, isEnough, _) =>
+    {
+        var number = int.Parse(question, CultureInfo.InvariantCulture);
+        _asked.Enqueue((model, number, isEnough is not null));
+        return Task.FromResult(new Reply(knows(model, number) ? "yes" : "no", 2, 3, 1, 0, null));
+    };
+
+    private Task<Results> RunAsync(TestQuestion[] questions, ContestRules rules, Ask ask) =>
+        new TestConsole().Progress().StartAsync(progress => new Contest(questions, rules, ask, new SecondPerAnswer(() => _asked.Count), progress).RunAsync(default));
+
+    private sealed class SecondPerAnswer(Func<int> answers) : TimeProvider
+    {
+        public override long TimestampFrequency => 1;
+
+        public override long GetTimestamp() => answers();
     }
 }

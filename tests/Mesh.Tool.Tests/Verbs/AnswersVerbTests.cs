@@ -1,6 +1,11 @@
+using System.Text.Json;
 using Mesh.Testing;
+using Mesh.Tool.Answers;
 using Mesh.Tool.Learning;
 using Mesh.Tool.Tests.Governance;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Mesh.Tool.Tests.Verbs;
 
@@ -19,6 +24,9 @@ public sealed class AnswersVerbTests : IDisposable
     [InlineData(null, "--questions: ")]
     [InlineData(Good, "--parallel must be 1 to 64", "--parallel", "0")]
     [InlineData(Good, "--passes must be 1 to 32", "--passes", "33")]
+    [InlineData(Good, "Leave out --time or --full", "--full", "--time", "1m")]
+    [InlineData("""{"question": "a and b?", "parts": []}""", "\"parts\" must be a list of one or more objects")]
+    [InlineData("""{"question": "a and b?", "parts": [{"q": "a?", "accept": "x"}, {"q": "b?"}]}""", "item 2 of \"parts\": \"accept\" is missing")]
     public async Task Wrong_input_is_refused_before_the_mesh_is_asked(string? questions, string said, params string[] more)
     {
         var path = questions is null ? Path.Combine(_folder.Path, "absent.jsonl") : _folder.Write("questions.jsonl", questions);
@@ -35,5 +43,48 @@ public sealed class AnswersVerbTests : IDisposable
         var questions = CheckedQuestion.Load(Path.Combine(Samples.Root, "bench", "answers", name + ".jsonl"));
         Assert.Equal(6, questions.DistinctBy(question => question.Domain).Count());
         Assert.DoesNotContain(questions, question => question.IsRight(question.Question));
+    }
+
+    [Theory]
+    [InlineData("parts", 60, 132)]
+    [InlineData("context", 40, 40)]
+    public void No_shipped_question_holds_the_answer_to_one_of_its_parts(string name, int count, int parts)
+    {
+        var questions = TestQuestion.Load(Path.Combine(Samples.Root, "bench", "answers", name + ".jsonl"));
+        Assert.Equal((count, parts), (questions.Length, questions.Sum(question => question.Parts.Length)));
+        Assert.DoesNotContain(questions, question => question.Parts.Any(part => part.IsRight(question.Question) || part.IsRight(part.Question)));
+    }
+
+    [Fact]
+    public async Task Another_family_that_wrote_is_compared_and_its_stream_is_left_once_it_is_right()
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        await using var router = builder.Build();
+        router.MapGet("/mesh/status", () => "{}");
+        router.MapGet("/mesh/experts", () => """
+            {"experts": [{"id": "base", "state": "ready", "pool": "a"}, {"id": "copy", "state": "ready", "pool": "a", "replica_of": "base"},
+                         {"id": "qwen", "state": "ready", "pool": "b"}, {"id": "idle", "state": "ready", "pool": "b"}]}
+            """);
+        router.MapPost("/v1/chat/completions", (JsonElement request) => request.GetProperty("model").GetString() switch
+        {
+            "mesh" => """{"choices": [{"message": {"content": "2"}, "mesh": {"tokens": [{"votes": [{"expert": "qwen", "weight": 1}, {"expert": "idle", "weight": 0}]}]}}]}""",
+            "base" => Events("It is 2", "2. ") + "data: [DONE]\n\n",
+            // A reader that went on would miss the end.
+            _ => Events("It is 2", ". So", " there."),
+        });
+        await router.StartAsync();
+
+        var path = _folder.Write("questions.jsonl", """{"q": "1 + 1?", "accept": ["2"]}""");
+        var ran = await new CommandLine(router.Urls.Single(), _folder.Path).RunAsync("eval", "answers", "--questions", path, "--json");
+        Assert.True(ran.Code == ExitCode.Ok, ran.Error);
+        Assert.Equal(
+            [("mesh", "2", true, false), ("base", "It is 22. ", false, false), ("qwen", "It is 2. So", true, true)],
+            JsonElement.Parse(ran.Output).GetProperty("questions")[0].GetProperty("replies").EnumerateArray().Select(one =>
+                (one.GetProperty("name").ToString(), one.GetProperty("text").ToString(), one.GetProperty("is_right").GetBoolean(), one.GetProperty("is_cut").GetBoolean())));
+
+        static string Events(params string[] pieces) =>
+            string.Concat(pieces.Select(content => $"data: {JsonSerializer.Serialize(new { choices = new[] { new { delta = new { content } } } })}\n\n"));
     }
 }

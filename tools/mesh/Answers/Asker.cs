@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Tool.Governance;
@@ -9,19 +10,31 @@ namespace Mesh.Tool.Answers;
 /// <param name="Mixed">Tokens for which more than one expert was asked.</param>
 /// <param name="Likelihood">Mean log-probability of a token, in nats.</param>
 /// <param name="Leader">The expert with the most weight over all tokens.</param>
-internal sealed record Reply(string Text, int Tokens, int Asked, int Mixed, double Likelihood, string? Leader);
+internal sealed record Reply(string Text, int Tokens, int Asked, int Mixed, double Likelihood, string? Leader)
+{
+    /// <summary>The experts that had weight in a token.</summary>
+    public string[] Writers { get; init; } = [];
+
+    /// <summary>It was stopped because it was right already. Only its text is known then.</summary>
+    public bool IsCut { get; init; }
+}
+
+/// <param name="attempt">0 is the answer at temperature 0. Any other is drawn, with this seed.</param>
+/// <param name="isEnough">Stops the reply when its text so far is all that is needed. Null: the whole reply, with its figures.</param>
+internal delegate Task<Reply> Ask(string model, string question, int attempt, Predicate<string>? isEnough, CancellationToken cancellationToken);
 
 /// <summary>Asks as any client does, so that what is measured is what people get. Feedback has no say.</summary>
 /// <param name="mostTokens">Of an answer.</param>
 internal sealed class Asker(GovernanceClient router, int mostTokens)
 {
+    private const string Path = "v1/chat/completions";
     private const double Temperature = 0.7;
 
     /// <summary>Many long answers at a time on a small machine.</summary>
     private static readonly TimeSpan Longer = TimeSpan.FromMinutes(10);
 
-    /// <param name="attempt">0 is the answer at temperature 0. Any other is drawn, with this seed.</param>
-    public async Task<Reply> AskAsync(string model, string question, int attempt, CancellationToken cancellationToken)
+    /// <inheritdoc cref="Ask"/>
+    public async Task<Reply> AskAsync(string model, string question, int attempt, Predicate<string>? isEnough, CancellationToken cancellationToken)
     {
         var request = JsonSerializer.Serialize(new
         {
@@ -30,15 +43,45 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
             temperature = attempt == 0 ? 0 : Temperature,
             seed = attempt,
             max_tokens = mostTokens,
-            mesh = new { trace = true, learning = false },
+            stream = isEnough is not null,
+            mesh = new { trace = isEnough is null, learning = false },
         });
-        var choice = router.Read(await router.PostAsync("v1/chat/completions", request, cancellationToken, Longer), ChatJson.Default.Chat).Choices.Single();
+        if (isEnough is not null)
+            return await ReadUntilAsync(request, isEnough, cancellationToken);
+        var choice = router.Read(await router.PostAsync(Path, request, cancellationToken, Longer), ChatJson.Default.Chat).Choices.Single();
         var tokens = choice.Mesh?.Tokens ?? [];
         var weights = tokens.SelectMany(token => token.Votes).AggregateBy(vote => vote.Expert, 0.0, (sum, vote) => sum + vote.Weight);
         return new(
             choice.Message.Content ?? "", tokens.Length, tokens.Sum(token => token.Votes.Length), tokens.Count(token => token.Votes.Length > 1),
-            tokens.Average(token => token.Logprob) ?? double.MinValue, weights.OrderByDescending(weight => weight.Value).FirstOrDefault().Key);
+            tokens.Average(token => token.Logprob) ?? double.MinValue, weights.OrderByDescending(weight => weight.Value).FirstOrDefault().Key)
+        {
+            Writers = [.. weights.Where(weight => weight.Value > 0).Select(weight => weight.Key)],
+        };
     }
+
+    /// <summary>Leaving the stream closes its connection, which ends the answer at the router.</summary>
+    private async Task<Reply> ReadUntilAsync(string request, Predicate<string> isEnough, CancellationToken cancellationToken)
+    {
+        var reply = new Reply("", 0, 0, 0, double.MinValue, null);
+        await foreach (var data in router.StreamAsync(Path, request, cancellationToken))
+        {
+            if (data.AsSpan().SequenceEqual("[DONE]"u8))
+                return reply;
+            var chunk = router.Read(router.Json(data), ChatJson.Default.Chunk);
+            if (chunk.Error is not null)
+                throw Problem.Of(HttpStatusCode.OK, data, router.Url, router.Service);
+            if (chunk.Choices is not [{ Delta.Content: { Length: > 0 } more }, ..])
+                continue;
+            reply = reply with { Text = reply.Text + more };
+            if (isEnough(reply.Text))
+                return reply with { IsCut = true };
+        }
+        throw new ToolException(ExitCode.Unreachable, $"The connection to {router.Url} was closed before the answer was complete.");
+    }
+
+    internal sealed record Chunk(Piece[]? Choices = null, JsonElement? Error = null);
+
+    internal sealed record Piece(Said? Delta = null);
 
     internal sealed record Chat(Choice[] Choices);
 
@@ -55,4 +98,5 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(Asker.Chat))]
+[JsonSerializable(typeof(Asker.Chunk))]
 internal sealed partial class ChatJson : JsonSerializerContext;

@@ -1,51 +1,122 @@
-using Mesh.Tool.Learning;
 using Spectre.Console;
 
 namespace Mesh.Tool.Answers;
 
-/// <summary>A way to answer, and its reply to each question.</summary>
-internal sealed record Contender(string Name, Reply[] Replies, bool[] Right)
+/// <summary>Whom a <see cref="Contest"/> asks, and what it may leave out.</summary>
+/// <param name="Experts">Those that are asked alone.</param>
+internal sealed record ContestRules(string[] Experts)
 {
-    public int RightCount => Right.Count(right => right);
+    /// <summary>Whoever writes in an answer of the mesh is asked alone too.</summary>
+    public bool AddsWriters { get; init; }
+
+    /// <summary>It gets extra tries, as the best expert does.</summary>
+    public string? Base { get; init; }
+
+    /// <summary>Tries for the base and the best expert. Null: as many as the mesh took passes.</summary>
+    public int? Passes { get; init; } = 1;
+
+    /// <summary>Questions that are under way at a time.</summary>
+    public int AtOnce { get; init; } = 16;
+
+    /// <summary>No round begins after it. Null: no limit.</summary>
+    public TimeSpan? Time { get; init; }
+
+    /// <summary>There is one round with all questions, and no reply is stopped.</summary>
+    public bool IsFull { get; init; }
 }
 
-/// <summary>Has the mesh and its experts answer the same questions.</summary>
-/// <param name="atOnce">Questions that are under way at a time.</param>
-internal sealed class Contest(CheckedQuestion[] questions, Func<string, string, int, CancellationToken, Task<Reply>> ask, int atOnce, ProgressContext progress)
+/// <summary>
+/// Has the mesh and its experts answer the same questions, in rounds. The order is random, so the rounds that fit into the time are a fair sample of the file.
+/// An expert that is clearly behind the mesh, and is not the best, is asked no more.
+/// </summary>
+internal sealed class Contest(TestQuestion[] questions, ContestRules rules, Ask ask, TimeProvider clock, ProgressContext progress)
 {
+    private const int MinRound = 16;
+
+    /// <summary>Fixed, so that two runs on one file ask the same questions first.</summary>
+    private const int Seed = 1;
+
+    private readonly Dictionary<string, ProgressTask> _bars = [];
+
     /// <summary>The passes of the mesh as whole answers of one model, rounded up. The gate may read the question and writes nothing: that counts as half.</summary>
     public static int PassesOf(Reply[] mesh) => (int)Math.Ceiling(0.5 + (double)mesh.Sum(reply => reply.Asked) / Math.Max(1, mesh.Sum(reply => reply.Tokens)));
 
-    /// <param name="model">An expert's name, or "mesh".</param>
-    public async Task<Contender> AloneAsync(string model, CancellationToken cancellationToken) => Judged(model, await AskAllAsync(model, 0, cancellationToken));
+    public async Task<Results> RunAsync(CancellationToken cancellationToken)
+    {
+        int[] order = [.. Enumerable.Range(0, questions.Length)];
+        new Random(Seed).Shuffle(order);
+        var (mesh, start, took) = (Unasked("mesh"), clock.GetTimestamp(), TimeSpan.Zero);
+        List<Contender> experts = [.. rules.Experts.Select(Unasked)], running = [.. experts];
+        var isRightInParts = new bool[questions.Length];
+        foreach (var round in order.Chunk(rules.IsFull ? order.Length : Math.Max(MinRound, rules.AtOnce)))
+        {
+            // The mesh's replies are never stopped: its cost and its writers are read from them.
+            var began = clock.GetTimestamp();
+            await FillAsync(mesh, round, attempt: 0, stopsEarly: false, cancellationToken);
+            took += clock.GetElapsedTime(began);
+            await ForEachAsync(round.Where(i => questions[i].Parts.Length > 1), async (i, stop) => isRightInParts[i] = await AskPartsAsync(questions[i], stop), cancellationToken);
+            if (rules.AddsWriters)
+            {
+                Contender[] found = [.. round.SelectMany(i => mesh.Replies[i]!.Writers).Except(experts.Select(one => one.Name)).Select(Unasked)];
+                experts.AddRange(found);
+                running.AddRange(found);
+            }
+            // Tries are chosen by the likelihood of whole replies.
+            foreach (var expert in running)
+                await FillAsync(expert, [.. mesh.Answered.Except(expert.Answered)], attempt: 0, stopsEarly: rules is { IsFull: false, Passes: 1 }, cancellationToken);
+            if (clock.GetElapsedTime(start) >= rules.Time)
+                break;
+            var best = Contender.BestOf(running);
+            running.RemoveAll(one => one != best && (rules.Passes == 1 || one.Name != rules.Base) && mesh.LeadOver(one, one.Answered).IsSettled);
+        }
+        return new(questions, mesh, experts, took) { Tries = await TriesAsync(mesh, experts, cancellationToken), IsRightInParts = isRightInParts };
+    }
 
     /// <summary>
-    /// The model gets more tries than its first. Of the two results the first takes the try that the model finds likeliest, as a client could. The second
-    /// takes a right one if there is any: no way of choosing does better.
+    /// The base and the best expert get more tries than their first. Of the two results of each, the first takes the try that the model finds likeliest, as a client
+    /// could. The second takes a right one if there is any: no way of choosing does better.
     /// </summary>
-    public async Task<Contender[]> BestOfAsync(Contender first, int tries, CancellationToken cancellationToken)
+    private async Task<List<Contender>> TriesAsync(Contender mesh, List<Contender> experts, CancellationToken cancellationToken)
     {
-        List<Reply[]> all = [first.Replies];
-        for (var attempt = 1; attempt < tries; attempt++)
-            all.Add(await AskAllAsync(first.Name, attempt, cancellationToken));
-        return
-        [
-            Judged($"{first.Name}, likeliest of {tries}", [.. questions.Select((_, i) => all.Select(replies => replies[i]).MaxBy(reply => reply.Likelihood)!)]),
-            Judged($"{first.Name}, any of {tries}", [.. questions.Select((question, i) => all.Select(replies => replies[i]).MaxBy(reply => question.IsRight(reply.Text))!)]),
-        ];
-    }
-
-    private Contender Judged(string name, Reply[] replies) => new(name, replies, [.. questions.Zip(replies, (question, reply) => question.IsRight(reply.Text))]);
-
-    private async Task<Reply[]> AskAllAsync(string model, int attempt, CancellationToken cancellationToken)
-    {
-        var task = progress.AddTask(Markup.Escape(attempt == 0 ? model : $"{model}, try {attempt + 1}"), maxValue: questions.Length);
-        var replies = new Reply[questions.Length];
-        await Parallel.ForAsync(0, questions.Length, new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellationToken }, async (i, stop) =>
+        var (passes, best) = (rules.Passes ?? PassesOf([.. mesh.Replies.OfType<Reply>()]), Contender.BestOf(experts));
+        List<Contender> results = [];
+        foreach (var first in experts.Where(one => passes > 1 && (one.Name == rules.Base || one == best)))
         {
-            replies[i] = await ask(model, questions[i].Question, attempt, stop);
-            task.Increment(1);
-        });
-        return replies;
+            Contender[] tries = [first, .. Enumerable.Range(1, passes - 1).Select(_ => Unasked(first.Name))];
+            for (var attempt = 1; attempt < passes; attempt++)
+                await FillAsync(tries[attempt], first.Answered, attempt, stopsEarly: false, cancellationToken);
+            results.Add(Chosen($"{first.Name}, likeliest of {passes}", i => tries.MaxBy(one => one.Replies[i]?.Likelihood ?? 0)!));
+            results.Add(Chosen($"{first.Name}, any of {passes}", i => tries.MaxBy(one => one.Right[i])!));
+        }
+        return results;
+
+        Contender Chosen(string name, Func<int, Contender> choose) =>
+            new(name, [.. questions.Select((_, i) => choose(i).Replies[i])], [.. questions.Select((_, i) => choose(i).Right[i])]);
     }
+
+    /// <returns>Whether the mesh gets every part right when it is asked alone.</returns>
+    private async Task<bool> AskPartsAsync(TestQuestion question, CancellationToken cancellationToken)
+    {
+        foreach (var part in question.Parts)
+            if (!part.IsRight((await ask("mesh", part.Question, 0, null, cancellationToken)).Text))
+                return false;
+        return true;
+    }
+
+    private Task FillAsync(Contender one, int[] numbers, int attempt, bool stopsEarly, CancellationToken cancellationToken)
+    {
+        var title = attempt == 0 ? one.Name : $"{one.Name}, try {attempt + 1}";
+        var bar = _bars.GetValueOrDefault(title) ?? (_bars[title] = progress.AddTask(Markup.Escape(title), maxValue: questions.Length));
+        return ForEachAsync(numbers, async (i, stop) =>
+        {
+            var reply = await ask(one.Name, questions[i].Question, attempt, stopsEarly ? questions[i].StaysRight : null, stop);
+            (one.Replies[i], one.Right[i]) = (reply, questions[i].IsRight(reply.Text));
+            bar.Increment(1);
+        }, cancellationToken);
+    }
+
+    private Task ForEachAsync(IEnumerable<int> numbers, Func<int, CancellationToken, ValueTask> work, CancellationToken cancellationToken) =>
+        Parallel.ForEachAsync(numbers, new ParallelOptions { MaxDegreeOfParallelism = rules.AtOnce, CancellationToken = cancellationToken }, work);
+
+    private Contender Unasked(string name) => new(name, new Reply?[questions.Length], new bool[questions.Length]);
 }

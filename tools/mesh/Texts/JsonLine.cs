@@ -25,6 +25,14 @@ internal sealed class JsonLine(JsonElement entry, string place, string example)
         var one => [TextOf(one, $"\"{key}\"", mayBeNumber: true, mayBeEmpty: false)],
     };
 
+    /// <summary>Whether the key is there and not null.</summary>
+    public bool Has(string key) => Find(key) is { ValueKind: not JsonValueKind.Null };
+
+    /// <summary>A list of one or more entries of their own.</summary>
+    public JsonLine[] Entries(string key) => Required(key) is { ValueKind: JsonValueKind.Array } list && list.GetArrayLength() > 0
+        ? [.. list.EnumerateArray().Select((item, i) => new JsonLine(item, $"{place}: item {i + 1} of \"{key}\"", example))]
+        : throw Refusal($"\"{key}\" must be a list of one or more objects.");
+
     private JsonElement Required(string key)
     {
         if (Find(key) is { } value)

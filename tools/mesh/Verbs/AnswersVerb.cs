@@ -2,7 +2,6 @@ using System.CommandLine;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Answers;
 using Mesh.Tool.Governance;
-using Mesh.Tool.Learning;
 using Mesh.Tool.Texts;
 using Spectre.Console;
 
@@ -12,23 +11,26 @@ namespace Mesh.Tool.Verbs;
 internal static class AnswersVerb
 {
     private const int MostAtOnce = 64, MostPasses = 32;
+    private static readonly TimeSpan UsualTime = TimeSpan.FromMinutes(3);
 
     public static Command Create(Terminal terminal)
     {
         var questions = new Option<string>("--questions")
         {
-            Description = "JSONL of {\"domain\", \"question\", \"accept\"}; the default suits preset:smollm2.",
+            Description = "JSONL of {\"question\", \"accept\" or \"parts\"}; the default suits preset:smollm2.",
             DefaultValueFactory = _ => Bundled.Questions,
         };
         var experts = new Option<string?>("--experts") { Description = "Experts to ask alone, or 'none'. Default: those of `mesh`." };
         var baseName = new Option<string?>("--base") { Description = "Base expert. Default: base." };
-        var passes = new Option<int?>("--passes") { Description = "Tries for base and best expert. Default: the mesh's passes." };
+        var passes = new Option<int?>("--passes") { Description = "Tries for base and best expert. Default: 1." };
+        var time = new Option<TimeSpan?>("--time") { Description = "Start no more questions after this. Default: 3m.", CustomParser = Durations.Parse, HelpName = "time" };
+        var full = new Option<bool>("--full") { Description = "Ask every expert everything, with extra tries." };
         var tokens = new Option<int>("--tokens") { Description = "Maximum tokens per answer.", DefaultValueFactory = _ => 224 };
         var atOnce = new Option<int>("--parallel") { Description = "Concurrent questions.", DefaultValueFactory = _ => 16 };
         Corpus.AtLeast(tokens, 1);
         var verb = new Verb(
-            "answers", "Compare a running mesh's answers with its experts'.",
-            "mesh eval answers\nmesh eval answers --questions mine.jsonl --experts base,unix --json") { questions, experts, baseName, passes, tokens, atOnce };
+            "answers", "Tell whether a running mesh beats its experts.",
+            "mesh eval answers\nmesh eval answers --questions mine.jsonl --experts base,unix --json") { questions, experts, baseName, passes, time, full, tokens, atOnce };
         var mesh = new MeshOptions(verb, terminal);
         verb.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -36,20 +38,25 @@ internal static class AnswersVerb
                 throw ToolException.Usage($"--parallel must be 1 to {MostAtOnce}.");
             if (arguments.GetValue(passes) is < 1 or > MostPasses)
                 throw ToolException.Usage($"--passes must be 1 to {MostPasses}.");
+            if (arguments.GetValue(full) && arguments.GetValue(time) is not null)
+                throw ToolException.Usage("--full has no time limit. Leave out --time or --full.");
             var asked = Questions(arguments.GetValue(questions)!);
-            Names.WarnOfCase(terminal, asked.Select(question => question.Domain));
+            Names.WarnOfCase(terminal, asked.Select(question => question.Domain).OfType<string>());
             using var router = mesh.Open(arguments);
             router.Service = Problem.Router;
             var (alone, root) = await ExpertsAsync(router, arguments.GetValue(experts), arguments.GetValue(baseName), cancellationToken);
-            var results = await terminal.Error.Progress().StartAsync(async progress =>
+            var isFull = arguments.GetValue(full);
+            var rules = new ContestRules(alone)
             {
-                var contest = new Contest(asked, new Asker(router, arguments.GetValue(tokens)).AskAsync, arguments.GetValue(atOnce), progress);
-                var start = terminal.Clock.GetTimestamp();
-                var mixed = await contest.AloneAsync("mesh", cancellationToken);
-                var took = terminal.Clock.GetElapsedTime(start);
-                var (others, rivals) = await OthersAsync(contest, alone, root, arguments.GetValue(passes) ?? Contest.PassesOf(mixed.Replies), cancellationToken);
-                return new Results(asked, mixed, others, rivals, took);
-            });
+                AddsWriters = arguments.GetValue(experts) is null,
+                Base = root,
+                Passes = arguments.GetValue(passes) ?? (isFull ? null : 1),
+                AtOnce = arguments.GetValue(atOnce),
+                Time = isFull ? null : arguments.GetValue(time) ?? UsualTime,
+                IsFull = isFull,
+            };
+            var asker = new Asker(router, arguments.GetValue(tokens));
+            var results = await terminal.Error.Progress().StartAsync(progress => new Contest(asked, rules, asker.AskAsync, terminal.Clock, progress).RunAsync(cancellationToken));
             if (mesh.IsJson(arguments))
                 terminal.Print(results.AsJson());
             else
@@ -59,26 +66,11 @@ internal static class AnswersVerb
         return verb;
     }
 
-    /// <returns>All that answered, and those of them that the mesh is compared with: the base and the best expert.</returns>
-    private static async Task<(List<Contender>, List<Contender>)> OthersAsync(Contest contest, string[] experts, string? root, int passes, CancellationToken cancellationToken)
-    {
-        List<Contender> others = [], rivals = [];
-        foreach (var expert in experts)
-            others.Add(await contest.AloneAsync(expert, cancellationToken));
-        foreach (var rival in others.Where(one => one.Name == root).Union(others.OrderByDescending(one => one.RightCount).Take(1)).ToArray())
-        {
-            var more = passes > 1 ? await contest.BestOfAsync(rival, passes, cancellationToken) : [];
-            others.AddRange(more);
-            rivals.AddRange([rival, .. more]);
-        }
-        return (others, rivals);
-    }
-
-    private static CheckedQuestion[] Questions(string path)
+    private static TestQuestion[] Questions(string path)
     {
         try
         {
-            return CheckedQuestion.Load(GivenPath.Here.Resolve(path)) is { Length: > 0 } questions ? questions : throw ToolException.Usage($"'{path}' has no questions.");
+            return TestQuestion.Load(GivenPath.Here.Resolve(path)) is { Length: > 0 } questions ? questions : throw ToolException.Usage($"'{path}' has no questions.");
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException or ArgumentException)
         {
@@ -95,8 +87,8 @@ internal static class AnswersVerb
         if (all.FirstOrDefault(expert => expert.State == "loading" && (expert.Pool ?? pool) == pool) is { } loading)
             throw new ToolException(ExitCode.Refused, $"The expert {loading.Id} is still loading. Wait until `mesh experts` shows that it is ready.");
         var available = all.Where(expert => expert.CanWrite).ToArray();
-        // Another family is compared only where it is named.
-        var alone = named is null ? available.Where(expert => expert.Pool == pool).Select(expert => expert.Id)
+        // Another family is compared where it is named, or once it has written for the mesh. A replica would only repeat its expert.
+        var alone = named is null ? available.Where(expert => expert.Pool == pool && expert.ReplicaOf is null).Select(expert => expert.Id)
             : named == "none" ? [] : named.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(IdOf);
         return root is null ? ([.. alone.Distinct()], "base") : ([.. alone.Union([IdOf(root)])], IdOf(root));
 
