@@ -79,7 +79,7 @@ internal sealed partial class FakeExperts : IExpertDirectory, IExpertFamily, IEm
         var card = toy.Card with
         {
             TokenizerFingerprint = Tokenizer.Fingerprint,
-            ModelPath = Checkout.Model("generalist"),
+            ModelPath = MachinePathOf(toy.Expert) ?? Checkout.Model("generalist"),
             Parameters = parameters,
             ChatTemplate = chatTemplate,
         };

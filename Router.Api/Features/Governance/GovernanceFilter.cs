@@ -9,7 +9,7 @@ using Router.Api.Features.Governance.Routing;
 namespace Router.Api.Features.Governance;
 
 /// <summary>Gives a user's request its session, which follows people's decisions, and brings the gate file that a request names for itself.</summary>
-internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts gates) : IAnswerFilter
+internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts gates, PairedQuestions pairs) : IAnswerFilter
 {
     private const string Parameter = "mesh.gate_hash";
 
@@ -18,9 +18,13 @@ internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts 
         var gate = plan.Settings.Ensemble?.GateHash is { } hash ? await BringAsync(hash, plan.Model.Pool.Tokenizers.Fingerprint, cancellationToken) : null;
         if (plan.Settings.Kind == RequestKind.User)
         {
-            var session = governance.Of(plan.Model.Pool).Begin(plan, isTried: governance.Tried == plan.Model.Pool);
-            plan = plan.RoutedBy(session).ObservedBy(session);
+            var pool = governance.Of(plan.Model.Pool);
+            var session = pool.Begin(plan, isTried: governance.Tried == plan.Model.Pool);
+            // The question is taken before the session is counted, so no report has enough sessions and misses that a pair is waiting.
+            plan = (session.TriesCandidate ? pairs.Watch(plan, pool) : plan).RoutedBy(session).ObservedBy(session);
         }
+        else if (plan.Request.Canary is { } side)
+            plan = pairs.Route(plan, side);
         await next(gate is null ? plan : plan.Amended(routing => routing with { GateModel = gate }), sink, cancellationToken);
     }
 

@@ -23,6 +23,7 @@ internal static class GovernanceServices
         services.AddSingleton<IAppliedVersion>(provider => provider.GetRequiredService<PoolGovernance>());
         services.AddSingleton<ICanaryReport, CanaryReporter>();
         services.AddSingleton<TrialLoad>().AddHostedService(provider => provider.GetRequiredService<TrialLoad>());
+        services.AddSingleton<PairedQuestions>().AddHostedService<PairRunner>();
         services.AddSingleton<GateArtifacts>();
         services.AddHostedService<ConfigurationFollower>();
         services.AddHttpForwarder();

@@ -23,6 +23,10 @@ public sealed record CanaryReport(string Proposal, ArmReport Control, ArmReport 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public double DownloadSeconds { get; init; }
 
+    /// <summary>Null from a router of an earlier release, and in a sum with one: the others' pairs say nothing of its answers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PairReport? Pairs { get; init; }
+
     /// <summary>Two routers' measurements together.</summary>
     public static CanaryReport operator +(CanaryReport a, CanaryReport b) => new(a.Proposal, a.Control + b.Control, a.Candidate + b.Candidate)
     {
@@ -30,7 +34,17 @@ public sealed record CanaryReport(string Proposal, ArmReport Control, ArmReport 
         Target = a.Target ?? b.Target,
         Check = a.Check is null || b.Check is null ? null : a.Check.HasPassed ? b.Check : a.Check,
         DownloadSeconds = Math.Max(a.DownloadSeconds, b.DownloadSeconds),
+        Pairs = a.Pairs is null || b.Pairs is null ? null : a.Pairs + b.Pairs,
     };
+}
+
+/// <summary>Questions that both sides answered. A value is one question's difference, candidate minus control, in nats a token.</summary>
+/// <param name="Own">Of <see cref="ArmReport.Own"/>.</param>
+/// <param name="Prompt">Of <see cref="ArmReport.Prompt"/>.</param>
+/// <param name="Waiting">Questions that are still to be answered.</param>
+public sealed record PairReport(Moments Own, Moments Prompt, long Waiting = 0)
+{
+    public static PairReport operator +(PairReport a, PairReport b) => new(a.Own + b.Own, a.Prompt + b.Prompt, a.Waiting + b.Waiting);
 }
 
 /// <summary>A mixture as a request names it.</summary>

@@ -17,6 +17,7 @@ public sealed record Judgement(Verdict Verdict, string Reason);
 /// <summary>
 /// The health gates of a canary: the candidate fails a gate when it is worse than the control beyond chance (one-sided, z = 2.33, 1 % each) and beyond what people would notice.
 /// Rates by Newcombe's interval of Wilson scores (Newcombe 1998, method 10), means by Welch's, the p99 by order statistics.
+/// Log probabilities differ far more between questions than between sides, so Student's paired test takes over from Welch's once both sides have answered the same questions.
 /// </summary>
 public static class CanaryJudge
 {
@@ -45,26 +46,30 @@ public static class CanaryJudge
         if (report?.Check is { } check)
             return check.HasPassed ? new(Verdict.Pass, check.Text) : isLast ? new(Verdict.Fail, $"The canary timed out. {check.Text}") : new(Verdict.Wait, check.Text);
         var (control, candidate) = (report?.Control ?? ArmReport.Empty, report?.Candidate ?? ArmReport.Empty);
+        var pairs = report?.Pairs ?? new(default, default);
         // A candidate that breaks is not kept until enough of it is broken.
-        if (Worse(control, candidate, Math.Min(sessions, LeastForMeans), mayBeSlower) is { } fault)
+        if (Worse(control, candidate, pairs, Math.Min(sessions, LeastForMeans), mayBeSlower) is { } fault)
             return new(Verdict.Fail, fault);
         // Sessions without a token of their own say nothing of the answers, however many they are.
         if (control.Own.Count >= sessions && candidate.Own.Count >= sessions)
-            return new(Verdict.Pass, Summary(control, candidate));
+            // Pairs give way to users, so on a busy mesh they come after the sessions.
+            return pairs.Waiting > 0 && pairs.Own.Count < sessions && !isLast
+                ? new(Verdict.Wait, Text($"both sides have answered {pairs.Own.Count} of the same questions; {pairs.Waiting} more are waiting"))
+                : new(Verdict.Pass, Summary(control, candidate) + Summary(pairs));
         var seen = Text($"{candidate.Own.Count} sessions of the candidate and {control.Own.Count} of the control have answered; {sessions} of each are needed");
         return isLast ? new(Verdict.Fail, $"The canary timed out with too little traffic: {seen}.") : new(Verdict.Wait, seen);
     }
 
     /// <param name="least">Sessions that a mean is judged by.</param>
-    private static string? Worse(ArmReport control, ArmReport candidate, int least, bool mayBeSlower)
+    private static string? Worse(ArmReport control, ArmReport candidate, PairReport pairs, int least, bool mayBeSlower)
     {
         if (Rise(control.Errors, control.Sessions, candidate.Errors, candidate.Sessions) is > ErrorMargin and var errors)
             return Text($"error rate: {candidate.Errors} of {candidate.Sessions} sessions failed, against {control.Errors} of {control.Sessions} in the control; ")
                 + Text($"at least {100 * errors:0.0} points more");
         if (!mayBeSlower && Slower(control, candidate) is { } latency)
             return latency;
-        return Lower("log probability of its own tokens", control.Own, candidate.Own, LogMargin, "nats", least)
-            ?? Lower("log probability of the prompts' tokens", control.Prompt, candidate.Prompt, LogMargin, "nats", least)
+        return LessLikely("log probability of its own tokens", control.Own, candidate.Own, pairs.Own, least)
+            ?? LessLikely("log probability of the prompts' tokens", control.Prompt, candidate.Prompt, pairs.Prompt, least)
             ?? Lower("feedback", control.Feedback, candidate.Feedback, FeedbackMargin, "", least: 2);
     }
 
@@ -104,6 +109,15 @@ public static class CanaryJudge
         return LatencyBuckets.At(arm.Latencies, Math.Max(1, Math.Min((long)rank, count)));
     }
 
+    /// <summary>Only one of the two tests counts at a time, or their false alarms would add up.</summary>
+    private static string? LessLikely(string name, Moments control, Moments candidate, Moments differences, int least)
+    {
+        if (differences.Count < LeastForMeans)
+            return Lower(name, control, candidate, LogMargin, "nats", least);
+        var drop = -differences.Mean - Critical.T(differences.Count - 1, Confidence) * Math.Sqrt(differences.Variance / differences.Count);
+        return drop > LogMargin ? Text($"{name}: {-differences.Mean:0.###} nats lower on the same {differences.Count} questions, at least {drop:0.###}") : null;
+    }
+
     private static string? Lower(string name, Moments control, Moments candidate, double margin, string unit, int least)
     {
         if (control.Count < Math.Max(2, least) || candidate.Count < Math.Max(2, least))
@@ -115,6 +129,9 @@ public static class CanaryJudge
     private static string Summary(ArmReport control, ArmReport candidate) =>
         Text($"{candidate.Sessions} sessions against {control.Sessions}: errors {candidate.Errors} against {control.Errors}, ")
         + Text($"p99 token latency {P99(candidate, 0):0.#} against {P99(control, 0):0.#} ms, own tokens {candidate.Own.Mean:0.###} against {control.Own.Mean:0.###} nats");
+
+    private static string Summary(PairReport pairs) =>
+        pairs.Own.Count < LeastForMeans ? "" : Text($"; on the same {pairs.Own.Count} questions they differ by {pairs.Own.Mean:+0.###;-0.###;0} nats");
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

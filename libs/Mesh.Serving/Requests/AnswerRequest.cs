@@ -16,7 +16,13 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
 
     /// <summary>The session that the request belongs to, where the client names one.</summary>
     public string? Session { get; init; }
+
+    /// <summary>Set by the router alone, where it repeats a question to compare the sides of a canary.</summary>
+    public CanarySide? Canary { get; init; }
 }
+
+/// <summary>The side of a proposal's canary that must answer.</summary>
+public sealed record CanarySide(string Proposal, bool IsCandidate);
 
 /// <summary>What the model reads.</summary>
 /// <param name="Field">The field of the request that an empty or over-long prompt is blamed on.</param>

@@ -15,6 +15,10 @@ internal sealed class CanaryMeter
     private readonly Queue<string> _order = [];
     private string? _proposal;
     private ArmCounts _control = new(), _candidate = new();
+    private volatile PairCounts? _pairs;
+
+    /// <summary>Null while nothing is tried.</summary>
+    public PairCounts? Pairs => _pairs;
 
     /// <summary>This proposal is tried from now on; null: none is.</summary>
     public void Follow(string? proposal)
@@ -24,6 +28,7 @@ internal sealed class CanaryMeter
             if (_proposal == proposal)
                 return;
             (_proposal, _control, _candidate) = (proposal, new(), new());
+            _pairs = proposal is null ? null : new(proposal);
             _armOf.Clear();
             _order.Clear();
         }
@@ -56,6 +61,6 @@ internal sealed class CanaryMeter
     public CanaryReport? Read()
     {
         lock (_gate)
-            return _proposal is { } proposal ? new(proposal, _control.Read(), _candidate.Read(), Run) : null;
+            return _proposal is { } proposal ? new(proposal, _control.Read(), _candidate.Read(), Run) { Pairs = _pairs?.Read() } : null;
     }
 }

@@ -27,6 +27,9 @@ internal sealed class MeshSession(Arm arm, CanarySession? meter, MeshSessions po
 
     RoutingSnapshot IRoutingSource.Current => Current;
 
+    /// <summary>It counts for the candidate of a canary.</summary>
+    public bool TriesCandidate => arm == Arm.Candidate && meter is not null;
+
     public IChoiceObserver Observe(Completion completion, CompletionChoice choice) => this;
 
     public bool WantsPromptScores => meter is not null;

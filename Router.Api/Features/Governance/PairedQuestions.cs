@@ -1,0 +1,109 @@
+using System.Threading.Channels;
+using Mesh.Contracts.Requests;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+using Router.Api.Features.Governance.Canary;
+using Router.Api.Features.Governance.Routing;
+
+namespace Router.Api.Features.Governance;
+
+/// <summary>A user's question that both sides of a canary are to answer.</summary>
+internal sealed record PairedQuestion(AnswerRequest Request, PairCounts Counts);
+
+/// <summary>
+/// Takes a sample of a canary's questions, for <see cref="PairRunner"/> to put to both sides. Only the candidate's sessions are taken: nobody of the control may meet an
+/// expert that is only tried.
+/// </summary>
+internal sealed class PairedQuestions(PoolGovernance governance)
+{
+    private const int MaxPromptTokens = 2048, MaxAnswerTokens = 64;
+
+    /// <summary><see cref="PairCounts"/> bounds it.</summary>
+    private readonly Channel<PairedQuestion> _waiting = Channel.CreateUnbounded<PairedQuestion>(new() { SingleReader = true });
+
+    private volatile Measurement? _running;
+
+    public ChannelReader<PairedQuestion> Waiting => _waiting.Reader;
+
+    /// <summary>Has the question of a candidate's session taken once it is answered, if it may be repeated.</summary>
+    public AnswerPlan Watch(AnswerPlan plan, MeshSessions pool)
+    {
+        var mesh = pool.Routing.Current;
+        // Quarantined text is answered only with an override, which allows it once. Ratings have no say in background work, so pairs would miss a change of learning.
+        return plan is { Prompts: [{ Length: <= MaxPromptTokens } prompt], MaxTokens: > 0, Settings.Labels.Override: null }
+            && mesh.Candidate?.Learning == mesh.Control.Learning && pool.Meter.Pairs is { } counts
+            ? plan.ObservedBy(new Taker(_waiting.Writer, new(Repeated(plan), counts), prompt))
+            : plan;
+    }
+
+    /// <summary>The next request with a <see cref="AnswerRequest.Canary"/> is measured into the result. They run one at a time.</summary>
+    public Measurement Begin() => _running = new();
+
+    /// <summary>Gives a repeated question its side. It counts as no session, and leaves the experts' standings alone.</summary>
+    /// <exception cref="ApiException">Unavailable: that canary does not run in the plan's pool now.</exception>
+    public AnswerPlan Route(AnswerPlan plan, CanarySide side)
+    {
+        var pool = governance.Of(plan.Model.Pool);
+        return governance.Tried == plan.Model.Pool && pool.Meter.Pairs?.Proposal == side.Proposal && _running is { } measurement
+            ? plan.RoutedBy(new MeshSession(side.IsCandidate ? Arm.Candidate : Arm.Control, null, pool, plan.Model.Wanted)).ObservedBy(measurement)
+            : throw new ApiException(ErrorKind.Unavailable, "The canary is over, or runs in another pool.");
+    }
+
+    /// <summary>
+    /// At temperature 0 two answers differ by the change alone. The model, the named experts, <c>own_machines</c> and the labels stay as the user sent them, so the text
+    /// reaches nobody whom the request excluded.
+    /// </summary>
+    private static AnswerRequest Repeated(AnswerPlan plan) => plan.Request with
+    {
+        Settings = plan.Settings with
+        {
+            Kind = RequestKind.Background,
+            Sampling = plan.Settings.Sampling with { Temperature = 0, Seed = 0 },
+            MaxTokens = Math.Min(plan.MaxTokens, MaxAnswerTokens),
+            Choices = 1,
+            Candidates = 1,
+            Stream = false,
+            Echo = false,
+            Trace = false,
+            Receipt = false,
+            LogProbabilities = null,
+            Probabilities = null,
+        },
+    };
+
+    /// <summary>Listens to one side's answer.</summary>
+    internal sealed class Measurement : IAnswerObserver, IChoiceObserver
+    {
+        private readonly Lock _gate = new();
+        private double _promptSum;
+        private int _promptTokens;
+
+        public SideScores Scores { get; private set; }
+
+        public bool WantsPromptScores => true;
+
+        public IChoiceObserver Observe(Completion completion, CompletionChoice choice) => this;
+
+        public void OnPrompt(double sum, int tokens)
+        {
+            lock (_gate)
+                (_promptSum, _promptTokens) = (_promptSum + sum, _promptTokens + tokens);
+        }
+
+        public void OnEnd(Completion completion, Ending ending, TimeSpan held)
+        {
+            lock (_gate)
+                Scores = new(completion.MeanLogProbability, _promptTokens > 0 ? _promptSum / _promptTokens : null);
+        }
+    }
+
+    /// <summary>An answer that has finished was refused by no filter.</summary>
+    private sealed class Taker(ChannelWriter<PairedQuestion> waiting, PairedQuestion question, int[] prompt) : IAnswerObserver
+    {
+        public void OnEnd(Completion completion, Ending ending, TimeSpan held)
+        {
+            if (ending == Ending.Finished && question.Counts.TryTake(prompt))
+                waiting.TryWrite(question);
+        }
+    }
+}
