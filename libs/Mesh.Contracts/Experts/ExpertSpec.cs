@@ -61,6 +61,10 @@ public sealed record ExpertSpec
     /// <summary>One line for people and for the gate's prior: what this expert is good at.</summary>
     public string? Description { get; init; }
 
+    /// <summary>See <see cref="ExampleQuestions"/>. Null: those of its card. They are not compared, so others reload nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Examples { get; init; }
+
     /// <summary>Text of a Jinja chat template that takes the place of the model's own.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ChatTemplate { get; init; }

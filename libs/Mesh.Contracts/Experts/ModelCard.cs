@@ -86,6 +86,10 @@ public sealed record ModelCard
     public Offload? Offload { get; init; }
     public string? Description { get; init; }
 
+    /// <summary>From the header's <c>mesh.examples</c>, or what a joined machine claims. Those that the mesh's own people give have priority.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ExampleQuestions? Examples { get; init; }
+
     /// <summary>An encoder: it embeds texts and refuses every step, so it is no part of the mixture. Left out where it is not so, as by those who do not know it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool EmbeddingsOnly { get; init; }

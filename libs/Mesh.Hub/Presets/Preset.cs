@@ -12,6 +12,7 @@ public sealed record Preset(string Name, string About, IReadOnlyList<string> Mod
 {
     public static IReadOnlyList<Preset> All { get; } =
     [
+        // Its example questions are in Mesh.Platform.Catalog.PresetExamples, which knows these repositories.
         new("qwen2.5", "Qwen2.5 1.5B for chat, code and mathematics. Together they have the mathematics model's context window of 4,096 tokens",
             ["hf:Qwen/Qwen2.5-1.5B-Instruct-GGUF:Q4_K_M", "hf:Qwen/Qwen2.5-Coder-1.5B-Instruct-GGUF:Q4_K_M", "hf:bartowski/Qwen2.5-Math-1.5B-Instruct-GGUF:Q4_K_M"],
             Bytes: 3_220_000_000, Memory: 4_500_000_000, "Apache-2.0"),

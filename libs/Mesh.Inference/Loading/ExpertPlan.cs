@@ -47,6 +47,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         PromptTokensPerSecond = 0,
         Threads = Math.Max(Model.Lanes, Model.Threads),
         Description = Spec.Description,
+        Examples = ExampleQuestions.OrNull(Model.File.Strings("mesh.examples")),
         EmbeddingsOnly = Model.Embeddings.IsEncoder,
         Ranks = Model.Embeddings.Pooling == Pooling.Rank,
         KeepsContinuation = Draft is null,

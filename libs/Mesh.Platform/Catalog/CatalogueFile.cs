@@ -65,6 +65,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
             GpuLayers = entry.GpuLayers ?? ExpertSpec.FittingLayers,
             ContextLength = entry.ContextLength,
             Description = entry.Description,
+            Examples = entry.Examples is null ? null : ExampleQuestions.TryCreate(entry.Examples, out var examples, out var fault) ? examples : throw Wrong($"{at}.examples", fault),
             ChatTemplate = entry.ChatTemplate is null ? null : TemplateOf(entry.ChatTemplate, $"{at}.chat_template"),
         };
     }
@@ -164,6 +165,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         public int? ContextLength { get; init; }
         public string? Description { get; init; }
         public IReadOnlyList<string?>? Aliases { get; init; }
+        public IReadOnlyList<string?>? Examples { get; init; }
         public JsonElement? Replicas { get; init; }
         public JsonElement? KeepAlive { get; init; }
 

@@ -69,6 +69,7 @@ public static class ModelCatalog
             faults.Add("Mesh:Models names no model: give a .gguf file, a folder of them or a catalogue file, several separated by ';'.");
         if (faults.Count > 0)
             throw new CatalogException(string.Join(Environment.NewLine, faults));
+        PresetExamples.AddTo(specs);
         return CatalogueNames.Resolve(specs, ensembles);
     }
 

@@ -70,6 +70,10 @@ internal sealed class GgufBytes
     /// <summary>With one more text in the header.</summary>
     public byte[] And(string key, string value) => And(key, 8, [.. Bytes((ulong)Encoding.UTF8.GetByteCount(value)), .. Encoding.UTF8.GetBytes(value)]);
 
+    /// <summary>With one more array of texts in the header.</summary>
+    public byte[] And(string key, string[] values) =>
+        And(key, 9, [8, 0, 0, 0, .. Bytes((ulong)values.Length), .. values.Select(Encoding.UTF8.GetBytes).SelectMany(text => Bytes((ulong)text.Length).Concat(text))]);
+
     private byte[] And(string key, byte type, byte[] value)
     {
         var name = Encoding.UTF8.GetBytes(key);

@@ -1,5 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Loading;
+using Mesh.Inference.Tests.Gguf;
+using Mesh.Testing;
 
 namespace Mesh.Inference.Tests.Loading;
 
@@ -34,6 +36,15 @@ public sealed class ModelPlanTests
     {
         Assert.True(Plan(-1).MemoryBytes > new FileInfo(TestModels.Arithmetic).Length);
         Assert.Contains("budget", Assert.Throws<ModelLoadException>(() => Plan(-1, new() { MemoryBudget = 6 << 20 })).Message);
+    }
+
+    [Theory, InlineData("a b c d é", 5), InlineData("a b", null)]
+    public void Valid_examples_of_the_header_are_in_the_card(string questions, int? count)
+    {
+        using var folder = new TemporaryFolder();
+        var path = Path.Combine(folder.Path, "model.gguf");
+        File.WriteAllBytes(path, new GgufBytes(TestModels.Arithmetic).And("mesh.examples", questions.Split(' ')));
+        Assert.Equal(count, ExpertPlan.Make(Spec(0) with { ModelPath = path }, new()).Card.Examples?.Count);
     }
 
     private static ModelPlan Plan(int gpuLayers, InferenceOptions? options = null) => ModelPlan.Make(Spec(gpuLayers), (options ?? new()) with { UsesGpu = gpuLayers != 0 });

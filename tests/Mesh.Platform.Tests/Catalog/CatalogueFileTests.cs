@@ -36,6 +36,7 @@ public sealed class CatalogueFileTests : IDisposable
     [InlineData("gpuLayers", "\"all\""), InlineData("threads", "1.5"), InlineData("contextLength", "true"), InlineData("description", "{}")]
     [InlineData("chat_template", "\"\""), InlineData("chat_template", "\".\""), InlineData("chat_template", "\"absent\"")]
     [InlineData("replicas", "0"), InlineData("replicas", "65"), InlineData("replicas", "1.5"), InlineData("replicas", "\"2\"")]
+    [InlineData("examples", "\"a\""), InlineData("examples", """["a"]"""), InlineData("examples", """["a", "b", "c", "d", null]"""), InlineData("examples", "[1]")]
     public void So_is_a_wrong_field(string field, string value) =>
         A_wrong_catalogue_is_refused_with_its_name_and_the_place($$"""{ "experts": [ { "path": "a.gguf", "{{field}}": {{value}} } ] }""", $"'experts[0].{field}");
 
@@ -67,6 +68,13 @@ public sealed class CatalogueFileTests : IDisposable
         var specs = Read("""{ "experts": [ { "path": "a.gguf", "replicas": 3 }, { "path": "b.gguf", "replicas": 1 }, { "path": "c.gguf", "replicas": null } ] }""");
         Assert.Equal([3, 1, 1], SentCatalogue.Parse(SentCatalogue.Of("", new(specs, [])).ToJson()).ToCatalogue().Experts.Select(spec => spec.Replicas));
         Assert.DoesNotContain("replicas", JsonSerializer.Serialize(specs[1]), StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Fact]
+    public void Examples_reach_a_router_that_has_no_catalogue()
+    {
+        var specs = Read("""{ "experts": [ { "path": "a.gguf", "examples": ["a", "b", "c", "d", "e"] }, { "path": "b.gguf" } ] }""");
+        Assert.Equal([5, null], SentCatalogue.Parse(SentCatalogue.Of("", new(specs, [])).ToJson()).ToCatalogue().Experts.Select(spec => spec.Examples?.Count));
     }
 
     [Fact]
