@@ -25,6 +25,7 @@ public static class OperationSamples
         ["admit_expert"] = new AdmitExpert(new ExpertSpec { Id = Unix, ModelPath = "/models/unix.gguf", Adapters = [new("/models/lora.gguf", 0.3f)] }),
         ["remove_expert"] = new RemoveExpert(Unix),
         ["set_replicas"] = new SetReplicas(Unix, 2),
+        ["set_examples"] = new SetExamples(Unix, ["a", "b", "c", "d", "e"]),
         ["set_phase"] = new SetPhase(2),
         ["set_learning"] = new SetLearning(LearningMethod.SwarmMemories),
         ["ignore_feedback"] = new IgnoreFeedback(100, 200),

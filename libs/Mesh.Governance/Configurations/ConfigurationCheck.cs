@@ -186,6 +186,9 @@ public static class ConfigurationCheck
         foreach (var count in routing.Experts.Replicas ?? [])
             faults.Unless(count?.Count is >= 1 and <= ExpertSpec.MaxReplicas, $"The replicas of '{count?.Id}' must be 1 to {ExpertSpec.MaxReplicas}, not {count?.Count}.");
         faults.Unless(routing.Experts.Replicas is not { } counts || counts.DistinctBy(count => count?.Id).Count() == counts.Count, "An expert has two numbers of replicas.");
+        foreach (var given in routing.Experts.Examples ?? [])
+            faults.Unless(ExampleQuestions.TryCreate(given?.Questions ?? [""], out _, out var fault), $"The list of examples of '{given?.Id}' {fault}");
+        faults.Unless(routing.Experts.Examples is not { } lists || lists.DistinctBy(given => given?.Id).Count() == lists.Count, "An expert has two lists of examples.");
     }
 
     private static void CheckExpert(Faults faults, ExpertSpec spec)

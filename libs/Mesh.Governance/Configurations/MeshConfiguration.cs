@@ -126,18 +126,22 @@ public sealed record ExpertSettings
     /// <summary>Voted numbers of replicas, in the order of the names. They go over the catalogue's. Null: none, as in versions from before there were replicas.</summary>
     public IReadOnlyList<ReplicaCount>? Replicas { get; init; }
 
+    /// <summary>Voted example questions, in the order of the names. They go over all others. Null: none, as in versions from before there were examples.</summary>
+    public IReadOnlyList<GivenExamples>? Examples { get; init; }
+
     /// <summary>The experts that the two treat differently.</summary>
     public IEnumerable<ExpertId> Differences(ExpertSettings other) => OnlyHere(other).Union(other.OnlyHere(this));
 
     public bool Equals(ExpertSettings? other) =>
         other is not null && Admitted.SequenceEqual(other.Admitted) && Removed.SequenceEqual(other.Removed) && Quarantined.SequenceEqual(other.Quarantined)
-        && (Replicas ?? []).SequenceEqual(other.Replicas ?? []);
+        && (Replicas ?? []).SequenceEqual(other.Replicas ?? []) && (Examples ?? []).SequenceEqual(other.Examples ?? []);
 
     public override int GetHashCode() => HashCode.Combine(Admitted.Count, Removed.Count, Quarantined.Count);
 
     private IEnumerable<ExpertId> OnlyHere(ExpertSettings other) =>
         Admitted.Except(other.Admitted).Select(spec => spec.Id).Concat(Removed.Except(other.Removed)).Concat(Quarantined.Except(other.Quarantined))
-            .Concat((Replicas ?? []).Except(other.Replicas ?? []).Select(count => count.Id));
+            .Concat((Replicas ?? []).Except(other.Replicas ?? []).Select(count => count.Id))
+            .Concat((Examples ?? []).Except(other.Examples ?? []).Select(examples => examples.Id));
 }
 
 /// <summary>On how many workers an expert runs.</summary>

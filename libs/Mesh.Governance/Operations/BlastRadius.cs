@@ -19,6 +19,7 @@ public sealed record BlastRadius(IReadOnlyList<string> Experts, double SessionsS
             AdmitExpert o => [o.Spec.Id.Value],
             RemoveExpert o => [o.Expert.Value],
             SetReplicas o => [o.Expert.Value],
+            SetExamples o => [o.Expert.Value],
             _ => [],
         };
         var pool = (change.Operation as PoolOperation)?.Pool;

@@ -49,7 +49,7 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
                 Require(signature is not null, "The policy requires a signer's signature on the gate file.");
                 ArtifactStatement.Verify(signature!, hash, before);
                 return RoutingChanges.Apply(operation, before);
-            case SetEnsemble or SetGate or QuarantineExpert or ReleaseExpert or AdmitExpert or RemoveExpert or SetReplicas or SetPhase:
+            case SetEnsemble or SetGate or QuarantineExpert or ReleaseExpert or AdmitExpert or RemoveExpert or SetReplicas or SetExamples or SetPhase:
                 return RoutingChanges.Apply(operation, before);
             case StartRound:
                 LearningChanges.RequirePooling(before.Routing);

@@ -31,6 +31,7 @@ public enum Domain
 [JsonDerivedType(typeof(AdmitExpert), "admit_expert")]
 [JsonDerivedType(typeof(RemoveExpert), "remove_expert")]
 [JsonDerivedType(typeof(SetReplicas), "set_replicas")]
+[JsonDerivedType(typeof(SetExamples), "set_examples")]
 [JsonDerivedType(typeof(SetPhase), "set_phase")]
 [JsonDerivedType(typeof(SetLearning), "set_learning")]
 [JsonDerivedType(typeof(IgnoreFeedback), "ignore_feedback")]
@@ -89,6 +90,14 @@ public sealed record RemoveExpert(ExpertId Expert) : Operation;
 
 /// <summary>On how many workers an expert runs. The replicas that stay are not reloaded.</summary>
 public sealed record SetReplicas(ExpertId Expert, int Replicas) : Operation;
+
+/// <summary>Replaces an expert's example questions; an empty list leaves it none. Its model is not reloaded.</summary>
+public sealed record SetExamples(ExpertId Expert, IReadOnlyList<string> Examples) : Operation
+{
+    public bool Equals(SetExamples? other) => other is not null && Expert == other.Expert && (Examples ?? []).SequenceEqual(other.Examples ?? []);
+
+    public override int GetHashCode() => Expert.GetHashCode();
+}
 
 public sealed record SetPhase(int Phase) : PoolOperation;
 

@@ -41,13 +41,18 @@ internal static class RoutingChanges
                 Change.Require(spec.Adapters is not null, "An expert's adapters must be a list.");
                 return before with
                 {
-                    Admitted = [.. before.Admitted.Where(e => e.Id != spec.Id), spec with { Replicas = 1 }],
+                    Admitted = [.. before.Admitted.Where(e => e.Id != spec.Id), spec with { Replicas = 1, Examples = null }],
                     Removed = Without(before.Removed, spec.Id),
                     Replicas = ReplicasWith(before, spec.Id, spec.Replicas),
+                    Examples = ExamplesWith(before, spec.Id, spec.Examples),
                 };
             case SetReplicas(var expert, var number):
                 Change.Require(!before.Removed.Contains(expert), $"The expert '{expert}' is removed. Admit it again to give it replicas.");
                 return before with { Replicas = ReplicasWith(before, expert, number, keepsOne: before.Admitted.All(e => e.Id != expert)) };
+            case SetExamples(var expert, var examples):
+                Change.Require(examples is not null, "The examples must be a list.");
+                Change.Require(!before.Removed.Contains(expert), $"The expert '{expert}' is removed. Admit it again to give it examples.");
+                return before with { Examples = ExamplesWith(before, expert, examples) };
             case RemoveExpert(var expert):
                 Change.Require(!before.Removed.Contains(expert), $"The expert '{expert}' is already removed.");
                 return before with
@@ -55,6 +60,7 @@ internal static class RoutingChanges
                     Admitted = [.. before.Admitted.Where(e => e.Id != expert)],
                     Removed = [.. before.Removed, expert],
                     Replicas = ReplicasWith(before, expert, 1),
+                    Examples = ExamplesWith(before, expert, null),
                 };
             default:
                 throw new ArgumentException($"{operation.GetType().Name} is not an operation on routing.", nameof(operation));
@@ -68,6 +74,15 @@ internal static class RoutingChanges
         if (number != 1 || keepsOne)
             counts.Add(new(expert, number));
         return counts.Count == 0 ? null : [.. counts.OrderBy(count => count.Id.Value, StringComparer.Ordinal)];
+    }
+
+    /// <param name="questions">Null: nothing is decided for this expert.</param>
+    private static List<GivenExamples>? ExamplesWith(ExpertSettings before, ExpertId expert, IReadOnlyList<string>? questions)
+    {
+        var lists = (before.Examples ?? []).Where(given => given.Id != expert).ToList();
+        if (questions is not null)
+            lists.Add(new(expert, questions));
+        return lists.Count == 0 ? null : [.. lists.OrderBy(given => given.Id.Value, StringComparer.Ordinal)];
     }
 
     private static EnsembleSettings Merged(EnsembleSettings before, EnsembleSettings set)

@@ -151,6 +151,28 @@ public sealed class ChangeTests
     }
 
     [Fact]
+    public void Examples_are_voted_apart_from_the_specification_and_are_not_written_where_there_are_none()
+    {
+        string[] five = ["a", "b", "c", "d", "e"];
+        var (spec, now) = (new ExpertSpec { Id = Unix, ModelPath = "/models/unix.gguf" }, Start);
+        Then(new AdmitExpert(spec), null);
+        Then(new AdmitExpert(spec with { Examples = five }), [new(Unix, five)]);
+        Then(new SetExamples(Code, []), [new(Code, []), new(Unix, five)]);
+        Then(new RemoveExpert(Code), [new(Unix, five)]);
+        Operation[] wrong = [new SetExamples(Unix, five), new SetExamples(Unix, ["a"]), new SetExamples(Code, five), new AdmitExpert(spec with { Examples = [.. five, null!] })];
+        Assert.All(wrong, operation => Assert.Throws<ActRefusedException>(() => Change.Of(operation, now)));
+
+        void Then(Operation operation, GivenExamples[]? examples)
+        {
+            var sent = JsonSerializer.Serialize(operation, GovernanceJson.Default.Operation);
+            var json = JsonSerializer.Serialize(Change.Of(JsonSerializer.Deserialize(sent, GovernanceJson.Default.Operation)!, now).After, GovernanceJson.Default.MeshConfiguration);
+            now = JsonSerializer.Deserialize(json, GovernanceJson.Default.MeshConfiguration)!;
+            Assert.Equal(examples, now.Routing.Experts.Examples);
+            Assert.Equal(examples is not null, (sent + json).Contains("examples", StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
     public void The_number_of_replicas_is_voted_apart_from_the_specification_and_goes_with_the_expert()
     {
         var spec = new ExpertSpec { Id = Unix, ModelPath = "/models/unix.gguf", Replicas = 2 };

@@ -49,6 +49,7 @@ public sealed class TierTableTests
     [InlineData("admit_expert", Tier.DeployMajor, "ben dan")]
     [InlineData("remove_expert", Tier.DeployMajor, "ben dan")]
     [InlineData("set_replicas", Tier.DeployMajor, "ben dan")]
+    [InlineData("set_examples", Tier.DeployMajor, "ben dan")]
     [InlineData("set_phase", Tier.DeployMajor, "ben dan")]
     [InlineData("add_member", Tier.DeployMajor, "ada")]
     [InlineData("revoke_member", Tier.DeployMajor, "ada")]
