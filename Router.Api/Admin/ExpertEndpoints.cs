@@ -31,6 +31,7 @@ internal static class ExpertEndpoints
             .Produces<ExpertView>().Describe(tag, "Takes an expert offline. It leaves the mixture but stays loaded.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
         group.MapPost("{id}/online", (string id, IExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, false, experts, views, ct))
             .Produces<ExpertView>().Describe(tag, "Brings an expert back online.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
+        group.MapExamples(tag);
     }
 
     private static JsonHttpResult<ExpertList> List([AsParameters] ExpertQuery query, IExpertDirectory experts, ExpertViews views) =>
@@ -61,7 +62,7 @@ internal static class ExpertEndpoints
     }
 
     /// <summary>By its id or by any of its names. The server leaves an escaped slash as it came.</summary>
-    private static ExpertId? IdOf(string name, IExpertDirectory experts) => experts.Named(name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase))?.Expert?.Id;
+    public static ExpertId? IdOf(string name, IExpertDirectory experts) => experts.Named(name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase))?.Expert?.Id;
 
     private static ExpertSpec ReadSpec(in JsonFields body)
     {
@@ -80,6 +81,7 @@ internal static class ExpertEndpoints
             GpuLayers = (int)(body.Integer("gpu_layers", -1, 1024) ?? ExpertSpec.FittingLayers),
             ContextLength = (int?)body.Integer("context_length", 16, 1 << 20),
             Description = body.Text("description", 400),
+            Examples = ExampleEndpoints.Read(body),
             Replicas = (int)(body.Integer("replicas", 1, ExpertSpec.MaxReplicas) ?? 1),
         };
     }
@@ -96,7 +98,7 @@ internal static class ExpertEndpoints
         }
     }
 
-    private static async Task<T> ReachAsync<T>(Func<Task<T>> call)
+    public static async Task<T> ReachAsync<T>(Func<Task<T>> call)
     {
         try
         {
@@ -112,6 +114,6 @@ internal static class ExpertEndpoints
         }
     }
 
-    private static ApiException Unknown(string id) =>
+    public static ApiException Unknown(string id) =>
         ApiErrors.NotFound($"There is no expert '{(id.Length <= 64 ? id : id[..64])}'. GET /mesh/experts lists them.", "id", "expert_not_found");
 }

@@ -48,6 +48,7 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
         {
             Name = name,
             Aliases = experts.AliasesOf(status.Id),
+            ExampleCount = experts.ExamplesOf(status.Id).Count,
             Machine = MachineOf(status.Id),
             ReplicaOf = expert == status.Id ? null : expert.Value,
             Replicas = [.. replicas.Take(MaxReplicaNames).Select(replica => replica.Value)],

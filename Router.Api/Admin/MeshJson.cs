@@ -29,6 +29,9 @@ public sealed record ExpertView(
     /// <summary>Its further names in <c>GET /v1/models</c>.</summary>
     public IReadOnlyList<string> Aliases { get; init; } = [];
 
+    [Description("How many example questions its expert has. GET /mesh/experts/{id}/examples shows them.")]
+    public int ExampleCount { get; init; }
+
     [Description("The joined machine that it runs on. Null on the mesh's own workers.")]
     public string? Machine { get; init; }
 
@@ -176,6 +179,7 @@ public sealed record PhaseView(int? Set, int? Effective, bool Degraded, int Expe
 public sealed record CanaryView(string Proposal, double Share, bool Tried, CanaryReport? Report);
 
 [JsonSourceGenerationOptions(IgnoreReadOnlyProperties = true, PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
+[JsonSerializable(typeof(ExamplesView))]
 [JsonSerializable(typeof(ExpertList))]
 [JsonSerializable(typeof(MachineList))]
 [JsonSerializable(typeof(MeshStatus))]

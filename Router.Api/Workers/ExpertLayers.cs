@@ -18,6 +18,8 @@ internal sealed record ExpertLayers
     /// <summary>The numbers of replicas that people have voted for. They go over those of the specifications.</summary>
     public IReadOnlyDictionary<ExpertId, int> Replicas { get; init; } = new Dictionary<ExpertId, int>();
 
+    public IReadOnlyList<GivenExamples> VotedExamples { get; init; } = [];
+
     /// <summary>All that shall be there, in order; whoever replaces another takes its place. Further replicas follow their expert.</summary>
     public List<ExpertSpec> Wanted
     {
@@ -49,6 +51,22 @@ internal sealed record ExpertLayers
             return own;
         }
     }
+
+    /// <summary>The examples that the mesh's own people gave: with a specification, by hand later, or by vote, each over the one before.</summary>
+    /// <param name="before">A list that has not changed stays the same object.</param>
+    public Dictionary<ExpertId, ExampleQuestions> Examples(IReadOnlyDictionary<ExpertId, ExampleQuestions> before)
+    {
+        var examples = new Dictionary<ExpertId, ExampleQuestions>();
+        var given = Own.Values.Where(spec => spec.Examples is not null).Select(spec => new GivenExamples(spec.Id, spec.Examples!))
+            .Concat((Stored.Examples ?? []).Where(set => !HasVotedExamples(set.Id))).Concat(VotedExamples);
+        foreach (var (id, questions) in given)
+            if (ExampleQuestions.OrNull(questions) is { } valid)
+                examples[id] = before.GetValueOrDefault(id) is { } old && old.Equals(valid) ? old : valid;
+        return examples;
+    }
+
+    /// <inheritdoc cref="IExpertDirectory.HasVotedExamples"/>
+    public bool HasVotedExamples(ExpertId id) => Admitted.Any(spec => spec.Id == id) || VotedExamples.Any(voted => voted.Id == id);
 
     /// <summary><c>code.2</c>, or the next number that is free, which it takes. A long name is cut to make room for the number.</summary>
     private static ExpertId FreeName(ExpertId expert, HashSet<string> taken)

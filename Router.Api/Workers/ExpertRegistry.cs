@@ -19,6 +19,7 @@ internal sealed partial class ExpertRegistry(
     private volatile ExpertLayers _layers = new();
     private Dictionary<ExpertId, ExpertSpec> _entries = [];
     private volatile OrderedDictionary<ExpertId, ExpertSpec> _own = [];
+    private volatile Dictionary<ExpertId, ExampleQuestions> _examples = [];
 
     public IReadOnlyList<EnsembleSpec> Ensembles => _layers.Catalogue?.Ensembles ?? [];
 
@@ -50,6 +51,15 @@ internal sealed partial class ExpertRegistry(
 
     public IReadOnlyList<string> AliasesOf(ExpertId id) => _entries.GetValueOrDefault(id)?.Aliases ?? [];
 
+    /// <summary>Only the first replica's card counts, so a machine that brings a copy of an expert cannot change its field.</summary>
+    public IReadOnlyList<string> ExamplesOf(ExpertId id)
+    {
+        var expert = ExpertOf(id);
+        return _examples.GetValueOrDefault(expert) ?? experts.Find(expert)?.Examples ?? ExampleQuestions.None;
+    }
+
+    public bool HasVotedExamples(ExpertId id) => _layers.HasVotedExamples(id);
+
     public bool IsOffline(ExpertId id) => experts.IsOffline(id);
 
     public bool IsLoading(ExpertId? id) =>
@@ -67,7 +77,10 @@ internal sealed partial class ExpertRegistry(
         using var turn = await TakeTurnAsync(cancellationToken);
         RefuseFurtherReplica(spec.Id, "Choose another name.");
         var same = experts.Find(spec.Id) is { } known && known.Spec == spec ? known.Status : null;
-        if (same is null or { State: ExpertState.Refused } || SpecOf(spec.Id)!.Replicas != spec.Replicas)
+        // The same model keeps its examples unless others are given.
+        var had = same is null ? null : _examples.GetValueOrDefault(spec.Id);
+        spec = spec with { Examples = spec.Examples ?? had };
+        if (same is null or { State: ExpertState.Refused } || SpecOf(spec.Id)!.Replicas != spec.Replicas || !Equals(had, ExampleQuestions.OrNull(spec.Examples)))
             await StoreAsync(stored => stored.With(spec), cancellationToken, again: same is { State: ExpertState.Refused } ? same.Id : null);
         experts.LoadNext(spec.Id);
         return experts.Find(spec.Id)?.Status ?? new() { Id = spec.Id, State = ExpertState.Refused, Reason = "It was removed by a vote." };
@@ -82,6 +95,9 @@ internal sealed partial class ExpertRegistry(
     public Task<bool> SetOfflineAsync(ExpertId id, bool offline, CancellationToken cancellationToken) =>
         ChangeAsync(id, stored => stored.WithOffline(id, offline), cancellationToken);
 
+    public Task<bool> SetExamplesAsync(ExpertId id, ExampleQuestions examples, CancellationToken cancellationToken) =>
+        ChangeAsync(id, stored => stored.With(new GivenExamples(id, examples)), cancellationToken);
+
     public async Task GovernAsync(
         IReadOnlyList<ExpertSpec> admitted, IReadOnlyList<ExpertId> removed, CancellationToken cancellationToken, IReadOnlyList<JoinedExpert>? joined = null)
     {
@@ -94,6 +110,13 @@ internal sealed partial class ExpertRegistry(
         using var turn = await TakeTurnAsync(cancellationToken);
         if (!replicas.SequenceEqual(_layers.Replicas))
             await ApplyAsync(_layers with { Replicas = replicas }, cancellationToken);
+    }
+
+    public async Task GovernExamplesAsync(IReadOnlyList<GivenExamples> examples, CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        if (!examples.SequenceEqual(_layers.VotedExamples))
+            await ApplyAsync(_layers with { VotedExamples = examples }, cancellationToken);
     }
 
     /// <summary>For a router that has its catalogue from the workers.</summary>
@@ -192,6 +215,7 @@ internal sealed partial class ExpertRegistry(
     private Task ApplyAsync(ExpertLayers layers, CancellationToken cancellationToken, bool starts = true, ExpertId? again = null)
     {
         (_layers, _entries, _own) = (layers, layers.Catalogue?.Experts.ToDictionary(spec => spec.Id) ?? [], layers.Own);
+        _examples = layers.Examples(_examples);
         return experts.ReconcileAsync(layers, starts, cancellationToken, again);
     }
 

@@ -33,6 +33,10 @@ internal sealed partial class ExpertSupervisor
         return isOther;
     }
 
+    /// <summary>Ends early when its machine comes or goes.</summary>
+    private Task PauseAsync(TimeSpan pause, CancellationToken cancellationToken) =>
+        _route is null ? Task.Delay(pause, with.Time, cancellationToken) : WaitAsync(pause, _route.Changed, cancellationToken);
+
     /// <summary>For an expert that is being loaded or unloaded. A gateway may need a moment for a change that it has reported, so it is still asked now and then.</summary>
     private Task WaitForMachineAsync(Task changed, CancellationToken cancellationToken) =>
         WaitAsync(Supervision.LoadingPause + Backoff.Pause(_quietAsks, with.Options.MaxRetryDelay * 5), changed, cancellationToken);

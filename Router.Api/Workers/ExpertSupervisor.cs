@@ -53,6 +53,9 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     /// <summary>The last one that it had, also while its machine is away.</summary>
     public ModelCard? Card { get; private set; }
 
+    /// <summary>Those of its card; the same object until they change.</summary>
+    public ExampleQuestions? Examples { get; private set; }
+
     /// <summary>False for a machine of an earlier release, which sends none.</summary>
     public bool HasTokenizer => Card is not null && (!IsJoined || Card.TokenizerFile is not null);
 
@@ -259,10 +262,6 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
 
     private Task BackOffAsync(CancellationToken cancellationToken) => PauseAsync(Backoff.Pause(_failures++, with.Options.MaxRetryDelay), cancellationToken);
 
-    /// <summary>Ends early when its machine comes or goes.</summary>
-    private Task PauseAsync(TimeSpan pause, CancellationToken cancellationToken) =>
-        _route is null ? Task.Delay(pause, with.Time, cancellationToken) : WaitAsync(pause, _route.Changed, cancellationToken);
-
     private void Lost(string reason)
     {
         _peer = null;
@@ -289,6 +288,7 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
             _status = shown;
         _resident.Report(told);
         Card = told.Model ?? Card;
+        Examples = Equals(Examples, Card?.Examples) ? Examples : Card?.Examples;
         with.Changed();
         _status = shown;
         with.Changed();

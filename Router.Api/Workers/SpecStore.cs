@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Dapr.Client;
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
@@ -19,17 +20,27 @@ public sealed record StoredExperts
     /// <summary>Experts that were removed, and stay so though the catalogue names them, until they are registered again.</summary>
     public IReadOnlyList<ExpertId> Removed { get; init; } = [];
 
-    public StoredExperts With(ExpertSpec spec) => this with { Specs = [.. Specs.Where(s => s.Id != spec.Id), spec], Removed = [.. Removed.Where(r => r != spec.Id)] };
+    /// <summary>Examples that were set for an expert after it came. Null: none, as in earlier releases.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<GivenExamples>? Examples { get; init; }
+
+    public StoredExperts With(ExpertSpec spec) =>
+        this with { Specs = [.. Specs.Where(s => s.Id != spec.Id), spec], Removed = [.. Removed.Where(r => r != spec.Id)], Examples = ExamplesWithout(spec.Id) };
+
+    public StoredExperts With(GivenExamples examples) => this with { Examples = [.. ExamplesWithout(examples.Id) ?? [], examples] };
 
     public StoredExperts Without(ExpertId id) => new()
     {
         Specs = [.. Specs.Where(s => s.Id != id)],
         Offline = [.. Offline.Where(o => o != id)],
         Removed = [.. Removed.Where(r => r != id), id],
+        Examples = ExamplesWithout(id),
     };
 
     public StoredExperts WithOffline(ExpertId id, bool offline) =>
         this with { Offline = [.. Offline.Where(o => o != id).Concat(offline ? [id] : Array.Empty<ExpertId>())] };
+
+    private List<GivenExamples>? ExamplesWithout(ExpertId id) => Examples?.Where(e => e.Id != id).ToList() is { Count: > 0 } others ? others : null;
 }
 
 /// <summary>Keeps <see cref="StoredExperts"/> durably.</summary>

@@ -149,6 +149,16 @@ internal sealed partial class FakeExperts : IExpertDirectory, IExpertFamily, IEm
 
     public string NameOf(ExpertId id) => Names.GetValueOrDefault(id.Value, id.Value);
 
+    private readonly System.Collections.Concurrent.ConcurrentDictionary<ExpertId, IReadOnlyList<string>> _examples = [];
+
+    public IReadOnlyList<string> ExamplesOf(ExpertId id) => _examples.GetValueOrDefault(id, ExampleQuestions.None);
+
+    public Task<bool> SetExamplesAsync(ExpertId id, ExampleQuestions examples, CancellationToken cancellationToken)
+    {
+        _examples[id] = examples;
+        return Task.FromResult(true);
+    }
+
     public bool IsOffline(ExpertId id) => _offline.Contains(id);
 
     public ExpertSpec? SpecOf(ExpertId id) => Governed?.Admitted.FirstOrDefault(spec => spec.Id == id);
@@ -158,6 +168,7 @@ internal sealed partial class FakeExperts : IExpertDirectory, IExpertFamily, IEm
     public Task<ExpertStatus> RegisterAsync(ExpertSpec spec, CancellationToken cancellationToken)
     {
         var status = OnRegister?.Invoke(spec) ?? new ExpertStatus { Id = spec.Id, State = ExpertState.Loading };
+        _examples[spec.Id] = spec.Examples ?? [];
         Set(status);
         return Task.FromResult(status);
     }

@@ -220,6 +220,7 @@ public sealed record RegisterExpertRequest
     [JsonPropertyName("description")] public string? Description { get; init; }
     [JsonPropertyName("replicas"), Range(1, 64), DefaultValue(1), Description("Workers to run it on. Posting the same expert with another number reloads nothing.")]
     public int? Replicas { get; init; }
+    [JsonPropertyName("examples"), MaxLength(20), Description(SetExamplesRequest.Rule)] public IReadOnlyList<string>? Examples { get; init; }
 }
 
 public sealed record AdapterRequest

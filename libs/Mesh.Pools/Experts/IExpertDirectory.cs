@@ -68,6 +68,12 @@ public interface IExpertDirectory
     /// </summary>
     Task<ExpertStatus> RegisterAsync(ExpertSpec spec, CancellationToken cancellationToken);
 
+    /// <summary>Replaces an expert's examples, whatever their source was. False when no such expert is known.</summary>
+    Task<bool> SetExamplesAsync(ExpertId id, ExampleQuestions examples, CancellationToken cancellationToken) => Task.FromResult(false);
+
+    /// <summary>A vote has admitted the expert or given it examples, so <see cref="SetExamplesAsync"/> would have no effect.</summary>
+    bool HasVotedExamples(ExpertId id) => false;
+
     /// <summary>Unloads and forgets it. False when no such expert is known.</summary>
     Task<bool> RemoveAsync(ExpertId id, CancellationToken cancellationToken);
 
@@ -83,6 +89,9 @@ public interface IExpertDirectory
 
     /// <summary>The numbers of replicas that people have voted for, in the place of the earlier ones.</summary>
     Task GovernReplicasAsync(IReadOnlyDictionary<ExpertId, int> replicas, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>The examples that people have voted for, in the place of the earlier ones.</summary>
+    Task GovernExamplesAsync(IReadOnlyList<GivenExamples> examples, CancellationToken cancellationToken) => Task.CompletedTask;
 }
 
 /// <summary>An expert on a machine that joined.</summary>

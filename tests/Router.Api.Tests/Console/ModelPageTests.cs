@@ -111,6 +111,48 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
         Assert.Equal(3, Router.Experts.List().Count);
     }
 
+    [SkippableFact]
+    public async Task Examples_come_with_a_model_and_are_changed_and_cleared()
+    {
+        Forget("400");
+        var page = await OpenModelsAsync(width: 400);
+        await page.GetByLabel("Example questions (optional)").FillAsync("<b>a</b>\n\nb\nc\nd\ne\n");
+        await AddAsync(page, "acme/Heron-GGUF");
+        await Button(page, "Examples (5) of heron").ClickAsync();
+        var text = page.GetByLabel("Example questions of heron");
+        await Expect(text).ToHaveValueAsync("<b>a</b>\nb\nc\nd\ne");
+        await CheckAsync(page, "examples");
+
+        await text.FillAsync("a\nb");
+        await Button(page, "Save examples").ClickAsync();
+        await Expect(page.Locator("#models-told .bad")).ToContainTextAsync("has 2 questions");
+        await text.FillAsync("a\nb\nc\nd\ne\nf");
+        await Button(page, "Save examples").ClickAsync();
+        await Button(page, "Examples (6) of heron").ClickAsync();
+        await Button(page, "Clear examples").ClickAsync();
+        await Expect(Button(page, "Examples of heron")).ToBeFocusedAsync();
+    }
+
+    [SkippableFact]
+    public async Task Where_changing_examples_takes_a_vote_the_page_leads_to_the_proposal()
+    {
+        Forget("403");
+        await Router.GovernAsync(Configurations.Of(1) with { Policy = new() { GovernedRegistration = true } });
+        var page = await OpenModelsAsync();
+        await Link(page, "Governance").ClickAsync();
+        await EnrollAsync(page, "ada", Role.Deployer);
+        await Link(page, "Models").ClickAsync();
+        await Button(page, "Examples of alpha").ClickAsync();
+        await page.GetByLabel("Example questions of alpha").FillAsync("a\nb\nc\nd\né");
+        await Button(page, "Save examples").ClickAsync();
+        await Button(page, "Review the proposal").ClickAsync();
+        await Button(page, "Sign and propose").ClickAsync();
+        await Card(page, "Give alpha 5 example questions").WaitForAsync();
+
+        var expected = new SetExamples(ExpertId.Parse("alpha"), ["a", "b", "c", "d", "é"]);
+        Assert.Equal(CanonicalJson.Of(JsonSerializer.Serialize(expected, GovernanceJson.Default.Operation)), Taken("proposals").Act.GetProperty("operation").GetRawText());
+    }
+
     private static ILocator Link(IPage page, string name) => page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
 
     private static ILocator Row(IPage page, string id) => page.Locator($"#model-rows [data-id='{id}']");

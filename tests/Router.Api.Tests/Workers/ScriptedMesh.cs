@@ -64,9 +64,9 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
     }
 
     /// <param name="speed">What it claims, in tokens a second.</param>
-    public ScriptedMesh OnMachine(string name, int model, bool isOwn, float speed = 100)
+    public ScriptedMesh OnMachine(string name, int model, bool isOwn, float speed = 100, string[]? examples = null)
     {
-        _joined.Add(new(Add(name, MachineModel.Of(name.Split('.')[0]), model, speed), isOwn));
+        _joined.Add(new(Add(name, MachineModel.Of(name.Split('.')[0]), model, speed, examples), isOwn));
         return this;
     }
 
@@ -150,7 +150,7 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
 
     Task ITokenizerFiles.FetchAsync(ReplicaId replica, ModelCard card, bool isProven, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private ExpertSpec Add(string name, string path, int model, float speed)
+    private ExpertSpec Add(string name, string path, int model, float speed, string[]? examples = null)
     {
         var (toy, digest) = (new ToyExpert(ExpertId.Parse(name), new(FakeExperts.Tokenizer.VocabularySize, model), contextLength: 512, entries: 8), $"{model:x64}");
         var card = toy.Card with
@@ -159,6 +159,7 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
             TokenizerFingerprint = FakeExperts.Tokenizer.Fingerprint,
             TokenizerFile = new('0', 64),
             Family = "toys",
+            Examples = ExampleQuestions.OrNull(examples),
             TokensPerSecond = speed,
             PromptTokensPerSecond = 10 * speed,
             Digest = MachineModel.MachineOf(path) is null ? null : digest,

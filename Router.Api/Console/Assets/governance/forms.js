@@ -5,9 +5,13 @@ import { settings } from "./settings.js";
 const apiKey = { id: "key", label: "API key name", maxLength: 64 };
 const name = { label: "Expert", list: "known-experts", required: true, maxLength: 64 };
 const replicas = { id: "replicas", label: "Replicas (1 to 64)", number: { min: 1, max: 64, step: 1 } };
+const examples = { id: "examples", label: "Example questions (5 to 20, one per line, or none)", type: "lines", maxLength: 20_000 };
 const poolMember = { id: "member", label: "Contributing member", required: true, maxLength: 63 };
 const period = [{ id: "from", label: "From", type: "datetime-local", required: true }, { id: "until", label: "Until", type: "datetime-local", required: true }];
 const seconds = ({ from, until }) => ({ from: Date.parse(from) / 1000, until: Date.parse(until) / 1000 });
+
+/** The lines of a text that are not blank. */
+export const linesOf = (text = "") => text.split("\n").map(line => line.trim()).filter(Boolean);
 
 /** What the form offers: fields, and the operation that their values make. One that `hasPool` may also name a pool. */
 export const forms = {
@@ -26,8 +30,16 @@ export const forms = {
   admit_expert: {
     label: "Admit an expert",
     fields: [{ id: "id", label: "Name", required: true, maxLength: 64 },
-      { id: "model", label: "GGUF file", required: true, maxLength: 1024, placeholder: "hf:OWNER/REPO/FILE.gguf" }, replicas],
-    make: ({ id, model, replicas }) => ({ kind: "admit_expert", spec: { id, model_path: model, adapters: [], gpu_layers: 10000, ...(replicas > 1 ? { replicas } : {}) } }),
+      { id: "model", label: "GGUF file", required: true, maxLength: 1024, placeholder: "hf:OWNER/REPO/FILE.gguf" }, replicas, examples],
+    make: ({ id, model, replicas, examples }) => ({
+      kind: "admit_expert",
+      spec: { id, model_path: model, adapters: [], gpu_layers: 10000, ...(replicas > 1 ? { replicas } : {}), ...(examples && { examples: linesOf(examples) }) },
+    }),
+  },
+  set_examples: {
+    label: "Change an expert's examples",
+    fields: [{ id: "expert", ...name }, examples],
+    make: ({ expert, examples }) => ({ kind: "set_examples", expert, examples: linesOf(examples) }),
   },
   set_replicas: {
     label: "Change the number of replicas",

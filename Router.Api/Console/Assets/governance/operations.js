@@ -17,6 +17,7 @@ const sayings = {
   release_expert: ({ expert }) => `Release ${expert}`,
   admit_expert: ({ spec }) => `Admit ${spec?.id ?? spec?.name}${spec?.replicas > 1 ? ` with ${spec.replicas} replicas` : ""}`,
   set_replicas: ({ expert, replicas }) => `Set the replicas of ${expert} to ${replicas}`,
+  set_examples: ({ expert, examples }) => examples?.length ? `Give ${expert} ${examples.length} example questions` : `Clear the examples of ${expert}`,
   remove_expert: ({ expert }) => `Remove ${expert}`,
   set_phase: ({ phase }) => `Go to phase ${phase}`,
   set_learning: ({ method }) => method === "off" ? "Stop learning from feedback" : `Learn from feedback by ${method ? `the method ${method}` : "the routers' own method"}`,

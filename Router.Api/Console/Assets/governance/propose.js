@@ -64,6 +64,7 @@ function input({ id, options, number, list, type = "text", required = false, max
   if (options) return element("select", { name: id, required }, ...[...(required ? [] : [new Option("unchanged", "")]), ...options.map(option => new Option(option))]);
   if (number) return element("input", { name: id, type: "number", required, placeholder: required ? "" : "unchanged",
     ...Object.fromEntries(Object.entries(number).map(([key, value]) => [key, String(value)])) });
+  if (type === "lines") return element("textarea", { name: id, rows: 2, required, maxLength });
   const text = element("input", { name: id, type, required, ...(maxLength && { maxLength }), placeholder });
   if (list) text.setAttribute("list", list);
   return text;

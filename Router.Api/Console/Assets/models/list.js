@@ -8,6 +8,7 @@ import { call } from "../page/client.js";
 import { $, element, set } from "../page/dom.js";
 import { bytes, count, speed } from "../page/format.js";
 import { change } from "./change.js";
+import { editExamples } from "./examples.js";
 
 const facts = { family: "Family", size: "Size", memory: "Memory", device: "Device", speed: "Speed" };
 let shown = [];
@@ -33,12 +34,13 @@ export function showModels(experts) {
 function rowOf({ id }) {
   const small = className => element("div", { className: `hint ${className}` });
   const chat = element("button", { type: "button", className: "small chat", textContent: "Chat", onclick: () => chatWith(nameOf(id)) });
+  const examples = element("button", { type: "button", className: "small examples", onclick: () => editExamples(id, nameOf(id), examples) });
   const remove = element("button", { type: "button", className: "small remove", textContent: "Remove", onclick: () => change(remove, $("models-told"), () => drop(id)) });
   return element("tr", {},
     element("th", { scope: "row" }, element("div", { className: "name" }), small("source"), element("a", { className: "hint replicas" })),
     element("td", { className: "condition" }, element("span", { className: "state" }), element("progress", { max: 1 }), small("why")),
     ...Object.entries(facts).map(([className, label]) => element("td", { className, "data-label": label }, element("div"), small("more"))),
-    element("td", { className: "acts" }, chat, remove));
+    element("td", { className: "acts" }, chat, examples, remove));
 }
 
 function update(row, expert) {
@@ -59,6 +61,9 @@ function update(row, expert) {
     set(part(`.${fact} .more`), more || "");
   }
   Object.assign(part(".chat"), { hidden: !(isAvailable(expert) || expert.replicas_ready > 0) || model?.embeddings_only === true, ariaLabel: `Chat with ${name}` });
+  const examples = expert.example_count ? `Examples (${expert.example_count})` : "Examples";
+  set(part(".examples"), examples);
+  Object.assign(part(".examples"), { hidden: Boolean(expert.replica_of) || state === "refused" || model?.embeddings_only === true, ariaLabel: `${examples} of ${name}` });
   // Only what never answered: removing a model that works would be one careless click.
   const isKept = Boolean(expert.machine || expert.replica_of) || (state !== "refused" && (Boolean(model) || state === "offline"));
   Object.assign(part(".remove"), { hidden: isKept, ariaLabel: `Remove ${name}` });

@@ -6,6 +6,7 @@ import { $, set } from "../page/dom.js";
 import { onSearch, pager } from "../page/pager.js";
 import { onWanted, page } from "../page/pages.js";
 import { startAdd } from "./add.js";
+import { startExamples } from "./examples.js";
 import { showModels } from "./list.js";
 
 let pages = null;
@@ -24,6 +25,7 @@ export function startModels() {
     $("model-search").value = id;
     pages.offset = 0;
   });
+  startExamples();
   document.addEventListener("experts", draw);
   addEventListener("hashchange", draw);
 }

@@ -109,12 +109,20 @@ internal sealed partial class ConfigurationFollower(
         // One name is one expert: a candidate that would replace another stands back until it is promoted.
         var brought = tried.Where(t => control.Admitted.All(a => a.Id != t.Id)).ToList();
         var next = new Given(
-            new() { Admitted = [.. control.Admitted, .. brought], Removed = [.. control.Removed.Where(r => brought.All(b => b.Id != r))], Replicas = control.Replicas },
+            new()
+            {
+                Admitted = [.. control.Admitted, .. brought],
+                Removed = [.. control.Removed.Where(r => brought.All(b => b.Id != r))],
+                Replicas = control.Replicas,
+                Examples = [.. control.Examples ?? [], .. configuration.Canary?.Routing.Experts.Examples?.Where(e => brought.Exists(b => b.Id == e.Id)) ?? []],
+            },
             node.Configuration?.Machines);
         if (next == _given)
             return;
         _given = null;
         var joined = (next.Machines ?? []).SelectMany(m => m.Experts.Select(id => new JoinedExpert(new() { Id = id, ModelPath = MachineModel.Of(m.Name) }, m.Own)));
+        // First, so that no new expert is ever seen without its examples.
+        await experts.GovernExamplesAsync(next.Experts.Examples!, cancellationToken);
         await experts.GovernAsync(next.Experts.Admitted, next.Experts.Removed, cancellationToken, [.. joined]);
         await experts.GovernReplicasAsync((control.Replicas ?? []).ToDictionary(count => count.Id, count => count.Count), cancellationToken);
         _given = next;

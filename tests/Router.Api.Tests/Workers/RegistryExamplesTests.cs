@@ -1,0 +1,55 @@
+using System.Text.Json;
+using Mesh.Contracts.Experts;
+using Mesh.Testing;
+using Router.Api.Workers;
+
+namespace Router.Api.Tests.Workers;
+
+public sealed class RegistryExamplesTests
+{
+    private static readonly ExampleQuestions Five = ExampleQuestions.OrNull(["a", "b", "c", "d", "e"])!, Others = ExampleQuestions.OrNull(["f", "g", "h", "i", "j"])!;
+    private static readonly ExpertSpec Code = new() { Id = ExpertId.Parse("code"), ModelPath = Checkout.Model("code") };
+
+    [Fact]
+    public async Task Other_examples_reload_nothing_and_the_same_ones_stay_the_same_list()
+    {
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader());
+        await using var host = await RegistryHost.StartAsync(worker, "");
+        await host.Registry.RegisterAsync(Code with { Examples = [.. Five] }, default);
+        await host.HasPeersAsync("code");
+        var (channel, first) = (host.Family.Peers[0].Channel, host.Registry.ExamplesOf(Code.Id));
+        Assert.Equal<string>(Five, first);
+
+        await host.Registry.RegisterAsync(Code with { Replicas = 2 }, default);
+        Assert.Same(first, host.Registry.ExamplesOf(ExpertId.Parse("code.2")));
+        await host.Registry.RegisterAsync(Code with { Examples = Others }, default);
+        Assert.Equal<string>(Others, host.Registry.ExamplesOf(Code.Id));
+        await host.Registry.GovernExamplesAsync([new(Code.Id, Five)], default);
+        Assert.Equal<string>(Five, host.Registry.ExamplesOf(Code.Id));
+        await host.Registry.GovernExamplesAsync([], default);
+        Assert.Equal<string>(Others, host.Registry.ExamplesOf(Code.Id));
+        Assert.Same(channel, host.Family.Peers.Single().Channel);
+    }
+
+    [Fact]
+    public async Task Examples_that_were_set_survive_a_restart_and_go_with_their_expert()
+    {
+        var store = new MemoryStore();
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader());
+        await using (var before = await RegistryHost.StartAsync(worker, Code.ModelPath, store))
+            Assert.True(await before.Registry.SetExamplesAsync(Code.Id, Five, default));
+        await store.ChangeAsync(stored => JsonSerializer.Deserialize<StoredExperts>(JsonSerializer.Serialize(stored))!, default);
+        await using var host = await RegistryHost.StartAsync(worker, Code.ModelPath, store);
+        await host.HasPeersAsync("code");
+        Assert.Equal<string>(Five, host.Registry.ExamplesOf(Code.Id));
+        await host.Registry.RemoveAsync(Code.Id, default);
+        Assert.Null(store.Stored.Examples);
+    }
+
+    [Fact]
+    public void What_an_earlier_release_stored_is_read_and_written_unchanged()
+    {
+        const string Old = """{"specs":[{"id":"a","modelPath":"/a.gguf","adapters":[],"threads":null,"gpuLayers":0,"contextLength":null,"description":null}],"offline":[],"removed":[]}""";
+        Assert.Equal(Old, JsonSerializer.Serialize(JsonSerializer.Deserialize<StoredExperts>(Old, JsonSerializerOptions.Web), JsonSerializerOptions.Web));
+    }
+}
