@@ -20,7 +20,7 @@ public static class Admission
                 throw NotJoined(options.Folder);
             return;
         }
-        var specs = options.Models is null ? null : JoinedExperts.Name(token.Machine, options.Models, options.BaseDirectory);
+        var specs = options.Models is null ? null : JoinedExperts.Name(token.Machine, options.Models, options.BaseDirectory, options.Examples);
         using var folder = MachineFolder.Make(options.Folder, token);
         var clock = new MeshClock(TimeProvider.System);
         using var identity = IdentityOf(folder);

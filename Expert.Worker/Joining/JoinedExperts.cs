@@ -60,20 +60,23 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
             return status;
         var digest = identities.DigestAsync(expert);
         if (digest.IsCompletedSuccessfully)
-            return status with { Model = card with { Digest = digest.Result } };
+            return status with { Model = card with { Digest = digest.Result, Examples = ExampleQuestions.OrNull(expert.Spec.Examples) ?? card.Examples } };
         return digest.Exception is { } fault
             ? status with { State = ExpertState.Refused, Reason = $"Its files cannot be read: {fault.GetBaseException().Message}", Model = null }
             : status with { State = ExpertState.Loading, Reason = Hashing, Model = null };
     }
 
-    /// <exception cref="CatalogException">A model is not there.</exception>
+    /// <param name="examples">Of its only model, in place of a catalogue's.</param>
+    /// <exception cref="CatalogException">A model is not there, or there are examples for several.</exception>
     /// <exception cref="JoinRefusedException">There are too many.</exception>
-    public static IReadOnlyList<ExpertSpec> Name(string machine, string models, string baseDirectory)
+    public static IReadOnlyList<ExpertSpec> Name(string machine, string models, string baseDirectory, ExampleQuestions? examples = null)
     {
         var specs = ModelCatalog.Read(models, baseDirectory);
         if (specs.Count is 0 or > Machine.MostExperts)
             throw new JoinRefusedException($"A machine must have 1 to {Machine.MostExperts} models; there are {specs.Count}. Name the ones that you want, separated by ';'.");
-        return specs.Count == 1 ? [specs[0] with { Id = ExpertId.Parse(machine) }] : [.. specs.Select(s => s with { Id = NameOf(machine, s.Id) })];
+        if (examples is not null && specs.Count > 1)
+            throw new CatalogException($"--examples is for one model, but there are {specs.Count}. Give each its own \"examples\" in a catalogue, and name that with --models.");
+        return specs.Count == 1 ? [specs[0] with { Id = ExpertId.Parse(machine), Examples = examples ?? specs[0].Examples }] : [.. specs.Select(s => s with { Id = NameOf(machine, s.Id) })];
     }
 
     private static ExpertId NameOf(string machine, ExpertId expert)

@@ -9,6 +9,7 @@ using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Http.Joining;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Leases;
+using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -23,6 +24,11 @@ namespace Expert.Worker.Joining;
 /// <param name="Settings">Others, as <c>--Mesh:Inference:Threads=2</c>.</param>
 public sealed record JoinOptions(string Folder, string? Models, string BaseDirectory, JoinToken? Token, string[] Settings)
 {
+    public const string ExamplesNeedModel = "--examples describes a model of your own. Name it with --models.";
+
+    /// <summary>Of its only model. Null: those of last time where the models are too, else the catalogue's.</summary>
+    public ExampleQuestions? Examples { get; init; }
+
     internal JoinHooks Hooks { get; init; } = new();
 }
 
@@ -40,7 +46,10 @@ public static class JoinedWorker
             ?? throw Admission.NotJoined(options.Folder);
         var joined = folder.Joined;
         var models = options.Models ?? (options.Token is null ? ServedModels.Recall(options.Folder) : null);
-        var specs = models is null ? null : JoinedExperts.Name(joined.Machine, models, options.BaseDirectory);
+        var examples = options.Examples ?? (options.Models is null && models is not null ? ServedModels.RecallExamples(options.Folder) : null);
+        if (models is null && examples is not null)
+            throw new CatalogException(JoinOptions.ExamplesNeedModel);
+        var specs = models is null ? null : JoinedExperts.Name(joined.Machine, models, options.BaseDirectory, examples);
         var clock = new MeshClock(TimeProvider.System);
         using var identity = Admission.IdentityOf(folder);
         using var entrance = new Entrance(folder, new(joined.Mesh, joined.Authority), identity, clock, say) { Connect = options.Hooks.Connect };
@@ -77,7 +86,7 @@ public static class JoinedWorker
         async Task EnterAsync(CancellationToken ended)
         {
             await entrance.JoinAsync([.. specs.Select(s => s.Id)], options.Token, ended);
-            ServedModels.Keep(options.Folder, models);
+            ServedModels.Keep(options.Folder, models, examples);
             await app.StartAsync(ended);   // only now, with the genesis: it is governed from its first answer on
             _ = new StandingWatch(
                 () => experts.All.Count(expert => expert.HasStreams), token => entrance.AnyAsync(gateway => gateway.StandingAsync(token), token), experts.OnRejected, say, clock)

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
 using Mesh.Hub;
@@ -20,7 +21,19 @@ internal static class ServedModels
         return models != ModelFetcher.CatalogueIn(CacheIn(folder)) || IsComplete(models) ? models : null;
     }
 
-    public static void Keep(string folder, string models) => DurableFile.Write(PathIn(folder), Encoding.UTF8.GetBytes(GivenPath.Here.ResolveAll(models)));
+    /// <summary>Those that came with the models of <see cref="Recall"/>.</summary>
+    /// <exception cref="CatalogException">The copy is damaged.</exception>
+    public static ExampleQuestions? RecallExamples(string folder) => File.Exists(ExamplesIn(folder)) ? ExamplesFile.Read(ExamplesIn(folder)) : null;
+
+    /// <summary>The examples are copied, so that their file may be deleted.</summary>
+    public static void Keep(string folder, string models, ExampleQuestions? examples = null)
+    {
+        if (examples is not { Count: > 0 })
+            File.Delete(ExamplesIn(folder));
+        DurableFile.Write(PathIn(folder), Encoding.UTF8.GetBytes(GivenPath.Here.ResolveAll(models)));
+        if (examples is { Count: > 0 })
+            DurableFile.Write(ExamplesIn(folder), JsonSerializer.SerializeToUtf8Bytes(examples));
+    }
 
     /// <summary>For a machine that has a certificate.</summary>
     /// <param name="services">Of a worker.</param>
@@ -66,6 +79,8 @@ internal static class ServedModels
     }
 
     private static string CacheIn(string folder) => Path.Combine(folder, "fetched");
+
+    private static string ExamplesIn(string folder) => Path.Combine(folder, "examples.json");
 
     private static string PathIn(string folder) => Path.Combine(folder, "served.txt");
 }

@@ -6,6 +6,7 @@ using Expert.Worker.Joining;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Members;
+using Mesh.Platform.Catalog;
 using Mesh.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -19,7 +20,7 @@ namespace Expert.Worker.Tests.Joining;
 public sealed class JoinedExpertsTests : IAsyncLifetime
 {
     private const long Budget = 15_000_000;
-    private static readonly ExpertSpec Unix = Checkout.Spec("unix"), Code = Checkout.Spec("code");
+    private static readonly ExpertSpec Unix = Checkout.Spec("unix") with { Examples = ["a", "b", "c", "d", "e"] }, Code = Checkout.Spec("code");
     private readonly ScriptedLoader _loader = new() { MemoryBytes = 10_000_000 };
     private readonly TcpClient _line = new();
     private Func<ExpertStatus, ExpertStatus> _says = status => status;
@@ -52,6 +53,28 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
         Assert.Equal(await _gateway.Services.GetRequiredService<ModelIdentities>().DigestAsync(atWorker), unix.Model!.Digest);
         Assert.Matches("^[0-9a-f]{64}$", code.Model!.Digest);
         Assert.NotEqual(unix.Model.Digest, code.Model.Digest);
+    }
+
+    [Fact]
+    public async Task The_examples_of_a_model_reach_the_gateway_in_its_card_and_are_no_news_while_they_stay()
+    {
+        Assert.Equal(Unix.Examples!, (await ReachAsync(Unix)).Model!.Examples!);
+        Assert.Null((await ReachAsync(Code)).Model!.Examples);
+        var experts = _endpoints.Services.GetRequiredService<JoinedExperts>();
+        Assert.Equal(experts.Describe()[0].Model, experts.Describe()[0].Model);
+    }
+
+    [Fact]
+    public void Given_examples_are_for_one_model_and_are_remembered_with_it()
+    {
+        using var folder = new TemporaryFolder();
+        var examples = ExampleQuestions.OrNull(Unix.Examples)!;
+        Assert.Same(examples, Assert.Single(JoinedExperts.Name("sam", Code.ModelPath, folder.Path, examples)).Examples);
+        Assert.Contains("for one model", Assert.Throws<CatalogException>(() => JoinedExperts.Name("sam", $"{Unix.ModelPath};{Code.ModelPath}", folder.Path, examples)).Message);
+        ServedModels.Keep(folder.Path, Code.ModelPath, examples);
+        Assert.Equal(examples, ServedModels.RecallExamples(folder.Path));
+        ServedModels.Keep(folder.Path, Unix.ModelPath);
+        Assert.Null(ServedModels.RecallExamples(folder.Path));
     }
 
     [Fact]

@@ -39,6 +39,18 @@ public sealed class ProposeVerbTests : ServedTests
     }
 
     [Fact]
+    public async Task Examples_are_read_from_a_file()
+    {
+        var file = Path.Combine(Mesh.Data, "examples.txt");
+        await File.WriteAllTextAsync(file, "a\nb\nc\nd\ne\n");
+        var admit = await ProposeAsync(["admit-expert", "chemistry", "--model", "/models/c.gguf", "--examples", file]);
+        Assert.Equal(5, Assert.IsType<AdmitExpert>(Mesh.State.Proposals[admit].Act.Operation).Spec.Examples!.Count);
+        var (set, cleared) = (await ProposeAsync(["examples", "code", "--examples", file]), await ProposeAsync(["examples", "code", "--none"]));
+        Assert.Equal([5, 0], new[] { set, cleared }.Select(hash => Assert.IsType<SetExamples>(Mesh.State.Proposals[hash].Act.Operation).Examples.Count));
+        Assert.Contains("either --examples", (await Cli.RunAsync("propose", "examples", "code", "--as", "eve", "--reason", "x")).Error);
+    }
+
+    [Fact]
     public async Task Operations_of_an_admin_are_typed_too()
     {
         var policy = Path.Combine(Mesh.Data, "policy.json");

@@ -61,7 +61,17 @@ public sealed class InstallVerbTests : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(_folder.Path));
     }
 
+    [Fact]
+    public async Task The_service_of_a_joined_machine_gets_its_examples_which_need_a_model()
+    {
+        var file = _folder.Write("examples.txt", "a\nb\nc\nd\ne\n");
+        var ran = await _mesh.RunAsync("service", "install", "join", Token, "--models", Checkout.Model("code"), "--examples", file, "--print");
+        Assert.Contains("--examples=", ran.Output);
+        Assert.Contains("Name it with --models", (await _mesh.RunAsync("service", "install", "join", Token, "--examples", file, "--print")).Error);
+    }
+
     [Theory]
+    [InlineData("join --examples absent.txt", "The examples cannot be read")]
     [InlineData("--prnt", "Unknown option '--prnt'. Did you mean --print?")]
     [InlineData("joyn", "Unknown command 'joyn'. Did you mean join?")]
     [InlineData("up --port=9000", "Unknown option '--port'.")]

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Operations;
+using Mesh.Platform.Catalog;
 using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Verbs.Governance;
@@ -53,9 +54,10 @@ internal static class ProposeExperts
             Description = $"Workers to run it on, 1 to {ExpertSpec.MaxReplicas}. Default: 1.",
             CustomParser = result => Number(result),
         };
+        var examples = ExamplesOption();
         var command = new Verb("admit-expert", "Add or replace an expert.", "mesh propose admit-expert chemistry --model /models/chemistry.gguf --reason 'asked for by the lab'")
         {
-            name, model, adapters, threads, layers, context, description, replicas,
+            name, model, adapters, threads, layers, context, description, replicas, examples,
         };
         ProposalFlow.Attach(command, terminal, arguments => new AdmitExpert(new()
         {
@@ -67,6 +69,7 @@ internal static class ProposeExperts
             ContextLength = arguments.GetValue(context),
             Description = arguments.GetValue(description),
             Replicas = arguments.GetValue(replicas) ?? 1,
+            Examples = ExamplesIn(arguments.GetValue(examples)),
         }));
         return command;
     }
@@ -79,8 +82,35 @@ internal static class ProposeExperts
         return command;
     }
 
+    public static Command Examples(Terminal terminal)
+    {
+        var (expert, examples, none) = (Expert(), ExamplesOption(), new Option<bool>("--none") { Description = "Clear them." });
+        var command = new Verb("examples", "Change an expert's example questions.", "mesh propose examples code --examples code.txt --reason 'it gets too few'") { expert, examples, none };
+        ProposalFlow.Attach(command, terminal, async context =>
+        {
+            var given = ExamplesIn(context.Arguments.GetValue(examples));
+            return given is null != context.Arguments.GetValue(none) ? throw ToolException.Usage("Give either --examples FILE or --none.")
+                : new SetExamples(await OwnExpertAsync(context, context.Arguments.GetValue(expert), mayBeJoined: true), given ?? ExampleQuestions.None);
+        });
+        return command;
+    }
+
+    private static Option<string?> ExamplesOption() => new("--examples") { Description = "5 to 20 questions of its field, one per line.", HelpName = "file" };
+
+    private static ExampleQuestions? ExamplesIn(string? file)
+    {
+        try
+        {
+            return file is null ? null : ExamplesFile.Read(file);
+        }
+        catch (CatalogException fault)
+        {
+            throw ToolException.Usage(fault.Message);
+        }
+    }
+
     /// <summary>Governance does not know the catalogue, so it would take a vote that has no effect. Where no router answers, the name is believed.</summary>
-    private static async Task<ExpertId> OwnExpertAsync(ProposalContext context, ExpertId id)
+    private static async Task<ExpertId> OwnExpertAsync(ProposalContext context, ExpertId id, bool mayBeJoined = false)
     {
         IReadOnlyList<ExpertAnswer> experts;
         try
@@ -96,7 +126,7 @@ internal static class ProposeExperts
         {
             null => throw new ToolException(ExitCode.Refused, $"There is no expert '{id}'. `mesh experts` lists them."),
             { ReplicaOf: { } first } => throw new ToolException(ExitCode.Refused, $"'{id}' is a replica of the expert '{first}'. Name that expert instead."),
-            _ when machines?.Any(machine => machine.Experts.Contains(id)) == true =>
+            _ when !mayBeJoined && machines?.Any(machine => machine.Experts.Contains(id)) == true =>
                 throw new ToolException(ExitCode.Refused, $"'{id}' runs on a joined machine. To add a replica, join another machine with the same model."),
             var found => ExpertId.TryParse(found.Id, out var named) ? named : id,
         };

@@ -53,9 +53,11 @@ internal static class JoinVerb
             Description = "Models to serve, as in Mesh__Models: a file, a folder, ollama:NAME or lmstudio:NAME. "
                 + "Default: with a token, those that the mesh needs most and that fit; without one, the same as last time.",
         };
+        var examples = new Option<string?>("--examples") { Description = "5 to 20 questions of your model's field, one per line.", HelpName = "file" };
         var data = new Option<string?>("--data") { Description = "State folder. Default: joined in the data folder." };
         command.Add(token);
         command.Add(models);
+        command.Add(examples);
         command.Add(data);
         command.TreatUnmatchedTokensAsErrors = true;
         command.Does(terminal, async (arguments, cancellationToken) =>
@@ -67,7 +69,10 @@ internal static class JoinVerb
                 var all = arguments.GetValue(models) is { } list ? Preset.ExpandAll(list, Installation.Models) : null;
                 foreach (var notice in ModelCatalog.Notices(all ?? "", Environment.CurrentDirectory))
                     terminal.Say($"{notice}");
-                return await work(arguments, new(folder, all, Environment.CurrentDirectory, given, []), cancellationToken);
+                var questions = arguments.GetValue(examples) is { } file ? ExamplesFile.Read(file) : null;
+                if (questions is not null && all is null && given is not null)
+                    throw ToolException.Usage(JoinOptions.ExamplesNeedModel);
+                return await work(arguments, new(folder, all, Environment.CurrentDirectory, given, []) { Examples = questions }, cancellationToken);
             }
             catch (JoinRefusedException refused)
             {
