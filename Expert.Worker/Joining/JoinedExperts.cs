@@ -76,7 +76,8 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
             throw new JoinRefusedException($"A machine must have 1 to {Machine.MostExperts} models; there are {specs.Count}. Name the ones that you want, separated by ';'.");
         if (examples is not null && specs.Count > 1)
             throw new CatalogException($"--examples is for one model, but there are {specs.Count}. Give each its own \"examples\" in a catalogue, and name that with --models.");
-        return specs.Count == 1 ? [specs[0] with { Id = ExpertId.Parse(machine), Examples = examples ?? specs[0].Examples }] : [.. specs.Select(s => s with { Id = NameOf(machine, s.Id) })];
+        return specs.Count == 1 ? [specs[0] with { Id = ExpertId.Parse(machine), Examples = examples ?? specs[0].Examples }]
+            : [.. specs.Select(s => s with { Id = NameOf(machine, s.Id) })];
     }
 
     private static ExpertId NameOf(string machine, ExpertId expert)

@@ -65,7 +65,8 @@ internal sealed class CatalogueFile(string file, string? endpoint)
             GpuLayers = entry.GpuLayers ?? ExpertSpec.FittingLayers,
             ContextLength = entry.ContextLength,
             Description = entry.Description,
-            Examples = entry.Examples is null ? null : ExampleQuestions.TryCreate(entry.Examples, out var examples, out var fault) ? examples : throw Wrong($"{at}.examples", fault),
+            Examples = entry.Examples is null ? null
+                : ExampleQuestions.TryCreate(entry.Examples, out var examples, out var fault) ? examples : throw Wrong($"{at}.examples", fault),
             ChatTemplate = entry.ChatTemplate is null ? null : TemplateOf(entry.ChatTemplate, $"{at}.chat_template"),
         };
     }

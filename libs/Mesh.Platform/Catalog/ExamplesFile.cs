@@ -29,7 +29,8 @@ public static class ExamplesFile
         var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         JsonElement[] values = Parse(text) is { ValueKind: JsonValueKind.Array } array ? [.. array.EnumerateArray()] : [.. lines.Select(Parse)];
         if (Array.FindIndex(values, value => value.ValueKind == JsonValueKind.Undefined) is not (>= 0 and var plain))
-            return [.. values.Select((value, i) => QuestionOf(value) ?? throw Wrong(path, $"has an entry that is neither a string nor an object with a 'question' (number {i + 1})."))];
+            return [.. values.Select((value, i) => QuestionOf(value)
+                ?? throw Wrong(path, $"has an entry that is neither a string nor an object with a 'question' (number {i + 1})."))];
         return Path.GetExtension(path).ToLowerInvariant() switch
         {
             ".json" => throw Wrong(path, "is not a valid JSON array."),

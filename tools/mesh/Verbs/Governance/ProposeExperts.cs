@@ -85,7 +85,8 @@ internal static class ProposeExperts
     public static Command Examples(Terminal terminal)
     {
         var (expert, examples, none) = (Expert(), ExamplesOption(), new Option<bool>("--none") { Description = "Clear them." });
-        var command = new Verb("examples", "Change an expert's example questions.", "mesh propose examples code --examples code.txt --reason 'it gets too few'") { expert, examples, none };
+        var command = new Verb("examples", "Change an expert's example questions.",
+            "mesh propose examples code --examples code.txt --reason 'it gets too few'") { expert, examples, none };
         ProposalFlow.Attach(command, terminal, async context =>
         {
             var given = ExamplesIn(context.Arguments.GetValue(examples));
