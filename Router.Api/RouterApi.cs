@@ -119,12 +119,12 @@ public static class RouterApi
     private static ModelServer CreateServer(IServiceProvider provider) => new(
         provider.GetRequiredService<ModelDirectory>(),
         [
-            ActivatorUtilities.CreateInstance<GovernanceFilter>(provider),
-            new GateFilter(),
-            provider.GetRequiredService<Guide>(),
             ActivatorUtilities.CreateInstance<ReceiptFilter>(provider),
             ActivatorUtilities.CreateInstance<LabelFilter>(provider),
             ActivatorUtilities.CreateInstance<ObservationFilter>(provider),
+            ActivatorUtilities.CreateInstance<GovernanceFilter>(provider),
+            new GateFilter(),
+            provider.GetRequiredService<Guide>(),
         ],
         provider.GetRequiredService<IOptions<RouterOptions>>().Value.MaxTokens, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<ModelServer>>());
 

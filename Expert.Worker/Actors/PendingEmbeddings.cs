@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Expert.Worker.Experts;
-using Mesh.Contracts.Experts;
 
 namespace Expert.Worker.Actors;
 
@@ -28,7 +27,7 @@ internal sealed class PendingEmbeddings(TimeSpan turn, TimeProvider time)
         {
             if (_pending.Count == MostPending)
                 throw new InvalidOperationException("Too many texts are waiting to be embedded.");
-            _pending[key] = work = (EmbedAsync(expert, EmbeddingCodec.ReadTexts(texts), EmbeddingCodec.AsksLastState(texts)), time.GetTimestamp());
+            _pending[key] = work = (expert.EmbedAsync(texts), time.GetTimestamp());
         }
         try
         {
@@ -45,13 +44,5 @@ internal sealed class PendingEmbeddings(TimeSpan turn, TimeProvider time)
             _pending.Remove(key);
             throw;
         }
-    }
-
-    private static async Task<byte[]> EmbedAsync(HostedExpert expert, IReadOnlyList<int[]> texts, bool isLastState)
-    {
-        var vectors = new List<float[]>();
-        foreach (var text in texts)
-            vectors.Add(await expert.EmbedAsync(text, isLastState));
-        return EmbeddingCodec.Write(vectors);
     }
 }

@@ -164,15 +164,21 @@ internal sealed class HostedExpert : IProgress<float>
         return default;
     }
 
-    /// <inheritdoc cref="IExpertBackend.EmbedAsync"/>
+    /// <summary>Answers a request of <see cref="EmbeddingCodec"/> or <see cref="StateCodec"/>.</summary>
+    /// <exception cref="ArgumentException">The texts are malformed or beyond the bounds.</exception>
     /// <exception cref="InvalidOperationException">It is not loaded.</exception>
-    public async Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState)
+    public async Task<byte[]> EmbedAsync(byte[] texts)
     {
         var backend = _backend ?? throw new InvalidOperationException($"Expert '{Spec.Id}' is {State.ToString().ToLowerInvariant()}.");
         Interlocked.Increment(ref _embeddings);
         try
         {
-            return await (isLastState ? backend.LastStateAsync(tokens, Stopping) : backend.EmbedAsync(tokens, Stopping));
+            if (StateCodec.AsksStates(texts))
+                return StateCodec.Write(await backend.StatesAsync(StateCodec.ReadTexts(texts), Stopping));
+            var vectors = new List<float[]>();
+            foreach (var text in EmbeddingCodec.ReadTexts(texts))
+                vectors.Add(await (EmbeddingCodec.AsksLastState(texts) ? backend.LastStateAsync(text, Stopping) : backend.EmbedAsync(text, Stopping)));
+            return EmbeddingCodec.Write(vectors);
         }
         finally
         {

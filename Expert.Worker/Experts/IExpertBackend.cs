@@ -39,6 +39,10 @@ public interface IExpertBackend : IAsyncDisposable
     /// <exception cref="ArgumentException">As for an embedding, or it has no such state.</exception>
     Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => throw new ArgumentException("This expert does not expose its hidden state.");
 
+    /// <summary>For each text, the normalised final hidden state at each token.</summary>
+    /// <exception cref="ArgumentException">As <see cref="LastStateAsync"/>.</exception>
+    Task<float[][][]> StatesAsync(IReadOnlyList<int[]> texts, CancellationToken cancellationToken) => throw new ArgumentException("This expert does not expose its hidden states.");
+
     /// <summary>Completes when no step runs.</summary>
     Task DrainAsync(CancellationToken cancellationToken);
 }

@@ -151,6 +151,8 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
         public Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => expert.LastStateAsync(tokens, cancellationToken);
 
+        public Task<float[][][]> StatesAsync(IReadOnlyList<int[]> texts, CancellationToken cancellationToken) => expert.StatesAsync(texts, cancellationToken);
+
         public Task DrainAsync(CancellationToken cancellationToken) => expert.DrainAsync(cancellationToken);
 
         public ValueTask DisposeAsync() => expert.DisposeAsync();

@@ -89,6 +89,9 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
     public Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) =>
         VectorAsync(EmbeddingCodec.Write([tokens], isLastState: true), cancellationToken);
 
+    public async Task<float[][][]> StatesAsync(IReadOnlyList<int[]> texts, CancellationToken cancellationToken) =>
+        StateCodec.ReadStates(await AskEmbeddingAsync(StateCodec.Write(texts), cancellationToken), texts);
+
     /// <summary>What it says to compute with; audits show whether it does.</summary>
     public async Task<string> IdentifyAsync(CancellationToken cancellationToken) =>
         await tunnel.AskAsync($"/experts/{id}/identity", null, Long, cancellationToken) is { Length: <= 128 } told ? Encoding.UTF8.GetString(told) : "";
@@ -151,5 +154,8 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
     }
 
     private async Task<float[]> VectorAsync(byte[] text, CancellationToken cancellationToken) =>
-        EmbeddingCodec.ReadVectors(await tunnel.Lease.HoldAsync(() => tunnel.AskAsync($"/experts/{id}/embedding", text, Long, cancellationToken)), 1)[0];
+        EmbeddingCodec.ReadVectors(await AskEmbeddingAsync(text, cancellationToken), 1)[0];
+
+    private async Task<byte[]> AskEmbeddingAsync(byte[] texts, CancellationToken cancellationToken) =>
+        await tunnel.Lease.HoldAsync(() => tunnel.AskAsync($"/experts/{id}/embedding", texts, Long, cancellationToken));
 }

@@ -40,8 +40,8 @@ internal static class JoinedEndpoints
         var halted = Results.Problem(HaltRule.Reason, statusCode: StatusCodes.Status503ServiceUnavailable);
         if (await lease.WaitAsync(request.HttpContext.RequestAborted) is not { } held)
             return halted;
-        var vector = await expert.EmbedAsync(EmbeddingCodec.ReadTexts(bytes)[0], EmbeddingCodec.AsksLastState(bytes));
-        return held.IsCancellationRequested ? halted : Results.Bytes(EmbeddingCodec.Write([vector]));
+        var vectors = await expert.EmbedAsync(bytes);
+        return held.IsCancellationRequested ? halted : Results.Bytes(vectors);
     }
 
     private static async Task<IResult> RejectAsync(string name, HttpRequest request, [FromServices] JoinedExperts experts)

@@ -14,21 +14,25 @@ internal sealed class ActorEmbedder(IExpertActors actors, IOptions<EnsembleOptio
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     public Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken) =>
-        EmbedAsync(expert, texts, isLastState: false, cancellationToken);
+        InTimeAsync<IReadOnlyList<float[]>>(expert, async stop =>
+        {
+            var vectors = new List<float[]>();
+            foreach (var batch in Batches(texts))
+                vectors.AddRange(EmbeddingCodec.ReadVectors(await AskAsync(expert.Replica, EmbeddingCodec.Write(batch), options.Value.NoExpertGrace, stop), batch.Count));
+            return vectors;
+        }, cancellationToken);
 
-    public async Task<float[]> LastStateAsync(ExpertPeer expert, int[] text, CancellationToken cancellationToken) =>
-        (await EmbedAsync(expert, [text], isLastState: true, cancellationToken))[0];
+    /// <summary>An answer can go on without the states, so it does not wait for an actor that fails.</summary>
+    public Task<float[][][]> StatesAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken) =>
+        InTimeAsync(expert, async stop => StateCodec.ReadStates(await AskAsync(expert.Replica, StateCodec.Write(texts), TimeSpan.Zero, stop), texts), cancellationToken);
 
-    private async Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, bool isLastState, CancellationToken cancellationToken)
+    private async Task<T> InTimeAsync<T>(ExpertPeer expert, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(Limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            var vectors = new List<float[]>();
-            foreach (var batch in Batches(texts))
-                vectors.AddRange(await EmbedAsync(expert.Replica, batch, isLastState, either.Token));
-            return vectors;
+            return await work(either.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -40,15 +44,8 @@ internal sealed class ActorEmbedder(IExpertActors actors, IOptions<EnsembleOptio
         }
     }
 
-    private async Task<float[][]> EmbedAsync(ReplicaId replica, IReadOnlyList<ReadOnlyMemory<int>> batch, bool isLastState, CancellationToken cancellationToken)
-    {
-        var texts = EmbeddingCodec.Write(batch, isLastState);
-        // An answer can go on without the last state, so it does not wait for an actor that fails.
-        var grace = isLastState ? TimeSpan.Zero : options.Value.NoExpertGrace;
-        var vectors = await PatientCall.AskAsync(
-            async () => await actors.EmbedAsync(replica, texts, cancellationToken) is { Length: > 0 } done ? done : null, grace, time, cancellationToken);
-        return EmbeddingCodec.ReadVectors(vectors, batch.Count);
-    }
+    private async Task<byte[]> AskAsync(ReplicaId replica, byte[] texts, TimeSpan grace, CancellationToken cancellationToken) => await PatientCall.AskAsync(
+        async () => await actors.EmbedAsync(replica, texts, cancellationToken) is { Length: > 0 } done ? done : null, grace, time, cancellationToken);
 
     private static IEnumerable<IReadOnlyList<ReadOnlyMemory<int>>> Batches(IReadOnlyList<int[]> texts)
     {

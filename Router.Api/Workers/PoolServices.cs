@@ -3,9 +3,11 @@ using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Governance.Http.Hosting;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Mesh.Pools.Questions;
 using Mesh.Pools.Queueing;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -26,7 +28,8 @@ internal static class PoolServices
     {
         services.AddOptions<EnsembleOptions>().BindConfiguration(Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<EnsembleOptions>, ValidateEnsembleOptions>();
-        services.AddSingleton<GateSource>();
+        services.AddSingleton<GateSource>().AddHostedService<GateWarmer>();
+        services.AddSingleton(provider => new ProfileFolder(Path.Combine(GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), "readers")));
         services.TryAddSingleton<TokenLoopFactory>(provider => (experts, settings) => new EnsembleTokenLoop(
             experts, settings.Options, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<EnsembleTokenLoop>>(),
             provider.GetServices<IGatePrior>(), settings.GateModel,
@@ -65,7 +68,9 @@ internal static class PoolServices
             Experts = family,
             Tokenizers = tokenizers,
             Settings = settings,
-            GateReader = new(embedder, tokenizers, options.QuestionTimeout, time, provider.GetRequiredService<ILogger<GateReader>>()),
+            GateReader = new(
+                embedder, tokenizers, new(provider.GetRequiredService<IExpertDirectory>(), expert => provider.GetRequiredService<IExpertFamilies>().Of(expert) == family, time),
+                provider.GetRequiredService<ProfileFolder>(), options.QuestionTimeout, time, provider.GetRequiredService<ILogger<GateReader>>()),
             Loop = provider.GetRequiredService<TokenLoopFactory>()(family, settings),
             Embedder = embedder,
             Queue = new(limits, background, provider.GetRequiredService<Shutdown>(), provider.GetRequiredService<IPoolRules>(), time, family),

@@ -10,7 +10,7 @@ using Mesh.Inference.Threads;
 namespace Mesh.Inference;
 
 /// <summary>
-/// Normalised embeddings, pooled as the model's file says, in a context of their own, made when first asked for and as long as the texts need. One text at a time.
+/// Normalised embeddings, pooled as the model's file says, in a context of their own, made when first asked for and as long as the texts need. One call at a time.
 /// A decoder reads a text in pieces, which are pooled here; an encoder must see it whole, and llama.cpp pools.
 /// </summary>
 /// <param name="most">Threads that it may get.</param>
@@ -20,6 +20,10 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
     private const int Piece = 128;
 
     private const int ShortContext = 512;
+
+    /// <summary>Texts whose states are computed side by side.</summary>
+    private const int SideBySide = 16;
+
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly bool _isWhole = facts.IsEncoder || facts.Pooling == Pooling.Rank;
     private ContextHandle? _context;
@@ -31,19 +35,15 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
 
     private bool IsPooledByLibrary => _isWhole && facts.Pooling != Pooling.None;
 
+    /// <summary>A recurrent model would need memory for a state of each.</summary>
+    private int Sequences => _isWhole || model.IsRecurrent ? 1 : SideBySide;
+
     /// <param name="isLastState">The last token's state alone, whatever the file says. For decoders only.</param>
-    public async Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState, CancellationToken cancellationToken)
-    {
-        await _turn.WaitAsync(cancellationToken);
-        try
-        {
-            return await Task.Run(() => Embed(tokens.Span, isLastState), cancellationToken);
-        }
-        finally
-        {
-            _turn.Release();
-        }
-    }
+    public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState, CancellationToken cancellationToken) =>
+        InTurnAsync(() => Embed(tokens.Span, isLastState), cancellationToken);
+
+    /// <summary>For each text, the normalised state at each token. The texts share their batches. For decoders only.</summary>
+    public Task<float[][][]> StatesAsync(IReadOnlyList<int[]> texts, CancellationToken cancellationToken) => InTurnAsync(() => States(texts), cancellationToken);
 
     public void Dispose()
     {
@@ -63,6 +63,50 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
         // No budget has room for a second long cache that stays.
         if (_room > ContextPlan.Usual)
             Free();
+        return Normalised(vector);
+    }
+
+    private async Task<T> InTurnAsync<T>(Func<T> work, CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken);
+        try
+        {
+            return await Task.Run(work, cancellationToken);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private float[][][] States(IReadOnlyList<int[]> texts)
+    {
+        if (_isWhole)
+            throw new ArgumentException("A model that only embeds or ranks has no hidden states.", nameof(texts));
+        if (texts.Max(text => text.Length) is var longest && (_context is null || longest > _room))
+            Create(longest);
+        var states = texts.Select(text => new float[text.Length][]).ToArray();
+        for (int first = 0, end; first < texts.Count; first = end)
+        {
+            var tokens = new List<(int Text, int Position)>();
+            for (end = first; end < texts.Count && end - first < Sequences && tokens.Count + texts[end].Length <= _room; end++)
+                tokens.AddRange(Enumerable.Range(0, texts[end].Length).Select(position => (end, position)));
+            _context!.Clear();
+            foreach (var piece in tokens.Chunk(_context.BatchTokens))
+            {
+                _batch!.Clear();
+                foreach (var (text, position) in piece)
+                    _batch.Add(texts[text][position], position, text - first, output: true);
+                DecodeBatch(piece.Length);
+                for (var i = 0; i < piece.Length; i++)
+                    states[piece[i].Text][piece[i].Position] = Normalised(_context.TokenEmbedding(i, model.EmbeddingLength).ToArray());
+            }
+        }
+        return states;
+    }
+
+    private float[] Normalised(float[] vector)
+    {
         var norm = TensorPrimitives.Norm<float>(vector);
         if (!float.IsFinite(norm))
             throw new InvalidOperationException("The model computed an embedding that is not finite.");
@@ -106,10 +150,15 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
         _batch!.Clear();
         for (var i = 0; i < tokens.Length; i++)
             _batch.Add(tokens[i], start + i, 0, output: true);
-        _context!.UseThreads(threads.Begin(tokens.Length).Threads);
+        DecodeBatch(tokens.Length);
+    }
+
+    private void DecodeBatch(int tokens)
+    {
+        _context!.UseThreads(threads.Begin(tokens).Threads);
         var begun = Stopwatch.GetTimestamp();
-        var result = _context.Decode(_batch.Native);
-        threads.End(tokens.Length, Stopwatch.GetElapsedTime(begun), isLate: false);
+        var result = _context.Decode(_batch!.Native);
+        threads.End(tokens, Stopwatch.GetElapsedTime(begun), isLate: false);
         if (result != DecodeResult.Ok)
             throw new InvalidOperationException($"llama_decode returned {result}.");
     }
@@ -123,6 +172,8 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
         parameters.BatchTokens = parameters.MicroBatchTokens = (uint)(_isWhole ? room : Math.Min(room, Piece));
         parameters.Threads = parameters.BatchThreads = most;
         parameters.Embeddings = 1;
+        if (Sequences > 1)
+            (parameters.MaxSequences, parameters.UnifiedKv) = ((uint)Sequences, 1);
         parameters.Pooling = (int)(IsPooledByLibrary ? facts.Pooling : Pooling.None);
         try
         {

@@ -156,6 +156,15 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <exception cref="ArgumentException">No tokens, more than the context holds, an id outside the vocabulary, or a model that predicts no tokens.</exception>
     public Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken = default) => EmbedAsync(tokens, isLastState: true, cancellationToken);
 
+    /// <summary>For each text, the normalised final hidden state at each of its tokens. The texts are read side by side.</summary>
+    /// <exception cref="ArgumentException">As <see cref="LastStateAsync"/>.</exception>
+    public Task<float[][][]> StatesAsync(IReadOnlyList<int[]> texts, CancellationToken cancellationToken = default)
+    {
+        foreach (var text in texts)
+            CheckText(text);
+        return _embedder.StatesAsync(texts, cancellationToken);
+    }
+
     /// <summary>A copy of what the cache holds of a session; null: nothing.</summary>
     internal Task<SequenceState?> ReadStateAsync(SessionId session, CancellationToken cancellationToken) =>
         _lanes[_table.LaneOf(session, begins: false)].Loop.ReadStateAsync(session).WaitAsync(cancellationToken);
@@ -178,10 +187,15 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
 
     private Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState, CancellationToken cancellationToken)
     {
+        CheckText(tokens);
+        return _embedder.EmbedAsync(tokens, isLastState, cancellationToken);
+    }
+
+    private void CheckText(ReadOnlyMemory<int> tokens)
+    {
         ObjectDisposedException.ThrowIf(_disposed != 0, this);
         if (tokens.IsEmpty || tokens.Length > Card.ContextLength || tokens.Span.IndexOfAnyExceptInRange(0, Card.VocabularySize - 1) >= 0)
             throw new ArgumentException($"An embedding takes 1 to {Card.ContextLength} tokens of this vocabulary.", nameof(tokens));
-        return _embedder.EmbedAsync(tokens, isLastState, cancellationToken);
     }
 
     private bool IsSound(StepRequest request) =>

@@ -46,6 +46,15 @@ internal sealed class ModelClaim(
             residency.Preload(expert, evicts: false);
     }
 
+    /// <summary>
+    /// An untrusted expert of another family would write alone, where nobody caps its weight. One that does not fit into memory beside the members would wait for
+    /// this very request.
+    /// </summary>
+    /// <inheritdoc cref="ModelLease.Reaches"/>
+    public bool Reaches(ExpertId expert, bool anyFamily) =>
+        (chooser.PoolOf(expert) == Choice.Pool ? Choice.IsPartial : (Choice.IsOpen || Choice.IsPartial) && anyFamily && !experts.IsUntrusted(expert))
+        && _replicas.CanAnswer(expert) && _replicas.Member(expert) is { Model.EmbeddingsOnly: false } member && Residency.Shortage([.. Members, member], 0) is null;
+
     /// <summary>Starts the load, and waits until llama.cpp has accepted the vocabulary. The router can then read it while the worker reads the weights.</summary>
     public async Task BeginAsync(CancellationToken cancellationToken)
     {

@@ -65,6 +65,10 @@ public sealed class ModelLease : IDisposable
         (Wanted, _routing) = (_claim.Wanted, null);
     }
 
+    /// <summary>Whether the default ensemble may hand a question to an expert that this lease does not hold.</summary>
+    /// <param name="anyFamily">Also to one of another family.</param>
+    public bool Reaches(ExpertId expert, bool anyFamily) => _claim.Reaches(expert, anyFamily);
+
     /// <summary>Waits until the model is loaded. It stays so until the lease is disposed.</summary>
     /// <param name="longest">Tokens of the longest prompt.</param>
     /// <param name="tokens">Of all prompts and answers together, as far as that is known.</param>

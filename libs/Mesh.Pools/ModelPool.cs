@@ -3,6 +3,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Questions;
 using Mesh.Pools.Queueing;
 
 namespace Mesh.Pools;
@@ -37,7 +38,11 @@ public sealed class ModelPool : IDisposable
         PeerIndex.Of(Experts.Peers).ReplicasOf(writer.Id).Where(peer => routing.Experts.Admits(peer) && peer.Card.ContextLength >= writer.Card.ContextLength)
             .MinBy(peer => peer.Backlog) ?? writer;
 
-    public void Dispose() => Queue.Dispose();
+    public void Dispose()
+    {
+        GateReader.Dispose();
+        Queue.Dispose();
+    }
 }
 
 /// <summary>The pools, which come and go with their experts.</summary>

@@ -5,6 +5,7 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Mesh.Pools.Questions;
 using Mesh.Pools.Queueing;
 using Mesh.Simulation.Experts;
 using Mesh.Templates;
@@ -22,9 +23,13 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolSource, IPoolRules, IEmbe
     private readonly List<ExpertStatus> _experts = [];
 
     /// <param name="families">Of each pool its chat template, and the names of its experts. The one named "encoder" only embeds.</param>
-    public ToyMesh(params (string Template, string[] Experts)[] families)
+    public ToyMesh(params (string Template, string[] Experts)[] families) : this(64, families)
     {
-        All = [.. families.Select(family => CreatePool(family.Template, family.Experts))];
+    }
+
+    public ToyMesh(int contextLength, params (string Template, string[] Experts)[] families)
+    {
+        All = [.. families.Select(family => CreatePool(family.Template, family.Experts, contextLength))];
         Models = new(this, this, this, _residency, TimeSpan.FromMinutes(1), TimeProvider.System);
     }
 
@@ -39,6 +44,10 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolSource, IPoolRules, IEmbe
     public IReadOnlyList<EnsembleSpec> Ensembles { get; set; } = [];
 
     public Dictionary<string, string[]> Aliases { get; } = [];
+
+    public Dictionary<string, string[]> Examples { get; } = [];
+
+    public HashSet<string> Untrusted { get; } = [];
 
     public ModelDirectory Models { get; }
     public HashSet<string> Quarantined { get; } = [];
@@ -67,6 +76,10 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolSource, IPoolRules, IEmbe
 
     public IReadOnlyList<string> AliasesOf(ExpertId id) => Aliases.GetValueOrDefault(id.Value, []);
 
+    public IReadOnlyList<string> ExamplesOf(ExpertId id) => Examples.GetValueOrDefault(id.Value, []);
+
+    public bool IsUntrusted(ExpertId replica) => Untrusted.Contains(replica.Value);
+
     public bool IsOffline(ExpertId id) => false;
     public string? ModelPathOf(ExpertId id) => null;
     public bool Admits(ModelPool pool, ExpertId expert) => !Quarantined.Contains(expert.Value);
@@ -75,7 +88,10 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolSource, IPoolRules, IEmbe
     public Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<float[]>>([.. texts.Select(text => new float[] { text.Length })]);
 
-    public Task<float[]> LastStateAsync(ExpertPeer expert, int[] text, CancellationToken cancellationToken) => throw new NotSupportedException();
+    /// <summary>A reader that knows only which words a text has.</summary>
+    public Task<float[][][]> StatesAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken) =>
+        Task.FromResult(texts.Select(text => Enumerable.Repeat(WordStates.Of(All[0].Tokenizers.Current.Decode(text)), text.Length).ToArray()).ToArray());
+
     public Task<ExpertStatus> RegisterAsync(ExpertSpec spec, CancellationToken cancellationToken) => throw new NotSupportedException();
     public Task<bool> RemoveAsync(ExpertId id, CancellationToken cancellationToken) => throw new NotSupportedException();
     public Task<bool> SetOfflineAsync(ExpertId id, bool offline, CancellationToken cancellationToken) => throw new NotSupportedException();
@@ -92,10 +108,10 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolSource, IPoolRules, IEmbe
         _halt.Dispose();
     }
 
-    private ModelPool CreatePool(string template, string[] names)
+    private ModelPool CreatePool(string template, string[] names, int contextLength)
     {
         var tokenizers = new OneTokenizer(ModelTokenizer.Load(Checkout.Model("generalist"), template));
-        var toys = names.Select((name, i) => new ToyExpert(ExpertId.Parse(name), new(tokenizers.Current.VocabularySize, i + 1), contextLength: 64, entries: 64));
+        var toys = names.Select((name, i) => new ToyExpert(ExpertId.Parse(name), new(tokenizers.Current.VocabularySize, i + 1), contextLength, entries: 64));
         var experts = new SimulatedPool { Peers = [.. toys.Select(toy => new ExpertPeer(toy.Card with { EmbeddingsOnly = toy.Expert.Value == "encoder" }, toy))] };
         _experts.AddRange(experts.Peers.Select(peer => new ExpertStatus { Id = peer.Id, State = ExpertState.Ready, Model = peer.Card }));
         var limits = new QueueLimits(MaxConcurrent: 2, MaxQueued: 0, TimeSpan.FromMinutes(1), BackgroundShare: 0.1);
@@ -105,7 +121,9 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolSource, IPoolRules, IEmbe
             Experts = experts,
             Tokenizers = tokenizers,
             Settings = new(new()),
-            GateReader = new(this, tokenizers, TimeSpan.FromMinutes(1), TimeProvider.System, NullLogger<GateReader>.Instance),
+            GateReader = new(
+                this, tokenizers, new(this, expert => names.Contains(expert.Value), TimeProvider.System), new(null), TimeSpan.FromMinutes(1), TimeProvider.System,
+                NullLogger<GateReader>.Instance),
             Loop = new EnsembleTokenLoop(experts, new(), TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance),
             Embedder = this,
             Queue = new(limits, new(limits, TimeProvider.System), _shutdown, this, TimeProvider.System),

@@ -139,8 +139,16 @@ internal sealed partial class FakeExperts : IExpertDirectory, IExpertFamily, IEm
     /// <summary>The state of a gate's reader after a text.</summary>
     public Func<ExpertPeer, int[], CancellationToken, Task<float[]>>? OnRead { get; set; }
 
-    public Task<float[]> LastStateAsync(ExpertPeer expert, int[] text, CancellationToken cancellationToken) =>
-        OnRead?.Invoke(expert, text, cancellationToken) ?? ((LlamaExpert)expert.Channel).LastStateAsync(text, cancellationToken);
+    /// <summary>How many texts each call of a gate's reader had.</summary>
+    public System.Collections.Concurrent.ConcurrentQueue<int> ReadBatches { get; } = new();
+
+    public async Task<float[][][]> StatesAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken)
+    {
+        ReadBatches.Enqueue(texts.Count);
+        return OnRead is not { } read
+            ? await ((LlamaExpert)expert.Channel).StatesAsync(texts, cancellationToken)
+            : await Task.WhenAll(texts.Select(async text => Enumerable.Repeat(await read(expert, text, cancellationToken), text.Length).ToArray()));
+    }
 
     public IReadOnlyList<ExpertStatus> List() => [.. _known.Values];
 

@@ -26,7 +26,8 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
         var parts = await answerParts.OfAsync(weights, cancellationToken);
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, label, texts, parts).With(AnswerParts.MachinesOf(weights));
+        var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, label, texts, parts, Spans: SpansOf(completion))
+            .With(AnswerParts.MachinesOf(weights));
         if (node.Sign(SignedAct.TextOf(act))?.ToString() is not { } note)
             return null;
         try
@@ -42,6 +43,10 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
             return new(AnswerReceipt.Newest, note);
         }
     }
+
+    private static AnswerSpan[]? SpansOf(Completion completion) => completion.Best
+        .SelectMany((choice, number) => choice.Parts.Where(part => part.Expert is not null).Select(part => new AnswerSpan(number, part.From, part.To, part.Expert!.Value)))
+        .Take(AnswerStatement.MaxSpans).ToArray() is [_, ..] spans ? spans : null;
 
     private async Task<string> ReadAsync(string path, CancellationToken cancellationToken)
     {

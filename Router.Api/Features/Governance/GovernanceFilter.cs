@@ -13,6 +13,8 @@ internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts 
 {
     private const string Parameter = "mesh.gate_hash";
 
+    public bool Routes => true;
+
     public async Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
     {
         var gate = plan.Settings.Ensemble?.GateHash is { } hash ? await BringAsync(hash, plan.Model.Pool.Tokenizers.Fingerprint, cancellationToken) : null;

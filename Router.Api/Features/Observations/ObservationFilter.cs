@@ -75,7 +75,8 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
             _isFirst = false;
         }
 
-        public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) => window.OnVote(expert, weight, answered, tokens, completion.Family);
+        public void OnVote(ExpertId expert, float weight, TimeSpan? answered, int tokens) =>
+            window.OnVote(expert, weight, answered, tokens, choice.PartFamily ?? completion.Family);
 
         public void OnToken(in TokenEvent token)
         {
@@ -86,7 +87,8 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
             }
             if (window.KeepsTexts && token.Finish != FinishReason.Stop && _tokens.Count < RouterObservations.MostText)
                 _tokens.Add(token.Token);
-            if (showsText && choice.Finish != FinishReason.None)
+            // No expert wrote the parts as one text after this prompt, so scoring it would say nothing of the mixture.
+            if (showsText && choice is { Finish: not FinishReason.None, Parts.Count: 0 })
                 window.OnAnswer(
                     completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens),
                     choice.MeanLogProbability, choice.Drawn, completion.Family);

@@ -42,6 +42,7 @@ internal static class OllamaRequest
         var chat = new AnswerInput.Chat("prompt", turns, Truncates: body.Flag("truncate", otherwise: true))
         {
             Before = body.Array("context", int.MaxValue) is { } context ? TokenIds.ReadText(context, "context") : null,
+            KeepsFamily = true,
         };
         return new("cmpl-", chat, settings) { Parts = [.. turns.Select(turn => RequestPart.Of(PartSource.People, turn.Content))] };
     }

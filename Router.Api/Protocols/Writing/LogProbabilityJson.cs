@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
+using Mesh.Templates;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Protocols.Writing;
@@ -41,12 +42,12 @@ internal static class LogProbabilityJson
             if (listed.IsThought || token.Finish == FinishReason.Stop)
                 continue;   // neither a thought nor the end token is part of the text
             json.WriteStartObject();
-            WriteToken(json, completion, token.Token, token.LogProbability);
+            WriteToken(json, completion, listed.Tokenizer, token.Token, token.LogProbability);
             json.WriteStartArray(Names.TopLogProbs);
             foreach (var chance in token.Top ?? [])
             {
                 json.WriteStartObject();
-                WriteToken(json, completion, chance.Token, chance.LogProbability);
+                WriteToken(json, completion, listed.Tokenizer, chance.Token, chance.LogProbability);
                 json.WriteEndObject();
             }
             json.WriteEndArray();
@@ -106,9 +107,9 @@ internal static class LogProbabilityJson
         json.WriteEndObject();
     }
 
-    private static void WriteToken(Utf8JsonWriter json, Completion completion, int token, float logProbability)
+    private static void WriteToken(Utf8JsonWriter json, Completion completion, ITokenizer tokenizer, int token, float logProbability)
     {
-        var piece = completion.Tokenizer.Piece(token);
+        var piece = tokenizer.Piece(token);
         if (completion.Settings.ListsIds)
             json.WriteNumber(Names.Id, token);
         json.WriteString(Names.Token, Spell(piece));

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
-using Mesh.Templates;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Protocols.Writing;
@@ -14,7 +13,7 @@ internal static class TraceJson
         if (!completion.Settings.Trace)
             return;
         json.WriteStartObject(Names.Mesh);
-        WriteTokens(json, completion, choice);
+        WriteTokens(json, choice);
         if (choice.Tokens.Count > 0 && choice.Tokens[^1].Event.Trace?.Routing is IGovernedRouting routing)
             WriteRouting(json, routing);
         json.WriteEndObject();
@@ -32,20 +31,38 @@ internal static class TraceJson
         json.WriteBoolean("degraded"u8, routing.IsDegraded);
     }
 
-    public static void WriteTokens(Utf8JsonWriter json, Completion completion, CompletionChoice choice)
+    /// <summary>The tokens that were not written yet, and at the end of an answer in parts who wrote which.</summary>
+    public static void WriteTokens(Utf8JsonWriter json, CompletionChoice choice)
     {
         json.WriteStartArray(Names.Tokens);
         foreach (var token in choice.Tokens)
-            WriteToken(json, completion.Tokenizer, token);
+            WriteToken(json, token);
+        json.WriteEndArray();
+        if (choice is { Finish: not FinishReason.None, Parts.Count: > 0 })
+            WriteParts(json, choice.Parts);
+    }
+
+    private static void WriteParts(Utf8JsonWriter json, IReadOnlyList<WrittenPart> parts)
+    {
+        json.WriteStartArray("parts"u8);
+        foreach (var part in parts)
+        {
+            json.WriteStartObject();
+            json.WriteString("question"u8, part.Question);
+            json.WriteString(Names.Expert, part.Expert?.Value);
+            json.WriteNumber("from"u8, part.From);
+            json.WriteNumber("to"u8, part.To);
+            json.WriteEndObject();
+        }
         json.WriteEndArray();
     }
 
-    private static void WriteToken(Utf8JsonWriter json, ITokenizer tokenizer, in ListedToken listed)
+    private static void WriteToken(Utf8JsonWriter json, in ListedToken listed)
     {
         var token = listed.Event;
         json.WriteStartObject();
         json.WriteNumber(Names.Id, token.Token);
-        json.WriteString(Names.Text, tokenizer.Piece(token.Token));
+        json.WriteString(Names.Text, listed.Tokenizer.Piece(token.Token));
         LogProbabilityJson.WriteNumber(json, Names.LogProb, token.LogProbability);
         if (token.Trace is { } trace)
         {

@@ -19,6 +19,9 @@ public sealed class GateModel
     /// <summary>That of a gate with one.</summary>
     public const int QuestionVersion = 3;
 
+    /// <summary>That of a gate whose question map has a <see cref="ReaderProfile"/>.</summary>
+    public const int ProfileVersion = 6;
+
     /// <summary>Bound of one weight, in nats: a file cannot make one token decide a whole text.</summary>
     public const float MostWeight = 16;
 
@@ -39,7 +42,8 @@ public sealed class GateModel
     {
         (Tokenizer, Experts, _weights, Biases) = (tokenizer, experts, weights, biases);
         (TokenDecay, EvidenceDecay, EvidenceWeight, Question) = (tokenDecay, evidenceDecay, evidenceWeight, question);
-        Hash = Convert.ToHexStringLower(SHA256.HashData([.. MemoryMarshal.AsBytes(weights.AsSpan()), .. question?.Weights ?? []]))[..16];
+        byte[] profile = [.. question?.Profile?.Samples ?? [], .. question?.Profile?.Messages?.Words?.Weights ?? []];
+        Hash = Convert.ToHexStringLower(SHA256.HashData([.. MemoryMarshal.AsBytes(weights.AsSpan()), .. question?.Weights ?? [], .. profile]))[..16];
         Check(experts.Count is > 0 and <= MostExperts && experts.Distinct().Count() == experts.Count, $"it names {experts.Count} experts; 1 to {MostExperts} different ones are needed");
         Check((weights.Length > 0 || question is not null) && weights.Length % Math.Max(1, experts.Count) == 0, $"{weights.Length} weights do not fit {experts.Count} experts");
         Check(biases.Count == experts.Count && biases.All(b => Math.Abs(b) <= MostWeight), $"each expert needs one bias of at most {MostWeight} nats");
@@ -88,7 +92,12 @@ public sealed class GateModel
     /// <summary>Who should answer a question.</summary>
     /// <param name="state">The reader's last hidden state after it, normalised.</param>
     /// <exception cref="ArgumentException">The state is of another model.</exception>
-    public QuestionScores Read(ReadOnlySpan<float> state) => (Question ?? throw new InvalidOperationException("This gate has no question map.")).Read(Experts, state);
+    public QuestionScores Read(ReadOnlySpan<float> state) => new(Chances(state), new(Question!.Reader, state.ToArray()), Question.AskedShare);
+
+    /// <summary>For each of <see cref="Experts"/>, the probability that it is the one to answer.</summary>
+    /// <inheritdoc cref="Read"/>
+    public Dictionary<string, double> Chances(ReadOnlySpan<float> state) =>
+        (Question ?? throw new InvalidOperationException("This gate has no question map.")).Chances(Experts, state);
 
     /// <param name="read">Gives the text of a file of at most so many bytes.</param>
     /// <exception cref="InvalidDataException">It is no gate file, of another version, or holds values out of range; the message names the file.</exception>
@@ -99,8 +108,9 @@ public sealed class GateModel
         {
             text = read(path, MostBytes);
             var file = JsonFile.Parse<GateFile>(text, Json) ?? throw new InvalidDataException("it is empty");
-            Check(file.Version is Version or QuestionVersion, $"it has format version {file.Version}; this build reads versions {Version} and {QuestionVersion}");
-            Check(file.Question is null || file.Version == QuestionVersion, $"it has a question map, which requires version {QuestionVersion}");
+            Check(file.Version is Version or QuestionVersion or ProfileVersion,
+                $"it has format version {file.Version}; this build reads versions {Version}, {QuestionVersion} and {ProfileVersion}");
+            Check(file.Version >= VersionFor(file.Question), $"it has a question map, which requires version {VersionFor(file.Question)}");
             Check(file.Weights.Length % 2 == 0, "its weights are truncated");
             var halves = MemoryMarshal.Cast<byte, Half>(file.Weights);
             var weights = new float[halves.Length];
@@ -135,9 +145,11 @@ public sealed class GateModel
         var halves = MemoryMarshal.Cast<byte, Half>(bytes.AsSpan());
         for (var i = 0; i < _weights.Length; i++)
             halves[i] = (Half)_weights[i];
-        var version = Question is null ? Version : QuestionVersion;
+        var version = VersionFor(Question);
         JsonSerializer.Serialize(stream, new GateFile(version, Tokenizer, Experts, Biases, TokenDecay, EvidenceDecay, EvidenceWeight, trainedOn, bytes, Question), Json);
     }
+
+    private static int VersionFor(QuestionMap? question) => question is null ? Version : question.Profile is null ? QuestionVersion : ProfileVersion;
 
     private static void Check(bool holds, string fault)
     {

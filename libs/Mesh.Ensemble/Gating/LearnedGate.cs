@@ -3,18 +3,15 @@ using Mesh.Contracts.Experts;
 namespace Mesh.Ensemble.Gating;
 
 /// <summary>The learned prior and the evidence, weighed as they were fitted together.</summary>
-/// <param name="question">What the model made of the session's question, where that was read.</param>
-public sealed class LearnedGate(GateModel model, QuestionScores? question = null) : IGate
+public sealed class LearnedGate(GateModel model) : IGate
 {
     private readonly EvidenceGate _evidence = new(model.EvidenceDecay, model.EvidenceWeight);
-    private readonly LearnedPrior _prior = new(model, question);
+    private readonly LearnedPrior _prior = new(model);
     private readonly List<int> _columns = [];
 
     public int Experts => _evidence.Experts;
 
     public int Memory => _evidence.Memory;
-
-    public double? AskedShare { get; } = question is null ? null : model.Question?.AskedShare;
 
     public int Add(ExpertId expert, double prior = 0)
     {

@@ -4,10 +4,8 @@ namespace Mesh.Ensemble.Gating;
 /// What a text's own tokens say of who should continue it, whatever the experts thought of them: <c>prior_i(t) = bias_i + sum_s decay^(t-s) W[token_s, i]</c>,
 /// a linear gate on the recency-weighted bag of tokens. One session's state; costs one row of weights a token.
 /// </summary>
-/// <param name="question">Is added to the biases.</param>
-public sealed class LearnedPrior(GateModel model, QuestionScores? question = null)
+public sealed class LearnedPrior(GateModel model)
 {
-    private readonly double[] _biases = [.. model.Experts.Select((expert, i) => model.Biases[i] + (question?.Of(expert) ?? 0))];
     private readonly double[] _sums = new double[model.Experts.Count];
 
     /// <summary>One more token of the text, oldest first. One that the model does not know says nothing.</summary>
@@ -26,5 +24,5 @@ public sealed class LearnedPrior(GateModel model, QuestionScores? question = nul
     public int ColumnOf(string expert) => model.Columns.GetValueOrDefault(expert, -1);
 
     /// <summary>In nats, relative to an expert that it does not know.</summary>
-    public double Score(int column) => column < 0 ? 0 : _biases[column] + _sums[column];
+    public double Score(int column) => column < 0 ? 0 : model.Biases[column] + _sums[column];
 }

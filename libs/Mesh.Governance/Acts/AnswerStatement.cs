@@ -14,11 +14,12 @@ namespace Mesh.Governance.Acts;
 /// <param name="Experts">Those that had a part, most weight first, at most <see cref="MostExperts"/>.</param>
 /// <param name="Machines">Every replica that was given the text, those of untrusted machines first. Null in a receipt of an earlier release.</param>
 /// <param name="MoreMachines">How many of them did not fit into the statement; null: none.</param>
+/// <param name="Spans">Who wrote what, where an answer was written in parts; at most <see cref="MaxSpans"/>. Null otherwise.</param>
 public sealed record AnswerStatement(
     string Mesh, string Router, string Answer, long Created, Label Label, IReadOnlyList<string> Texts, IReadOnlyList<AnswerPart> Experts,
-    IReadOnlyList<AnswerMachine>? Machines = null, int? MoreMachines = null) : IAct<AnswerStatement>
+    IReadOnlyList<AnswerMachine>? Machines = null, int? MoreMachines = null, IReadOnlyList<AnswerSpan>? Spans = null) : IAct<AnswerStatement>
 {
-    public const int MostExperts = 64, MostMachines = 256;
+    public const int MostExperts = 64, MostMachines = 256, MaxSpans = 32;
 
     /// <summary>Room in a note for the router's signature.</summary>
     private const int SignatureBytes = 512;
@@ -49,6 +50,8 @@ public sealed record AnswerStatement(
         SignedAct.Require<AnswerStatement>(Machines is null || (Machines.Count <= MostMachines && Machines.All(m => m is { Share: >= 0 and <= 10_000 })),
             $"it can have at most {MostMachines} machines, each with a share of 0 to 10000.");
         SignedAct.Require<AnswerStatement>(MoreMachines is null or > 0, "the number of machines that are not listed must be 1 or more.");
+        SignedAct.Require<AnswerStatement>(Spans is null || (Spans.Count <= MaxSpans && Spans.All(s => s is { Choice: >= 0, From: >= 0 } && s.To >= s.From)),
+            $"it can have at most {MaxSpans} spans, and none can end before it begins.");
         foreach (var text in Texts)
             SignedAct.CheckHash<AnswerStatement>(text);
         foreach (var part in Experts.Where(p => p.Model is not null))
@@ -65,3 +68,9 @@ public sealed record AnswerPart(ExpertId Expert, int Share, string? Model = null
 /// <param name="Share">Of the answer's weight, in ten-thousandths; 0 for one that only read.</param>
 /// <param name="Machine">The name of the joined machine or the worker; null: it is not known.</param>
 public sealed record AnswerMachine(ExpertId Replica, ExpertId Expert, bool Untrusted, int Share, string? Machine = null);
+
+/// <summary>One part of an answer, and the expert that weighed most in it.</summary>
+/// <param name="Choice">The number of the answer, from 0.</param>
+/// <param name="From">Where it begins in that answer's text, in Unicode code points.</param>
+/// <param name="To">Where it ends, likewise.</param>
+public sealed record AnswerSpan(int Choice, int From, int To, ExpertId Expert);

@@ -11,7 +11,8 @@ public interface IEmbedder
     /// <exception cref="ApiException">Unavailable: the expert did not do it.</exception>
     Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken);
 
-    /// <summary>The model's normalised final hidden state at the last token of a text.</summary>
+    /// <summary>For each text, the model's normalised final hidden state at each token.</summary>
+    /// <param name="texts">Within the bounds of <see cref="Contracts.Experts.StateCodec"/>.</param>
     /// <exception cref="ApiException">Unavailable: the expert did not do it.</exception>
-    Task<float[]> LastStateAsync(ExpertPeer expert, int[] text, CancellationToken cancellationToken);
+    Task<float[][][]> StatesAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken);
 }

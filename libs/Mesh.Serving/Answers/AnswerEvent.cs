@@ -10,7 +10,7 @@ namespace Mesh.Serving.Answers;
 /// </summary>
 public abstract record AnswerEvent
 {
-    /// <summary>The request waits for its model, which can take minutes. It comes before all others, if at all, and may come twice. Writing it must not fail.</summary>
+    /// <summary>The request waits for its model, which can take minutes. It comes before <see cref="Started"/>, if at all, and may come again. Writing it must not fail.</summary>
     public sealed record Loading : AnswerEvent;
 
     /// <summary>The label that the answer will have.</summary>

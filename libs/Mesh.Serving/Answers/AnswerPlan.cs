@@ -7,6 +7,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools;
+using Mesh.Pools.Questions;
 using Mesh.Serving.Requests;
 
 namespace Mesh.Serving.Answers;
@@ -24,10 +25,11 @@ public sealed record AnswerPlan
 
     private IRoutingSource? _routing;
 
-    internal AnswerPlan(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts, int maxTokens)
+    /// <param name="id">Null: a new one.</param>
+    internal AnswerPlan(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts, int maxTokens, string? id = null)
     {
         (Request, Model, Prompts, MaxTokens) = (request, model, prompts, maxTokens);
-        Id = request.IdPrefix + RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", IdLength);
+        Id = id ?? request.IdPrefix + RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", IdLength);
         if (prompts is not [var prompt])
             return;
         var chat = request.Input as AnswerInput.Chat;
@@ -61,15 +63,21 @@ public sealed record AnswerPlan
     /// <summary>The prompt is too long, so the model was not loaded. It is thrown where the token loop would: some APIs tell it in their stream.</summary>
     internal ApiException? Overflow { get; init; }
 
-    /// <summary>The replica that was given the question for the gate.</summary>
-    internal ExpertPeer? GateReader { get; init; }
+    /// <summary>The replicas that were given the question for the gate.</summary>
+    internal IReadOnlyList<ExpertPeer> GateReaders { get; init; } = [];
+
+    /// <summary>Set by the gate where this plan cannot answer: the question has several parts, or is for an expert outside of <see cref="Model"/>.</summary>
+    internal IReadOnlyList<QuestionPart>? Parts { get; init; }
+
+    /// <summary>Set in the plan that was made for one of those. The gate does not read it again.</summary>
+    internal QuestionPart? Part { get; init; }
 
     internal SharedReaders Readers { get; } = new();
 
     /// <summary>A part of the system fingerprint.</summary>
     internal string Basis { get; private init; } = "";
 
-    internal ImmutableArray<IAnswerObserver> Observers { get; private init; } = [];
+    internal ImmutableArray<IAnswerObserver> Observers { get; init; } = [];
 
     /// <summary>Whether a text has the form of an answer's id.</summary>
     public static bool IsId(string text) => text.Length > IdLength && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_');

@@ -11,9 +11,10 @@ public sealed class Completion
 {
     private readonly AnswerPlan _plan;
 
-    internal Completion(AnswerPlan plan, TimeProvider time)
+    /// <param name="plan">Of the answer, or of its first part.</param>
+    internal Completion(AnswerPlan plan, IReadOnlyList<int[]> prompts, TimeProvider time)
     {
-        (_plan, Created, CreatedAt, SystemFingerprint) = (plan, time.GetUtcNow().ToUnixTimeSeconds(), time.GetTimestamp(), Fingerprint(plan));
+        (_plan, Prompts, Created, CreatedAt, SystemFingerprint) = (plan, prompts, time.GetUtcNow().ToUnixTimeSeconds(), time.GetTimestamp(), Fingerprint(plan));
         Choices = [.. Enumerable.Range(0, Prompts.Count * Settings.Candidates).Select(i => new CompletionChoice(i, plan.Model.Tokenizer, plan.Settings, plan.Thoughts))];
     }
 
@@ -38,7 +39,7 @@ public sealed class Completion
     public string Family => _plan.Model.Pool.Family;
 
     /// <inheritdoc cref="AnswerPlan.Prompts"/>
-    public IReadOnlyList<int[]> Prompts => _plan.Prompts;
+    public IReadOnlyList<int[]> Prompts { get; }
 
     public IReadOnlyList<CompletionChoice> Choices { get; }
 

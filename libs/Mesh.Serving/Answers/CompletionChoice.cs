@@ -8,18 +8,13 @@ using Mesh.Templates;
 
 namespace Mesh.Serving.Answers;
 
-/// <summary>One token as log-probabilities and traces list it.</summary>
-public readonly record struct ListedToken(TokenEvent Event, int TextOffset)
-{
-    /// <summary>It adds nothing to the answer's text: log-probabilities leave it out.</summary>
-    public bool IsThought { get; init; }
-}
-
 /// <summary>One answer in the making: its text, how it ended, and what was asked for about its tokens.</summary>
 public sealed class CompletionChoice(int index, ITokenizer tokenizer, CompletionSettings settings, ThoughtStart? thoughts)
 {
     private TextAssembler _text = new(settings.Stops, settings.KeepsStop);
-    private ThoughtReader? _thoughts = ThoughtsOf(settings, thoughts);
+    private ThoughtReader? _thoughts = ThoughtsOf(settings, thoughts);   // of the part that is being written
+    private ThoughtReader? _firstThoughts;   // set once a second part has begun
+    private PartLog? _parts;
     private readonly TokenSpelling? _spelling = settings.Form.Tools is null ? null : TokenSpelling.Of(tokenizer);
     private ToolCallFinder? _calls = CallsOf(settings, tokenizer);
     private readonly bool _list = settings.LogProbabilities is not null || settings.Trace;
@@ -38,7 +33,13 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     public int CachedTokens { get; internal set; }
 
     /// <summary>Of those, the tokens of its thought.</summary>
-    public int ThoughtTokens => _thoughts?.TokenCount ?? 0;
+    public int ThoughtTokens => Shown?.TokenCount ?? 0;
+
+    /// <summary>Those that have begun; empty for an answer that is written in one piece.</summary>
+    public IReadOnlyList<WrittenPart> Parts => _parts?.Written ?? [];
+
+    /// <summary>The family that writes the newest of <see cref="Parts"/>; null without any.</summary>
+    public string? PartFamily { get; private set; }
 
     /// <summary>stop, length or null while it goes on.</summary>
     public FinishReason Finish { get; private set; }
@@ -50,7 +51,7 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     public ReadOnlySpan<byte> Text => _text.Ready;
 
     /// <summary>UTF-8 of what the model thought before it answered, as far as it was not written yet.</summary>
-    public ReadOnlySpan<byte> Thought => _thoughts is null ? [] : _thoughts.Text;
+    public ReadOnlySpan<byte> Thought => Shown is { } shown ? shown.Text : [];
 
     /// <summary>Tokens that were not written yet, when log-probabilities or traces were asked for.</summary>
     public List<ListedToken> Tokens { get; } = [];
@@ -70,6 +71,14 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     /// <summary>True when there is something to write.</summary>
     public bool HasNews => Text.Length > 0 || Thought.Length > 0 || HasCallNews || (Tokens.Count > 0 && (settings.Trace || Finish != FinishReason.None));
 
+    /// <summary>The text of the newest of <see cref="Parts"/>.</summary>
+    internal string PartText => _parts!.Text;
+
+    /// <summary>Clients expect reasoning before the text, so only that of the first part is shown.</summary>
+    private ThoughtReader? Shown => _parts is { Current: > 0 } ? _firstThoughts : _thoughts;
+
+    private ITokenizer Writer => _parts?.Tokenizer ?? tokenizer;
+
     private bool HasCallNews
     {
         get
@@ -87,6 +96,13 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     {
         _added?.Add(token);
         TakeIn(token);
+    }
+
+    /// <summary>The next tokens are of another part. A stop string in the gap between two parts sets <see cref="Finish"/>.</summary>
+    internal void BeginPart(WrittenPart part, ITokenizer writer, string family, ThoughtStart? start)
+    {
+        PartFamily = family;
+        Enter((_parts ??= new()).Add(new(part, _added?.Count ?? 0, writer, start)));
     }
 
     /// <summary>Becomes what it would be without its newest tokens, which <see cref="CompletionSettings.TakesBack"/> allows.</summary>
@@ -126,9 +142,38 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
         Tokens.Clear();
         if (_echo is var (prompt, scores))
             Echo(prompt, scores);
-        foreach (var token in _added!)
-            TakeIn(token);
+        _parts?.Rewind();
+        for (var i = 0; i <= _added!.Count; i++)
+        {
+            while (_parts?.NextAt(i) is { } part)
+                Enter(part);
+            if (i < _added.Count)
+                TakeIn(_added[i]);
+        }
         return (Characters(Text), Characters(Thought), [.. Calls.Select(static call => Characters(call.Arguments))]);
+    }
+
+    private void Enter(PartLog.Entry part)
+    {
+        if (_parts!.Current > 0)
+        {
+            if (_thoughts is { IsOver: false })
+                ReadCounted(_thoughts.Finish());
+            _firstThoughts = _parts.Current == 1 ? _thoughts : _firstThoughts;
+            // The gap is listed as tokens that nobody chose, so that the listed tokens still spell the text.
+            foreach (var token in part.Tokenizer.Encode(PartLog.Gap))
+            {
+                if (_list)
+                    Tokens.Add(new(new(token, 0, FinishReason.None), _offset) { Tokenizer = part.Tokenizer });
+                ReadCounted(part.Tokenizer.Piece(token));
+            }
+        }
+        _thoughts = ThoughtsOf(settings, part.Thoughts);
+        _parts.Begin(_offset);
+        if (!_text.Stopped)
+            return;
+        Finish = FinishReason.Stop;
+        _text.Finish();
     }
 
     private void TakeIn(in TokenEvent token)
@@ -136,16 +181,15 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
         var ends = token.Finish == FinishReason.Stop;
         MeanLogProbability += (token.LogProbability - MeanLogProbability) / ++Drawn;
         if (_list)
-            Tokens.Add(new(token, _offset));
+            Tokens.Add(new(token, _offset) { Tokenizer = Writer });
         if (!ends)
         {
             TokenCount++;
             var piece = _thoughts is { IsOver: false } ? BehindThought(_thoughts.Append(token.Token))
                 : _spelling is null ? Piece(token.Token)
                 : _spelling.Spell(token.Token);
-            Read(piece);
-            if (_list)
-                _offset += Characters(piece);
+            ReadCounted(piece);
+            _parts?.Append(piece, _offset);
         }
         if (token.Finish != FinishReason.None && _thoughts is { IsOver: false })
             Read(BehindThought(_thoughts.Finish()));
@@ -167,13 +211,13 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
         for (var i = 0; i < prompt.Length; i++)
         {
             if (scores is not null)
-                Tokens.Add(new(new(prompt[i], scores[i], FinishReason.None), _offset));
+                Tokens.Add(new(new(prompt[i], scores[i], FinishReason.None), _offset) { Tokenizer = tokenizer });
             _offset += Characters(tokenizer.Piece(prompt[i]));
         }
     }
 
-    /// <summary>Ends an answer that was to have no tokens.</summary>
-    internal void EndEmpty() => Finish = FinishReason.Length;
+    /// <summary>Ends an answer that was to have no tokens, or of which an earlier part was cut off.</summary>
+    internal void EndCut() => Finish = FinishReason.Length;
 
     /// <summary>What is ready has been written.</summary>
     internal void Take()
@@ -189,7 +233,7 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
         foreach (var call in Calls)
             call.Take();
         _text.Take();
-        _thoughts?.Take();
+        Shown?.Take();
         Tokens.Clear();
     }
 
@@ -213,7 +257,14 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     }
 
     private ReadOnlySpan<byte> Piece(int token) =>
-        settings.ShowsControlTokens && tokenizer.Piece(token).IsEmpty ? Encoding.UTF8.GetBytes(tokenizer.DecodeWhole([token])) : tokenizer.Piece(token);
+        settings.ShowsControlTokens && Writer.Piece(token).IsEmpty ? Encoding.UTF8.GetBytes(Writer.DecodeWhole([token])) : Writer.Piece(token);
+
+    private void ReadCounted(ReadOnlySpan<byte> piece)
+    {
+        Read(piece);
+        if (_list || _parts is not null)
+            _offset += Characters(piece);
+    }
 
     private void Read(ReadOnlySpan<byte> piece) => _text.Append(_calls is null ? piece : _calls.Append(piece));
 

@@ -34,6 +34,9 @@ public abstract record AnswerInput(string Field)
     {
         /// <summary>The tokens of an earlier prompt and its answer, which the turns follow.</summary>
         public RawText? Before { get; init; }
+
+        /// <summary>The client gets token ids that it may send back, so no other family may answer.</summary>
+        public bool KeepsFamily { get; init; }
     }
 
     /// <summary>Texts to go on with; each gets answers of its own.</summary>

@@ -4,82 +4,81 @@ using Mesh.Ensemble.Gating;
 
 namespace Mesh.Training.Questions;
 
-/// <summary>Multinomial logistic regression on standardised states, with an L2 penalty. Every expert's questions together count the same, however many they are.</summary>
+/// <summary>Multinomial logistic regression on standardised features, with an L2 penalty.</summary>
 internal sealed class LogisticRegression
 {
-    private readonly int _experts, _width;
-    private readonly double[] _mean, _spread;
-    private readonly (double[] Features, int Expert, double Weight)[] _rows;
+    private readonly int _classes, _width;
+    private readonly Standardiser _scale;
+    private readonly (float[] Features, int Class, double Weight)[] _rows;
 
-    /// <summary>Expert by expert, a weight for each feature and then the bias.</summary>
+    /// <summary>Class by class, a weight for each feature and then the bias.</summary>
     private readonly double[] _weights;
 
-    /// <param name="questions">One at least of every expert.</param>
-    public LogisticRegression(IReadOnlyList<ReadQuestion> questions, int experts)
+    /// <param name="rows">At least one.</param>
+    /// <param name="balance">From 0, where every row counts the same, to 1, where every class does.</param>
+    public LogisticRegression(IReadOnlyList<(float[] Features, int Class)> rows, int classes, double balance)
     {
-        (_experts, _width) = (experts, questions[0].State.Length);
-        _mean = [.. Enumerable.Range(0, _width).Select(i => questions.Average(q => (double)q.State[i]))];
-        // A number that hardly varies would magnify the rounding of another processor.
-        _spread = [.. _mean.Select((mean, i) => Math.Sqrt(questions.Average(q => Math.Pow(q.State[i] - mean, 2))) + 1e-3 / Math.Sqrt(_width))];
-        var counts = questions.CountBy(q => q.Expert).ToDictionary();
-        _rows = [.. questions.Select(q => (Features(q.State), q.Expert, 1.0 / experts / counts[q.Expert]))];
-        _weights = new double[experts * (_width + 1)];
+        (_classes, _width, _scale) = (classes, rows[0].Features.Length, new([.. rows.Select(row => row.Features)]));
+        var weights = rows.CountBy(row => row.Class).ToDictionary(count => count.Key, count => Math.Pow(count.Value, -balance));
+        var total = rows.Sum(row => weights[row.Class]);
+        _rows = [.. rows.Select(row => (Features(row.Features), row.Class, weights[row.Class] / total))];
+        _weights = new double[classes * (_width + 1)];
     }
 
     /// <summary>Goes on from the last fit, which is near where the penalties are.</summary>
-    public void Fit(double penalty, CancellationToken cancellationToken) => Minimiser.Run(_weights, (at, gradient) => Loss(at, penalty, gradient), cancellationToken);
+    public void Fit(double penalty, CancellationToken cancellationToken, int steps = Minimiser.MostSteps) =>
+        Minimiser.Run(_weights, (at, gradient) => Loss(at, penalty, gradient), cancellationToken, steps);
 
-    /// <summary>Of each expert, in nats.</summary>
-    public double[] LogProbabilities(float[] state)
+    /// <summary>Of each class, in nats.</summary>
+    public double[] LogProbabilities(float[] features)
     {
-        var logs = new double[_experts];
-        Predict(_weights, Features(state), logs);
+        var logs = new double[_classes];
+        Predict(Narrow(_weights), Features(features), logs);
         return logs;
     }
 
-    /// <summary>The same map for states as they come: mean and spread are part of its weights.</summary>
-    public QuestionMap ToMap(string reader, double askedShare)
+    /// <summary>The same map for features as they come: mean and spread are part of its weights.</summary>
+    public LinearMap ToMap()
     {
-        var (weights, biases) = (new float[_experts * _width], new float[_experts]);
-        for (var expert = 0; expert < _experts; expert++)
-        {
-            var own = Of(_weights, expert);
-            var bias = own[_width];
-            for (var i = 0; i < _width; i++)
-                bias -= (weights[expert * _width + i] = (float)(own[i] / _spread[i])) * _mean[i];
-            biases[expert] = (float)bias;
-        }
-        return new(reader, askedShare, biases, MemoryMarshal.AsBytes(weights.AsSpan()).ToArray());
+        var (weights, biases) = (Narrow(_weights), new float[_classes]);
+        var raw = new float[_classes * _width];
+        for (var i = 0; i < _classes; i++)
+            biases[i] = Of(weights, i)[_width] + _scale.Unfold(Of(weights, i)[.._width], raw.AsSpan(i * _width, _width));
+        return new(biases, MemoryMarshal.AsBytes(raw.AsSpan()).ToArray());
     }
 
-    private double Loss(double[] weights, double penalty, double[] gradient)
+    /// <summary>Single precision halves the memory and the time of the many rows.</summary>
+    private static float[] Narrow(double[] values) => Array.ConvertAll(values, value => (float)value);
+
+    private double Loss(double[] at, double penalty, double[] gradient)
     {
-        TensorPrimitives.Multiply(weights, penalty, gradient);
-        for (var expert = 0; expert < _experts; expert++)
-            Of(gradient, expert)[_width] = 0;   // biases are free
-        var loss = TensorPrimitives.Dot<double>(weights, gradient) / 2;
-        var logs = new double[_experts];
+        TensorPrimitives.Multiply(at, penalty, gradient);
+        for (var i = 1; i <= _classes; i++)
+            gradient[i * (_width + 1) - 1] = 0;   // biases are free
+        var (loss, weights, slopes, logs) = (TensorPrimitives.Dot<double>(at, gradient) / 2, Narrow(at), new float[at.Length], new double[_classes]);
         foreach (var (features, right, weight) in _rows)
         {
             Predict(weights, features, logs);
             loss -= weight * logs[right];
-            for (var expert = 0; expert < _experts; expert++)
-                TensorPrimitives.MultiplyAdd(features, weight * (Math.Exp(logs[expert]) - (expert == right ? 1 : 0)), Of(gradient, expert), Of(gradient, expert));
+            for (var i = 0; i < _classes; i++)
+                TensorPrimitives.MultiplyAdd(features, (float)(weight * (Math.Exp(logs[i]) - (i == right ? 1 : 0))), Of(slopes, i), Of(slopes, i));
         }
+        for (var i = 0; i < slopes.Length; i++)
+            gradient[i] += slopes[i];
         return loss;
     }
 
-    private void Predict(double[] weights, double[] features, double[] logs)
+    private void Predict(float[] weights, float[] features, double[] logs)
     {
-        for (var expert = 0; expert < _experts; expert++)
-            logs[expert] = TensorPrimitives.Dot<double>(Of(weights, expert), features);
+        for (var i = 0; i < _classes; i++)
+            logs[i] = TensorPrimitives.Dot<float>(Of(weights, i), features);
         var (most, sum) = (logs.Max(), 0.0);
         foreach (var log in logs)
             sum += Math.Exp(log - most);
         TensorPrimitives.Subtract(logs, most + Math.Log(sum), logs);
     }
 
-    private Span<double> Of(double[] weights, int expert) => weights.AsSpan(expert * (_width + 1), _width + 1);
+    private Span<float> Of(float[] weights, int number) => weights.AsSpan(number * (_width + 1), _width + 1);
 
-    private double[] Features(float[] state) => [.. state.Select((value, i) => (value - _mean[i]) / _spread[i]), 1];
+    private float[] Features(float[] raw) => [.. _scale.Apply(raw), 1];
 }

@@ -5,17 +5,19 @@ namespace Mesh.Training.Questions;
 /// <summary>Finds the least of a smooth convex function by L-BFGS (Nocedal 1980). The same function gives the same steps.</summary>
 internal static class Minimiser
 {
-    private const int Remembered = 10, MostSteps = 300, MostHalvings = 30;
+    public const int MostSteps = 300;
+
+    private const int Remembered = 10, MostHalvings = 30;
     private const double Flat = 1e-5;
 
     /// <param name="at">Where to begin; it holds the result.</param>
     /// <param name="function">The value at its first argument. It writes the gradient to its second.</param>
-    public static void Run(double[] at, Func<double[], double[], double> function, CancellationToken cancellationToken)
+    public static void Run(double[] at, Func<double[], double[], double> function, CancellationToken cancellationToken, int steps = MostSteps)
     {
         var history = new List<(double[] Step, double[] Change)>();
         var (gradient, next) = (new double[at.Length], new double[at.Length]);
         var value = function(at, gradient);
-        for (var step = 0; step < MostSteps && TensorPrimitives.Norm<double>(gradient) > Flat; step++)
+        for (var step = 0; step < steps && TensorPrimitives.Norm<double>(gradient) > Flat; step++)
         {
             cancellationToken.ThrowIfCancellationRequested();
             var (uphill, nextGradient, before) = (Uphill(gradient, history), new double[at.Length], value);

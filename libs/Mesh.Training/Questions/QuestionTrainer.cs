@@ -18,11 +18,6 @@ public sealed record QuestionFit(GateModel Model, double Penalty, IReadOnlyList<
 /// <summary>Fits a gate that chooses by what a question says. The same questions give the same gate.</summary>
 public static class QuestionTrainer
 {
-    private const double AskedShare = 0.9;
-
-    /// <summary>Bayes' rule: a token's evidence counts in full, and an expert that has lost does not come back within an answer of ordinary length.</summary>
-    private const double EvidenceWeight = 1, EvidenceDecay = 0.999;
-
     /// <summary>
     /// In nats a question. The strongest penalty is taken that is no worse than the best by this: held-out questions resemble the others more than users' do, and
     /// would always ask for a gate that is surer.
@@ -36,11 +31,15 @@ public static class QuestionTrainer
 
     /// <param name="questions">Of every expert one at least that is held out, and one that is not.</param>
     /// <param name="tokenizer">The experts' fingerprint.</param>
+    /// <param name="messages">It goes into the reader's profile.</param>
     public static QuestionFit Run(
-        IReadOnlyList<ReadQuestion> questions, IReadOnlyList<string> experts, string reader, string tokenizer, Action fitted, CancellationToken cancellationToken)
+        IReadOnlyList<ReadQuestion> questions, IReadOnlyList<string> experts, string reader, string tokenizer, Action fitted, CancellationToken cancellationToken,
+        MessageMap? messages = null)
     {
+        // In an order in which any beginning has the mix of the whole.
+        var profile = ReaderProfile.Of([.. questions.Index().OrderBy(q => q.Index * 0.618 % 1).Select(q => q.Item.State)], messages);
         var heldOut = questions.Where(q => q.IsHeldOut).ToArray();
-        var trial = new LogisticRegression([.. questions.Where(q => !q.IsHeldOut)], experts.Count);
+        var trial = RegressionOf(questions.Where(q => !q.IsHeldOut));
         var tried = new List<(double Penalty, double Loss, GateModel Model)>();
         foreach (var penalty in Penalties)
         {
@@ -49,13 +48,20 @@ public static class QuestionTrainer
             fitted();
         }
         var chosen = tried.First(t => t.Loss <= tried.Min(other => other.Loss) + Tolerance);
-        var whole = new LogisticRegression(questions, experts.Count);
+        var whole = RegressionOf(questions);
         whole.Fit(chosen.Penalty, cancellationToken);
         fitted();
         return new(ModelOf(whole), chosen.Penalty, [.. heldOut.Select(question => Judge(chosen.Model, question))]);
 
-        GateModel ModelOf(LogisticRegression regression) =>
-            new(tokenizer, experts, [], new float[experts.Count], tokenDecay: 0, EvidenceDecay, EvidenceWeight, regression.ToMap(reader, AskedShare));
+        // Every expert's questions together count the same, however many they are.
+        LogisticRegression RegressionOf(IEnumerable<ReadQuestion> some) => new([.. some.Select(q => (q.State, q.Expert))], experts.Count, balance: 1);
+
+        GateModel ModelOf(LogisticRegression regression)
+        {
+            var map = regression.ToMap();
+            return new(tokenizer, experts, [], new float[experts.Count], tokenDecay: 0, QuestionGate.EvidenceDecay, QuestionGate.EvidenceWeight,
+                new(reader, QuestionScores.UsualShare, map.Biases, map.Weights) { Profile = profile });
+        }
     }
 
     /// <summary>By the gate as a router runs it.</summary>
@@ -63,6 +69,6 @@ public static class QuestionTrainer
     {
         var weights = new float[model.Experts.Count];
         Softmax.Weights([.. model.Experts.Select(model.Read(question.State).Of)], weights);
-        return new(Array.IndexOf(weights, weights.Max()) == question.Expert, weights.Max() >= AskedShare);
+        return new(Array.IndexOf(weights, weights.Max()) == question.Expert, weights.Max() >= QuestionScores.UsualShare);
     }
 }

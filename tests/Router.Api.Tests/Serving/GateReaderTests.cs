@@ -5,6 +5,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
+using Mesh.Pools.Questions;
 using Mesh.Templates;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,7 +20,7 @@ public sealed class GateReaderTests : IDisposable
     private readonly List<int[]> _read = [];
 
     [Fact]
-    public async Task The_last_question_alone_chooses_who_answers()
+    public async Task The_last_question_chooses_who_answers()
     {
         await using var router = await StartAsync();
         Assert.Equal(["beta"], await SelectAsync(router, new { messages = new[] { Turn("system", "Be kind."), Turn("user", "What is 17 + 25?") } }));
@@ -57,22 +58,39 @@ public sealed class GateReaderTests : IDisposable
         Assert.Equal(3, (await SelectAsync(router, question)).Length);
     }
 
-    /// <summary>At the actor they would run into the short deadline of a call.</summary>
     [Fact]
-    public async Task The_questions_of_a_burst_wait_in_the_router()
+    public async Task The_questions_that_come_while_one_is_read_are_read_side_by_side()
     {
         await using var router = await StartAsync("--Mesh:Router:QuestionTimeout=00:01:00");
-        var (state, calls) = (new TaskCompletionSource<float[]>(), 0);
-        router.Experts.OnRead = (_, _, _) =>
+        var first = new TaskCompletionSource();
+        router.Experts.OnRead = async (_, text, _) =>
         {
-            Interlocked.Increment(ref calls);
-            return state.Task;
+            await first.Task;
+            return [FakeExperts.Tokenizer.Decode(text).Any(char.IsDigit) ? 1 : -1];
         };
-        var routing = router.Sessions.Peek(ExpertFilter.All).Current;
-        var readings = Enumerable.Range(0, 5).Select(_ => router.Pool.GateReader.ReadAsync(routing, router.Pool.Writers(routing), "17 + 25", default).AsTask()).ToArray();
-        Assert.Equal(1, calls);
-        state.SetResult([1]);
-        Assert.All(await Task.WhenAll(readings), Assert.NotNull);
+        using var leaving = new CancellationTokenSource();
+        var readings = new[] { "17 + 25", "Hi", "1", "Gone", "Who", "2" }.Select(text => ReadAsync(router, text, text == "Gone" ? leaving.Token : default)).ToList();
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => readings[3]);
+        readings.RemoveAt(3);
+        first.SetResult();
+        Assert.Equal(["beta", "gamma", "beta", "gamma", "beta"], (await Task.WhenAll(readings)).Select(reading => reading.Parts.Single().Scores.Leader));
+        Assert.Equal([1, 4], router.Experts.ReadBatches);
+    }
+
+    [Fact]
+    public async Task A_call_that_hangs_ends_when_nobody_waits_for_it()
+    {
+        await using var router = await StartAsync("--Mesh:Router:QuestionTimeout=00:01:00");
+        var answers = router.Experts.OnRead;
+        router.Experts.OnRead = (_, _, stop) => new TaskCompletionSource<float[]>().Task.WaitAsync(stop);
+        using var leaving = new CancellationTokenSource();
+        var stuck = ReadAsync(router, "Hi", leaving.Token);
+        router.Experts.OnRead = answers;
+        var next = ReadAsync(router, "17 + 25", default);
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stuck);
+        Assert.Equal("beta", (await next).Parts.Single().Scores.Leader);
     }
 
     [Fact]
@@ -88,13 +106,16 @@ public sealed class GateReaderTests : IDisposable
 
     private static object Turn(string role, string content) => new { role, content };
 
+    private static Task<Reading> ReadAsync(RouterHost router, string question, CancellationToken cancellationToken) =>
+        router.Pool.GateReader.ReadAsync(router.Pool, router.Sessions.Peek(ExpertFilter.All).Current, new(question, []), cancellationToken).AsTask();
+
     private static async Task<string[]> SelectAsync(RouterHost router, object body) =>
         [.. (await router.AskAsync("/mesh/select", body)).GetProperty("experts").EnumerateArray().Select(vote => vote.GetProperty("expert").GetString()!)];
 
     private async Task<RouterHost> StartAsync(params string[] settings)
     {
         var path = Path.Combine(_folder.Path, "gate.json");
-        var map = new QuestionMap("alpha", 0.9, [0, 0, 0], MemoryMarshal.AsBytes<float>([0, 20, -20]).ToArray());
+        var map = new QuestionMap("alpha", 0.9, [0, 0, 0], MemoryMarshal.AsBytes<float>([0, 20, -20]).ToArray()) { Profile = ReaderProfile.Of([[0]], null) };
         new GateModel(FakeExperts.Tokenizer.Fingerprint, ["alpha", "beta", "gamma"], [], [0, 0, 0], 0, 0.999, 1, map).Save(path, null);
         var router = await RouterHost.StartToysAsync(settings: [$"--Mesh:GateFile={path}", .. settings]);
         router.Experts.OnRead = (reader, text, _) =>

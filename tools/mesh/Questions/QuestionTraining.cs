@@ -1,9 +1,11 @@
+using Mesh.Ensemble.Gating;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Texts;
 using Mesh.Tool.Verbs;
+using Mesh.Training.Conversations;
 using Mesh.Training.Questions;
 using Microsoft.Extensions.Logging.Abstractions;
 using Spectre.Console;
@@ -13,7 +15,10 @@ namespace Mesh.Tool.Questions;
 /// <summary><c>mesh train gate --questions</c>: the reader reads every question, Training the gate on its states, and a fifth of them tell how good it is.</summary>
 internal sealed class QuestionTraining(Terminal terminal, Members members, IReadOnlyList<LabelledQuestion> questions)
 {
-    private const int Folds = 5;
+    private const int Folds = 5, AtOnce = 16;
+
+    /// <summary>What the message map learns from: messages that are put together from the questions, and some of the questions themselves.</summary>
+    private const int MessagesPerQuestion = 4, MaxMessages = 2400, MaxSingle = 600;
 
     /// <exception cref="ToolException">An expert has too few questions.</exception>
     /// <exception cref="ModelLoadException">The reader cannot run here.</exception>
@@ -28,13 +33,17 @@ internal sealed class QuestionTraining(Terminal terminal, Members members, IRead
         var columns = new ProgressColumn[] { new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new RemainingTimeColumn() };
         var fit = await terminal.Error.Progress().Columns(columns).StartAsync(async progress =>
         {
-            var read = await ReadAsync(ordered, progress.AddTask($"{members.Reader.Id} reads {ordered.Length} questions", maxValue: ordered.Length), cancellationToken);
+            var messages = new MessageTrainer();
+            var read = await ReadAsync(ordered, messages, progress, cancellationToken);
             var fitting = progress.AddTask("Training the gate", maxValue: QuestionTrainer.Fits);
             // A mesh has the tokenizer of its first expert.
             using var tokenizer = ModelTokenizer.Load(members.Experts[0].ModelPath);
-            return QuestionTrainer.Run(read, members.Names, members.Reader.Id.Value, tokenizer.Fingerprint, () => fitting.Increment(1), cancellationToken);
+            return QuestionTrainer.Run(
+                read, members.Names, members.Reader.Id.Value, tokenizer.Fingerprint, () => fitting.Increment(1), cancellationToken, messages.Fit(cancellationToken));
         });
         Print(ordered, [.. ordered.Where((_, i) => IsHeldOut(i)).Zip(fit.Verdicts)]);
+        if (fit.Model.Question!.Profile!.Messages is null)
+            terminal.Say($"{members.Reader.Id} cannot tell follow-ups from new questions, so only question marks will part a message.");
         var right = fit.Verdicts.Count(v => v.IsRight);
         var line = FormattableString.Invariant(
             $"{ordered.Length} questions with penalty {fit.Penalty}; of {fit.Verdicts.Count} that were held out first, {right} went to the right expert");
@@ -45,22 +54,38 @@ internal sealed class QuestionTraining(Terminal terminal, Members members, IRead
 
     private static bool IsHeldOut(int number) => number % Folds == 0;
 
-    private async Task<List<ReadQuestion>> ReadAsync(LabelledQuestion[] ordered, ProgressTask progress, CancellationToken cancellationToken)
+    private async Task<List<ReadQuestion>> ReadAsync(LabelledQuestion[] ordered, MessageTrainer trainer, ProgressContext progress, CancellationToken cancellationToken)
     {
         using var tokenizer = ModelTokenizer.Load(members.Reader.ModelPath, members.Reader.ChatTemplate);
         await using var reader = await LlamaExpert.LoadAsync(members.Reader, new(), NullLogger.Instance, cancellationToken: cancellationToken);
         if (reader.Card.EmbeddingsOnly || reader.Card.Ranks)
             throw ToolException.Usage($"'{reader.Expert}' only embeds or ranks texts: it cannot be the reader.");
+        var tokens = Array.ConvertAll(ordered, question => QuestionPrompt.Of(tokenizer, question.Question));
+        if (tokens.Max(question => question.Tokens.Length) is var longest && longest > reader.Card.ContextLength)
+            throw ToolException.Usage($"A question has {longest} tokens, and the context of '{reader.Expert}' holds {reader.Card.ContextLength}.");
         var read = new List<ReadQuestion>();
-        foreach (var (domain, question) in ordered)
+        await ReadEachAsync("questions", tokens, (i, states) =>
         {
-            var tokens = QuestionPrompt.Encode(tokenizer, question);
-            if (tokens.Length > reader.Card.ContextLength)
-                throw ToolException.Usage($"A question has {tokens.Length} tokens, and the context of '{reader.Expert}' holds {reader.Card.ContextLength}.");
-            read.Add(new(members.NumberOf(domain), await reader.LastStateAsync(tokens, cancellationToken), IsHeldOut(read.Count)));
-            progress.Increment(1);
-        }
+            read.Add(new(members.NumberOf(ordered[i].Domain), states.Last, IsHeldOut(i)));
+            if (i % (1 + ordered.Length / MaxSingle) == 0)
+                trainer.AddQuestion(states);
+        });
+        var messages = new MessageMaker(questions.Select(question => question.Question)).Make(Math.Min(MaxMessages, MessagesPerQuestion * ordered.Length))
+            .Select(message => (Message: message, Tokens: QuestionPrompt.Of(tokenizer, message.Text)))
+            .Where(made => made.Tokens.IsWhole && made.Tokens.Tokens.Length <= reader.Card.ContextLength).ToList();
+        await ReadEachAsync("messages made of them", [.. messages.Select(made => made.Tokens)], (i, states) => trainer.Add(messages[i].Message, states, messages[i].Tokens.Text, tokenizer));
         return read;
+
+        async Task ReadEachAsync(string what, QuestionTokens[] texts, Action<int, TextStates> take)
+        {
+            var task = progress.AddTask($"{members.Reader.Id} reads {texts.Length} {what}", maxValue: texts.Length);
+            foreach (var some in texts.Index().Chunk(AtOnce))
+            {
+                foreach (var ((i, text), states) in some.Zip(await reader.StatesAsync([.. some.Select(text => text.Item.Tokens)], cancellationToken)))
+                    take(i, new(states[text.Start..text.End], states[text.End..]));
+                task.Increment(some.Length);
+            }
+        }
     }
 
     private void Print(LabelledQuestion[] all, (LabelledQuestion Question, QuestionVerdict Verdict)[] heldOut)

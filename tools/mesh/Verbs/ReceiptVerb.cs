@@ -63,6 +63,8 @@ internal static class ReceiptVerb
         foreach (var part in act.Experts)
             terminal.Print(string.Create(CultureInfo.InvariantCulture,
                 $"{part.Share / 100.0,6:0.0} %  {part.Expert}  {(part.Model is { } model ? $"model {model[..16]}" : "unknown model")}"));
+        foreach (var span in act.Spans ?? [])
+            terminal.Print($"{span.Expert} wrote characters {span.From + 1} to {span.To}{(act.Spans!.Any(other => other.Choice > 0) ? $" of answer {span.Choice + 1}" : "")}.");
         if (act.Machines is { } machines)
             Print(terminal, machines, act.MoreMachines);
         var signers = isInLedger ? "It is in the ledger, cosigned by a quorum of the mesh's nodes." : "It did not reach the ledger in time, so only the router signed it.";

@@ -12,6 +12,7 @@ export function take(message, chunk, request) {
   message.id ??= chunk.id;
   message.usage = chunk.usage ?? message.usage;
   if (chunk.mesh?.label) Object.assign(message, { label: chunk.mesh.label, override: chunk.mesh.override });
+  if (chunk.mesh?.parts) message.parts = chunk.mesh.parts.map(({ question, expert }) => ({ question, expert }));
   if (!choice) return tokens;
 
   const state = pieces.get(message) ?? { pieces: [], held: [], raw: "" };

@@ -32,7 +32,8 @@ export function answerTurn(message, question) {
   const thoughts = element("details", { className: "thoughts", hidden: true }, element("summary", { textContent: "Reasoning" }), thought);
   const calls = callsOf(message);
   const label = element("p", { className: "label" });
-  const turn = element("article", { className: "turn" }, element("h3", { textContent: message.model ?? "mesh" }), label, thoughts, answer, calls.form, tools);
+  const parts = element("ol", { className: "parts", ariaLabel: "Who answered each part", hidden: true });
+  const turn = element("article", { className: "turn" }, element("h3", { textContent: message.model ?? "mesh" }), label, thoughts, answer, parts, calls.form, tools);
   explore(answer, () => piecesOf(message));
 
   const draw = () => {
@@ -48,6 +49,8 @@ export function answerTurn(message, question) {
     draw();
     calls.finish();
     answer.ariaBusy = "false";
+    parts.hidden = !Array.isArray(message.parts);
+    parts.replaceChildren(...(parts.hidden ? [] : message.parts).map(part => element("li", {}, element("b", { textContent: part.expert ?? "nobody" }), ` answered “${part.question}”`)));
     answer.hidden = message.finish === "tool_calls" && message.content === "";
     const pieces = piecesOf(message);
     end.replaceChildren(...(pieces.at(-1)?.isEnd ? [markOf(pieces)(pieces.length - 1, "end")] : []));

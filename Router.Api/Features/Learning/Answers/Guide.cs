@@ -79,12 +79,12 @@ internal sealed class Guide(Learners learners, Regressions regressions, Decision
 
     private static Candidate[] Candidates(ExpertPeer[] peers, SessionSnapshot routing, int[] prompt)
     {
-        if (routing is not { Options.Gate: GateKind.Learned, GateModel: { } model } || peers.FirstOrDefault()?.Tokenizer != model.Tokenizer)
+        if (routing.Options.Gate != GateKind.Learned)
             return Array.ConvertAll(peers, peer => new Candidate(peer.Id.Value));
-        var prior = new LearnedPrior(model, routing.Question);
-        foreach (var token in prompt)
-            prior.Advance(token);
-        return Array.ConvertAll(peers, peer => new Candidate(peer.Id.Value, (float)prior.Score(prior.ColumnOf(peer.Id.Value))));
+        var prior = Gates.Trained(routing.GateModel, peers.FirstOrDefault()?.Tokenizer, routing.Question) is { } model ? new LearnedPrior(model) : null;
+        foreach (var token in prior is null ? [] : prompt)
+            prior!.Advance(token);
+        return Array.ConvertAll(peers, peer => new Candidate(peer.Id.Value, (float)((prior?.Score(prior.ColumnOf(peer.Id.Value)) ?? 0) + (routing.Question?.Of(peer.Id.Value) ?? 0))));
     }
 
     /// <summary>A request with a seed, or at temperature 0, gets the same answer as long as the feedback is the same: its noise follows from its prompt.</summary>

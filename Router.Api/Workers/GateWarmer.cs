@@ -1,0 +1,28 @@
+using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Routing;
+using Mesh.Pools;
+using Mesh.Pools.Experts;
+using Mesh.Templates.Refusals;
+
+namespace Router.Api.Workers;
+
+/// <summary>Has the examples of a new expert placed in the gate of <c>mesh</c> before anybody asks. It loads no model for that.</summary>
+internal sealed class GateWarmer(IExpertDirectory experts, IPoolSource pools, IPoolRules rules, TimeProvider time) : BackgroundService
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(3);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(PollInterval, time);
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+            try
+            {
+                if (!experts.IsStarting && rules.MaySpeak && pools.All[0] is var pool)
+                    pool.GateReader.Prepare(pool, rules.RoutingOf(pool, ExpertFilter.All).Current);
+            }
+            catch (Exception fault) when (fault is ApiException or TemplateException)
+            {
+                // The first request meets it again, and logs it.
+            }
+    }
+}

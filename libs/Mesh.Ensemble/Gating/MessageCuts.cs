@@ -1,0 +1,98 @@
+using Mesh.Contracts.Tokens;
+
+namespace Mesh.Ensemble.Gating;
+
+/// <summary>A place where one question may end and another begin. The words between the two only join them.</summary>
+/// <param name="End">Tokens before it.</param>
+/// <param name="Start">The first token behind it.</param>
+/// <param name="Chance">By the states around it, 0 to 1.</param>
+public readonly record struct Cut(int End, int Start, double Chance);
+
+/// <summary>The text between two cuts, as the gate sees it when it is read alone.</summary>
+/// <param name="Expert">Who would answer it; null for a general question.</param>
+public readonly record struct Piece(string Text, MessageKind Kind, string? Expert);
+
+/// <summary>
+/// Finds the parts of a message in two steps. The states along the message propose cuts, generously. Then each piece is read alone, and a cut stays only between two
+/// pieces that both ask for something. So context stays with its question.
+/// </summary>
+public static class MessageCuts
+{
+    /// <summary>A message with more cuts is a text or a list, and stays whole.</summary>
+    private const int MaxCuts = 7;
+
+    private const int MaxJoiningWords = 6;
+
+    /// <summary>The chance from which a cut is proposed: at the end of a sentence, and inside one.</summary>
+    private const double AtSentence = 0.1, InSentence = 0.5;
+
+    /// <summary>The chance from which it stays: between different experts, and between two questions for one.</summary>
+    private const double ForOthers = 0.3, ForSame = 0.9;
+
+    /// <param name="map">Null: only question marks propose cuts.</param>
+    /// <param name="text">The user's tokens, one for each of <see cref="TextStates.Tokens"/>.</param>
+    public static List<Cut> Propose(MessageMap? map, TextStates states, ReadOnlySpan<int> text, IVocabulary vocabulary)
+    {
+        var (words, cuts) = (Word.In(text, vocabulary), new List<Cut>());
+        var roles = words.ConvertAll(word => map?.RolesAt(states, word.Token) ?? [1, 0, 0]);
+        for (var first = 0; first < words.Count; first++)
+        {
+            var (word, chance, start) = (words[first], 1.0 - roles[first][(int)WordRole.Inside], first);
+            if (word.IsQuoted || (!word.FollowsQuestion && chance <= (word.FollowsSentence ? AtSentence : InSentence)))
+                continue;
+            while (start + 1 < words.Count && start - first < MaxJoiningWords && roles[start][(int)WordRole.Between] > 0.5)
+                start++;
+            if (start == first ? !word.FollowsMark : start + 1 == words.Count)
+                continue;
+            cuts.Add(new(word.Token, words[start].Token, chance));
+            first = start;
+        }
+        return cuts.Count <= MaxCuts ? cuts : [];
+    }
+
+    /// <summary>The texts between the cuts: one more than there are cuts.</summary>
+    public static List<string> Texts(IReadOnlyList<Cut> cuts, ReadOnlySpan<int> text, IVocabulary vocabulary)
+    {
+        var texts = new List<string>();
+        for (var i = 0; i <= cuts.Count; i++)
+            texts.Add(vocabulary.Decode(text[(i == 0 ? 0 : cuts[i - 1].Start)..(i == cuts.Count ? text.Length : cuts[i].End)]).Trim() is var piece
+                && piece.TrimEnd(',', ';', ':', '-', '/', '&', ' ', '\n') is { Length: > 0 } open && i < cuts.Count ? open : piece);
+        return texts;
+    }
+
+    /// <summary>What a piece is where there is no <see cref="MessageMap"/>.</summary>
+    public static MessageKind KindByMark(string text) => EndsQuestion(text) ? MessageKind.Question : MessageKind.Statement;
+
+    /// <summary>General questions that follow each other stay together: the expert for them answers several at once, and they often depend on each other.</summary>
+    /// <param name="pieces">One more than there are cuts.</param>
+    /// <returns>The cuts that stay, and for each part the number of the piece that says who answers it.</returns>
+    public static (List<Cut> Cuts, List<int> Leads) Keep(IReadOnlyList<Cut> cuts, IReadOnlyList<Piece> pieces)
+    {
+        var (kept, leads, last) = (new List<Cut>(), new List<int>(), -1);
+        foreach (var (i, piece) in pieces.Index().Where(piece => piece.Item.Kind != MessageKind.Statement))
+        {
+            if (leads.Count == 0)
+            {
+                if (piece.Kind == MessageKind.Question)
+                    (leads, last) = ([i], i);
+                continue;
+            }
+            // Statements between two questions go to the side that the likeliest cut leaves them on.
+            var (cut, lead) = (cuts.Take(last..i).MaxBy(one => one.Chance), pieces[leads[^1]].Expert);
+            var areMarked = pieces[last].Text.AsSpan().ContainsAny(Word.QuestionMarks) && EndsQuestion(piece.Text);
+            // A short question of another field can look like a follow-up.
+            var isOwn = piece.Kind == MessageKind.Question || (piece.Expert is not null && piece.Expert != lead && cut.Chance > ForSame && !areMarked);
+            if (!isOwn ? lead is not null && areMarked && cut.Chance > ForSame
+                : piece.Expert != lead ? areMarked || cut.Chance > ForOthers
+                : lead is not null && cut.Chance > (areMarked ? ForOthers : ForSame))
+            {
+                kept.Add(cut);
+                leads.Add(isOwn ? i : leads[^1]);
+            }
+            last = i;
+        }
+        return (kept, leads);
+    }
+
+    private static bool EndsQuestion(string text) => text is [.., var mark] && Word.QuestionMarks.Contains(mark, StringComparison.Ordinal);
+}

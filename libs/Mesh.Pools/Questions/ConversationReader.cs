@@ -1,0 +1,54 @@
+using Mesh.Ensemble.Gating;
+using Mesh.Templates;
+
+namespace Mesh.Pools.Questions;
+
+/// <summary>Reads one conversation: finds the parts of its last message, and who answers each. Most messages take one call of the reader.</summary>
+/// <param name="read">Gives the reader's states over some texts.</param>
+/// <param name="map">Null: there are no follow-ups, and only question marks part a message.</param>
+internal sealed class ConversationReader(Func<IReadOnlyList<QuestionTokens>, Task<TextStates[]>> read, ITokenizer tokenizer, MessageMap? map, Fields fields)
+{
+    /// <summary>A follow-up looks so many messages back for its question.</summary>
+    private const int MaxEarlier = 12;
+
+    /// <summary>The chance from which a message is a follow-up.</summary>
+    private const double FollowUp = 0.6;
+
+    /// <returns>At least one.</returns>
+    public async Task<List<(string Text, QuestionScores Scores)>> ReadAsync(Conversation conversation)
+    {
+        var message = (await ReadAsync([conversation.Message]))[0];
+        if (conversation.MaySplit && await PartsAsync(message) is [_, _, ..] parts)
+            return parts;
+        // Its own words hardly say what a follow-up is about. It keeps the scores and the state of its question, so that a rating counts for that kind of question.
+        if (IsFollowUp(message))
+            foreach (var earlier in conversation.Earlier.TakeLast(MaxEarlier).Reverse().Chunk(2))
+                if (Array.Find(await ReadAsync(earlier), one => !IsFollowUp(one) && map!.KindOf(one.States) != MessageKind.Statement) is { } question)
+                    return [(message.Text, await PartsAsync(question) is [_, .., var last] ? last.Scores : ScoresOf(question))];
+        return [(message.Text, ScoresOf(message))];
+    }
+
+    private bool IsFollowUp(Message message) => map?.Kinds.Chances(message.States.Summary())[(int)MessageKind.FollowUp] > FollowUp;
+
+    private QuestionScores ScoresOf(Message message) => fields.Score(message.States.Last);
+
+    /// <summary>Fewer than two where the message is one question.</summary>
+    private async Task<List<(string Text, QuestionScores Scores)>> PartsAsync(Message message)
+    {
+        if (!message.Tokens.IsWhole || MessageCuts.Propose(map, message.States, message.Tokens.Text, tokenizer) is not [_, ..] proposed)
+            return [];
+        var pieces = await ReadAsync(MessageCuts.Texts(proposed, message.Tokens.Text, tokenizer));
+        var scores = Array.ConvertAll(pieces, ScoresOf);
+        var (cuts, leads) = MessageCuts.Keep(proposed, [.. pieces.Zip(scores, (piece, own) =>
+            new Piece(piece.Text, map?.KindOf(piece.States) ?? MessageCuts.KindByMark(piece.Text), own.Leader == own.State.Reader ? null : own.Leader))]);
+        return [.. MessageCuts.Texts(cuts, message.Tokens.Text, tokenizer).Zip(leads, (text, lead) => (text, scores[lead]))];
+    }
+
+    private async Task<Message[]> ReadAsync(IReadOnlyList<string> texts)
+    {
+        var tokens = texts.Select(text => QuestionPrompt.Of(tokenizer, text)).ToArray();
+        return [.. (await read(tokens)).Select((states, i) => new Message(texts[i], tokens[i], states))];
+    }
+
+    private sealed record Message(string Text, QuestionTokens Tokens, TextStates States);
+}

@@ -1,0 +1,107 @@
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
+using Mesh.Ensemble;
+using Mesh.Pools;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+
+namespace Mesh.Serving.Running;
+
+/// <summary>Makes a plan of a request: leases its model, writes and checks its prompts, and has the model loaded.</summary>
+/// <param name="defaultTokens">Most tokens of an answer whose request names no limit.</param>
+internal sealed class AnswerPlanner(ModelDirectory models, IAnswerFilter[] filters, int defaultTokens)
+{
+    /// <summary>Memory is set aside for an answer of so many tokens. For a longer one the workers report that their caches have grown.</summary>
+    private const int UsualAnswer = 256;
+
+    /// <summary>Hands a plan to the next step, and then ends its lease.</summary>
+    public static async Task RunAsync(AnswerPlan plan, AnswerStep next, IAnswerSink sink, CancellationToken cancellationToken)
+    {
+        using var model = plan.Model;
+        try
+        {
+            await next(plan, sink, cancellationToken);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && model.StopReason is { } reason)
+        {
+            throw reason;
+        }
+    }
+
+    /// <summary>The caller disposes the plan's lease.</summary>
+    /// <param name="sink">Is told that the model is being loaded; null where the answer has begun.</param>
+    /// <param name="handedOver">The id of the answer that the request is a part of, and the only experts that may write it. Null for a request of its own.</param>
+    /// <exception cref="ApiException">It is refused.</exception>
+    public async Task<AnswerPlan> PlanAsync(
+        AnswerRequest request, IAnswerSink? sink, CancellationToken cancellationToken, (string Id, IReadOnlyList<string> Experts)? handedOver = null)
+    {
+        var settings = request.Settings;
+        var needs = new ModelNeeds(ModelUse.Write, handedOver?.Experts ?? settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive)
+        {
+            OwnMachines = settings.Ensemble is { OwnMachines: true },
+        };
+        var model = await AwaitModelAsync(models.LeaseAsync(settings.Model, needs, cancellationToken).AsTask(), sink, cancellationToken);
+        try
+        {
+            var prompts = PromptWriter.Write(request, model);
+            Check(request, model, prompts);
+            if (model.NeedsDraw)
+                model.Draw(prompts.MaxBy(prompt => prompt.Length)!, settings.Sampling.Seed, Options(request, model), await FavouritesAsync(request, model.Pool, cancellationToken));
+            var maxTokens = settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens);
+            var overflow = await AwaitModelAsync(LoadAsync(request, model, prompts, maxTokens, cancellationToken), sink, cancellationToken);
+            return new(request, model, prompts, maxTokens, handedOver?.Id) { Overflow = overflow };
+        }
+        catch
+        {
+            model.Dispose();
+            throw;
+        }
+    }
+
+    private async Task<List<string>> FavouritesAsync(AnswerRequest request, ModelPool pool, CancellationToken cancellationToken)
+    {
+        var favourites = new List<string>();
+        foreach (var filter in filters)
+            favourites.AddRange(await filter.FavouritesAsync(request, pool, cancellationToken));
+        return favourites;
+    }
+
+    /// <summary>The work is awaited even if the reader has left: a lease that nobody disposes would keep its model loaded for ever.</summary>
+    private static async Task<T> AwaitModelAsync<T>(Task<T> work, IAnswerSink? sink, CancellationToken cancellationToken)
+    {
+        if (!work.IsCompleted && sink is not null)
+            await sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await work;
+    }
+
+    /// <summary>No model is loaded or unloaded for a prompt that is too long. The token loop judges those of a loaded one.</summary>
+    /// <returns>The refusal of such a prompt.</returns>
+    private static async Task<ApiException?> LoadAsync(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts, int maxTokens, CancellationToken cancellationToken)
+    {
+        var (longest, widest) = (prompts.Max(p => p.Length), ContextWindow.Of(model.Cards));
+        var isTooLong = widest > 0 && longest > widest && Options(request, model).SlideAnchor is null;
+        if (isTooLong && !model.WasLoaded)
+            return ApiErrors.ContextLength(request.Input.Field, longest, widest, model.Cards.First(card => card.ContextLength == widest).ContextLimit);
+        await model.LoadAsync(longest, isTooLong ? 0 : prompts.Sum(p => (long)p.Length + Math.Min(maxTokens, UsualAnswer)) * request.Settings.Candidates, cancellationToken);
+        return null;
+    }
+
+    private static EnsembleOptions Options(AnswerRequest request, ModelLease model) =>
+        request.Settings.Ensemble is { Settings.IsEmpty: false } own ? own.Over(model.Routing.Current.Options) : model.Routing.Current.Options;
+
+    private static void Check(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts)
+    {
+        var (settings, field, size, most) = (request.Settings, request.Input.Field, model.Tokenizer.VocabularySize, model.Pool.Queue.Limits.MaxConcurrent);
+        if (prompts.Any(p => p.Length == 0))
+            throw ApiErrors.Invalid(field, $"Invalid '{field}': it has no tokens.", "empty_prompt");
+        PromptLimits.CheckTokens(prompts, field, model.Cards);
+        var (answers, count) = (prompts.Count * settings.Candidates, settings.Candidates > settings.Choices ? "best_of" : "n");
+        if (answers > most)
+            throw ApiErrors.Invalid(count, $"Invalid '{count}': {answers} completions in one request. Expected at most {most}.", "integer_above_max_value");
+        if (settings.Sampling.LogitBias?.Keys.FirstOrDefault(t => t >= size, -1) is >= 0 and var unknown)
+            throw ApiErrors.Invalid("logit_bias", $"Invalid key in 'logit_bias': {unknown}. Expected token ids from 0 to {size - 1}.");
+        var least = settings.LeastTokens == int.MaxValue ? "ignore_eos" : "min_tokens";
+        if (settings.LeastTokens > 0 && settings.Form is { Grammar: not null } or { Tools: not null })
+            throw ApiErrors.Invalid(least, $"Invalid '{least}': it cannot be combined with structured output or tools.");
+    }
+}

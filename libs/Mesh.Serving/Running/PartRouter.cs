@@ -1,0 +1,73 @@
+using System.Collections.Immutable;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
+using Mesh.Pools.Questions;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+using Mesh.Templates;
+using Microsoft.Extensions.Logging;
+
+namespace Mesh.Serving.Running;
+
+/// <summary>
+/// Runs the filters that choose experts. Where the gate finds several parts in a question, each part is asked as a turn of its own, behind the parts before it and their
+/// answers. Only text passes from part to part, so each may be written by another family.
+/// </summary>
+internal sealed partial class PartRouter(AnswerPlanner planner, IAnswerFilter[] filters, CompletionRunner runner, ILogger log)
+{
+    public Task RunAsync(AnswerPlan whole, IAnswerSink sink, CancellationToken cancellationToken) => filters.Before((plan, inner, stop) =>
+    {
+        if (plan.Parts is not { } parts)
+            return runner.RunAsync(plan, null, inner, stop);
+        var later = parts.Count == 1 || whole.Settings.Kind == RequestKind.Preview
+            ? null
+            : new LaterParts(whole, [.. parts.Select(part => part.Text)], (answers, write, token) => RouteAsync(whole, parts, answers, [], write, inner, token));
+        return RouteAsync(whole, parts, [], whole.Observers, (first, _, token) => runner.RunAsync(first with { GateReaders = plan.GateReaders }, later, inner, token), inner, stop);
+    })(whole, sink, cancellationToken);
+
+    private static AnswerRequest RequestOf(AnswerPlan whole, IReadOnlyList<QuestionPart> parts, IReadOnlyList<string> answers)
+    {
+        if (parts.Count == 1)
+            return whole.Request;
+        var chat = (AnswerInput.Chat)whole.Request.Input;
+        var earlier = answers.SelectMany((answer, i) => new ChatTurn[] { Asked(i), new("assistant", answer) });
+        return whole.Request with { Input = chat with { Turns = [.. chat.Turns.SkipLast(1), .. earlier, Asked(answers.Count)] } };
+
+        ChatTurn Asked(int part) => part == 0 ? chat.Turns[^1] with { Content = parts[0].Text } : new("user", parts[part].Text);
+    }
+
+    /// <summary>Plans the part that follows <paramref name="answers"/>.</summary>
+    private async Task RouteAsync(
+        AnswerPlan whole, IReadOnlyList<QuestionPart> parts, IReadOnlyList<string> answers, ImmutableArray<IAnswerObserver> observers, AnswerStep write, IAnswerSink sink,
+        CancellationToken cancellationToken)
+    {
+        var (part, request, route) = (parts[answers.Count], RequestOf(whole, parts, answers), filters.Before(write));
+        if (part.Experts is { } experts && await HandOverAsync(whole, request, experts, answers.Count == 0 ? sink : null, cancellationToken) is { } elsewhere)
+            await AnswerPlanner.RunAsync(elsewhere with { Part = part, Observers = observers }, route, sink, cancellationToken);
+        else
+            await route(new(request, whole.Model, PromptWriter.Write(request, whole.Model), whole.MaxTokens, whole.Id) { Part = part, Observers = observers }, sink, cancellationToken);
+    }
+
+    /// <summary>Null where those experts cannot answer it: the request's own ones do then.</summary>
+    private async Task<AnswerPlan?> HandOverAsync(AnswerPlan whole, AnswerRequest request, IReadOnlyList<string> experts, IAnswerSink? sink, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // A gate file is for one family.
+            var settings = request.Settings with { Ensemble = request.Settings.Ensemble is { } own ? own with { GateHash = null } : null };
+            var plan = await planner.PlanAsync(request with { Settings = settings }, sink, cancellationToken, (whole.Id, experts));
+            if (plan.Overflow is null && plan.Prompts[0].Length < ContextWindow.Of(plan.Model.Cards) && plan.Writers.Any())
+                return plan;
+            plan.Model.Dispose();
+            LogKept(experts[0], "It is not ready, or the conversation does not fit its context.");
+        }
+        catch (ApiException fault)
+        {
+            LogKept(experts[0], fault.Message);
+        }
+        return null;
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Expert {Expert} cannot take a question of its field, so others answer it: {Reason}")]
+    private partial void LogKept(string expert, string reason);
+}
