@@ -15,17 +15,19 @@ public sealed class Replay
 
     private readonly AnswerTable _table;
     private readonly Traffic _traffic;
-    private readonly Question[] _questions;
+    private readonly Question[] _questions, _read;
     private readonly int _new;
 
+    /// <param name="states">One for each row of the table; null where no model read them.</param>
     /// <exception cref="ArgumentException">The table lacks the new expert, or has too few questions to leave some to judge by.</exception>
-    public Replay(AnswerTable table, Traffic traffic)
+    public Replay(AnswerTable table, Traffic traffic, IReadOnlyList<ReaderState>? states = null)
     {
         (_table, _traffic, _new) = (table, traffic, table.NumberOf(traffic.NewExpert));
         if (table.Rows.Count(row => row.Domain != table.NewDomain) is var old && (old < traffic.Answers || table.Rows.Length <= 2L * traffic.Answers))
             throw new ArgumentException(
                 $"The table has too few questions ({table.Rows.Length}, {old} of them in the old domains) for two runs of {traffic.Answers} answers and a test set.");
         _questions = [.. table.Rows.Select(row => QuestionReader.Read(row.Question, hasTools: false))];
+        _read = [.. _questions.Select((question, row) => question with { State = StateSketch.Of(states?[row]) })];
     }
 
     /// <summary>Seeds run side by side, each with a learner of its own. The result does not depend on that.</summary>
@@ -64,16 +66,16 @@ public sealed class Replay
 
     private async ValueTask<Decision> DecideAsync(Contender contender, ILearner? learner, int number, bool hasNew, Random draws, CancellationToken cancellationToken)
     {
-        var row = _table.Rows[number];
+        var (row, question) = (_table.Rows[number], (contender.HasReader ? _read : _questions)[number]);
         int[] present = [.. Enumerable.Range(0, _table.Experts.Length).Where(expert => hasNew || expert != _new)];
         float[] gate = [.. contender.IsTrained ? row.Without[_new].Score : row.Evidence];
         if (row.Domain == _traffic.TiedDomain)
             gate[_new] = gate.Where((_, expert) => expert != _new).Max() + TieNats * (2 * draws.NextSingle() - 1);
         Candidate[] experts = [.. present.Select(expert => new Candidate(_table.Experts[expert], contender.IsTrained ? row.Without[_new].Prior[expert] : 0))];
-        var advice = learner is null ? new(new Belief[experts.Length]) : await learner.AdviseAsync(_questions[number], experts, cancellationToken);
+        var advice = learner is null ? new(new Belief[experts.Length]) : await learner.AdviseAsync(question, experts, cancellationToken);
         var (bonuses, shares) = (advice.Beliefs.Select(belief => belief.Draw(draws)).ToArray(), new float[experts.Length]);
         Softmax.Weights([.. present.Select((expert, i) => (double)gate[expert] + bonuses[i])], shares);
         Part[] parts = [.. experts.Select((expert, i) => new Part(expert.Expert, expert.Prior, gate[present[i]], advice.Beliefs[i], bonuses[i], shares[i]))];
-        return new(contender.Method, _questions[number], parts, advice.Note);
+        return new(contender.Method, question, parts, advice.Note);
     }
 }

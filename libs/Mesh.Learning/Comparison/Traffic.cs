@@ -32,4 +32,8 @@ public sealed record Traffic(string NewExpert)
 /// <summary>A way to choose experts.</summary>
 /// <param name="IsTrained">With the trained gate; otherwise with the evidence alone.</param>
 /// <param name="Learner">Makes a learner that has had no lesson; null learns nothing.</param>
-public sealed record Contender(string Name, bool IsTrained, LearningMethod Method = LearningMethod.Off, Func<ILearner>? Learner = null);
+public sealed record Contender(string Name, bool IsTrained, LearningMethod Method = LearningMethod.Off, Func<ILearner>? Learner = null)
+{
+    /// <summary>Its questions come with the reader's hidden states, where the replay has them.</summary>
+    public bool HasReader { get; init; }
+}

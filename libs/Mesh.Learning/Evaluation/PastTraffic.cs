@@ -38,7 +38,7 @@ public static class PastTraffic
         var weighed = new List<(double, Lesson)>();
         foreach (var block in judged.Chunk(Math.Max(1, (judged.Count + Blocks - 1) / Blocks)))
         {
-            var model = new RegressionModel(Sums.Of([.. lessons.Take(block[0]).Where(teaches)]));
+            var model = RegressionModel.Of([.. lessons.Take(block[0]).Where(teaches)]);
             foreach (var lesson in block.Select(i => lessons[i]))
             {
                 cancellationToken.ThrowIfCancellationRequested();

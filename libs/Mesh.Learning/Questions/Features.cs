@@ -8,14 +8,18 @@ public static class Features
     /// <summary>The value of the first feature.</summary>
     public const float Constant = 0.5f;
 
-    private const int Plain = 6, Projected = Count - Plain - 1;
+    /// <summary>The first features are the constant and the question's form; those up to the last say what it is about.</summary>
+    internal const int Plain = 6, Projected = Count - Plain - 1;
 
     /// <param name="prior">What the trained gate says of the expert for this question, in nats.</param>
     public static void Write(Question question, double prior, Span<float> features)
     {
         question.Shared.CopyTo(features);
-        features[Count - 1] = (float)Math.Tanh(prior / 4) / 2;
+        features[Count - 1] = OfPrior(prior);
     }
+
+    /// <summary>The last feature, and the only one that differs between experts.</summary>
+    internal static float OfPrior(double prior) => (float)Math.Tanh(prior / 4) / 2;
 
     internal static float[] Of(Question question)
     {

@@ -16,6 +16,10 @@ public sealed record Question(byte[] Embedding, float Length, float Foreign, flo
 
     private float[]? _direction, _features;
 
+    /// <summary>Null where no model read the question, and in lessons from before format 6.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StateSketch? State { get; init; }
+
     /// <summary>The embedding with length 1; all 0 for a text without words.</summary>
     [JsonIgnore]
     public ReadOnlyMemory<float> Direction => _direction ??= Normalised(Embedding);
@@ -23,19 +27,19 @@ public sealed record Question(byte[] Embedding, float Length, float Foreign, flo
     /// <summary>The regression's features that are the same for all experts.</summary>
     internal ReadOnlySpan<float> Shared => _features ??= Features.Of(this);
 
-    /// <summary>Any vector of <see cref="Size"/> numbers as an <see cref="Embedding"/>.</summary>
+    /// <summary>A direction as signed bytes. Of <see cref="Size"/> numbers it makes an <see cref="Embedding"/>.</summary>
     public static byte[] Pack(ReadOnlySpan<float> vector)
     {
         var most = 0f;
         foreach (var value in vector)
             most = Math.Max(most, Math.Abs(value));
-        var bytes = new byte[Size];
-        for (var i = 0; most > 0 && i < Size; i++)
+        var bytes = new byte[vector.Length];
+        for (var i = 0; most > 0 && i < bytes.Length; i++)
             bytes[i] = (byte)(sbyte)MathF.Round(vector[i] / most * sbyte.MaxValue);
         return bytes;
     }
 
-    private static float[] Normalised(byte[] embedding)
+    internal static float[] Normalised(byte[] embedding)
     {
         var length = MathF.Sqrt(embedding.Sum(value => (sbyte)value * (sbyte)value));
         return Array.ConvertAll(embedding, value => length == 0 ? 0 : (sbyte)value / length);

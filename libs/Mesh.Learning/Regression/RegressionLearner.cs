@@ -14,7 +14,7 @@ public sealed class RegressionLearner : ILearner
     public ValueTask<Advice> AdviseAsync(Question question, IReadOnlyList<Candidate> experts, CancellationToken cancellationToken)
     {
         var beliefs = new Belief[experts.Count];
-        (_model ??= new(Sum())).Advise(question, [.. experts], beliefs);
+        (_model ??= Fit()).Advise(question, [.. experts], beliefs);
         return new(new Advice(beliefs));
     }
 
@@ -39,11 +39,11 @@ public sealed class RegressionLearner : ILearner
     }
 
     /// <summary>Sums are exact. So while the older lessons keep their weights, adding the new ones gives the same as summing all again.</summary>
-    private Sums Sum()
+    private RegressionModel Fit()
     {
         var weights = LessonWeights.Of(_lessons);
         var (sums, from) = weights.AsSpan().StartsWith(_summed.Weights) ? (_summed.Sums, _summed.Weights.Length) : (Sums.Empty, 0);
         _summed = (sums.Plus(Sums.Of(_lessons[from..], weights[from..])), weights);
-        return _summed.Sums;
+        return new(_summed.Sums, _lessons, weights);
     }
 }

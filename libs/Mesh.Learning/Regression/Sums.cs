@@ -18,14 +18,20 @@ public sealed class Sums(IEnumerable<KeyValuePair<string, ExpertSums>> experts) 
 
     /// <summary>A lesson is about the expert with the largest share of the answer. Split by shares, all would get the same thumbs and the lead would stay.</summary>
     /// <param name="weights">One for each lesson, 0 to 1.</param>
-    public static Sums Of(IReadOnlyList<Lesson> lessons, IReadOnlyList<double> weights)
+    public static Sums Of(IReadOnlyList<Lesson> lessons, IReadOnlyList<double> weights) => Of(lessons, weights, space: null);
+
+    /// <param name="space">Makes the features of the lessons' states. Null takes their words, the only sums that may be shared.</param>
+    internal static Sums Of(IReadOnlyList<Lesson> lessons, IReadOnlyList<double> weights, StateSpace? space)
     {
         var experts = new Dictionary<string, ExpertSums>();
         Span<float> features = stackalloc float[Features.Count];
         for (var i = 0; i < lessons.Count; i++)
             if (lessons[i].Decision.Parts.MaxBy(p => p.Share) is { Share: > 0 } part)
             {
-                Features.Write(lessons[i].Decision.Question, part.Prior, features);
+                if (space is null)
+                    Features.Write(lessons[i].Decision.Question, part.Prior, features);
+                else
+                    space.Write(lessons[i].Decision.Question, part.Prior, features);
                 if (!experts.TryGetValue(part.Expert, out var sums))
                     experts[part.Expert] = sums = new();
                 sums.Add(features, lessons[i].Reward, weights[i]);

@@ -38,7 +38,8 @@ internal sealed class Guide(Learners learners, Regressions regressions, Decision
     {
         if (plan is { Question: { } text, Settings: { Kind: not RequestKind.Background, Ensemble: null or { SkipsLearning: false } } settings })
         {
-            var guidance = await AdviseAsync(plan, QuestionReader.Read(text, settings.Form.Tools is not null), cancellationToken);
+            var question = QuestionReader.Read(text, settings.Form.Tools is not null) with { State = StateSketch.Of(plan.Routing.Current.Question?.State) };
+            var guidance = await AdviseAsync(plan, question, cancellationToken);
             if (!guidance.IsNeutral)
                 plan = plan.Amended(guidance.AddTo);
             if (settings.Kind == RequestKind.User)

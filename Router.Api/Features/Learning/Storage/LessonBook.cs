@@ -69,7 +69,7 @@ internal sealed class LessonBook(ILearningStore store) : IDisposable
             if (_stamps.All(stamp => stamp == 0))
                 await StampAsync(numbers, cancellationToken);
             foreach (var number in numbers)
-                await UpdateAsync<LessonPage>(KeyOf(number), page => change(Checked(page)), cancellationToken);
+                await UpdateAsync<LessonPage>(KeyOf(number), page => change(Checked(page)).Marked(), cancellationToken);
             await StampAsync(numbers, cancellationToken);
             await ReadAsync(whole: false, cancellationToken);
         }
@@ -112,9 +112,9 @@ internal sealed class LessonBook(ILearningStore store) : IDisposable
         IsLoaded = true;
     }
 
-    private static LessonPage Checked(LessonPage? page) => page is null or { Format: LessonPage.OwnFormat }
+    private static LessonPage Checked(LessonPage? page) => page is null or { Format: LessonPage.WordsFormat or LessonPage.StatesFormat }
         ? page ?? LessonPage.Empty
-        : throw new LearningStoreException($"The stored feedback has format {page.Format}; this build reads format {LessonPage.OwnFormat}.");
+        : throw new LearningStoreException($"The stored feedback has format {page.Format}; this build reads formats {LessonPage.WordsFormat} and {LessonPage.StatesFormat}.");
 
     private static string KeyOf(int number) => $"lessons-{number}";
 }

@@ -15,10 +15,10 @@ internal sealed record LessonPage(int Format, IReadOnlyList<KeptLesson> Lessons)
     /// <summary>Of one pool, and of all together. A page must stay below the size that every state store takes.</summary>
     public const int MostLessons = 128, MostOfAllPools = 3 * MostLessons;
 
-    /// <summary>The format that this build reads and writes. Format 1 of a mesh's data has no lessons.</summary>
-    public const int OwnFormat = 2;
+    /// <summary>The formats that this build reads. Format 1 of a mesh's data has no lessons, and 3 to 5 left them as they were.</summary>
+    public const int WordsFormat = 2, StatesFormat = 6;
 
-    public static LessonPage Empty { get; } = new(OwnFormat, []);
+    public static LessonPage Empty { get; } = new(WordsFormat, []);
 
     public static int NumberOf(string answer) => SHA256.HashData(Encoding.UTF8.GetBytes(answer))[0] % Pages;
 
@@ -31,6 +31,9 @@ internal sealed record LessonPage(int Format, IReadOnlyList<KeptLesson> Lessons)
             lessons.Remove(largest.GroupBy(kept => kept.Lesson.Person).MaxBy(person => person.Count())!.First());
         return this with { Lessons = lessons };
     }
+
+    /// <summary>With the oldest format that holds it. An earlier release must refuse a page with states, which it would drop unnoticed, and may go on with any other.</summary>
+    public LessonPage Marked() => this with { Format = Lessons.Any(kept => kept.Lesson.Decision.Question.State is not null) ? StatesFormat : WordsFormat };
 }
 
 /// <summary>A new random stamp for a page whenever it has changed, so that a router reads only those.</summary>

@@ -58,7 +58,7 @@ internal sealed class Regressions
 
     /// <summary>This member's own lessons count as they are now, without a cap, and not a second time through the pool.</summary>
     private RegressionModel Fit(IReadOnlyList<Lesson> lessons, Key key) =>
-        new(Sums.Of(Counted(Of(lessons, key.Owner), key.Settings)).Plus(key.Pool.Without([_member, .. key.Settings.Expelled ?? []]).Total));
+        RegressionModel.Of(Counted(Of(lessons, key.Owner), key.Settings), key.Pool.Without([_member, .. key.Settings.Expelled ?? []]).Total);
 
     private static IReadOnlyList<Lesson> Of(IReadOnlyList<Lesson> lessons, PoolKey pool) => [.. lessons.Where(lesson => pool.Is(lesson.Decision.Pool))];
 

@@ -61,9 +61,9 @@ public sealed class LessonBookTests
     public async Task A_page_of_a_later_format_is_left_as_it_is()
     {
         var store = new MemoryLearningStore();
-        await store.TryWriteAsync($"lessons-{LessonPage.NumberOf("a")}", LessonPage.Empty with { Format = 3 }, "", default);
+        await store.TryWriteAsync($"lessons-{LessonPage.NumberOf("a")}", LessonPage.Empty with { Format = 7 }, "", default);
         using var book = new LessonBook(store);
-        Assert.Contains("format 3", (await Assert.ThrowsAsync<LearningStoreException>(() => book.AddAsync(LessonOf("a"), isDue: false, default))).Message);
+        Assert.Contains("format 7", (await Assert.ThrowsAsync<LearningStoreException>(() => book.AddAsync(LessonOf("a"), isDue: false, default))).Message);
     }
 
     [Fact]

@@ -1,0 +1,88 @@
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Mesh.Ensemble.Gating;
+using Mesh.Learning.Evaluation;
+using Mesh.Learning.Questions;
+using Mesh.Learning.Regression;
+using Mesh.Testing;
+using Router.Api.Features.Learning.Storage;
+
+namespace Router.Api.Tests.Features.Learning;
+
+/// <summary>Format 6: a rating keeps the reader's hidden state.</summary>
+public sealed class SixthFormatTests
+{
+    private static readonly StateSketch State = StateSketch.Of(new("generalist", new[] { 0.6f, 0.8f }))!;
+
+    [Fact]
+    public async Task Ratings_of_format_3_give_the_bonuses_that_their_release_gave_also_where_the_question_has_a_state()
+    {
+        using var book = new LessonBook(await ReleasedAsync());
+        await book.RefreshAsync(whole: true, default);
+        Assert.Equal(9, book.Lessons.Count);
+        var model = RegressionModel.Of(book.Lessons);
+        var bonuses = book.Lessons.Select(lesson => lesson.Decision).Where(decision => decision.Parts.Count > 1).SelectMany(decision =>
+        {
+            var beliefs = PastTraffic.BeliefsOf(model, decision with { Question = decision.Question with { State = State } });
+            return decision.Parts.Zip(beliefs, (part, belief) => (part.Expert, Bonus: belief.Expected() - beliefs.Average(b => b.Expected())));
+        }).ToLookup(b => b.Expert, b => b.Bonus);
+        // What that release answered at /mesh/learning.
+        Assert.Equal([0.611, -1.028, 0.104], ((string[])["generalist", "lexicon", "unix"]).Select(expert => Math.Round(bonuses[expert].Average(), 3)));
+    }
+
+    [Fact]
+    public async Task An_old_page_is_of_format_6_while_it_holds_a_state()
+    {
+        var store = await ReleasedAsync();
+        using var book = new LessonBook(store);
+        await book.RefreshAsync(whole: true, default);
+        var old = book.Lessons[0];
+        var key = $"lessons-{LessonPage.NumberOf(old.Answer)}";
+        var added = old with { Person = "ann", Decision = old.Decision with { Question = old.Decision.Question with { State = State } } };
+        var before = JsonNode.Parse(store.Values[key]);
+
+        await book.AddAsync(added, isDue: false, default);
+        Assert.Equal((6, 10), ((int)JsonNode.Parse(store.Values[key])!["format"]!, book.Lessons.Count));
+        Assert.Equal(State.Values, book.Lessons.Single(added.Replaces).Decision.Question.State!.Values);
+        await book.RemoveAsync([added], default);
+        Assert.True(JsonNode.DeepEquals(before, JsonNode.Parse(store.Values[key])), store.Values[key]);
+    }
+
+    [Fact, Trait("Tier", "CI")]
+    public async Task A_router_learns_from_states_what_the_words_do_not_say_and_forgets_it()
+    {
+        using var folder = new TemporaryFolder();
+        var gate = Path.Combine(folder.Path, "gate.json");
+        var map = new QuestionMap("alpha", 1, [0, 0, 0, 0], MemoryMarshal.AsBytes<float>(new float[8]).ToArray());
+        new GateModel(FakeExperts.Tokenizer.Fingerprint, ["alpha", "beta", "gamma", "delta"], [], [0, 0, 0, 0], 0, 0.999, 1, map).Save(gate, null);
+        await using var router = await LearningRouter.StartAsync(settings: $"--Mesh:GateFile={gate}");
+        // All numbers are the same hashed word, so only the state says whose question it is.
+        const string OfBeta = "What is 1?", OfGamma = "What is 2?";
+        router.Host.Experts.OnRead = (_, text, _) => Task.FromResult<float[]>([0.96f, FakeExperts.Tokenizer.Decode(text).Contains("1?") ? 0.28f : -0.28f]);
+        var before = await router.SelectAsync(OfGamma);
+
+        for (var i = 0; i < 80; i++)
+        {
+            var (id, weights) = await router.AskAsync($"What is {i}{1 + i % 2}?");
+            Assert.Equal("yes", await router.RateAsync(id, weights[0].Expert == (i % 2 == 0 ? "beta" : "gamma") ? "up" : "down"));
+        }
+        Assert.Equal(("beta", "gamma"), ((await router.SelectAsync(OfBeta))[0].Expert, (await router.SelectAsync(OfGamma))[0].Expert));
+        Assert.All(await router.ExportAsync(), lesson => Assert.Equal(("alpha", 2), lesson.Decision.Question.State!.Source));
+        Assert.Equal(40, (await router.StatusAsync()).Experts.Single(expert => expert.Expert == "beta").LedNow);
+        Assert.NotNull(JsonSerializer.Deserialize(await router.Client.GetStringAsync("/mesh/learning/evaluation"), LearningJson.Default.TrafficEvaluation)!.Regression);
+
+        await router.ForgetAsync();
+        Assert.Equal(before, await router.SelectAsync(OfGamma));
+    }
+
+    /// <summary><c>format-3.json</c> holds the pages and their index from the state store in Mesh.EndToEnd.Tests/ThirdFormat, which commit 9830ebfe wrote.</summary>
+    private static async Task<MemoryLearningStore> ReleasedAsync()
+    {
+        var store = new MemoryLearningStore();
+        var path = Path.Combine(Checkout.Root, "tests", "Router.Api.Tests", "Features", "Learning", "format-3.json");
+        foreach (var (key, value) in JsonNode.Parse(await File.ReadAllTextAsync(path))!.AsObject())
+            await store.TryWriteAsync(key, value!, "", default);
+        return store;
+    }
+}
