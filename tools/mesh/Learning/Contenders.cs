@@ -14,6 +14,8 @@ internal static class Contenders
 
     public static Contender Regression { get; } = new("regression", IsTrained: true, LearningMethod.Regression, () => new RegressionLearner());
 
+    public static Contender RegressionOnStates { get; } = Regression with { Name = "regression with reader", HasReader = true };
+
     /// <summary>Those that take a few seconds together.</summary>
     public static IReadOnlyList<Contender> Quick { get; } = [Gate, Regression, Evidence, Regression with { Name = "regression on evidence", IsTrained = false }];
 

@@ -1,3 +1,4 @@
+using Mesh.Ensemble.Gating;
 using Mesh.Learning;
 using Mesh.Learning.Choices;
 using Mesh.Learning.Comparison;
@@ -15,16 +16,17 @@ internal readonly record struct DecisionTime(double Embedding, double Decision)
     private const int Rounds = 30, MostQuestions = 200;
 
     /// <summary>The fastest of several rounds: the others also measure the compiler and the machine's other work.</summary>
-    public static DecisionTime Of(AnswerTable table, TimeProvider clock)
+    /// <param name="states">One for each row, or null. The time of the model that read them is not counted.</param>
+    public static DecisionTime Of(AnswerTable table, IReadOnlyList<ReaderState>? states, TimeProvider clock)
     {
         var rows = table.Rows.Take(MostQuestions).ToArray();
-        var model = new RegressionModel(Sums.Of([.. rows.Select((row, number) => LessonOf(row, table.Experts, number % table.Experts.Length))]));
+        var model = RegressionModel.Of([.. rows.Select((row, number) => LessonOf(row, QuestionOf(row, number), table.Experts, number % table.Experts.Length))]);
         var (experts, beliefs, random) = (table.Experts.Select(expert => new Candidate(expert)).ToArray(), new Belief[table.Experts.Length], new Random(1));
         var best = new DecisionTime(double.PositiveInfinity, double.PositiveInfinity);
         for (var round = 0; round < Rounds; round++)
         {
             var start = clock.GetTimestamp();
-            var questions = Array.ConvertAll(rows, row => QuestionReader.Read(row.Question, hasTools: false));
+            var questions = rows.Select(QuestionOf).ToArray();
             var read = clock.GetTimestamp();
             foreach (var question in questions)
             {
@@ -36,10 +38,12 @@ internal readonly record struct DecisionTime(double Embedding, double Decision)
         }
         return best;
 
+        Question QuestionOf(AnswerRow row, int number) => QuestionReader.Read(row.Question, hasTools: false) with { State = StateSketch.Of(states?[number]) };
+
         double Each(long from, long to) => clock.GetElapsedTime(from, to).TotalMicroseconds / rows.Length;
     }
 
-    private static Lesson LessonOf(AnswerRow row, string[] experts, int expert) => new(
+    private static Lesson LessonOf(AnswerRow row, Question question, string[] experts, int expert) => new(
         row.Question, Lesson.Anybody, DateTimeOffset.UnixEpoch, 2 * row.Right[expert] - 1,
-        new(LearningMethod.Regression, QuestionReader.Read(row.Question, hasTools: false), [new(experts[expert], 0, 0, default, 0, Share: 1)]), Chance: 1);
+        new(LearningMethod.Regression, question, [new(experts[expert], 0, 0, default, 0, Share: 1)]), Chance: 1);
 }

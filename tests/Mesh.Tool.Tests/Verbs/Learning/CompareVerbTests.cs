@@ -32,7 +32,21 @@ public sealed class CompareVerbTests : IDisposable
         Assert.Equal(rows, Rows(await RunAsync(Table(), arguments)));
     }
 
+    [Fact, Trait("Tier", "CI")]
+    public async Task A_reader_adds_a_row_and_a_second_run_reads_the_cache()
+    {
+        string[] arguments = ["--quick", "--noise", "0", "--answers", "12", "--seeds", "5", "--reader", Samples.Model("arithmetic"), "--cache", _folder.Path];
+        var ran = await RunAsync(Table(), arguments);
+        Assert.True(ran.Code == 0, ran.Error);
+        Assert.Contains(Rows(ran), row => row.Contains("regression with reader"));
+        var kept = Assert.Single(Directory.GetFiles(_folder.Path, "*.states"));
+        var written = File.GetLastWriteTimeUtc(kept);
+        Assert.Equal(Rows(ran), Rows(await RunAsync(Table(), arguments)));
+        Assert.Equal(written, File.GetLastWriteTimeUtc(kept));
+    }
+
     [Theory]
+    [InlineData("--reader", "absent.gguf", "absent.gguf")]
     [InlineData("--noise", "101", "0 to 100")]
     [InlineData("--seeds", "1", "5 to 1000")]
     [InlineData("--answers", "-1", "0 or more")]

@@ -1,7 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
+using Mesh.Ensemble.Gating;
+using Mesh.Inference;
 using Mesh.Learning.Comparison;
+using Mesh.Platform.Catalog;
 using Mesh.Statistics;
+using Mesh.Templates.Refusals;
 using Mesh.Tool.Learning;
 using Spectre.Console;
 
@@ -22,12 +26,14 @@ internal static class CompareVerb
         var tied = new Option<bool>("--tied") { Description = "The new expert ties with the best old one." };
         var seeds = new Option<int>("--seeds") { Description = $"Replays, 5 to {MostSeeds}.", DefaultValueFactory = _ => 20 };
         var quick = new Option<bool>("--quick") { Description = "Skip the slow methods." };
+        var reader = new Option<string>("--reader") { Description = "GGUF file; also learn from its hidden states." };
+        var cache = new Option<string>("--cache") { Description = "State cache folder; empty: none.", DefaultValueFactory = _ => Path.Combine(".mesh", "eval") };
         Corpus.AtLeast(answers, 0);
         var verb = new Verb(
             "compare", "Compare learning methods on replayed traffic.",
             "mesh learn compare --new-expert unix --noise 10 --tied")
         {
-            path, newExpert, noise, answers, thumbs, tied, seeds, quick,
+            path, newExpert, noise, answers, thumbs, tied, seeds, quick, reader, cache,
         };
         verb.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -41,16 +47,20 @@ internal static class CompareVerb
             var expert = arguments.GetValue(newExpert) ?? table.Experts[^1];
             var domain = Checked(() => table.DomainOf(expert));
             var traffic = new Traffic(expert) { Answers = arguments.GetValue(answers), Thumbs = arguments.GetValue(thumbs), TiedDomain = arguments.GetValue(tied) ? domain : null };
+            var states = arguments.GetValue(reader) is { } model ? await ReadAsync(terminal, model, table, arguments.GetValue(cache), cancellationToken) : null;
+            List<Contender> contenders = [.. arguments.GetValue(quick) ? Contenders.Quick : Contenders.All];
+            if (states is not null)
+                contenders.Insert(contenders.IndexOf(Contenders.Regression) + 1, Contenders.RegressionOnStates);
             foreach (var percent in arguments.GetValue(noise)!)
             {
-                var (replay, outcomes) = (Checked(() => new Replay(table, traffic with { Noise = percent / 100.0 })), new OrderedDictionary<Contender, Outcome>());
-                foreach (var contender in arguments.GetValue(quick) ? Contenders.Quick : Contenders.All)
+                var (replay, outcomes) = (Checked(() => new Replay(table, traffic with { Noise = percent / 100.0 }, states)), new OrderedDictionary<Contender, Outcome>());
+                foreach (var contender in contenders)
                     outcomes[contender] = await replay.RunAsync(contender, [.. Enumerable.Range(1, arguments.GetValue(seeds))], cancellationToken);
                 terminal.Out.Write(TableOf($"{percent} % wrong ratings", table, outcomes, expert, domain));
             }
             terminal.Print($"Per cent of the answers to questions that had no feedback, with 95 % intervals. Added halfway: the expert {expert} and the domain {table.NewDomain}.");
             terminal.Print("Gains, also those by domain, are paired differences from the same gate without feedback; for the evidence alone, from the trained gate.");
-            var time = DecisionTime.Of(table, terminal.Clock);
+            var time = DecisionTime.Of(table, states, terminal.Clock);
             terminal.Print(string.Create(
                 CultureInfo.InvariantCulture,
                 $"A decision of the regression among {table.Experts.Length} experts takes {time.Decision:f1} us, the embedding {time.Embedding:f1} us more."));
@@ -66,6 +76,25 @@ internal static class CompareVerb
             return make();
         }
         catch (Exception fault) when (fault is InvalidDataException or IOException or ArgumentException)
+        {
+            throw ToolException.Usage(fault.Message);
+        }
+    }
+
+    private static async Task<ReaderState[]> ReadAsync(Terminal terminal, string model, AnswerTable table, string? cache, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (ModelCatalog.Read(model, Environment.CurrentDirectory) is not [var spec] || ModelName.IsOfHub(spec.ModelPath))
+                throw ToolException.Usage("--reader must name one local model.");
+            return await terminal.Error.Progress().StartAsync(progress =>
+            {
+                var task = progress.AddTask($"{spec.Id} reads", maxValue: table.Rows.Length);
+                var folder = cache is { Length: > 0 } ? Path.GetFullPath(cache) : null;
+                return QuestionStates.ReadAsync(spec, table.Rows.Select(row => row.Question), folder, () => task.Increment(1), cancellationToken);
+            });
+        }
+        catch (Exception fault) when (fault is CatalogException or ModelLoadException or TemplateException or IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw ToolException.Usage(fault.Message);
         }
