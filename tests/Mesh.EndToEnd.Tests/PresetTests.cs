@@ -39,6 +39,7 @@ public sealed class PresetTests : IDisposable
         foreach (var row in promised.Select(match => match.Groups))
             Assert.Equal(row[2].Value, await router.AskAsync(row[1].Value));
         await AConversationChangesItsFieldAsync(router);
+        await AReceiptSaysWhoWroteEachPartAsync(router);
         await TheMeshBeatsABranchAsync(router.BaseAddress);
     }
 
@@ -54,6 +55,16 @@ public sealed class PresetTests : IDisposable
             max_tokens = 80,
         });
         Assert.Contains("Answer: 354", await response.Content.ReadAsStringAsync());
+    }
+
+    private async Task AReceiptSaysWhoWroteEachPartAsync(HttpClient router)
+    {
+        var messages = new[] { new { role = "user", content = "What is the capital of Peru, and what is 48 + 37?" } };
+        using var response = await router.PostAsJsonAsync("/v1/chat/completions", new { messages, temperature = 0, mesh = new { receipt = true } });
+        var answer = _folder.Write("answer.json", await response.Content.ReadAsStringAsync());
+        var (code, said) = await MeshTool.RunAsync(_folder.Path, "verify", answer, "--genesis", Path.Combine(_folder.Path, "mesh", "governance", "genesis.json"));
+        Assert.True(code == 0, said);
+        Assert.Matches(@"geography wrote characters 1 to 28\.\s+arithmetic wrote characters 31 to ", said);
     }
 
     private async Task TheMeshBeatsABranchAsync(Uri router)

@@ -73,7 +73,7 @@ internal sealed partial class FakeExperts : IExpertDirectory, IExpertFamily, IEm
     /// <param name="parameters">How large it claims to be.</param>
     /// <param name="around">What is asked instead of the toy itself.</param>
     /// <param name="chatTemplate">In place of the embedded models' own.</param>
-    public void PutToy(string name, int seed, long parameters = 1, Func<ToyExpert, IExpertChannel>? around = null, string? chatTemplate = null)
+    public void PutToy(string name, int seed, long parameters = 1, Func<ToyExpert, IExpertChannel>? around = null, string? chatTemplate = null, ExpertStanding? standing = null)
     {
         var toy = new ToyExpert(ExpertId.Parse(name), new(Tokenizer.VocabularySize, seed), contextLength: 512, entries: 64);
         var card = toy.Card with
@@ -85,7 +85,7 @@ internal sealed partial class FakeExperts : IExpertDirectory, IExpertFamily, IEm
         };
         if (chatTemplate is not null)
             card = card with { PromptFormat = ModelTokenizer.Load(card.ModelPath, chatTemplate).PromptFormat };
-        _real[toy.Expert] = new(card, around?.Invoke(toy) ?? toy);
+        _real[toy.Expert] = new(card, around?.Invoke(toy) ?? toy) { Standing = standing ?? new() };
         Toys.Add(toy);
         Set(new() { Id = toy.Expert, State = ExpertState.Ready, Model = card, Worker = "here" });
     }

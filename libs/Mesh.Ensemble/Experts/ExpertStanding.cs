@@ -16,5 +16,7 @@ public sealed class ExpertStanding
     }
 
     /// <summary>The most weight that it may have beside experts that have proven more, 0 to 1. It is a cap and no discount: a specialist that nobody knows yet is heard.</summary>
-    public float MostWeight => 0.25f + 0.75f * Proven;
+    public float MostWeight => MostWeightAt(Proven);
+
+    internal static float MostWeightAt(float proven) => 0.25f + 0.75f * proven;
 }

@@ -58,6 +58,9 @@ internal sealed class SessionRouting
     /// <summary>The score that an expert would begin with, in nats.</summary>
     public double ExpectedOf(ExpertPeer peer) => Gate.Expects(peer.Id) + BeliefIn(peer);
 
+    /// <summary>By audits or by ratings, 0 to 1; see <see cref="ExpertStanding.Proven"/>.</summary>
+    public float ProvenOf(ExpertPeer peer) => peer.Standing.Proven is var proven && proven < 1 ? Math.Max(proven, Snapshot.Prior?.Vouches(peer) ?? 0) : 1;
+
     /// <summary>What counts beside the gate's score when a round's experts are selected. A deterministic session does not look at what else is going on.</summary>
     public double PriorOf(ExpertPeer peer) => Options.Deterministic ? 0 : Sum(_loop.SelectionPriors, peer);
 

@@ -18,13 +18,13 @@ internal sealed class Shortlist(SessionRouting routing)
                 continue;
             best = Math.Max(best, lane.Rank);
             total += Math.Exp(lane.Rank - best);
-            mostProven = Math.Max(mostProven, lane.Peer.Standing.Proven);
+            mostProven = Math.Max(mostProven, routing.ProvenOf(lane.Peer));
         }
         var (held, hasProven) = (0.0, false);
         foreach (var lane in ranked)
         {
             // A stranger's weight is capped beside those that have proven more: one of them is always asked too.
-            var isProven = lane.Peer.Standing.Proven >= mostProven;
+            var isProven = routing.ProvenOf(lane.Peer) >= mostProven;
             if (!Counts(lane, standsIn) || _chosen.Count == routing.Options.K || (held >= share * total && (hasProven || !isProven)))
                 continue;
             _chosen.Add(lane);

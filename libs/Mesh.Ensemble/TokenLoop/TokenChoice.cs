@@ -160,19 +160,19 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
     {
         var (most, known, excess) = (0f, 0f, 0f);
         foreach (var lane in _voters)
-            most = Math.Max(most, lane.Peer.Standing.Proven);
+            most = Math.Max(most, routing.ProvenOf(lane.Peer));
         for (var i = 0; i < weights.Length; i++)
         {
-            var standing = _voters[i].Peer.Standing;
-            if (standing.Proven >= most)
+            var proven = routing.ProvenOf(_voters[i].Peer);
+            if (proven >= most)
                 known += weights[i];
-            else if (weights[i] > standing.MostWeight)
-                (excess, weights[i]) = (excess + weights[i] - standing.MostWeight, standing.MostWeight);
+            else if (Experts.ExpertStanding.MostWeightAt(proven) is var cap && weights[i] > cap)
+                (excess, weights[i]) = (excess + weights[i] - cap, cap);
         }
         if (excess == 0 || known == 0)
             return;
         for (var i = 0; i < weights.Length; i++)
-            if (_voters[i].Peer.Standing.Proven >= most)
+            if (routing.ProvenOf(_voters[i].Peer) >= most)
                 weights[i] *= 1 + excess / known;
     }
 

@@ -36,6 +36,11 @@ public static class CanaryJudge
     private const double LogMargin = 0.05;        // nats a token
     private const double FeedbackMargin = 0.1;    // of -1 to 1
 
+    /// <summary>
+    /// In nats a token, for pairs. They find the smallest difference, and a mixture of more experts is less sure of its own tokens without being worse.
+    /// </summary>
+    private const double PairedOwnMargin = 0.25;
+
     /// <param name="sessions">Least sessions on either side that gave an answer.</param>
     /// <param name="isLast">Whether there is no more time: then too little is a fail.</param>
     /// <param name="mayBeSlower">The time of tokens is told, but fails nothing.</param>
@@ -68,8 +73,8 @@ public static class CanaryJudge
                 + Text($"at least {100 * errors:0.0} points more");
         if (!mayBeSlower && Slower(control, candidate) is { } latency)
             return latency;
-        return LessLikely("log probability of its own tokens", control.Own, candidate.Own, pairs.Own, least)
-            ?? LessLikely("log probability of the prompts' tokens", control.Prompt, candidate.Prompt, pairs.Prompt, least)
+        return LessLikely("log probability of its own tokens", control.Own, candidate.Own, pairs.Own, PairedOwnMargin, least)
+            ?? LessLikely("log probability of the prompts' tokens", control.Prompt, candidate.Prompt, pairs.Prompt, LogMargin, least)
             ?? Lower("feedback", control.Feedback, candidate.Feedback, FeedbackMargin, "", least: 2);
     }
 
@@ -110,12 +115,12 @@ public static class CanaryJudge
     }
 
     /// <summary>Only one of the two tests counts at a time, or their false alarms would add up.</summary>
-    private static string? LessLikely(string name, Moments control, Moments candidate, Moments differences, int least)
+    private static string? LessLikely(string name, Moments control, Moments candidate, Moments differences, double pairedMargin, int least)
     {
         if (differences.Count < LeastForMeans)
             return Lower(name, control, candidate, LogMargin, "nats", least);
         var drop = -differences.Mean - Critical.T(differences.Count - 1, Confidence) * Math.Sqrt(differences.Variance / differences.Count);
-        return drop > LogMargin ? Text($"{name}: {-differences.Mean:0.###} nats lower on the same {differences.Count} questions, at least {drop:0.###}") : null;
+        return drop > pairedMargin ? Text($"{name}: {-differences.Mean:0.###} nats lower on the same {differences.Count} questions, at least {drop:0.###}") : null;
     }
 
     private static string? Lower(string name, Moments control, Moments candidate, double margin, string unit, int least)

@@ -99,10 +99,11 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     }
 
     /// <summary>The next tokens are of another part. A stop string in the gap between two parts sets <see cref="Finish"/>.</summary>
-    internal void BeginPart(WrittenPart part, ITokenizer writer, string family, ThoughtStart? start)
+    internal void BeginPart(WrittenPart part, AnswerPlan plan)
     {
-        PartFamily = family;
-        Enter((_parts ??= new()).Add(new(part, _added?.Count ?? 0, writer, start)));
+        PartFamily = plan.Model.Pool.Family;
+        var gap = settings.Trace ? new TokenTrace(0, [], "gap", plan.Routing.Current) : null;
+        Enter((_parts ??= new()).Add(new(part, _added?.Count ?? 0, plan.Model.Tokenizer, plan.Thoughts, gap)));
     }
 
     /// <summary>Becomes what it would be without its newest tokens, which <see cref="CompletionSettings.TakesBack"/> allows.</summary>
@@ -164,7 +165,7 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
             foreach (var token in part.Tokenizer.Encode(PartLog.Gap))
             {
                 if (_list)
-                    Tokens.Add(new(new(token, 0, FinishReason.None), _offset) { Tokenizer = part.Tokenizer });
+                    Tokens.Add(new(new(token, 0, FinishReason.None, Trace: part.GapTrace), _offset) { Tokenizer = part.Tokenizer });
                 ReadCounted(part.Tokenizer.Piece(token));
             }
         }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Mesh.Chat.Thoughts;
+using Mesh.Ensemble.TokenLoop;
 using Mesh.Templates;
 
 namespace Mesh.Serving.Answers;
@@ -53,5 +54,5 @@ internal sealed class PartLog
     }
 
     /// <param name="Tokens">Of the answer before it.</param>
-    public sealed record Entry(WrittenPart Part, int Tokens, ITokenizer Tokenizer, ThoughtStart? Thoughts);
+    public sealed record Entry(WrittenPart Part, int Tokens, ITokenizer Tokenizer, ThoughtStart? Thoughts, TokenTrace? GapTrace);
 }

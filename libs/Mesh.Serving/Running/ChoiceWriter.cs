@@ -35,7 +35,7 @@ internal sealed class ChoiceWriter(Completion completion, CompletionChoice choic
         async Task WritePartAsync(AnswerPlan part, IEnumerable<IChoiceObserver?> listeners)
         {
             var (written, left) = (new WrittenPart(later.Questions[answers.Count]), plan.MaxTokens - choice.TokenCount);
-            choice.BeginPart(written, part.Model.Tokenizer, part.Model.Pool.Family, part.Thoughts);
+            choice.BeginPart(written, part);
             await (outlet?.WriteAsync(_grown, cancellationToken) ?? default);
             if (choice.Finish == FinishReason.None)
                 await GenerateAsync(part, listeners.Append(written), later.Budget(answers.Count, left), answers.Count == later.Questions.Count - 1, cancellationToken);

@@ -85,6 +85,24 @@ public sealed class QuestionMapTests : IDisposable
     }
 
     [Fact]
+    public void A_readers_profile_makes_it_version_6_and_a_file_of_version_3_has_none()
+    {
+        var old = Gate("base", "unix");
+        old.Save(_path, null);
+        Assert.Contains("\"version\": 3", File.ReadAllText(_path));
+        Assert.Null(GateModel.Load(_path, TextFile.Read).Question!.Profile);
+
+        var map = old.Question! with { Profile = ReaderProfile.Of([[1, 0], [0.5f, -0.5f]], new(new([0, 0, 0], new byte[96]), new([0, 1, 0], new byte[48]))) };
+        new GateModel("toy", old.Experts, [], old.Biases, 0, 0.999, 1, map).Save(_path, null);
+        var (text, loaded) = (File.ReadAllText(_path), GateModel.Load(_path, TextFile.Read));
+        Assert.Contains("\"version\": 6", text);
+        Assert.Equal([[1, 0], [0.5f, -0.5f]], loaded.Question!.Profile!.States());
+        Assert.Equal(MessageKind.FollowUp, loaded.Question.Profile.Messages!.KindOf(new([[1, 0]], [])));
+        File.WriteAllText(_path, text.Replace("\"width\": 2", "\"width\": 1"));
+        Assert.Contains("profile", Assert.Throws<InvalidDataException>(() => GateModel.Load(_path, TextFile.Read)).Message);
+    }
+
+    [Fact]
     public void Where_the_question_was_not_read_the_evidence_decides() => Assert.IsType<EvidenceGate>(Gates.Create(new(), Gate("base", "unix"), "toy"));
 
     public void Dispose() => File.Delete(_path);

@@ -41,7 +41,8 @@ public sealed class PairedJudgeTests(ITestOutputHelper output)
     [Fact]
     public void A_certain_drop_fails_only_beyond_the_margin()
     {
-        Assert.Equal(Verdict.Pass, Judge(Alike(new(Same(Sessions, -0.04), Same(Sessions, -0.04)))).Verdict);
+        Assert.Equal(Verdict.Pass, Judge(Alike(new(Same(Sessions, -0.24), Same(Sessions, -0.04)))).Verdict);
+        Assert.Equal(Verdict.Fail, Judge(Alike(new(Same(Sessions, -0.26), Same(Sessions, 0)))).Verdict);
         Assert.Equal(
             new(Verdict.Fail, "log probability of the prompts' tokens: 0.06 nats lower on the same 30 questions, at least 0.06"),
             Judge(Alike(new(Same(Sessions, 0), Same(Sessions, -0.06)))));
@@ -73,6 +74,8 @@ public sealed class PairedJudgeTests(ITestOutputHelper output)
 
     private static ArmReport Arm(Moments own) => ArmReport.Empty with { Sessions = own.Count, Own = own };
 
+    private static ArmReport Predicting(Moments prompts) => Arm(Same((int)prompts.Count, -1)) with { Prompt = prompts };
+
     private static Moments Same(int count, double value) => new(count, count * value, count * value * value);
 
     /// <summary>Both judges see the same sessions, and look after each one, as governance does.</summary>
@@ -89,9 +92,9 @@ public sealed class PairedJudgeTests(ITestOutputHelper output)
                 control = control.With(QuestionSpread * random.NextNormal() - 2);
                 candidate = candidate.With(QuestionSpread * random.NextNormal() - 2 + difference);
                 differences = differences.With(difference);
-                var report = new CanaryReport("p", Arm(control), Arm(candidate));
+                var report = new CanaryReport("p", Predicting(control), Predicting(candidate));
                 without |= Judge(report).Verdict == Verdict.Fail;
-                withPairs |= Judge(report with { Pairs = new(differences, default) }).Verdict == Verdict.Fail;
+                withPairs |= Judge(report with { Pairs = new(default, differences) }).Verdict == Verdict.Fail;
             }
             (paired, unpaired) = (paired + (withPairs ? 1 : 0), unpaired + (without ? 1 : 0));
         }

@@ -62,6 +62,18 @@ public sealed class EmbeddingTests
             AssertSame(Reference(file.Path, text, Pooling.Last), await expert.LastStateAsync(text));
     }
 
+    /// <summary>More texts than share a batch, more tokens than the context holds, and texts across two pieces.</summary>
+    [Fact]
+    public async Task Texts_that_are_read_side_by_side_have_the_states_that_they_have_alone()
+    {
+        await using var expert = await Session.LoadAsync(TestModels.Arithmetic);
+        int[][] texts = [.. Enumerable.Range(0, 24).Select(n => Enumerable.Range(300 + 7 * n, n < 20 ? 3 + n % 5 : 150).ToArray())];
+        var states = await expert.StatesAsync(texts);
+        Assert.Equal(texts.Select(text => text.Length), states.Select(text => text.Length));
+        foreach (var (text, token) in new[] { (0, 0), (15, 2), (16, 3), (20, 149), (23, 70) })
+            AssertSame(await expert.LastStateAsync(texts[text].AsMemory(0, token + 1)), states[text][token]);
+    }
+
     [SkippableFact]
     public async Task A_model_that_ranks_gives_its_scores()
     {

@@ -28,7 +28,7 @@ public sealed class ActorEmbedderTests
             for (var i = 0; i < expected.Length; i++)
                 Assert.Equal(expected[i], vectors[n][i], 1e-3f);
         }
-        var last = await Embedder(worker).LastStateAsync(new ExpertPeer(status.Model!, new Nobody(spec.Id)), texts[0], default);
+        var last = (await Embedder(worker).StatesAsync(new ExpertPeer(status.Model!, new Nobody(spec.Id)), [texts[2], texts[0]], default))[1][^1];
         Assert.Equal(1, last.Zip(await reference.LastStateAsync(texts[0]), (a, b) => a * b).Sum(), 1e-3f);
         Assert.InRange(last.Zip(vectors[0], (a, b) => a * b).Sum(), -1, 0.99f);
     }
@@ -52,7 +52,7 @@ public sealed class ActorEmbedderTests
         var status = await worker.LoadAsync(WorkerHost.Spec("lexicon"));
         var expert = new ExpertPeer(status.Model!, new Nobody(status.Id));
         worker.Lost = "Its actor moves.";
-        var fault = await Assert.ThrowsAsync<ApiException>(() => Embedder(worker).LastStateAsync(expert, [1, 2], default));
+        var fault = await Assert.ThrowsAsync<ApiException>(() => Embedder(worker).StatesAsync(expert, [[1, 2]], default));
         Assert.Contains("Its actor moves.", fault.Message);
         var vectors = Embedder(worker).EmbedAsync(expert, [[1, 2]], default);
         Assert.False(vectors.IsCompleted);

@@ -17,6 +17,9 @@ internal sealed class Guidance : IGatePrior, IChoiceObserver
     /// <summary>Of more experts, those with the least part in the answer are not kept.</summary>
     private const int MostParts = 16;
 
+    /// <summary>The bonus at which ratings have lifted the cap on an unproven expert's weight altogether, in nats.</summary>
+    private const float BorneOut = 1.5f;
+
     private readonly LearningMethod _method;
     private readonly Question _question;
     private readonly string? _note;
@@ -40,7 +43,13 @@ internal sealed class Guidance : IGatePrior, IChoiceObserver
     /// <inheritdoc cref="Decision.Pool"/>
     public string? Pool { get; init; }
 
-    public bool IsNeutral => _experts.Values.All(expert => expert.Bonus == 0);
+    /// <inheritdoc cref="Trial.Draw" path="/returns"/>
+    public (string Expert, double Lift)? Tried { get; init; }
+
+    /// <summary>Experts that only an untrusted machine has, where the gate reads the question. No audit can prove them, so ratings must.</summary>
+    public IReadOnlyList<ExpertId> Unproven { get; init; } = [];
+
+    public bool IsNeutral => Tried is null && _experts.Values.All(expert => expert.Bonus == 0);
 
     /// <summary>The routing with these bonuses, while they count. The prior stays the same object, so a running answer keeps its gate.</summary>
     public RoutingSnapshot AddTo(RoutingSnapshot routing) => routing is SessionSnapshot { Phase.Effective: not 1 } session && session.Learning == Settings
@@ -51,8 +60,10 @@ internal sealed class Guidance : IGatePrior, IChoiceObserver
     public void Add(ReadOnlySpan<int> prompt, ReadOnlySpan<ExpertPeer> experts, Span<double> scores)
     {
         for (var i = 0; i < experts.Length; i++)
-            scores[i] += _experts.GetValueOrDefault(experts[i].Id)?.Bonus ?? 0;
+            scores[i] += (_experts.GetValueOrDefault(experts[i].Id)?.Bonus ?? 0) + (Tried is var (tried, lift) && tried == experts[i].Id.Value ? lift : 0);
     }
+
+    public float Vouches(ExpertPeer peer) => peer.Replica.Name == peer.Id && Unproven.Contains(peer.Id) ? Math.Clamp(_experts[peer.Id].Belief.Mean / BorneOut, 0, 1) : 0;
 
     /// <param name="score">With the bonus.</param>
     public void OnFirstScore(ExpertId expert, double score)
@@ -75,6 +86,9 @@ internal sealed class Guidance : IGatePrior, IChoiceObserver
         if (total <= 0)
             return null;
         var best = asked.Max(e => e.Score);
+        // The cap keeps an unproven expert from weighing most, but the rating is still about the gate's choice of it.
+        if (asked.Find(e => e.Score == best) is { Weight: > 0 } lead && Unproven.Contains(ExpertId.Parse(lead.Tally.Expert.Expert)))
+            asked = asked.ConvertAll(e => e with { Weight = e == lead ? total : 0 });
         var parts = asked.OrderByDescending(e => e.Score == best).ThenByDescending(e => e.Weight).ThenByDescending(e => e.Score).Take(MostParts)
             .Select(e => new Part(e.Tally.Expert.Expert, e.Tally.Expert.Prior, e.Score - e.Tally.Bonus, e.Tally.Belief, e.Tally.Bonus, e.Weight / total));
         return new(_method, _question, [.. parts], _note) { Pool = Pool };

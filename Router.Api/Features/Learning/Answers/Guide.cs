@@ -53,7 +53,8 @@ internal sealed class Guide(Learners learners, Regressions regressions, Decision
         var (routing, prompt) = ((SessionSnapshot)plan.Routing.Current, plan.Prompts[0]);
         // A preview tries nothing out: every expert gets the bonus that is expected.
         var sampling = plan.Settings.Kind == RequestKind.Preview ? null : plan.Settings.Sampling;
-        var experts = Candidates([.. plan.Writers], routing, prompt);
+        var peers = plan.Writers.ToArray();
+        var experts = Candidates(peers, routing, prompt);
         var method = learners.MethodOf(routing);
         if (WhyIdle(method, routing) is not null)
             method = LearningMethod.Off;
@@ -62,7 +63,15 @@ internal sealed class Guide(Learners learners, Regressions regressions, Decision
             : await learners.AdviseAsync(routing, question, experts, cancellationToken);
         var lessons = regressions.LessonsOf(routing.Pool);
         var basis = advice is null ? "" : $"|{method},{routing.Version},{lessons.Count},{(lessons is [.., var last] ? last.At.UtcTicks : null)}";
-        return new(method, question, experts, advice, Draw) { Settings = routing.Learning, Basis = basis, Pool = routing.Pool.Family };
+        var scores = advice is null ? null : routing.Question;
+        return new(method, question, experts, advice, Draw)
+        {
+            Settings = routing.Learning,
+            Basis = basis,
+            Pool = routing.Pool.Family,
+            Tried = scores is null ? null : Trial.Draw(scores, experts, advice!.Beliefs, sampling is null ? null : NoiseOf(sampling, prompt, new(""))),
+            Unproven = scores?.AskedShare is null ? [] : [.. peers.Where(peer => peer.Standing.Proven < 1 && peer.Replica.Name == peer.Id).Select(peer => peer.Id)],
+        };
 
         float Draw(Candidate expert, Belief belief) => sampling is null || belief.Spread == 0 ? belief.Expected() : belief.Draw(NoiseOf(sampling, prompt, expert));
     }

@@ -10,4 +10,6 @@ public sealed class PriorSum(IGatePrior first, IGatePrior second) : IGatePrior
         first.Add(prompt, experts, scores);
         second.Add(prompt, experts, scores);
     }
+
+    public float Vouches(ExpertPeer peer) => Math.Max(first.Vouches(peer), second.Vouches(peer));
 }

@@ -1,0 +1,59 @@
+using Mesh.Contracts.Experts;
+using Mesh.Inference;
+using Mesh.Inference.Tokenizer;
+using Mesh.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Router.Api.Tests.Serving;
+
+/// <summary>
+/// The real SmolLM2 with the gate that ships and three of its adapters, in this process. The chemistry adapter is called "elements", which the gate does not know.
+/// </summary>
+public sealed class PresetMesh : IAsyncLifetime
+{
+    private static readonly string Base = Path.Combine(Checkout.Root, "..", "shared", "models", "smollm2-135m-instruct.Q4_1.gguf");
+    private static readonly string Folder = Path.Combine(Checkout.Root, "models", "smollm2");
+
+    private readonly List<LlamaExpert> _loaded = [];
+    private RouterHost? _router;
+
+    internal RouterHost Router
+    {
+        get
+        {
+            Skip.If(_router is null, "../shared/models is absent: no base for the adapters.");
+            return _router!;
+        }
+    }
+
+    public async Task InitializeAsync()
+    {
+        if (!File.Exists(Base))
+            return;
+        using var tokenizer = ModelTokenizer.Load(Base);
+        var experts = new FakeExperts { ModelPath = Base, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
+        foreach (var (name, adapter) in new[] { ("base", null), ("arithmetic", "arithmetic"), ("geography", "geography"), ("elements", "chemistry") })
+        {
+            var spec = new ExpertSpec
+            {
+                Id = ExpertId.Parse(name),
+                ModelPath = Base,
+                Adapters = adapter is null ? [] : [new(Path.Combine(Folder, adapter + ".gguf"))],
+                Threads = 1,
+                ContextLength = 512,
+            };
+            _loaded.Add(await LlamaExpert.LoadAsync(spec, new(), NullLogger.Instance));
+            experts.Put(_loaded[^1]);
+        }
+        _router = await RouterHost.StartToysAsync(
+            experts, settings: [$"--Mesh:GateFile={Path.Combine(Folder, "gate.json")}", "--Mesh:Router:QuestionTimeout=00:01:00", "--Mesh:Ensemble:TokenTimeout=00:02:00"]);
+    }
+
+    public async Task DisposeAsync()
+    {
+        if (_router is not null)
+            await _router.DisposeAsync();
+        foreach (var expert in _loaded)
+            await expert.DisposeAsync();
+    }
+}

@@ -1,0 +1,63 @@
+using System.Text.Json;
+using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Routing;
+
+namespace Router.Api.Tests.Serving;
+
+[Trait("Tier", "CI")]
+public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
+{
+    [SkippableFact]
+    public async Task Two_experts_answer_their_parts_in_one_stream_and_the_trace_says_who_wrote_what()
+    {
+        var messages = new[] { new { role = "user", content = "What is the capital of Peru, and what is 48 + 37?" } };
+        var events = await mesh.Router.StreamAsync(
+            "/v1/chat/completions", new { messages, temperature = 0, max_tokens = 100, stream = true, logprobs = true, mesh = new { trace = true, learning = false } });
+        var chunks = events.SkipLast(1).Select(text => JsonDocument.Parse(text).RootElement).ToList();
+        var choices = chunks.ConvertAll(chunk => chunk.GetProperty("choices")[0]);
+        var text = string.Concat(choices.Select(choice => choice.GetProperty("delta").TryGetProperty("content", out var content) ? content.GetString() : ""));
+        Assert.Matches(@"^The capital of Peru is Lima\.\n\n.*Answer: 85$", text);
+        Assert.Equal("stop", Assert.Single(choices.Select(choice => choice.GetProperty("finish_reason").GetString()).OfType<string>()));
+        var traces = chunks.Select(chunk => chunk.TryGetProperty("mesh", out var trace) ? trace : default).Where(trace => trace.ValueKind == JsonValueKind.Object).ToList();
+        Assert.All(traces.Where(trace => trace.TryGetProperty("tokens", out _)).SelectMany(trace => trace.GetProperty("tokens").EnumerateArray()), token => token.GetProperty("votes"));
+        var parts = traces.Single(trace => trace.TryGetProperty("parts", out _)).GetProperty("parts").EnumerateArray()
+            .Select(part => (part.GetProperty("expert").GetString(), text[part.GetProperty("from").GetInt32()..part.GetProperty("to").GetInt32()]));
+        Assert.Equal([("geography", text.Split("\n\n")[0]), ("arithmetic", text.Split("\n\n")[1])], parts);
+        Assert.Equal(text, string.Concat(choices.Select(choice => choice.GetProperty("logprobs")).Where(listed => listed.ValueKind == JsonValueKind.Object)
+            .SelectMany(listed => listed.GetProperty("content").EnumerateArray()).Select(token => token.GetProperty("token").GetString())));
+    }
+
+    [SkippableTheory]
+    [InlineData("geography arithmetic", "Tell me the capital of Kenya and the sum of 12 and 30.")]
+    [InlineData("arithmetic geography base", "1. What is 9 * 12?\n2. Which currency does Japan use?\n3. Who wrote Dracula?")]
+    [InlineData("geography geography", "What is the capital of Peru? What is the capital of Ghana?")]
+    [InlineData("arithmetic", "I have 48 apples. My friend gives me 37 more. How many do I have?")]
+    [InlineData("geography", "I failed my maths test today. What is the capital of Peru? I need it for tomorrow.")]
+    [InlineData("base", "Who wrote Dracula? Is it worth reading?")]
+    [InlineData("geography", "What is the capital of Peru?", "And of Chile?", "What about Egypt?")]
+    [InlineData("arithmetic", "What is 9 * 12?", "Thanks!", "And of 12?")]
+    [InlineData("geography", "What is 9 * 12, and what is the capital of Peru?", "And of Chile?")]
+    [InlineData("arithmetic", "What is the capital of Peru?", "And what is 532 - 178?")]
+    public async Task The_gate_finds_the_parts_of_the_last_message_and_the_subject_of_a_follow_up(string experts, params string[] messages) =>
+        Assert.Equal(experts, await LeadersAsync(messages));
+
+    [SkippableFact]
+    public async Task Ten_examples_give_an_adapter_its_field_without_training()
+    {
+        Assert.True(ExampleQuestions.TryCreate(
+            [
+                "What is the symbol for iron?", "Which element has atomic number 8?", "What element is Na?", "formula of table salt", "How many protons does carbon have?",
+                "Give me the chemical symbol of lead.", "What is the atomic number of neon?", "Which element is written K?", "What's the formula for methane?", "element 79",
+            ], out var examples, out _));
+        await mesh.Router.Experts.SetExamplesAsync(ExpertId.Parse("elements"), examples, default);
+        Assert.Equal("elements geography", await LeadersAsync("What is the chemical symbol of zinc, and which city is the capital of Norway?"));
+        Assert.Equal("base", await LeadersAsync("How do I boil an egg?"));
+    }
+
+    private async Task<string> LeadersAsync(params string[] messages)
+    {
+        var (pool, routing) = (mesh.Router.Pool, mesh.Router.Sessions.Peek(ExpertFilter.All).Current);
+        var reading = await pool.GateReader.ReadAsync(pool, routing, new(messages[^1], messages[..^1]) { MaySplit = true }, default);
+        return string.Join(' ', reading.Parts.Select(part => part.Scores.Leader));
+    }
+}
