@@ -23,8 +23,8 @@ public sealed record RouterOptions
     /// <summary>Maximum wait for a model to load, then 503. Up to 1 h.</summary>
     public TimeSpan LoadTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Maximum wait for the gate to read the question. Up to 1 min.</summary>
-    /// <remarks>After that, experts are chosen without it.</remarks>
+    /// <summary>Maximum wait for a gate's reader that finishes nothing. Up to 1 min.</summary>
+    /// <remarks>After that, or after six times as long behind other questions, experts are chosen without it.</remarks>
     public TimeSpan QuestionTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Maximum share of slots and tokens for <c>mesh.background</c> requests. 0.001 to 0.9.</summary>

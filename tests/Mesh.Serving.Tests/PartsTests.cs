@@ -62,6 +62,13 @@ public sealed class PartsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_part_that_fills_the_context_is_left_out_of_the_next_ones_prompt()
+    {
+        var choice = (await AnswerAsync($"{Garden} beans? Who wrote Dracula?", settings => settings with { MaxTokens = 600 })).Completion.Choices[0];
+        Assert.Equal((2, "A[user] Who wrote Dracula?"), (choice.Parts.Count, _prompts[^1].Prompt));
+    }
+
+    [Fact]
     public async Task A_stop_string_in_the_gap_ends_the_whole_answer()
     {
         var (completion, text) = await AnswerAsync($"{Garden} beans? {Stars} Mars?", settings => settings with { Stops = ["\n\n"u8.ToArray()] });

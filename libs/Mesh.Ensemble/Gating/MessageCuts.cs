@@ -82,9 +82,9 @@ public static class MessageCuts
             var areMarked = pieces[last].Text.AsSpan().ContainsAny(Word.QuestionMarks) && EndsQuestion(piece.Text);
             // A short question of another field can look like a follow-up.
             var isOwn = piece.Kind == MessageKind.Question || (piece.Expert is not null && piece.Expert != lead && cut.Chance > ForSame && !areMarked);
-            if (!isOwn ? lead is not null && areMarked && cut.Chance > ForSame
+            if (!isOwn ? lead is not null && areMarked && cut.Chance > ForOthers
                 : piece.Expert != lead ? areMarked || cut.Chance > ForOthers
-                : lead is not null && cut.Chance > (areMarked ? ForOthers : ForSame))
+                : lead is not null && (areMarked || cut.Chance > ForSame))
             {
                 kept.Add(cut);
                 leads.Add(isOwn ? i : leads[^1]);

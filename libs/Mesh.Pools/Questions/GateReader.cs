@@ -14,7 +14,7 @@ namespace Mesh.Pools.Questions;
 /// Has the reader of a pool read the conversation, where a trained gate or experts' examples choose by that. An answer never fails for it: it goes on without.
 /// Safe for concurrent use.
 /// </summary>
-/// <param name="timeout">How long an answer waits for the reader.</param>
+/// <param name="timeout">How long an answer waits for a reader that finishes nothing.</param>
 public sealed partial class GateReader(
     IEmbedder embedder, ITokenizerSource tokenizers, ExampleRoll examples, ProfileFolder profiles, TimeSpan timeout, TimeProvider time, ILogger<GateReader> log) : IDisposable
 {
@@ -63,17 +63,15 @@ public sealed partial class GateReader(
                 return Reading.None;
             // Without examples of their own, experts of one family answer together as they do without any.
             var together = trained is not null || (roll.HasOwn && Gates.Trained(routing.GateModel, first.Tokenizer, null) is null) ? null : Array.ConvertAll(writers, peer => peer.Id);
-            using var deadline = new CancellationTokenSource(limit, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
             asked.Add(pool.Readiest(reader, routing));
             var parts = await new ConversationReader(
-                texts => _batches.ReadAsync(asked[0], texts, routing.Options.Deterministic, either.Token), tokenizers.Of(reader.Id, reader.Card), keeper.Messages,
+                texts => _batches.ReadAsync(asked[0], texts, routing.Options.Deterministic, limit, cancellationToken), tokenizers.Of(reader.Id, reader.Card), keeper.Messages,
                 new(keeper.Fields, name, trained, together, MayAnswer)).ReadAsync(conversation);
             return new([.. parts.Select(part => new QuestionPart(part.Text, part.Scores, ExpertsFor(part.Scores.Leader, keeper)))], asked);
         }
-        catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is OperationCanceledException or ApiException or TemplateException or ArgumentException)
+        catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is TimeoutException or ApiException or TemplateException or ArgumentException)
         {
-            LogUnread(name, fault is OperationCanceledException ? $"It took more than {limit.TotalSeconds:0.###} s." : fault.Message);
+            LogUnread(name, fault is TimeoutException ? $"It took more than {limit.TotalSeconds:0.###} s." : fault.Message);
             return new([], asked);
         }
 

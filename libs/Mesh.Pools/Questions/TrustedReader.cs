@@ -13,6 +13,8 @@ internal sealed class TrustedReader(StateBatches batches, Func<ExpertPeer?> repl
     /// <summary>A user's question waits for at most so many texts.</summary>
     private const int AtOnce = 4;
 
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(2);
+
     public ITokenizer Tokenizer => tokenizer;
 
     /// <param name="take">Is given each text's number, tokens and states, in order.</param>
@@ -27,7 +29,7 @@ internal sealed class TrustedReader(StateBatches batches, Func<ExpertPeer?> repl
             using var slot = isUrgent ? null : queue.EnterBackground();
             using var turn = isUrgent ? null : await queue.Background.EnterAsync(tokens.Sum(text => text.Tokens.Length), cancellationToken);
             // Alone, so that every router finds the same fields.
-            var states = await batches.ReadAsync(reader, tokens, isAlone: true, cancellationToken);
+            var states = await batches.ReadAsync(reader, tokens, isAlone: true, CallTimeout, cancellationToken);
             for (var i = 0; i < some.Length; i++)
                 take(some[i].Index, tokens[i], states[i]);
         }

@@ -9,7 +9,7 @@ namespace Mesh.Serving.Running;
 internal sealed record LaterParts(AnswerPlan Whole, IReadOnlyList<string> Questions, Func<IReadOnlyList<string>, AnswerStep, CancellationToken, Task> Route)
 {
     /// <summary>Tokens that are kept back for each part that is still to come, so that one long-winded expert does not use up the answer.</summary>
-    private const int Reserve = 64;
+    public const int Reserve = 64;
 
     /// <summary>Most tokens of a part, 1 or more.</summary>
     /// <param name="left">Of the answer's limit, 1 or more.</param>

@@ -25,12 +25,13 @@ internal sealed partial class PartRouter(AnswerPlanner planner, IAnswerFilter[] 
         return RouteAsync(whole, parts, [], whole.Observers, (first, _, token) => runner.RunAsync(first with { GateReaders = plan.GateReaders }, later, inner, token), inner, stop);
     })(whole, sink, cancellationToken);
 
-    private static AnswerRequest RequestOf(AnswerPlan whole, IReadOnlyList<QuestionPart> parts, IReadOnlyList<string> answers)
+    /// <param name="isAlone">Without the earlier parts and their answers.</param>
+    private static AnswerRequest RequestOf(AnswerPlan whole, IReadOnlyList<QuestionPart> parts, IReadOnlyList<string> answers, bool isAlone)
     {
         if (parts.Count == 1)
             return whole.Request;
         var chat = (AnswerInput.Chat)whole.Request.Input;
-        var earlier = answers.SelectMany((answer, i) => new ChatTurn[] { Asked(i), new("assistant", answer) });
+        var earlier = answers.Take(isAlone ? 0 : answers.Count).SelectMany((answer, i) => new ChatTurn[] { Asked(i), new("assistant", answer) });
         return whole.Request with { Input = chat with { Turns = [.. chat.Turns.SkipLast(1), .. earlier, Asked(answers.Count)] } };
 
         ChatTurn Asked(int part) => part == 0 ? chat.Turns[^1] with { Content = parts[0].Text } : new("user", parts[part].Text);
@@ -41,7 +42,10 @@ internal sealed partial class PartRouter(AnswerPlanner planner, IAnswerFilter[] 
         AnswerPlan whole, IReadOnlyList<QuestionPart> parts, IReadOnlyList<string> answers, ImmutableArray<IAnswerObserver> observers, AnswerStep write, IAnswerSink sink,
         CancellationToken cancellationToken)
     {
-        var (part, request, route) = (parts[answers.Count], RequestOf(whole, parts, answers), filters.Before(write));
+        var (part, request, route) = (parts[answers.Count], RequestOf(whole, parts, answers, isAlone: false), filters.Before(write));
+        // A long answer may have filled the context. The part alone fits, since the whole question did.
+        if (answers.Count > 0 && PromptWriter.Write(request, whole.Model)[0].Length + LaterParts.Reserve > ContextWindow.Of(whole.Model.Cards))
+            request = RequestOf(whole, parts, answers, isAlone: true);
         if (part.Experts is { } experts && await HandOverAsync(whole, request, experts, answers.Count == 0 ? sink : null, cancellationToken) is { } elsewhere)
             await AnswerPlanner.RunAsync(elsewhere with { Part = part, Observers = observers }, route, sink, cancellationToken);
         else

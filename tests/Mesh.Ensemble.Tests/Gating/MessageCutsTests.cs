@@ -10,7 +10,7 @@ public sealed class MessageCutsTests
     [InlineData("Qa 0.2 Qb?", "", "0")]
     [InlineData("Qa? 0.01 Qb?", "0", "0 1")]
     [InlineData("Qa 0.8 Qa?", "", "0")]
-    [InlineData("Qa? 0.5 Qa?", "0", "0 1")]
+    [InlineData("Qa? 0.01 Qa?", "0", "0 1")]
     [InlineData("Q-? 1 Q-?", "", "0")]
     [InlineData("Sa 1 Qb? 1 Sa", "", "1")]
     [InlineData("Qa? 0.9 Sb 0.2 Qb?", "0", "0 2")]

@@ -9,6 +9,8 @@ using Mesh.Pools.Questions;
 using Mesh.Templates;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Router.Api.Features.Learning.Storage;
 
 namespace Router.Api.Tests.Serving;
@@ -76,6 +78,30 @@ public sealed class GateReaderTests : IDisposable
         first.SetResult();
         Assert.Equal(["beta", "gamma", "beta", "gamma", "beta"], (await Task.WhenAll(readings)).Select(reading => reading.Parts.Single().Scores.Leader));
         Assert.Equal([1, 4], router.Experts.ReadBatches);
+    }
+
+    /// <summary>Unread, it would go to every expert, just when the mesh is busiest.</summary>
+    [Fact]
+    public async Task A_question_outwaits_its_timeout_while_the_reader_finishes_those_before_it()
+    {
+        var (time, calls) = (new FakeTimeProvider(), new System.Collections.Concurrent.ConcurrentQueue<TaskCompletionSource<float[]>>());
+        await using var router = await StartAsync();
+        router.Experts.OnRead = (_, _, _) =>
+        {
+            var call = new TaskCompletionSource<float[]>();
+            calls.Enqueue(call);
+            return call.Task;
+        };
+        using var reader = new GateReader(
+            router.Experts, router.Pool.Tokenizers, new(router.Experts, _ => true, time), new(null), TimeSpan.FromSeconds(10), time, NullLogger<GateReader>.Instance);
+        var routing = router.Sessions.Peek(ExpertFilter.All).Current;
+        var (first, second) = (reader.ReadAsync(router.Pool, routing, new("1", []), default), reader.ReadAsync(router.Pool, routing, new("2", []), default));
+        calls.First().SetResult([1]);
+        Assert.NotEmpty((await first).Parts);
+        await Eventually.HoldsAsync(() => calls.Count == 2);
+        time.Advance(TimeSpan.FromSeconds(11));
+        calls.Last().SetResult([1]);
+        Assert.NotEmpty((await second).Parts);
     }
 
     [Fact]

@@ -31,6 +31,7 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
     [InlineData("geography arithmetic", "Tell me the capital of Kenya and the sum of 12 and 30.")]
     [InlineData("arithmetic geography base", "1. What is 9 * 12?\n2. Which currency does Japan use?\n3. Who wrote Dracula?")]
     [InlineData("geography geography", "What is the capital of Peru? What is the capital of Ghana?")]
+    [InlineData("geography geography", "What is the capital of Peru? And of Chile?")]
     [InlineData("arithmetic", "I have 48 apples. My friend gives me 37 more. How many do I have?")]
     [InlineData("geography", "I failed my maths test today. What is the capital of Peru? I need it for tomorrow.")]
     [InlineData("base", "Who wrote Dracula? Is it worth reading?")]

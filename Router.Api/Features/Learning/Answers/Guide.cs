@@ -63,13 +63,13 @@ internal sealed class Guide(Learners learners, Regressions regressions, Decision
             : await learners.AdviseAsync(routing, question, experts, cancellationToken);
         var lessons = regressions.LessonsOf(routing.Pool);
         var basis = advice is null ? "" : $"|{method},{routing.Version},{lessons.Count},{(lessons is [.., var last] ? last.At.UtcTicks : null)}";
-        var scores = advice is null ? null : routing.Question;
+        var (scores, beliefs) = (method == LearningMethod.Off ? null : routing.Question, advice?.Beliefs ?? new Belief[experts.Length]);
         return new(method, question, experts, advice, Draw)
         {
             Settings = routing.Learning,
             Basis = basis,
             Pool = routing.Pool.Family,
-            Tried = scores is null ? null : Trial.Draw(scores, experts, advice!.Beliefs, sampling is null ? null : NoiseOf(sampling, prompt, new(""))),
+            Tried = scores is null ? null : Trial.Draw(scores, experts, beliefs, sampling is null ? null : NoiseOf(sampling, prompt, new(""))),
             Unproven = scores?.AskedShare is null ? [] : [.. peers.Where(peer => peer.Standing.Proven < 1 && peer.Replica.Name == peer.Id).Select(peer => peer.Id)],
         };
 
