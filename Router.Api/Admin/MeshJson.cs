@@ -122,7 +122,7 @@ public sealed record ExpertList(IReadOnlyList<ExpertView> Experts)
 /// <param name="Running">Completions being generated.</param>
 /// <param name="Waiting">Completions in the queue.</param>
 /// <param name="Ensemble">How experts are chosen and mixed unless a request says otherwise.</param>
-/// <param name="GateReader">The expert that reads questions for the gate file in use; null where that chooses otherwise.</param>
+/// <param name="GateReader">The expert that reads questions for the gate file in use or for the experts' examples; null where the gate chooses otherwise.</param>
 /// <param name="Pools">The default one first.</param>
 public sealed record MeshStatus(
     string Status, int ExpertsReady, int ExpertsKnown, int Running, int Waiting, int MaxConcurrent, int MaxQueued, long UptimeSeconds, string? TokenizerFingerprint, EnsembleOptions Ensemble,

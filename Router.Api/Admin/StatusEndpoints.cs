@@ -67,7 +67,7 @@ internal static class StatusEndpoints
         var (phase, gate) = (sessions.PhaseOf(current, current.Control), sessions.Routing.GateFor(current.Control, tokenizer));
         return new(
             pool.Family, current.Pool.IsDefault, [.. members[pool]], governance.SampleOf(pool), tokenizer, View(current.Control.Options, gate is not null),
-            governance.Decisions.Configuration?.For(pool.Family, current.Pool.IsDefault).Routing.Gate, gate?.Question?.Reader,
+            governance.Decisions.Configuration?.For(pool.Family, current.Pool.IsDefault).Routing.Gate, gate?.Question?.Reader ?? pool.GateReader.OwnReader?.Value,
             new(phase.Configured, phase.Effective, phase.IsDegraded, phase.Present, phase.Needed), governance.Tried == pool ? CanaryOf(sessions) : null);
     }
 

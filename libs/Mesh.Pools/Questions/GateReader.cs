@@ -29,6 +29,9 @@ public sealed partial class GateReader(
     /// <summary>The expert that reads questions where the gate file names none; null where no expert has examples.</summary>
     public ExpertId? ExampleReader => examples.Current.Reader;
 
+    /// <summary><see cref="ExampleReader"/>, where a trusted expert of the pool has examples.</summary>
+    public ExpertId? OwnReader => examples.Current is { HasOwn: true } roll ? roll.Reader : null;
+
     /// <summary>Begins to place new examples, so that the first question of their field need not wait.</summary>
     public void Prepare(ModelPool pool, RoutingSnapshot routing)
     {
