@@ -10,7 +10,13 @@ public readonly record struct Cut(int End, int Start, double Chance);
 
 /// <summary>The text between two cuts, as the gate sees it when it is read alone.</summary>
 /// <param name="Expert">Who would answer it; null for a general question.</param>
-public readonly record struct Piece(string Text, MessageKind Kind, string? Expert);
+/// <param name="Kinds">The probability of each <see cref="MessageKind"/>.</param>
+public readonly record struct Piece(string Text, float[] Kinds, string? Expert)
+{
+    internal float Asks => Kinds[(int)MessageKind.Question];
+
+    internal bool HasMark => Text.AsSpan().ContainsAny(Word.QuestionMarks);
+}
 
 /// <summary>
 /// Finds the parts of a message in two steps. The states along the message propose cuts, generously. Then each piece is read alone, and a cut stays only between two
@@ -24,10 +30,19 @@ public static class MessageCuts
     private const int MaxJoiningWords = 6;
 
     /// <summary>The chance from which a cut is proposed: at the end of a sentence, and inside one.</summary>
-    private const double AtSentence = 0.1, InSentence = 0.5;
+    private const double AtSentence = 0.1, InSentence = 0.3;
 
-    /// <summary>The chance from which it stays: between different experts, and between two questions for one.</summary>
-    private const double ForOthers = 0.3, ForSame = 0.9;
+    /// <summary>The chance from which it stays: between different experts, before a follow-up, and between two questions for one expert.</summary>
+    private const double ForOthers = 0.3, ForFollowUp = 0.6, ForSame = 0.9;
+
+    /// <summary>A piece that asks with this chance needs no likely cut before it.</summary>
+    private const double Sure = 0.9;
+
+    /// <summary>Bare keywords look like a statement. Between likely cuts, and of some expert's field, they are so many times likelier a question.</summary>
+    private const double Keywords = 4;
+
+    /// <summary>A remark has no field either. So a general piece without a question mark needs this chance, with that of its cut, to be a question.</summary>
+    private const double General = 0.7;
 
     /// <param name="map">Null: only question marks propose cuts.</param>
     /// <param name="text">The user's tokens, one for each of <see cref="TextStates.Tokens"/>.</param>
@@ -60,8 +75,8 @@ public static class MessageCuts
         return texts;
     }
 
-    /// <summary>What a piece is where there is no <see cref="MessageMap"/>.</summary>
-    public static MessageKind KindByMark(string text) => EndsQuestion(text) ? MessageKind.Question : MessageKind.Statement;
+    /// <summary><see cref="Piece.Kinds"/> where there is no <see cref="MessageMap"/>.</summary>
+    public static float[] KindsByMark(string text) => EndsQuestion(text) ? [1, 0, 0] : [0, 0, 1];
 
     /// <summary>General questions that follow each other stay together: the expert for them answers several at once, and they often depend on each other.</summary>
     /// <param name="pieces">One more than there are cuts.</param>
@@ -69,29 +84,41 @@ public static class MessageCuts
     public static (List<Cut> Cuts, List<int> Leads) Keep(IReadOnlyList<Cut> cuts, IReadOnlyList<Piece> pieces)
     {
         var (kept, leads, last) = (new List<Cut>(), new List<int>(), -1);
-        foreach (var (i, piece) in pieces.Index().Where(piece => piece.Item.Kind != MessageKind.Statement))
+        foreach (var (i, piece) in pieces.Index())
         {
-            if (leads.Count == 0)
-            {
-                if (piece.Kind == MessageKind.Question)
-                    (leads, last) = ([i], i);
+            var kind = KindOf(piece, [.. cuts.Take(Math.Max(0, i - 1)..(i + 1)).Select(cut => cut.Chance)]);
+            if (kind == MessageKind.Statement || (kind == MessageKind.FollowUp && leads.Count == 0))
                 continue;
-            }
-            // Statements between two questions go to the side that the likeliest cut leaves them on.
-            var (cut, lead) = (cuts.Take(last..i).MaxBy(one => one.Chance), pieces[leads[^1]].Expert);
-            var areMarked = pieces[last].Text.AsSpan().ContainsAny(Word.QuestionMarks) && EndsQuestion(piece.Text);
-            // A short question of another field can look like a follow-up.
-            var isOwn = piece.Kind == MessageKind.Question || (piece.Expert is not null && piece.Expert != lead && cut.Chance > ForSame && !areMarked);
-            if (!isOwn ? lead is not null && areMarked && cut.Chance > ForOthers
-                : piece.Expert != lead ? areMarked || cut.Chance > ForOthers
-                : lead is not null && (areMarked || cut.Chance > ForSame))
+            if (leads.Count == 0)
+                leads.Add(i);
+            else
             {
-                kept.Add(cut);
-                leads.Add(isOwn ? i : leads[^1]);
+                // Statements between two questions go to the side that the likeliest cut leaves them on.
+                var (cut, lead) = (cuts.Take(last..i).MaxBy(one => one.Chance), pieces[leads[^1]].Expert);
+                var (areMarked, isOther) = (pieces[last].HasMark && EndsQuestion(piece.Text), piece.Expert != lead);
+                // A short question of another field can look like a follow-up.
+                var isOwn = kind == MessageKind.Question || (piece.Expert is not null && isOther && cut.Chance > ForFollowUp && !areMarked);
+                if (!isOwn ? lead is not null && areMarked && cut.Chance > ForFollowUp
+                    : isOther ? areMarked || cut.Chance > ForOthers || (piece.Expert is not null && Math.Min(piece.Asks, pieces[last].Asks) > Sure)
+                    : lead is not null && (areMarked || cut.Chance > ForSame))
+                {
+                    kept.Add(cut);
+                    leads.Add(isOwn ? i : leads[^1]);
+                }
             }
             last = i;
         }
         return (kept, leads);
+    }
+
+    /// <param name="borders">The chances of the cuts beside it.</param>
+    private static MessageKind KindOf(Piece piece, double[] borders)
+    {
+        var asks = piece.Asks * (piece.Expert is not null && borders.Min() > 0.5 ? Keywords : 1);
+        var (followUp, statement) = (piece.Kinds[(int)MessageKind.FollowUp], piece.Kinds[(int)MessageKind.Statement]);
+        return asks < Math.Max(followUp, statement) ? followUp > statement ? MessageKind.FollowUp : MessageKind.Statement
+            : piece is { Expert: null, HasMark: false } && asks * borders.Max() < General ? MessageKind.Statement
+            : MessageKind.Question;
     }
 
     private static bool EndsQuestion(string text) => text is [.., var mark] && Word.QuestionMarks.Contains(mark, StringComparison.Ordinal);

@@ -46,7 +46,8 @@ public sealed record MessageMap([property: JsonRequired] LinearMap Words, [prope
     /// <summary>The probability of each <see cref="WordRole"/> for the word that begins with this token.</summary>
     public float[] RolesAt(TextStates states, int token) => Words.Chances(Around(states, token));
 
-    public MessageKind KindOf(TextStates states) => (MessageKind)Kinds.Chances(states.Summary()).Index().MaxBy(kind => kind.Item).Index;
+    /// <summary>The probability of each <see cref="MessageKind"/>.</summary>
+    public float[] KindsOf(TextStates states) => Kinds.Chances(states.Summary());
 
     internal bool Fits(int width) => Words?.HasShape(Classes, Window.Length * width) == true && Kinds?.HasShape(Classes, 2 * width) == true && Words.IsInRange() && Kinds.IsInRange();
 }

@@ -23,12 +23,12 @@ internal sealed class ConversationReader(Func<IReadOnlyList<QuestionTokens>, Tas
         // Its own words hardly say what a follow-up is about. It keeps the scores and the state of its question, so that a rating counts for that kind of question.
         if (IsFollowUp(message))
             foreach (var earlier in conversation.Earlier.TakeLast(MaxEarlier).Reverse().Chunk(2))
-                if (Array.Find(await ReadAsync(earlier), one => !IsFollowUp(one) && map!.KindOf(one.States) != MessageKind.Statement) is { } question)
+                if (Array.Find(await ReadAsync(earlier), one => !IsFollowUp(one) && map!.KindsOf(one.States)[(int)MessageKind.Statement] < 0.5) is { } question)
                     return [(message.Text, await PartsAsync(question) is [_, .., var last] ? last.Scores : ScoresOf(question))];
         return [(message.Text, ScoresOf(message))];
     }
 
-    private bool IsFollowUp(Message message) => map?.Kinds.Chances(message.States.Summary())[(int)MessageKind.FollowUp] > FollowUp;
+    private bool IsFollowUp(Message message) => map?.KindsOf(message.States)[(int)MessageKind.FollowUp] > FollowUp;
 
     private QuestionScores ScoresOf(Message message) => fields.Score(message.States.Last);
 
@@ -40,7 +40,7 @@ internal sealed class ConversationReader(Func<IReadOnlyList<QuestionTokens>, Tas
         var pieces = await ReadAsync(MessageCuts.Texts(proposed, message.Tokens.Text, tokenizer));
         var scores = Array.ConvertAll(pieces, ScoresOf);
         var (cuts, leads) = MessageCuts.Keep(proposed, [.. pieces.Zip(scores, (piece, own) =>
-            new Piece(piece.Text, map?.KindOf(piece.States) ?? MessageCuts.KindByMark(piece.Text), own.Leader == own.State.Reader ? null : own.Leader))]);
+            new Piece(piece.Text, map?.KindsOf(piece.States) ?? MessageCuts.KindsByMark(piece.Text), own.Leader == own.State.Reader ? null : own.Leader))]);
         return [.. MessageCuts.Texts(cuts, message.Tokens.Text, tokenizer).Zip(leads, (text, lead) => (text, scores[lead]))];
     }
 

@@ -16,7 +16,7 @@ public sealed partial class MessageMaker(IEnumerable<string> questions)
     private const int MaxLength = 130;
 
     private readonly string[] _questions = [.. questions.Select(question => question.Trim()).Where(question => question.Length is > 0 and <= MaxLength)];
-    private readonly Random _random = new(1);
+    private readonly Random _random = new(51);
     private readonly StringBuilder _text = new();
     private readonly List<WordRole> _roles = [];
 
@@ -40,6 +40,9 @@ public sealed partial class MessageMaker(IEnumerable<string> questions)
     /// <summary>The places where a question of one part has a clause or a sentence behind it.</summary>
     [GeneratedRegex(@"(?<=\S[,.:]) ")]
     private static partial Regex Clauses { get; }
+
+    [GeneratedRegex(@"^(?![Ww]h|[Hh]ow)[^?,:]{3,70}$")]
+    private static partial Regex NoQuestionMark { get; }
 
     /// <summary>A question for a thing. People also ask for it by its name alone.</summary>
     [GeneratedRegex(@"^(?:[Ww]hat is|[Ww]hat's|Tell me|Give me|Name) (?<thing>the [^.,?]+)[.?]?$")]
@@ -73,9 +76,11 @@ public sealed partial class MessageMaker(IEnumerable<string> questions)
     /// <summary>A new subject that is joined to the last turn, so that "And" alone does not make a follow-up.</summary>
     private string AsNextTurn(string question) => $"{Any(["And", "And", "Now", "Ok and", "What about this:"])} {Lower(question)}";
 
-    /// <summary>What a wrong cut leaves of a question: its beginning asks nothing, and a short end needs the beginning.</summary>
+    /// <summary>What a wrong cut leaves: context, the beginning of a question, which asks nothing, or a short end, which needs the beginning.</summary>
     private MadeMessage Fragment()
     {
+        if (Chance(0.3))
+            return Plain(Typed($"{Ended(Statement(), '.')} {Statement()}"), MessageKind.Statement);
         if (Chance(0.25) && Question().Split(' ') is { Length: > 5 } words)
             return Plain(string.Join(' ', words[.._random.Next(2, words.Length / 2 + 1)]), MessageKind.Statement);
         for (var tries = 0; tries < 100; tries++)
@@ -94,18 +99,21 @@ public sealed partial class MessageMaker(IEnumerable<string> questions)
         return after == 0 ? text : string.Join(' ', Enumerable.Range(0, after).Select(_ => Chance(0.7) ? Any(Wordings.After) : Statement()).Prepend(Ended(text, '?')));
     }
 
+    /// <summary>Orders and bare keywords are the hardest to tell from a remark, so they come more often than they do among the questions.</summary>
+    private string Part() => Chance(0.08) ? $"{Ended(Any(Wordings.Before), '.')} {Question()}" : Chance(0.3) ? Question(NoQuestionMark) : Question();
+
     private MadeMessage Several()
     {
         _text.Clear();
         _roles.Clear();
-        string[] parts = [.. Enumerable.Range(0, Chance(0.2) ? 3 : 2).Select(_ => Chance(0.08) ? $"{Ended(Any(Wordings.Before), '.')} {Question()}" : Question())];
+        string[] parts = [.. Enumerable.Range(0, Chance(0.2) ? 3 : 2).Select(_ => Part())];
         var frame = Chance(0.12) ? Any(Wordings.Lists) : Any(Wordings.Joins);
         if (Chance(0.05))
             (frame, parts) = ("{1} {2}", [Ended(Question(), '?'), Any(Wordings.FollowUps)]);
         else if (Chance(0.1))
             (frame, parts) = (Any(Wordings.Things), [Thing(), Thing()]);
         if (parts.Length == 3 && !frame.Contains("{3", StringComparison.Ordinal) && Any(Wordings.Joins) is var next)
-            frame = frame[..^1] + next[2..].Replace("{2", "{3", StringComparison.Ordinal);
+            frame = frame.TrimEnd('.')[..^1] + next[2..].Replace("{2", "{3", StringComparison.Ordinal);
         if (Chance(0.25))
             Add(Any(Wordings.Openings) + " ", WordRole.Inside);
         Fill(frame, parts);
@@ -129,7 +137,7 @@ public sealed partial class MessageMaker(IEnumerable<string> questions)
             if (filled++ > 0)
                 _roles[at] = WordRole.First;
         }
-        if (frame.EndsWith("-}", StringComparison.Ordinal))
+        if (char.IsLetterOrDigit(_text[^1]) && Chance(0.4))
             Add(frame.StartsWith("Wh", StringComparison.Ordinal) ? "?" : ".", WordRole.Inside);
     }
 

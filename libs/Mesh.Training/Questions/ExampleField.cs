@@ -14,7 +14,7 @@ public sealed class ExampleField
     private const double Penalty = 2, BiasFeature = 0.1;
 
     /// <summary>The lowest border, as a share of what an example scores. Lower takes more of the field, and more of other fields.</summary>
-    private const double LowBorder = 0.66;
+    private const double LowBorder = 0.55;
 
     /// <summary>The border is raised until only this share of the other questions lies inside: for a trusted expert, and for one that may lie.</summary>
     private const double TrustedShare = 0.02, ClaimedShare = 0.01;
@@ -22,8 +22,8 @@ public sealed class ExampleField
     /// <summary>A trusted expert's border is raised no further, so that it keeps most of its field.</summary>
     private const double HighBorder = 0.85;
 
-    /// <summary>Where more of the other questions lie inside the lowest border, some of them are of the same field.</summary>
-    private const double Overlap = 0.08;
+    /// <summary>Where more than <see cref="Overlap"/> of the other questions score this share of what an example does, they are of the same field.</summary>
+    private const double SameField = 0.6, Overlap = 0.08;
 
     /// <summary>How fast <see cref="ChanceOf"/> rises at the border.</summary>
     private const double Steepness = 30;
@@ -69,7 +69,7 @@ public sealed class ExampleField
     public static ExampleField? Trusted(IReadOnlyList<float[]> examples, IReadOnlyList<float[]> others)
     {
         var field = new ExampleField(examples, others);
-        if (field._typical > 0 && others.Where((_, i) => field._others[i] < LowBorder).ToList() is { Count: > 0 } outside && outside.Count < others.Count * (1 - Overlap))
+        if (field._typical > 0 && others.Where((_, i) => field._others[i] < SameField).ToList() is { Count: > 0 } outside && outside.Count < others.Count * (1 - Overlap))
             field = new(examples, outside);
         field._border = Math.Clamp(field.BorderFor(TrustedShare), LowBorder, HighBorder);
         return field._typical >= MinScore ? field : null;
@@ -85,7 +85,7 @@ public sealed class ExampleField
         return field is { _typical: >= MinScore, _border: < 1 } ? field : null;
     }
 
-    /// <summary>How deep in the field a question lies: 1 at the border, about 1.5 for one like the examples, about 0 for others.</summary>
+    /// <summary>How deep in the field a question lies: 1 at the border, up to about 2 for one like the examples, about 0 for others.</summary>
     /// <exception cref="ArgumentException">The state is of another model.</exception>
     public double DepthOf(ReadOnlySpan<float> state) => (TensorPrimitives.Dot<float>(Direction(state), _weights) + _bias) / (_border * _typical);
 

@@ -97,7 +97,7 @@ public sealed class QuestionMapTests : IDisposable
         var (text, loaded) = (File.ReadAllText(_path), GateModel.Load(_path, TextFile.Read));
         Assert.Contains("\"version\": 6", text);
         Assert.Equal([[1, 0], [0.5f, -0.5f]], loaded.Question!.Profile!.States());
-        Assert.Equal(MessageKind.FollowUp, loaded.Question.Profile.Messages!.KindOf(new([[1, 0]], [])));
+        Assert.Equal(Math.E / (2 + Math.E), loaded.Question.Profile.Messages!.KindsOf(new([[1, 0]], []))[(int)MessageKind.FollowUp], 1e-6);
         File.WriteAllText(_path, text.Replace("\"width\": 2", "\"width\": 1"));
         Assert.Contains("profile", Assert.Throws<InvalidDataException>(() => GateModel.Load(_path, TextFile.Read)).Message);
     }

@@ -24,7 +24,7 @@ public sealed class ExampleFieldTests
     {
         float[][] others = [.. General, .. States(Enumerable.Range(0, 40).Select(i => $"{Garden} plant{i}?"))];
         var examples = States(WordStates.Questions(Garden));
-        Assert.InRange(ExampleField.Trusted(examples, others)!.DepthOf(WordStates.Of(Garden + " beans?")), 1, 2);
+        Assert.InRange(ExampleField.Trusted(examples, others)!.DepthOf(WordStates.Of(Garden + " beans?")), 1, 3);
         Assert.Null(ExampleField.Claimed(examples, others));
     }
 

@@ -18,7 +18,7 @@ internal sealed class QuestionTraining(Terminal terminal, Members members, IRead
     private const int Folds = 5, AtOnce = 16;
 
     /// <summary>What the message map learns from: messages that are put together from the questions, and some of the questions themselves.</summary>
-    private const int MessagesPerQuestion = 4, MaxMessages = 2400, MaxSingle = 600;
+    private const int MessagesPerQuestion = 4, MaxMessages = 2000, MaxSingle = 600;
 
     /// <exception cref="ToolException">An expert has too few questions.</exception>
     /// <exception cref="ModelLoadException">The reader cannot run here.</exception>
