@@ -24,8 +24,8 @@ public sealed record RouterOptions
     public TimeSpan LoadTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>Maximum wait for a gate's reader that finishes nothing. Up to 1 min.</summary>
-    /// <remarks>After that, or after six times as long behind other questions, experts are chosen without it.</remarks>
-    public TimeSpan QuestionTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    /// <remarks>After that, or after four times as long behind other questions, experts are chosen without it.</remarks>
+    public TimeSpan QuestionTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Maximum share of slots and tokens for <c>mesh.background</c> requests. 0.001 to 0.9.</summary>
     /// <remarks>They get at least one slot. Tokens are limited only while users are being served.</remarks>

@@ -3,7 +3,6 @@ using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools.Experts;
-using Mesh.Pools.Questions;
 using Mesh.Pools.Queueing;
 
 namespace Mesh.Pools;

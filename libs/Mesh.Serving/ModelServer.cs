@@ -2,7 +2,6 @@ using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
-using Mesh.Serving.Running;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Serving;

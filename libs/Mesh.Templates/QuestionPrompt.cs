@@ -27,6 +27,8 @@ public static class QuestionPrompt
         // What comes before the mark of the user's turn is the template's own system text: the same for every question, or changing with the date.
         var (first, frame, text) = (Math.Max(0, pieces.FindLastIndex(at, piece => piece.IsMarkup)), pieces[at].Text, Shortened(tokenizer, question.Trim()));
         var (tokens, empty) = (With(text), With(Place));
+        if (tokens.Length == 0)
+            throw new TemplateException("The chat template writes nothing for an empty message.");
         var start = Math.Min(tokens.AsSpan().CommonPrefixLength(empty), tokens.Length - 1);
         var behind = Enumerable.Range(1, Math.Min(tokens.Length, empty.Length) - start).TakeWhile(back => tokens[^back] == empty[^back]).Count();
         return new(tokens, start, tokens.Length - behind, IsWhole: text == question.Trim());

@@ -5,7 +5,6 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
-using Mesh.Pools.Questions;
 using Mesh.Pools.Queueing;
 using Mesh.Simulation.Experts;
 using Mesh.Templates;

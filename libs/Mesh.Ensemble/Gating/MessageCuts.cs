@@ -72,6 +72,10 @@ public static class MessageCuts
         for (var i = 0; i <= cuts.Count; i++)
             texts.Add(vocabulary.Decode(text[(i == 0 ? 0 : cuts[i - 1].Start)..(i == cuts.Count ? text.Length : cuts[i].End)]).Trim() is var piece
                 && piece.TrimEnd(',', ';', ':', '-', '/', '&', ' ', '\n') is { Length: > 0 } open && i < cuts.Count ? open : piece);
+        // The mark of a list's second item shows which one the first has. An expert would take "1)" for a number of the question.
+        if (cuts is [var cut, ..] && vocabulary.Decode(text[cut.End..cut.Start]).Trim() is [.., var sign] mark && !char.IsLetterOrDigit(sign)
+            && texts[0].Split(' ', 2) is [var own, var rest] && own.Length == mark.Length && own[^1] == sign)
+            texts[0] = rest;
         return texts;
     }
 

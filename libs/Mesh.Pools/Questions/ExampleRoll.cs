@@ -21,7 +21,9 @@ public sealed class ExampleRoll(IExpertDirectory experts, Func<ExpertId, bool> i
     /// <summary>Every question is compared with every field.</summary>
     public const int MaxFields = 64;
 
-    /// <summary>A large mesh is not looked through for every request.</summary>
+    /// <summary>So many experts are looked through for every request. More are polled.</summary>
+    private const int SmallMesh = 32;
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     private volatile Seen? _seen;
@@ -31,7 +33,7 @@ public sealed class ExampleRoll(IExpertDirectory experts, Func<ExpertId, bool> i
         get
         {
             var (names, seen) = (experts.Experts, _seen);
-            if (seen is not null && names.Count > MemberDraw.MaxWhole && time.GetElapsedTime(seen.At) < PollInterval)
+            if (seen is not null && names.Count > SmallMesh && time.GetElapsedTime(seen.At) < PollInterval)
                 return seen.Roll;
             IReadOnlyList<Examples> all = [.. names.Where(name => experts.ExamplesOf(name).Count > 0)
                 .Select(name => new Examples(name, experts.ExamplesOf(name), experts.IsUntrusted(name))).OrderBy(one => one.IsClaim).Take(MaxFields)];
@@ -49,7 +51,7 @@ public sealed class ExampleRoll(IExpertDirectory experts, Func<ExpertId, bool> i
     /// <summary>The first that is no specialist, by its examples or its adapters.</summary>
     private ExpertId? ReaderOf(IReadOnlyList<ExpertId> names) => names
         .Where(name => !experts.IsUntrusted(name) && isMember(name) && !experts.IsOffline(name) && experts.Find(name) is { Model.EmbeddingsOnly: false, State: not ExpertState.Refused })
-        .Take(MemberDraw.MaxWhole)
+        .Take(SmallMesh)
         .OrderBy(name => (experts.Find(name)?.Model?.IsJoined, experts.ExamplesOf(name).Count > 0 || experts.SpecOf(name) is { Adapters.Count: > 0 }))
         .Cast<ExpertId?>().FirstOrDefault();
 

@@ -20,7 +20,7 @@ internal sealed class StateBatches(IEmbedder embedder, TimeProvider time)
     /// A text waits up to so many timeouts while the replica finishes the calls before it. A question that is not read goes to every expert, so giving up on a reader
     /// that is only busy would multiply the load just when it is highest.
     /// </summary>
-    private const int MaxTimeouts = 6;
+    private const int MaxTimeouts = 4;
 
     private readonly ConditionalWeakTable<IExpertChannel, Line> _lines = [];
 

@@ -30,7 +30,7 @@ internal sealed class ChoiceWriter(Completion completion, CompletionChoice choic
         await WritePartAsync(plan, observers);
         observers = observers[..later.Whole.Observers.Length];
         while (choice.Finish == FinishReason.None)
-            await later.Route(answers, (next, _, _) => WritePartAsync(next, observers.Concat(next.Observers.Select(one => one.Observe(completion, choice)))), cancellationToken);
+            await later.Route(answers, next => WritePartAsync(next, observers.Concat(next.Observers.Select(one => one.Observe(completion, choice)))), cancellationToken);
 
         async Task WritePartAsync(AnswerPlan part, IEnumerable<IChoiceObserver?> listeners)
         {

@@ -6,7 +6,7 @@ namespace Mesh.Serving.Running;
 /// <param name="Whole">The request as it came, with those who observe all its parts.</param>
 /// <param name="Questions">Of all parts, the first one included; two or more.</param>
 /// <param name="Route">Is given the answers to the parts so far. It plans the next part and hands the plan on, and holds that part's model meanwhile.</param>
-internal sealed record LaterParts(AnswerPlan Whole, IReadOnlyList<string> Questions, Func<IReadOnlyList<string>, AnswerStep, CancellationToken, Task> Route)
+internal sealed record LaterParts(AnswerPlan Whole, IReadOnlyList<string> Questions, Func<IReadOnlyList<string>, Func<AnswerPlan, Task>, CancellationToken, Task> Route)
 {
     /// <summary>Tokens that are kept back for each part that is still to come, so that one long-winded expert does not use up the answer.</summary>
     public const int Reserve = 64;

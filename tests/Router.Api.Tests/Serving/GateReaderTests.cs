@@ -5,6 +5,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
+using Mesh.Pools;
 using Mesh.Pools.Questions;
 using Mesh.Templates;
 using Mesh.Testing;

@@ -4,7 +4,6 @@ using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
-using Mesh.Pools.Questions;
 using Mesh.Pools.Queueing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Governance.Routing;

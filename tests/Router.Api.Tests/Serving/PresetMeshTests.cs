@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Routing;
+using Mesh.Pools.Questions;
 
 namespace Router.Api.Tests.Serving;
 
@@ -43,6 +44,10 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
         Assert.Equal(experts, await LeadersAsync(messages));
 
     [SkippableFact]
+    public async Task The_marks_of_a_list_are_no_part_of_its_questions() =>
+        Assert.Equal(["What is 245 + 318?", "Which currency does Japan use?"], (await ReadAsync("1) What is 245 + 318?\n2) Which currency does Japan use?")).Select(part => part.Text));
+
+    [SkippableFact]
     public async Task Ten_examples_give_an_adapter_its_field_without_training()
     {
         Assert.True(ExampleQuestions.TryCreate(
@@ -55,10 +60,11 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
         Assert.Equal("base", await LeadersAsync("How do I boil an egg?"));
     }
 
-    private async Task<string> LeadersAsync(params string[] messages)
+    private async Task<string> LeadersAsync(params string[] messages) => string.Join(' ', (await ReadAsync(messages)).Select(part => part.Scores.Leader));
+
+    private async Task<IReadOnlyList<QuestionPart>> ReadAsync(params string[] messages)
     {
         var (pool, routing) = (mesh.Router.Pool, mesh.Router.Sessions.Peek(ExpertFilter.All).Current);
-        var reading = await pool.GateReader.ReadAsync(pool, routing, new(messages[^1], messages[..^1]) { MaySplit = true }, default);
-        return string.Join(' ', reading.Parts.Select(part => part.Scores.Leader));
+        return (await pool.GateReader.ReadAsync(pool, routing, new(messages[^1], messages[..^1]) { MaySplit = true }, default)).Parts;
     }
 }

@@ -94,7 +94,7 @@ internal sealed class Guide(Learners learners, Regressions regressions, Decision
         var prior = Gates.Trained(routing.GateModel, peers.FirstOrDefault()?.Tokenizer, routing.Question) is { } model ? new LearnedPrior(model) : null;
         foreach (var token in prior is null ? [] : prompt)
             prior!.Advance(token);
-        return Array.ConvertAll(peers, peer => new Candidate(peer.Id.Value, (float)((prior?.Score(prior.ColumnOf(peer.Id.Value)) ?? 0) + (routing.Question?.Of(peer.Id.Value) ?? 0))));
+        return [.. peers.Select(peer => peer.Id.Value).Select(name => new Candidate(name, (float)((prior?.Score(prior.ColumnOf(name)) ?? 0) + (routing.Question?.Of(name) ?? 0))))];
     }
 
     /// <summary>A request with a seed, or at temperature 0, gets the same answer as long as the feedback is the same: its noise follows from its prompt.</summary>

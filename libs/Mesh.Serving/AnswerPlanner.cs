@@ -4,8 +4,9 @@ using Mesh.Ensemble;
 using Mesh.Pools;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Mesh.Serving.Running;
 
-namespace Mesh.Serving.Running;
+namespace Mesh.Serving;
 
 /// <summary>Makes a plan of a request: leases its model, writes and checks its prompts, and has the model loaded.</summary>
 /// <param name="defaultTokens">Most tokens of an answer whose request names no limit.</param>

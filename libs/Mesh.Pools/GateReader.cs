@@ -5,10 +5,11 @@ using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Questions;
 using Mesh.Templates.Refusals;
 using Microsoft.Extensions.Logging;
 
-namespace Mesh.Pools.Questions;
+namespace Mesh.Pools;
 
 /// <summary>
 /// Has the reader of a pool read the conversation, where a trained gate or experts' examples choose by that. An answer never fails for it: it goes on without.

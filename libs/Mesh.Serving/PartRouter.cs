@@ -4,10 +4,11 @@ using Mesh.Contracts.Requests;
 using Mesh.Pools.Questions;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Mesh.Serving.Running;
 using Mesh.Templates;
 using Microsoft.Extensions.Logging;
 
-namespace Mesh.Serving.Running;
+namespace Mesh.Serving;
 
 /// <summary>
 /// Runs the filters that choose experts. Where the gate finds several parts in a question, each part is asked as a turn of its own, behind the parts before it and their
@@ -15,15 +16,8 @@ namespace Mesh.Serving.Running;
 /// </summary>
 internal sealed partial class PartRouter(AnswerPlanner planner, IAnswerFilter[] filters, CompletionRunner runner, ILogger log)
 {
-    public Task RunAsync(AnswerPlan whole, IAnswerSink sink, CancellationToken cancellationToken) => filters.Before((plan, inner, stop) =>
-    {
-        if (plan.Parts is not { } parts)
-            return runner.RunAsync(plan, null, inner, stop);
-        var later = parts.Count == 1 || whole.Settings.Kind == RequestKind.Preview
-            ? null
-            : new LaterParts(whole, [.. parts.Select(part => part.Text)], (answers, write, token) => RouteAsync(whole, parts, answers, [], write, inner, token));
-        return RouteAsync(whole, parts, [], whole.Observers, (first, _, token) => runner.RunAsync(first with { GateReaders = plan.GateReaders }, later, inner, token), inner, stop);
-    })(whole, sink, cancellationToken);
+    public Task RunAsync(AnswerPlan whole, IAnswerSink sink, CancellationToken cancellationToken) =>
+        filters.Before((read, inner, stop) => AnswerAsync(whole, read, inner, stop))(whole, sink, cancellationToken);
 
     /// <param name="isAlone">Without the earlier parts and their answers.</param>
     private static AnswerRequest RequestOf(AnswerPlan whole, IReadOnlyList<QuestionPart> parts, IReadOnlyList<string> answers, bool isAlone)
@@ -35,6 +29,20 @@ internal sealed partial class PartRouter(AnswerPlanner planner, IAnswerFilter[] 
         return whole.Request with { Input = chat with { Turns = [.. chat.Turns.SkipLast(1), .. earlier, Asked(answers.Count)] } };
 
         ChatTurn Asked(int part) => part == 0 ? chat.Turns[^1] with { Content = parts[0].Text } : new("user", parts[part].Text);
+    }
+
+    /// <param name="read">The plan of the whole question, after the filters.</param>
+    private Task AnswerAsync(AnswerPlan whole, AnswerPlan read, IAnswerSink sink, CancellationToken cancellationToken)
+    {
+        if (read.Parts is not { } parts)
+            return runner.RunAsync(read, null, sink, cancellationToken);
+        var later = parts.Count > 1 && whole.Settings.Kind != RequestKind.Preview ? new LaterParts(whole, [.. parts.Select(part => part.Text)], RouteLaterAsync) : null;
+        return RouteAsync(whole, parts, [], whole.Observers, RunFirstAsync, sink, cancellationToken);
+
+        Task RunFirstAsync(AnswerPlan first, IAnswerSink inner, CancellationToken stop) => runner.RunAsync(first with { GateReaders = read.GateReaders }, later, inner, stop);
+
+        Task RouteLaterAsync(IReadOnlyList<string> answers, Func<AnswerPlan, Task> write, CancellationToken stop) =>
+            RouteAsync(whole, parts, answers, [], (next, _, _) => write(next), sink, stop);
     }
 
     /// <summary>Plans the part that follows <paramref name="answers"/>.</summary>
