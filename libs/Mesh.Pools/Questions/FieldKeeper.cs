@@ -83,8 +83,10 @@ internal sealed partial class FieldKeeper(ExpertId reader, ReaderProfile? known,
     {
         if (_profile is null)
         {
+            // No expert has its field before these are read, so they are few.
             var ordinary = new List<float[]>();
-            await source.ReadAsync([.. Wordings.Questions, .. Wordings.Before.Where((_, i) => i % 4 == 0)], (_, _, states) => ordinary.Add(states.Last), isUrgent: true, cancellationToken);
+            string[] texts = [.. Wordings.Questions.Where((_, i) => i % 3 > 0), .. Wordings.Before.Where((_, i) => i % 12 == 0)];
+            await source.ReadAsync(texts, (_, _, states) => ordinary.Add(states.Last), isUrgent: true, cancellationToken);
             _profile = ReaderProfile.Of(ordinary, null);
         }
         var (samples, trusted) = (_profile.States(), all.Where(one => !one.IsClaim && !trained.Contains(one.Expert.Value)).ToList());

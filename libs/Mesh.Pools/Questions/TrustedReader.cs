@@ -11,7 +11,7 @@ namespace Mesh.Pools.Questions;
 internal sealed class TrustedReader(StateBatches batches, Func<ExpertPeer?> replica, ITokenizer tokenizer, GenerationQueue queue)
 {
     /// <summary>A user's question waits for at most so many texts.</summary>
-    private const int AtOnce = 4;
+    private const int AtOnce = 6;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(2);
 
