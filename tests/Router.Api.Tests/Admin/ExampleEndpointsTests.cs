@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Testing;
 using Router.Api.Tests.Workers;
 
 namespace Router.Api.Tests.Admin;
@@ -15,6 +16,8 @@ public sealed class ExampleEndpointsTests
         await using var mesh = await ScriptedMesh.StartAsync();
         await mesh.OnWorker("code", 1).OnMachine("sam", 1, isOwn: true, examples: Five).OnMachine("kim", 2, isOwn: false, examples: Five)
             .OnMachine("lee", 2, isOwn: false, examples: Others).ApplyAsync();
+        // Until the worker has hashed its file, every machine may be a replica of it.
+        await Eventually.HoldsAsync(() => mesh.Directory.ExpertOf(ExpertId.Parse("lee")).Value == "kim", "lee is a replica of kim");
         Assert.All(["code", "sam"], name => Assert.Empty(mesh.Directory.ExamplesOf(ExpertId.Parse(name))));
         Assert.Equal(Five, await GetAsync(mesh, "lee"));
         Assert.Same(mesh.Directory.ExamplesOf(ExpertId.Parse("kim")), mesh.Directory.ExamplesOf(ExpertId.Parse("lee")));
