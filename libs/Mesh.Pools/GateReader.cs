@@ -36,7 +36,8 @@ public sealed partial class GateReader(
     /// <summary>Begins to place new examples, so that the first question of their field need not wait.</summary>
     public void Prepare(ModelPool pool, RoutingSnapshot routing)
     {
-        if (examples.Current is var roll && ReaderName(routing, roll, tokenizers.Fingerprint) is { } name && Trusted(pool, name) is { } reader && tokenizers.IsPrepared(reader.Card))
+        if (examples.Current is var roll && ReaderName(routing, roll, tokenizers.Fingerprint) is { } name
+            && Trusted(pool, name) is { } reader && tokenizers.IsPrepared(reader.Card))
             Update(pool, reader, TrainedOf(routing, reader.Tokenizer), roll);
     }
 
@@ -65,8 +66,9 @@ public sealed partial class GateReader(
                 await task.WaitAsync(left, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (trained is null && !keeper.Fields.Any(field => field.Region is not null))
                 return Reading.None;
-            // Without examples of their own, experts of one family answer together as they do without any.
-            var together = trained is not null || (roll.HasOwn && Gates.Trained(routing.GateModel, first.Tokenizer, null) is null) ? null : Array.ConvertAll(writers, peer => peer.Id);
+            // Examples of another family or of an untrusted machine must not end the mixing among the pool's own experts.
+            var mixes = trained is null && (!roll.HasOwn || Gates.Trained(routing.GateModel, first.Tokenizer, null) is not null);
+            var together = mixes ? Array.ConvertAll(writers, peer => peer.Id) : null;
             asked.Add(pool.Readiest(reader, routing));
             var parts = await new ConversationReader(
                 texts => _batches.ReadAsync(asked[0], texts, routing.Options.Deterministic, limit, cancellationToken), tokenizers.Of(reader.Id, reader.Card), keeper.Messages,
@@ -94,12 +96,14 @@ public sealed partial class GateReader(
             _keepers.ForEach(kept => kept.Keeper.Dispose());
     }
 
-    private static GateModel? TrainedOf(RoutingSnapshot routing, string? tokenizer) => routing.GateModel is { Question: not null } gate && gate.Tokenizer == tokenizer ? gate : null;
+    private static GateModel? TrainedOf(RoutingSnapshot routing, string? tokenizer) =>
+        routing.GateModel is { Question: not null } gate && gate.Tokenizer == tokenizer ? gate : null;
 
     private static ExpertId? ReaderName(RoutingSnapshot routing, Roll roll, string? tokenizer) =>
         routing.Options.Gate != GateKind.Learned ? null : TrainedOf(routing, tokenizer) is { } trained ? ExpertId.Parse(trained.Question!.Reader) : roll.Reader;
 
-    private static ExpertPeer? Trusted(ModelPool pool, ExpertId reader) => PeerIndex.Of(pool.Experts.Peers).ReplicasOf(reader).Where(OwnMachines.Admits).MinBy(peer => peer.Backlog);
+    private static ExpertPeer? Trusted(ModelPool pool, ExpertId reader) =>
+        PeerIndex.Of(pool.Experts.Peers).ReplicasOf(reader).Where(OwnMachines.Admits).MinBy(peer => peer.Backlog);
 
     private (FieldKeeper Keeper, (Task Task, long Began)? Placing) Update(ModelPool pool, ExpertPeer reader, GateModel? trained, Roll roll)
     {

@@ -57,7 +57,10 @@ internal sealed partial class PartRouter(AnswerPlanner planner, IAnswerFilter[] 
         if (part.Experts is { } experts && await HandOverAsync(whole, request, experts, answers.Count == 0 ? sink : null, cancellationToken) is { } elsewhere)
             await AnswerPlanner.RunAsync(elsewhere with { Part = part, Observers = observers }, route, sink, cancellationToken);
         else
-            await route(new(request, whole.Model, PromptWriter.Write(request, whole.Model), whole.MaxTokens, whole.Id) { Part = part, Observers = observers }, sink, cancellationToken);
+        {
+            var here = new AnswerPlan(request, whole.Model, PromptWriter.Write(request, whole.Model), whole.MaxTokens, whole.Id);
+            await route(here with { Part = part, Observers = observers }, sink, cancellationToken);
+        }
     }
 
     /// <summary>Null where those experts cannot answer it: the request's own ones do then.</summary>

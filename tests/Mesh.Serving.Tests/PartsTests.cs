@@ -123,7 +123,8 @@ public sealed class PartsTests : IDisposable
     {
         var (settings, sink) = (new CompletionSettings { Model = "mesh", MaxTokens = 12, Trace = true, Sampling = new() { Temperature = 0 } }, new Sink());
         var server = new ModelServer(_mesh.Models, [new GateFilter(), new Noting(_prompts)], 100, TimeProvider.System, NullLogger<ModelServer>.Instance);
-        await server.AnswerAsync(new("id-", new AnswerInput.Chat("messages", [new("user", question)]), change?.Invoke(settings) ?? settings), sink, default).WaitAsync(TimeSpan.FromMinutes(2));
+        await server.AnswerAsync(new("id-", new AnswerInput.Chat("messages", [new("user", question)]), change?.Invoke(settings) ?? settings), sink, default)
+            .WaitAsync(TimeSpan.FromMinutes(2));
         return (sink.Completion!, Encoding.UTF8.GetString([.. sink.Streamed, .. sink.Completion!.Choices[0].Text]));
     }
 

@@ -18,7 +18,8 @@ public sealed record LinearMap([property: JsonRequired] IReadOnlyList<float> Bia
     {
         var weights = MemoryMarshal.Cast<byte, float>(Weights);
         if (features.Length * Biases.Count != weights.Length)
-            throw new ArgumentException($"Its hidden state has {features.Length} dimensions, but the gate was trained on {weights.Length / Biases.Count}. It is a different model.");
+            throw new ArgumentException(
+                $"Its hidden state has {features.Length} dimensions, but the gate was trained on {weights.Length / Biases.Count}. It is a different model.");
         var (logits, chances) = (new double[Biases.Count], new float[Biases.Count]);
         for (var i = 0; i < logits.Length; i++)
             logits[i] = Biases[i] + TensorPrimitives.Dot(weights.Slice(i * features.Length, features.Length), features);

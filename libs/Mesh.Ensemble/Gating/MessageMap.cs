@@ -49,5 +49,6 @@ public sealed record MessageMap([property: JsonRequired] LinearMap Words, [prope
     /// <summary>The probability of each <see cref="MessageKind"/>.</summary>
     public float[] KindsOf(TextStates states) => Kinds.Chances(states.Summary());
 
-    internal bool Fits(int width) => Words?.HasShape(Classes, Window.Length * width) == true && Kinds?.HasShape(Classes, 2 * width) == true && Words.IsInRange() && Kinds.IsInRange();
+    internal bool Fits(int width) =>
+        Words?.HasShape(Classes, Window.Length * width) == true && Kinds?.HasShape(Classes, 2 * width) == true && Words.IsInRange() && Kinds.IsInRange();
 }

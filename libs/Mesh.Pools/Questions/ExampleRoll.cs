@@ -19,7 +19,7 @@ internal sealed record Roll(IReadOnlyList<Examples> All, ExpertId? Reader, bool 
 public sealed class ExampleRoll(IExpertDirectory experts, Func<ExpertId, bool> isMember, TimeProvider time)
 {
     /// <summary>Every question is compared with every field.</summary>
-    public const int MaxFields = 64;
+    private const int MaxFields = 64;
 
     /// <summary>So many experts are looked through for every request. More are polled.</summary>
     private const int SmallMesh = 32;
@@ -37,20 +37,22 @@ public sealed class ExampleRoll(IExpertDirectory experts, Func<ExpertId, bool> i
                 return seen.Roll;
             IReadOnlyList<Examples> all = [.. names.Where(name => experts.ExamplesOf(name).Count > 0)
                 .Select(name => new Examples(name, experts.ExamplesOf(name), experts.IsUntrusted(name))).OrderBy(one => one.IsClaim).Take(MaxFields)];
-            var roll = new Roll(
-                seen is not null && seen.Roll.All.SequenceEqual(all) ? seen.Roll.All : all, all.Count == 0 ? null : ReaderOf(names), all.Any(one => !one.IsClaim && isMember(one.Expert)));
+            if (seen is not null && seen.Roll.All.SequenceEqual(all))
+                all = seen.Roll.All;
+            var roll = new Roll(all, all.Count == 0 ? null : ReaderOf(names), all.Any(one => !one.IsClaim && isMember(one.Expert)));
             _seen = new(roll, time.GetTimestamp());
             return roll;
         }
     }
 
     /// <summary>Changes with anything that the reader's states depend on.</summary>
-    internal string IdentityOf(ExpertPeer reader) =>
-        string.Join('|', reader.Id, reader.Card.Name, experts.Find(reader.Id)?.Model?.Weights?.Id, reader.Card.PromptFormat, string.Join(',', experts.SpecOf(reader.Id)?.Adapters ?? []));
+    internal string IdentityOf(ExpertPeer reader) => string.Join(
+        '|', reader.Id, reader.Card.Name, experts.Find(reader.Id)?.Model?.Weights?.Id, reader.Card.PromptFormat, string.Join(',', experts.SpecOf(reader.Id)?.Adapters ?? []));
 
     /// <summary>The first that is no specialist, by its examples or its adapters.</summary>
     private ExpertId? ReaderOf(IReadOnlyList<ExpertId> names) => names
-        .Where(name => !experts.IsUntrusted(name) && isMember(name) && !experts.IsOffline(name) && experts.Find(name) is { Model.EmbeddingsOnly: false, State: not ExpertState.Refused })
+        .Where(name => !experts.IsUntrusted(name) && isMember(name) && !experts.IsOffline(name)
+            && experts.Find(name) is { Model.EmbeddingsOnly: false, State: not ExpertState.Refused })
         .Take(SmallMesh)
         .OrderBy(name => (experts.Find(name)?.Model?.IsJoined, experts.ExamplesOf(name).Count > 0 || experts.SpecOf(name) is { Adapters.Count: > 0 }))
         .Cast<ExpertId?>().FirstOrDefault();

@@ -115,7 +115,8 @@ internal sealed partial class FieldKeeper(ExpertId reader, ReaderProfile? known,
             if (earlier.FirstOrDefault(field => field.Examples == examples) is { } same)
                 return same;
             // One of each other expert in turn, in case there is no room for all.
-            var rivals = trusted.Where(one => one != examples).SelectMany(one => one.Questions.Index()).OrderBy(question => question.Index).Select(question => _states[question.Item]);
+            var rivals = trusted.Where(one => one != examples).SelectMany(one => one.Questions.Index())
+                .OrderBy(question => question.Index).Select(question => _states[question.Item]);
             float[][] own = [.. examples.Questions.Select(question => _states[question])], others = [.. samples.Concat(rivals).Take(ExampleField.MaxOthers)];
             var region = examples.IsClaim ? ExampleField.Claimed(own, others) : ExampleField.Trusted(own, others);
             if (region is null)
@@ -134,7 +135,8 @@ internal sealed partial class FieldKeeper(ExpertId reader, ReaderProfile? known,
             // The maker is seeded, so a later stage begins with the messages of the one before.
             var messages = new MessageMaker(all.Where(one => !one.IsClaim).SelectMany(one => one.Questions)).Make(stage)[done..];
             await source.ReadAsync(
-                messages.ConvertAll(message => message.Text), (i, tokens, states) => trainer.Add(messages[i], states, tokens.Text, source.Tokenizer), isUrgent: false, cancellationToken);
+                messages.ConvertAll(message => message.Text), (i, tokens, states) => trainer.Add(messages[i], states, tokens.Text, source.Tokenizer),
+                isUrgent: false, cancellationToken);
             (_profile, done) = (_profile! with { Messages = trainer.Fit(cancellationToken) }, done + messages.Count);
             if (trainer.Right < Hopeless)
                 break;

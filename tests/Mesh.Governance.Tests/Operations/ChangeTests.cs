@@ -165,7 +165,8 @@ public sealed class ChangeTests
         void Then(Operation operation, GivenExamples[]? examples)
         {
             var sent = JsonSerializer.Serialize(operation, GovernanceJson.Default.Operation);
-            var json = JsonSerializer.Serialize(Change.Of(JsonSerializer.Deserialize(sent, GovernanceJson.Default.Operation)!, now).After, GovernanceJson.Default.MeshConfiguration);
+            var json = JsonSerializer.Serialize(
+                Change.Of(JsonSerializer.Deserialize(sent, GovernanceJson.Default.Operation)!, now).After, GovernanceJson.Default.MeshConfiguration);
             now = JsonSerializer.Deserialize(json, GovernanceJson.Default.MeshConfiguration)!;
             Assert.Equal(examples, now.Routing.Experts.Examples);
             Assert.Equal(examples is not null, (sent + json).Contains("examples", StringComparison.Ordinal));

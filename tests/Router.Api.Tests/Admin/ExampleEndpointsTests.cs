@@ -54,7 +54,8 @@ public sealed class ExampleEndpointsTests
         }
     }
 
-    private static Task<HttpResponseMessage> PutAsync(ScriptedMesh mesh, string name, string[]? examples) => mesh.Client.PutAsJsonAsync($"/mesh/experts/{name}/examples", new { examples });
+    private static Task<HttpResponseMessage> PutAsync(ScriptedMesh mesh, string name, string[]? examples) =>
+        mesh.Client.PutAsJsonAsync($"/mesh/experts/{name}/examples", new { examples });
 
     private static async Task<string[]> GetAsync(ScriptedMesh mesh, string name) =>
         (await mesh.Client.GetFromJsonAsync<JsonElement>($"/mesh/experts/{name}/examples")).GetProperty("examples").Deserialize<string[]>()!;

@@ -20,7 +20,8 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
         Assert.Matches(@"^The capital of Peru is Lima\.\n\n.*Answer: 85$", text);
         Assert.Equal("stop", Assert.Single(choices.Select(choice => choice.GetProperty("finish_reason").GetString()).OfType<string>()));
         var traces = chunks.Select(chunk => chunk.TryGetProperty("mesh", out var trace) ? trace : default).Where(trace => trace.ValueKind == JsonValueKind.Object).ToList();
-        Assert.All(traces.Where(trace => trace.TryGetProperty("tokens", out _)).SelectMany(trace => trace.GetProperty("tokens").EnumerateArray()), token => token.GetProperty("votes"));
+        Assert.All(traces.Where(trace => trace.TryGetProperty("tokens", out _)).SelectMany(trace => trace.GetProperty("tokens").EnumerateArray()),
+            token => token.GetProperty("votes"));
         var parts = traces.Single(trace => trace.TryGetProperty("parts", out _)).GetProperty("parts").EnumerateArray()
             .Select(part => (part.GetProperty("expert").GetString(), text[part.GetProperty("from").GetInt32()..part.GetProperty("to").GetInt32()]));
         Assert.Equal([("geography", text.Split("\n\n")[0]), ("arithmetic", text.Split("\n\n")[1])], parts);
@@ -45,7 +46,8 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
 
     [SkippableFact]
     public async Task The_marks_of_a_list_are_no_part_of_its_questions() =>
-        Assert.Equal(["What is 245 + 318?", "Which currency does Japan use?"], (await ReadAsync("1) What is 245 + 318?\n2) Which currency does Japan use?")).Select(part => part.Text));
+        Assert.Equal(["What is 245 + 318?", "Which currency does Japan use?"],
+            (await ReadAsync("1) What is 245 + 318?\n2) Which currency does Japan use?")).Select(part => part.Text));
 
     [SkippableFact]
     public async Task Ten_examples_give_an_adapter_its_field_without_training()

@@ -49,7 +49,8 @@ public sealed class RegistryExamplesTests
     [Fact]
     public void What_an_earlier_release_stored_is_read_and_written_unchanged()
     {
-        const string Old = """{"specs":[{"id":"a","modelPath":"/a.gguf","adapters":[],"threads":null,"gpuLayers":0,"contextLength":null,"description":null}],"offline":[],"removed":[]}""";
+        const string Old =
+            """{"specs":[{"id":"a","modelPath":"/a.gguf","adapters":[],"threads":null,"gpuLayers":0,"contextLength":null,"description":null}],"offline":[],"removed":[]}""";
         Assert.Equal(Old, JsonSerializer.Serialize(JsonSerializer.Deserialize<StoredExperts>(Old, JsonSerializerOptions.Web), JsonSerializerOptions.Web));
     }
 }

@@ -73,7 +73,8 @@ internal sealed class QuestionTraining(Terminal terminal, Members members, IRead
         var messages = new MessageMaker(questions.Select(question => question.Question)).Make(Math.Min(MaxMessages, MessagesPerQuestion * ordered.Length))
             .Select(message => (Message: message, Tokens: QuestionPrompt.Of(tokenizer, message.Text)))
             .Where(made => made.Tokens.IsWhole && made.Tokens.Tokens.Length <= reader.Card.ContextLength).ToList();
-        await ReadEachAsync("messages made of them", [.. messages.Select(made => made.Tokens)], (i, states) => trainer.Add(messages[i].Message, states, messages[i].Tokens.Text, tokenizer));
+        await ReadEachAsync("messages made of them", [.. messages.Select(made => made.Tokens)],
+            (i, states) => trainer.Add(messages[i].Message, states, messages[i].Tokens.Text, tokenizer));
         return read;
 
         async Task ReadEachAsync(string what, QuestionTokens[] texts, Action<int, TextStates> take)

@@ -50,7 +50,8 @@ export function answerTurn(message, question) {
     calls.finish();
     answer.ariaBusy = "false";
     parts.hidden = !Array.isArray(message.parts);
-    parts.replaceChildren(...(parts.hidden ? [] : message.parts).map(part => element("li", {}, element("b", { textContent: part.expert ?? "nobody" }), ` answered “${part.question}”`)));
+    parts.replaceChildren(...(parts.hidden ? [] : message.parts).map(part =>
+      element("li", {}, element("b", { textContent: part.expert ?? "nobody" }), ` answered “${part.question}”`)));
     answer.hidden = message.finish === "tool_calls" && message.content === "";
     const pieces = piecesOf(message);
     end.replaceChildren(...(pieces.at(-1)?.isEnd ? [markOf(pieces)(pieces.length - 1, "end")] : []));

@@ -77,7 +77,8 @@ public sealed class PairedQuestionsTests
         await using var router = await host.StartAsync();
         await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new())));
         host.Overrides["override/1"] = ValueHash.Of("Bad");
-        await router.AskAsync(Path, new { mesh = new { @override = "override/1" }, messages = new[] { new { role = "user", content = "Bad", mesh = new { label = "quarantined" } } } });
+        await router.AskAsync(Path,
+            new { mesh = new { @override = "override/1" }, messages = new[] { new { role = "user", content = "Bad", mesh = new { label = "quarantined" } } } });
         Assert.Equal(new(default, default), router.Sessions.Meter.Read()!.Pairs);
         await AskAsync(router, "Good");
         Assert.Equal(1, (await PairsAsync(router)).Own.Count);
