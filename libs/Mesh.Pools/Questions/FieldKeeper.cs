@@ -21,8 +21,8 @@ internal sealed partial class FieldKeeper(ExpertId reader, ReaderProfile? known,
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(20);
 
-    /// <summary>Made messages after which the message map is fitted: soon a rough one, later a better one.</summary>
-    private static readonly int[] Stages = [100, 900];
+    /// <summary>Made messages after which the message map is fitted. The first fits may be too rough to use, and a fit costs far less than the reading.</summary>
+    private static readonly int[] Stages = [100, 200, 400, 900];
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
