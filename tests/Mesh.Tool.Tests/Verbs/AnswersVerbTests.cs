@@ -46,8 +46,10 @@ public sealed class AnswersVerbTests : IDisposable
     }
 
     [Theory]
-    [InlineData("parts", 60, 132)]
-    [InlineData("context", 40, 40)]
+    [InlineData("parts", 40, 88)]
+    [InlineData("parts-practice", 100, 220)]
+    [InlineData("context", 20, 20)]
+    [InlineData("context-practice", 60, 60)]
     public void No_shipped_question_holds_the_answer_to_one_of_its_parts(string name, int count, int parts)
     {
         var questions = TestQuestion.Load(Path.Combine(Samples.Root, "bench", "answers", name + ".jsonl"));
