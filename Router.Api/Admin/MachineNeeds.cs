@@ -46,7 +46,7 @@ internal sealed class MachineNeeds(IExpertDirectory experts, IMeshNode node, IOp
             return new(id, Rejection: node.Configuration?.Routing.Experts.Removed.Contains(id) == true ? "It was removed by a vote." : null);
         if (MachineModel.MachineOf(spec.ModelPath) != machine)
             return new(id, Rejection: $"The mesh already has an expert named '{id}'. Ask for an invitation with another name.");
-        return experts.ExpertOf(id) is var expert && expert != id ? new(id, experts.NameOf(expert), experts.IsOnlyByName(id)) : new(id);
+        return experts.ExpertOf(id) is var expert && expert != id && !experts.IsUndecided(id) ? new(id, experts.NameOf(expert), experts.IsOnlyByName(id)) : new(id);
     }
 
     /// <summary>By missing replicas, then by sessions for each ready replica, then in the given order.</summary>

@@ -10,7 +10,7 @@ namespace Router.Api.Workers;
 internal sealed class ReplicaGroups
 {
     private readonly Dictionary<ExpertId, Group> _groups = [];
-    private readonly HashSet<ExpertId> _onlyByName = [];
+    private readonly HashSet<ExpertId> _onlyByName = [], _undecided = [];
     private readonly Dictionary<ExpertPeer, ExpertPeer> _peers = [];
 
     /// <summary>Without any experts.</summary>
@@ -57,7 +57,9 @@ internal sealed class ReplicaGroups
             if (group.Expert == name)
                 alike.Add(group);
             // While a worker still reads its files, a model that may be the same gets no vote.
-            else if (same is null || (!sharesOwn && untrusted.Contains(name) && !untrusted.Contains(group.Expert)))
+            else if (same is null)
+                _undecided.Add(name);
+            else if (!sharesOwn && untrusted.Contains(name) && !untrusted.Contains(group.Expert))
                 _onlyByName.Add(name);
         }
         Experts = [.. all.Select(e => e.Spec.Id).Where(name => ExpertOf(name) == name)];
@@ -77,7 +79,10 @@ internal sealed class ReplicaGroups
     public IReadOnlyList<ExpertId> ServingReplicasOf(ExpertId name) =>
         _groups.GetValueOrDefault(name) is { } group && group.Expert == name ? group.Serving ??= group.Replicas.FindAll(replica => !IsOnlyByName(replica)) : [name];
 
-    public bool IsOnlyByName(ExpertId name) => _onlyByName.Contains(name);
+    public bool IsOnlyByName(ExpertId name) => _onlyByName.Contains(name) || IsUndecided(name);
+
+    /// <inheritdoc cref="Mesh.Pools.Experts.IExpertDirectory.IsUndecided"/>
+    public bool IsUndecided(ExpertId name) => _undecided.Contains(name);
 
     /// <summary>With its expert's name. Null: it is not ready, or has become so since.</summary>
     public ExpertPeer? PeerOf(ExpertSupervisor replica) => replica.Peer is { } peer ? _peers.GetValueOrDefault(peer) : null;

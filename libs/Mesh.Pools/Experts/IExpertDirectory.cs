@@ -32,6 +32,9 @@ public interface IExpertDirectory
     /// <inheritdoc cref="Mesh.Ensemble.Experts.ExpertPeer.OnlyByName"/>
     bool IsOnlyByName(ExpertId replica) => false;
 
+    /// <summary>A worker still hashes a model that may have the same files. Until then it counts as that expert's replica, and answers only by name.</summary>
+    bool IsUndecided(ExpertId replica) => false;
+
     /// <summary>What clients call it: the name that the catalogue gives it, else its id.</summary>
     string NameOf(ExpertId id) => id.Value;
 

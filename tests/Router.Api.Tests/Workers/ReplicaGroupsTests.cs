@@ -1,6 +1,11 @@
 using System.Net;
 using System.Net.Http.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Testing;
+using Mesh.Testing.Governance;
+using Microsoft.Extensions.Options;
+using Router.Api.Admin;
+using Router.Api.Settings;
 
 namespace Router.Api.Tests.Workers;
 
@@ -31,6 +36,21 @@ public sealed class ReplicaGroupsTests
         await mesh.OnWorker("code", 1).ApplyAsync();
         await mesh.VotersAsync("mesh");
         Assert.False(mesh["code"].WasHashed);
+    }
+
+    [Fact]
+    public async Task Nobody_is_told_of_the_same_files_before_the_worker_has_hashed_its_own()
+    {
+        await using var mesh = await ScriptedMesh.StartAsync();
+        var (hashing, sam) = (new TaskCompletionSource(), ExpertId.Parse("sam"));
+        mesh.OnWorker("code", 1).OnMachine("sam", 1, isOwn: true)["code"].Hashing = hashing.Task;
+        await mesh.ApplyAsync();
+        var needs = new MachineNeeds(mesh.Directory, new FakeNode(), Options.Create(new RegistryOptions()), TimeProvider.System);
+        Assert.Equal(new(sam), needs.StandingOf("sam", sam));
+        Assert.DoesNotContain("machine is untrusted", await mesh.Client.GetStringAsync("/mesh/experts"));
+
+        hashing.SetResult();
+        await Eventually.HoldsAsync(() => needs.StandingOf("sam", sam) == new ReplicaStanding(sam, "code"), "sam is a replica of code");
     }
 
     [Fact]

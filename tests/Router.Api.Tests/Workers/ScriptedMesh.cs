@@ -127,7 +127,7 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
         ? Task.FromResult(new ExpertStatus { Id = replica.Name, State = ExpertState.Ready, Model = host.Card, Worker = "worker-1" })
         : Task.FromException<ExpertStatus>(new ExpertUnreachableException(replica.Name, "It is gone."));
 
-    Task<string> IExpertActors.DigestAsync(ReplicaId replica, CancellationToken cancellationToken) => Task.FromResult(_hosts[replica.Name].Tell());
+    Task<string> IExpertActors.DigestAsync(ReplicaId replica, CancellationToken cancellationToken) => _hosts[replica.Name].TellAsync();
 
     Task<StreamAdmission> IExpertActors.AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) => throw new NotSupportedException();
 
@@ -183,9 +183,13 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
 
         public bool WasHashed { get; private set; }
 
-        public string Tell()
+        /// <summary>It tells its digest when this has ended.</summary>
+        public Task Hashing { get; set; } = Task.CompletedTask;
+
+        public async Task<string> TellAsync()
         {
             WasHashed = true;
+            await Hashing;
             return digest;
         }
 
