@@ -14,7 +14,7 @@ internal sealed partial class ExpertRegistry(
     ExpertSet experts, ISpecStore store, IOptions<RegistryOptions> options, IHostEnvironment environment, TimeProvider time, ILogger<ExpertRegistry> logger)
     : BackgroundService, IExpertDirectory
 {
-    private static readonly TimeSpan StoreGrace = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StoreGrace = TimeSpan.FromMinutes(1), PollInterval = TimeSpan.FromSeconds(5);
     private readonly SemaphoreSlim _changes = new(1);
     private volatile ExpertLayers _layers = new();
     private Dictionary<ExpertId, ExpertSpec> _entries = [];
@@ -46,6 +46,8 @@ internal sealed partial class ExpertRegistry(
     public bool IsUntrusted(ExpertId replica) => experts.IsUntrusted(replica);
 
     public bool IsOnlyByName(ExpertId replica) => experts.Groups.IsOnlyByName(replica);
+
+    public bool IsUndecided(ExpertId replica) => experts.Groups.IsUndecided(replica);
 
     public string NameOf(ExpertId id) => _entries.GetValueOrDefault(id)?.GivenName ?? (SpecOf(id) is { } spec ? PulledNames.NameOf(spec) : null) ?? id.Value;
 
@@ -146,7 +148,7 @@ internal sealed partial class ExpertRegistry(
 
     /// <summary>
     /// Starts the catalogue's experts, but for those that were removed, and adds what was registered before the last restart. A store that does not answer is not
-    /// waited for: what it has to say then comes later.
+    /// waited for: what it has to say then comes later. After that it follows what admins change at other routers.
     /// </summary>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -168,6 +170,28 @@ internal sealed partial class ExpertRegistry(
                 return false;
             }
         }, options.Value.MaxRetryDelay, time, stoppingToken);
+        using var timer = new PeriodicTimer(PollInterval, time);
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+            await FollowStoreAsync(stoppingToken);
+    }
+
+    /// <summary>It reads without the turn, so a store that hangs holds up no vote.</summary>
+    private async Task FollowStoreAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var known = _layers.Stored;
+            if (await store.LoadAsync(cancellationToken) is var stored && stored.IsSame(known))
+                return;
+            using var turn = await TakeTurnAsync(cancellationToken);
+            // A change at this router may be newer than what was read.
+            if (ReferenceEquals(known, _layers.Stored))
+                await ApplyAsync(_layers with { Stored = stored }, cancellationToken);
+        }
+        catch (SpecStoreException)
+        {
+            // The experts stay as they are until the next poll.
+        }
     }
 
     private static ModelCard CardOfTokenizer(string path)

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Dapr.Client;
 using Mesh.Contracts.Experts;
@@ -39,6 +40,9 @@ public sealed record StoredExperts
 
     public StoredExperts WithOffline(ExpertId id, bool offline) =>
         this with { Offline = [.. Offline.Where(o => o != id).Concat(offline ? [id] : Array.Empty<ExpertId>())] };
+
+    /// <summary>By the stored form: the equality of records looks neither into lists nor at an expert's replicas and examples.</summary>
+    public bool IsSame(StoredExperts other) => JsonSerializer.Serialize(this) == JsonSerializer.Serialize(other);
 
     private List<GivenExamples>? ExamplesWithout(ExpertId id) => Examples?.Where(e => e.Id != id).ToList() is { Count: > 0 } others ? others : null;
 }

@@ -47,6 +47,24 @@ public sealed class RegistryExamplesTests
     }
 
     [Fact]
+    public async Task Another_router_takes_over_a_new_expert_and_its_examples_without_a_restart()
+    {
+        var store = new MemoryStore();
+        await using var worker = await WorkerHost.StartAsync(new InstantLoader());
+        await using var first = await RegistryHost.StartAsync(worker, Code.ModelPath, store);
+        await using var second = await RegistryHost.StartAsync(worker, Code.ModelPath, store);
+        await second.HasPeersAsync("code");
+        var (channel, added) = (second.Family.Peers[0].Channel, Code with { Id = ExpertId.Parse("more"), Examples = Others });
+
+        await first.Registry.SetExamplesAsync(Code.Id, Five, default);
+        await first.Registry.RegisterAsync(added, default);
+        await second.HasPeersAsync("code", "more");
+        Assert.Equal<string>(Five, second.Registry.ExamplesOf(Code.Id));
+        Assert.Equal<string>(Others, second.Registry.ExamplesOf(added.Id));
+        Assert.Same(channel, second.Family.Peers[0].Channel);
+    }
+
+    [Fact]
     public void What_an_earlier_release_stored_is_read_and_written_unchanged()
     {
         const string Old =
