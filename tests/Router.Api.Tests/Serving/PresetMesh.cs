@@ -1,6 +1,8 @@
 using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Routing;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
+using Mesh.Pools.Questions;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -9,7 +11,7 @@ namespace Router.Api.Tests.Serving;
 /// <summary>
 /// The real SmolLM2 with the gate that ships and three of its adapters, in this process. The chemistry adapter is called "elements", which the gate does not know.
 /// </summary>
-public sealed class PresetMesh : IAsyncLifetime
+public class PresetMesh : IAsyncLifetime
 {
     private static readonly string Base = Path.Combine(Checkout.Root, "..", "shared", "models", "smollm2-135m-instruct.Q4_1.gguf");
     private static readonly string Folder = Path.Combine(Checkout.Root, "models", "smollm2");
@@ -25,6 +27,9 @@ public sealed class PresetMesh : IAsyncLifetime
             return _router!;
         }
     }
+
+    /// <summary>The setting that says where the reader's probes come from.</summary>
+    protected virtual string ProbeSetting => $"--Mesh:GateFile={Path.Combine(Folder, "gate.json")}";
 
     public async Task InitializeAsync()
     {
@@ -46,7 +51,16 @@ public sealed class PresetMesh : IAsyncLifetime
             experts.Put(_loaded[^1]);
         }
         _router = await RouterHost.StartToysAsync(
-            experts, settings: [$"--Mesh:GateFile={Path.Combine(Folder, "gate.json")}", "--Mesh:Router:QuestionTimeout=00:01:00", "--Mesh:Ensemble:TokenTimeout=00:02:00"]);
+            experts, settings: [ProbeSetting, "--Mesh:Router:QuestionTimeout=00:01:00", "--Mesh:Ensemble:TokenTimeout=00:02:00"]);
+    }
+
+    /// <returns>Who answers each part of the last message.</returns>
+    internal async Task<string> LeadersAsync(params string[] messages) => string.Join(' ', (await ReadAsync(messages)).Select(part => part.Scores.Leader));
+
+    internal async Task<IReadOnlyList<QuestionPart>> ReadAsync(params string[] messages)
+    {
+        var (pool, routing) = (Router.Pool, Router.Sessions.Peek(ExpertFilter.All).Current);
+        return (await pool.GateReader.ReadAsync(pool, routing, new(messages[^1], messages[..^1]) { MaySplit = true }, default)).Parts;
     }
 
     public async Task DisposeAsync()

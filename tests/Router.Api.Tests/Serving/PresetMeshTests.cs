@@ -1,7 +1,5 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble.Routing;
-using Mesh.Pools.Questions;
 
 namespace Router.Api.Tests.Serving;
 
@@ -32,6 +30,7 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
     [SkippableTheory]
     [InlineData("geography arithmetic", "Tell me the capital of Kenya and the sum of 12 and 30.")]
     [InlineData("arithmetic geography base", "1. What is 9 * 12?\n2. Which currency does Japan use?\n3. Who wrote Dracula?")]
+    [InlineData("base geography", "Explain photosynthesis. What is the capital of Ghana?")]
     [InlineData("geography geography", "What is the capital of Peru? What is the capital of Ghana?")]
     [InlineData("geography geography", "What is the capital of Peru? And of Chile?")]
     [InlineData("arithmetic", "I have 48 apples. My friend gives me 37 more. How many do I have?")]
@@ -42,12 +41,12 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
     [InlineData("geography", "What is 9 * 12, and what is the capital of Peru?", "And of Chile?")]
     [InlineData("arithmetic", "What is the capital of Peru?", "And what is 532 - 178?")]
     public async Task The_gate_finds_the_parts_of_the_last_message_and_the_subject_of_a_follow_up(string experts, params string[] messages) =>
-        Assert.Equal(experts, await LeadersAsync(messages));
+        Assert.Equal(experts, await mesh.LeadersAsync(messages));
 
     [SkippableFact]
     public async Task The_marks_of_a_list_are_no_part_of_its_questions() =>
         Assert.Equal(["What is 245 + 318?", "Which currency does Japan use?"],
-            (await ReadAsync("1) What is 245 + 318?\n2) Which currency does Japan use?")).Select(part => part.Text));
+            (await mesh.ReadAsync("1) What is 245 + 318?\n2) Which currency does Japan use?")).Select(part => part.Text));
 
     [SkippableFact]
     public async Task Ten_examples_give_an_adapter_its_field_without_training()
@@ -58,15 +57,7 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
                 "Give me the chemical symbol of lead.", "What is the atomic number of neon?", "Which element is written K?", "What's the formula for methane?", "element 79",
             ], out var examples, out _));
         await mesh.Router.Experts.SetExamplesAsync(ExpertId.Parse("elements"), examples, default);
-        Assert.Equal("elements geography", await LeadersAsync("What is the chemical symbol of zinc, and which city is the capital of Norway?"));
-        Assert.Equal("base", await LeadersAsync("How do I boil an egg?"));
-    }
-
-    private async Task<string> LeadersAsync(params string[] messages) => string.Join(' ', (await ReadAsync(messages)).Select(part => part.Scores.Leader));
-
-    private async Task<IReadOnlyList<QuestionPart>> ReadAsync(params string[] messages)
-    {
-        var (pool, routing) = (mesh.Router.Pool, mesh.Router.Sessions.Peek(ExpertFilter.All).Current);
-        return (await pool.GateReader.ReadAsync(pool, routing, new(messages[^1], messages[..^1]) { MaySplit = true }, default)).Parts;
+        Assert.Equal("elements geography", await mesh.LeadersAsync("What is the chemical symbol of zinc, and which city is the capital of Norway?"));
+        Assert.Equal("base", await mesh.LeadersAsync("How do I boil an egg?"));
     }
 }
