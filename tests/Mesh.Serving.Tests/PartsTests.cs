@@ -1,5 +1,6 @@
 using System.Text;
 using Mesh.Chat;
+using Mesh.Chat.Tools;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Grammar.Rules;
@@ -84,6 +85,16 @@ public sealed class PartsTests : IDisposable
         var (completion, text) = await AnswerAsync($"{Garden} beans? {Stars} Mars?", settings => settings with { Form = form });
         Assert.Empty(completion.Choices[0].Parts);
         Assert.Equal("{}", text);
+    }
+
+    [Fact]
+    public async Task A_request_with_tools_stays_whole()
+    {
+        var tool = new Tool("look", """{"type": "function", "function": {"name": "look"}}""", JsonRules.EmptyObject);
+        var form = new AnswerForm(Tools: new([tool], ToolMode.Auto, Parallel: false));
+        var (completion, _) = await AnswerAsync($"{Garden} beans? {Stars} Mars?", settings => settings with { Form = form });
+        Assert.Empty(completion.Choices[0].Parts);
+        Assert.Contains($"{Garden} beans? {Stars} Mars?", completion.Tokenizer.Decode(completion.Prompts[0]));
     }
 
     [Fact]
