@@ -55,7 +55,7 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
             ReplicaCount = replicas.Count,
             ReplicasReady = replicas.Count(replica => !experts.IsOnlyByName(replica) && experts.Find(replica) is { } found && StateOf(found).State == "ready"),
             OnlyByName = !experts.IsOnlyByName(status.Id) ? null
-                : experts.IsUndecided(status.Id) ? $"It answers only as '{status.Id}' until its files have been compared with those of '{expert}'."
+                : experts.IsUndecided(status.Id) ? $"It answers only as '{status.Id}' until the mesh knows whether it has the same files as '{expert}'."
                 : $"Its machine is untrusted, so it answers only as '{status.Id}'. Mesh__UntrustedReplicas=true lets it answer for '{expert}' and read those prompts.",
             Pool = status.Model is null || status.State == ExpertState.Refused ? null : models.PoolOf(status.Id).Family,
             Loaded = IsLoaded(status),

@@ -45,7 +45,7 @@ public static class MessageCuts
     private const double General = 0.5;
 
     /// <summary><see cref="Sure"/> for a general piece.</summary>
-    private const double Certain = 0.97;
+    private const double SureIfGeneral = 0.97;
 
     /// <param name="map">Null: only question marks propose cuts.</param>
     /// <param name="text">The user's tokens, one for each of <see cref="TextStates.Tokens"/>.</param>
@@ -106,7 +106,7 @@ public static class MessageCuts
                 // A short question of another field can look like a follow-up.
                 var isOwn = kind == MessageKind.Question || (piece.Expert is not null && isOther && cut.Chance > ForFollowUp && !areMarked);
                 if (!isOwn ? lead is not null && areMarked && cut.Chance > ForFollowUp
-                    : isOther ? areMarked || cut.Chance > ForOthers || Math.Min(piece.Asks, pieces[last].Asks) > (piece.Expert is null ? Certain : Sure)
+                    : isOther ? areMarked || cut.Chance > ForOthers || Math.Min(piece.Asks, pieces[last].Asks) > (piece.Expert is null ? SureIfGeneral : Sure)
                     : lead is not null && (areMarked || cut.Chance > ForSame))
                 {
                     kept.Add(cut);
@@ -124,7 +124,7 @@ public static class MessageCuts
         var asks = piece.Asks * (piece.Expert is not null && borders.Min() > 0.5 ? Keywords : 1);
         var (followUp, statement) = (piece.Kinds[(int)MessageKind.FollowUp], piece.Kinds[(int)MessageKind.Statement]);
         return asks < Math.Max(followUp, statement) ? followUp > statement ? MessageKind.FollowUp : MessageKind.Statement
-            : piece is { Expert: null, HasMark: false } && asks < Certain && asks * borders.Max() < General ? MessageKind.Statement
+            : piece is { Expert: null, HasMark: false } && asks < SureIfGeneral && asks * borders.Max() < General ? MessageKind.Statement
             : MessageKind.Question;
     }
 
