@@ -33,7 +33,7 @@ public sealed class PresetTests : IDisposable
 
         var experts = await router.ExpertsAsync();
         Assert.Equal(["base", "arithmetic", "unix", "lexicon", "geography", "chemistry"], experts.Select(e => e.Id));
-        Assert.Single(hub.Store.Requests);
+        Assert.Equal(1, hub.Store.CopiesSent);
         var promised = Regex.Matches(await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs", "quickstart.md")), @"^\| (.+\?) \| (.+) \| `\w+` \|$", RegexOptions.Multiline);
         Assert.NotEmpty(promised);
         foreach (var row in promised.Select(match => match.Groups))

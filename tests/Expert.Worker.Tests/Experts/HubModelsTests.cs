@@ -71,6 +71,24 @@ public sealed class HubModelsTests : IAsyncLifetime
         Assert.Equal([null, $"bytes={half}-"], _hub.Store.Requests.Select(r => r.Range));
     }
 
+    /// <summary>Dapr moves experts to a worker that starts late.</summary>
+    [Fact]
+    public async Task When_the_expert_that_downloads_moves_away_another_resumes_its_download()
+    {
+        var half = _model.Length / 2;
+        _hub.Store.Troubles.Enqueue(new() { BytesSent = half, Rest = new TaskCompletionSource().Task });
+        await using var worker = await StartAsync();
+        var moving = worker.Experts.Ensure(Unix);
+        await Eventually.HoldsAsync(() => moving.Describe("w", null).Progress >= (float)half / _model.Length);
+        var staying = worker.LoadAsync(Unix with { Id = ExpertId.Parse("staying") });
+
+        await worker.Experts.LeaveAsync(Unix.Id);
+
+        Assert.Equal(ExpertState.Ready, (await staying).State);
+        Assert.Equal([null, $"bytes={half}-"], _hub.Store.Requests.Select(r => r.Range));
+        Assert.Equal(1, _hub.Store.CopiesSent);
+    }
+
     [Fact]
     public async Task Two_workers_that_want_one_file_download_it_once_and_a_broken_connection_goes_on()
     {

@@ -27,7 +27,7 @@ public sealed class ExampleTests
 
         await TypeAsync(Page.Named(page).Examples, hub);
 
-        Assert.Single(hub.Store.Requests);
+        Assert.Equal(1, hub.Store.CopiesSent);
     }
 
     [SkippableFact]

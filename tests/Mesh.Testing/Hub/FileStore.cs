@@ -8,8 +8,11 @@ namespace Mesh.Testing.Hub;
 /// <summary>Where the bytes of a <see cref="StandInHub"/>'s files lie: another host than the hub, which nobody has to show a token.</summary>
 public sealed class FileStore : IAsyncDisposable
 {
+    private const int Piece = 1 << 16;
+
     private readonly WebApplication _app = StandInHub.Build();
     private readonly ConcurrentDictionary<string, byte[]> _files = new();
+    private long _bytesSent;
 
     private FileStore()
     {
@@ -18,6 +21,12 @@ public sealed class FileStore : IAsyncDisposable
     public string Url => _app.Urls.Single();
 
     public ConcurrentQueue<SeenRequest> Requests { get; } = new();
+
+    /// <summary>
+    /// The bytes sent, divided by the size of all its files and rounded down. A resumed download takes several requests, but counts once.
+    /// Each interruption adds the few megabytes that were in the socket's buffers.
+    /// </summary>
+    public long CopiesSent => Interlocked.Read(ref _bytesSent) / _files.Values.Sum(file => (long)file.Length);
 
     /// <summary>For the next downloads, one each.</summary>
     public ConcurrentQueue<Trouble> Troubles { get; } = new();
@@ -70,14 +79,14 @@ public sealed class FileStore : IAsyncDisposable
         response.Headers.ETag = $"\"{hash}\"";
         response.ContentLength = end - from;
         var content = trouble.IsWrong ? new byte[bytes.Length] : bytes;
-        await response.Body.WriteAsync(content.AsMemory(from, trouble.BytesSent ?? end - from));
+        await WriteAsync(response, content.AsMemory(from, trouble.BytesSent ?? end - from));
         if (trouble.BytesSent is null)
             return;
         await response.Body.FlushAsync();
         if (trouble.Rest is { } rest)
         {
             await rest.WaitAsync(context.RequestAborted);
-            await response.Body.WriteAsync(content.AsMemory(from + trouble.BytesSent.Value));
+            await WriteAsync(response, content.AsMemory(from + trouble.BytesSent.Value));
             return;
         }
         // The server closes a connection whose answer is too short. A reset would lose the bytes that a slow reader has not taken yet.
@@ -86,5 +95,17 @@ public sealed class FileStore : IAsyncDisposable
         Silent.Release();
         await Task.Delay(Timeout.Infinite, context.RequestAborted).ContinueWith(_ => { }, TaskScheduler.Default);
         context.Abort();
+    }
+
+    /// <summary>In pieces, so that the count ends when the client has left.</summary>
+    private async Task WriteAsync(HttpResponse response, ReadOnlyMemory<byte> bytes)
+    {
+        for (var at = 0; at < bytes.Length; at += Piece)
+        {
+            var piece = bytes.Slice(at, Math.Min(Piece, bytes.Length - at));
+            Interlocked.Add(ref _bytesSent, piece.Length);
+            if ((await response.BodyWriter.WriteAsync(piece)).IsCompleted)
+                return;
+        }
     }
 }
