@@ -41,10 +41,12 @@ public sealed class DaprTrialTests : IDisposable
         AssertEmbedded(await checking, "daprd did not print its version within 10 s");
     }
 
-    [SkippableFact]
-    public async Task So_does_a_Dapr_whose_scheduler_exits_and_the_trial_leaves_no_file()
+    /// <param name="seconds">How long the scheduler lives. With 1, it outlives the first health check.</param>
+    [SkippableTheory]
+    [InlineData(0), InlineData(1)]
+    public async Task So_does_a_Dapr_whose_scheduler_exits_and_the_trial_leaves_no_file(int seconds)
     {
-        Install(Tells("1.18.3"), scheduler: "echo 'time=now level=fatal msg=\"no etcd\"'; exit 1");
+        Install(Tells("1.18.3"), scheduler: $"sleep {seconds}; echo 'time=now level=fatal msg=\"no etcd\"'; exit 1");
         AssertEmbedded(await CheckAsync(), "scheduler ended with exit code 1 (msg=\"no etcd\")");
         Assert.False(Directory.Exists(Path.Combine(_folder, "trial")));
     }

@@ -53,14 +53,15 @@ internal sealed class DaprTrial(string folder, TimeProvider time)
     private async Task WaitUntilHealthyAsync(List<(TrialProcess Process, string Health)> started, CancellationToken deadline)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false });
+        var exited = Task.WhenAny(started.Select(one => one.Process.Exited));
         foreach (var (process, health) in started)
             try
             {
                 while (!await IsHealthyAsync(http, health, deadline))
                 {
-                    if (started.Find(one => one.Process.HasExited).Process is { } ended)
+                    if (started.Find(one => one.Process.Exited.IsCompleted).Process is { } ended)
                         throw await ended.EndedAsync(deadline);
-                    await Task.Delay(PollInterval, time, deadline);
+                    await Task.WhenAny(exited, Task.Delay(PollInterval, time, deadline));
                 }
             }
             catch (OperationCanceledException)

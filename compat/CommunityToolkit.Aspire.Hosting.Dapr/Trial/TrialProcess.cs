@@ -36,11 +36,13 @@ internal sealed class TrialProcess : IAsyncDisposable
             throw new UnusableDaprException($"{Name} does not run on this machine ({new Win32Exception(fault.NativeErrorCode).Message})");
         }
         (_output, _error) = (TailAsync(_process.StandardOutput), TailAsync(_process.StandardError));
+        Exited = _process.WaitForExitAsync();
     }
 
     public string Name { get; }
 
-    public bool HasExited => _process.HasExited;
+    /// <summary>Completes when the process has ended.</summary>
+    public Task Exited { get; }
 
     /// <summary>Waits for its end.</summary>
     /// <returns>The end of its standard output.</returns>
