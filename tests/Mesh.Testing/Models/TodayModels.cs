@@ -1,0 +1,48 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Xunit;
+
+namespace Mesh.Testing.Models;
+
+/// <summary>Tiny models of today's architectures, made by a script beside the checkout. Tests are skipped where it or numpy is absent.</summary>
+public static class TodayModels
+{
+    public static readonly string[] Families = ["qwen3", "qwen35", "gemma4", "gpt-oss", "gemma3", "glm-4.7-flash", "lfm2", "qwen35moe", "nemotron_h", "granitehybrid"];
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
+    private static readonly ConcurrentDictionary<(string, int), Lazy<string?>> Made = [];
+    private static readonly Lazy<string> Files = new(CreateFolder);
+
+    /// <summary>Holds the scripts tiny, check and replay.py.</summary>
+    public static string Scripts { get; } = System.IO.Path.GetFullPath(System.IO.Path.Combine(Checkout.Root, "..", "shared", "families", "today"));
+
+    /// <summary>The file FAMILY.gguf, made once for each process. Do not change it.</summary>
+    /// <param name="family">One of <see cref="Families"/>, gemma4-sampling, or a real shape without weights: gemma4-12b, gemma4-31b, qwen35-9b.</param>
+    public static string Path(string family, int seed = 1)
+    {
+        Skip.IfNot(Directory.Exists(Scripts) && File.Exists("/usr/bin/python3"), "The shared folder with today's families is not beside this repository, or Python is missing.");
+        var path = Made.GetOrAdd((family, seed), _ => new(() => Make(family, seed))).Value;
+        Skip.If(path is null, "Debian's python3-numpy is not installed.");
+        return path;
+    }
+
+    private static string? Make(string family, int seed)
+    {
+        var path = System.IO.Path.Combine(Directory.CreateDirectory(System.IO.Path.Combine(Files.Value, $"{seed}")).FullName, $"{family}.gguf");
+        using var process = Process.Start(new ProcessStartInfo(System.IO.Path.Combine(Scripts, "tiny"), [family, path, $"{seed}"]) { RedirectStandardError = true })!;
+        if (!process.WaitForExit(Timeout))
+        {
+            process.Kill();
+            throw new TimeoutException($"The model {family} was not made within {Timeout.TotalMinutes} minutes.");
+        }
+        var errors = process.StandardError.ReadToEnd();
+        return process.ExitCode == 0 ? path : errors.Contains("No module named 'numpy'") ? null : throw new InvalidOperationException(errors);
+    }
+
+    private static string CreateFolder()
+    {
+        var folder = Directory.CreateTempSubdirectory("mesh-today-");
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => folder.Delete(recursive: true);
+        return folder.FullName;
+    }
+}
