@@ -27,6 +27,7 @@ internal static partial class ExpertLoad
                 var expert = attempt.Layers == 0 ? await opening : await WithinAsync(opening, options.Time);
                 if (expert.Card.Offload is { Reason: { } why } offload)
                     Report(logger, Path.GetFileName(spec.ModelPath), offload, why);
+                ReportPlan(logger, Path.GetFileName(spec.ModelPath), model.Plan, options, model.Weights.Window);
                 return expert;
             }
             catch (ModelLoadException fault) when (attempt.Layers > 0)
@@ -63,6 +64,22 @@ internal static partial class ExpertLoad
         else
             LogFewer(logger, model, offload.GpuLayers, offload.Layers, reason);
     }
+
+    /// <param name="window">As llama.cpp has it.</param>
+    private static void ReportPlan(ILogger logger, string model, ModelPlan plan, InferenceOptions options, int window)
+    {
+        if (plan.KvType != options.KvType && plan.Cache.CellBytes + plan.Cache.SlidingBytes > 0)
+            LogPrecise(logger, model, options.CacheType);
+        if (plan.Cache.Window > 0 && plan.Cache.Window != window)
+            LogOtherWindow(logger, model, plan.Cache.Window, window);
+    }
+
+    [LoggerMessage(EventId = 30, Level = LogLevel.Warning, Message = "{Model} keeps an f16 cache: llama.cpp cannot store its attention heads as {CacheType}.")]
+    private static partial void LogPrecise(ILogger logger, string model, string cacheType);
+
+    [LoggerMessage(EventId = 31, Level = LogLevel.Warning,
+        Message = "{Model} may take more memory than planned: its header has a sliding window of {Planned} tokens, and llama.cpp uses {Window}.")]
+    private static partial void LogOtherWindow(ILogger logger, string model, int planned, int window);
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning, Message = "{Model} runs on the CPU. {Reason}")]
     private static partial void LogCpu(ILogger logger, string model, string reason);

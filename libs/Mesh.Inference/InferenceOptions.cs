@@ -1,4 +1,5 @@
 using Mesh.Contracts.Settings;
+using Mesh.Inference.Gguf;
 using Mesh.Inference.Offloading;
 using Mesh.Inference.Windows;
 
@@ -21,16 +22,20 @@ public sealed record InferenceOptions
     public int Neighbours { get; init; } = 1;
 
     /// <summary>Context window in tokens, at least 8. Default: the model's, up to 262144, as memory allows.</summary>
-    /// <remarks>A value that is set is reserved where it fits. Encoders, rerankers and deterministic experts get at most 8,192 by default.</remarks>
+    /// <remarks>A GPU keeps room for a value that is set. Encoders, rerankers and deterministic experts get at most 8,192 by default.</remarks>
     public int? MaxContext { get; init; }
 
     /// <summary>Sessions in an expert's KV cache. 1 to 255.</summary>
-    /// <remarks>Active or finished; fewer where recurrent states take too much memory.</remarks>
+    /// <remarks>Active or finished; fewer where recurrent states or sliding windows take too much memory.</remarks>
     public int MaxSequences { get; init; } = 64;
 
     /// <summary>KV cache per expert. One full session always fits. Finished sessions may add half.</summary>
     /// <remarks>Allocated as sessions need it. Recurrent states may take as much again, or four of them if that is more.</remarks>
     public long CacheBytes { get; init; } = 256L << 20;
+
+    /// <summary><c>f16</c>, or <c>q8_0</c> for a KV cache of about half the size.</summary>
+    /// <remarks>A model whose heads are no multiple of 32 numbers long keeps <c>f16</c>, and the log says so.</remarks>
+    public string CacheType { get; init; } = "f16";
 
     /// <summary>Folder of the prompt cache. Empty: off.</summary>
     /// <remarks>It holds what several prompts begin with, also over a restart. Created if missing, for its owner alone.</remarks>
@@ -82,6 +87,9 @@ public sealed record InferenceOptions
     /// <summary>This expert's claim to the memory of its GPUs; null: it has no layers there.</summary>
     internal GpuCache? GpuCache { get; init; }
 
+    /// <summary><see cref="CacheType"/> as a ggml type.</summary>
+    internal int KvType => CacheType == "q8_0" ? CacheShape.Q8 : CacheShape.F16;
+
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <exception cref="ModelLoadException">An option is out of its range; all of them are named.</exception>
@@ -93,6 +101,7 @@ public sealed record InferenceOptions
         Check(MaxContext is null or >= 8, $"MaxContext is {MaxContext}; give 8 or more");
         Check(MaxSequences is >= 1 and <= 255, $"MaxSequences is {MaxSequences}; give 1 to 255");
         Check(CacheBytes >= 0, $"CacheBytes is {CacheBytes}; give 0 or more");
+        Check(CacheType is "f16" or "q8_0", $"CacheType is '{CacheType}'; give f16 or q8_0");
         Check(MemoryBudget >= 0, $"MemoryBudget is {MemoryBudget}; give 0 or more");
         Check(GpuBudget >= 0, $"GpuBudget is {GpuBudget}; give 0 or more");
         Check(PromptCacheBytes >= 0, $"PromptCacheBytes is {PromptCacheBytes}; give 0 or more");

@@ -115,6 +115,15 @@ internal sealed class GgufFile
         _ => null,
     };
 
+    /// <summary>A value that is given once for all layers, or for each. True counts as 1. Null when absent or no number.</summary>
+    public long? NumberOfLayer(string key, int layer) => Array(key) switch
+    {
+        null => Number(key),
+        { Type: 4 or 5 } array when layer < array.Count => BitConverter.ToInt32(array.Bytes, layer * array.Size),
+        { Type: 7 } array when layer < array.Count => array.Bytes[layer],
+        _ => null,
+    };
+
     public IReadOnlyList<string>? Strings(string key) => _values.GetValueOrDefault(key) as GgufStrings;
 
     public GgufArray? Array(string key) => _values.GetValueOrDefault(key) as GgufArray;

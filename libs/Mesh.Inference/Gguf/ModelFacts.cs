@@ -5,7 +5,7 @@ namespace Mesh.Inference.Gguf;
 internal sealed record ModelFacts(string Architecture, string Name, int Layers, int Embedding, int Heads, int KvHeads, int TrainedContext, int Vocabulary)
 {
     /// <summary>libllama's own bound; more end the process.</summary>
-    private const int MostLayers = 512, MostExperts = 512;
+    private const int MostLayers = 512, MostExperts = 1024;
 
     private static readonly Memo<int> Checked = new();
 
@@ -23,6 +23,11 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
         // Mixtures of experts name the length of an expert instead, and state space models have no such layer.
         if (file.Number($"{architecture}.feed_forward_length") is not null)
             Need(file, $"{architecture}.feed_forward_length", 0, 1 << 22);
+        // libllama ends the process where these leave no layer of the usual kind.
+        if (file.Number($"{architecture}.nextn_predict_layers") is not null)
+            Need(file, $"{architecture}.nextn_predict_layers", 0, layers);
+        if (architecture == "gemma4" && file.Number("gemma4.attention.shared_kv_layers") is not null)
+            Need(file, "gemma4.attention.shared_kv_layers", 0, Math.Max(0, layers - 2));
         CheckExperts(file, architecture);
         RecurrentState.Check(file, architecture);
         CheckEpsilons(file);
@@ -44,22 +49,22 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
     /// <summary>Numbers in one attention head's key.</summary>
     public long HeadLength(GgufFile file) => Heads == 0 ? 0 : file.Number($"{Architecture}.attention.key_length") ?? Embedding / Heads;
 
-    /// <summary>Bytes of K and V in half precision for one position.</summary>
-    public long CacheBytesPerToken(GgufFile file)
-    {
-        if (Heads == 0)
-            return 0;
-        var value = file.Number($"{Architecture}.attention.value_length") ?? Embedding / Heads;
-        return 2L * RecurrentState.AttentionLayers(file, this) * KvHeads * (Math.Clamp(HeadLength(file), 1, 4096) + Math.Clamp(value, 1, 4096));
-    }
+    /// <summary>Layers that llama.cpp loads. Those after them predict further tokens, which nobody asks for.</summary>
+    public int LoadedLayers(GgufFile file) => file.Number($"{Architecture}.nextn_predict_layers") is > 0 and var extra && extra < Layers ? Layers - (int)extra : Layers;
 
-    /// <summary>An estimate of what llama.cpp holds beside weights and cache: the vocabulary, the activations of a batch and its logits.</summary>
+    /// <summary>0 where the layer has no attention.</summary>
+    public long KvHeadsOf(GgufFile file, int layer) => Math.Clamp(
+        file.NumberOfLayer($"{Architecture}.attention.head_count_kv", layer) ?? file.NumberOfLayer($"{Architecture}.attention.head_count", layer) ?? 0, 0, Heads);
+
+    /// <summary>An estimate of what llama.cpp holds for the vocabulary.</summary>
+    public long VocabularyBytes => 300L * Vocabulary;
+
+    /// <summary>An estimate of the activations of a batch and its logits, with flash attention.</summary>
     public long ComputeBytes(GgufFile file, int batchTokens, int outputs)
     {
-        const int VocabularyEntry = 300;
         var routed = Math.Clamp(file.Number($"{Architecture}.expert_feed_forward_length") ?? 0, 0, 1 << 22) * (file.Number($"{Architecture}.expert_used_count") ?? 0);
         var feedForward = Math.Max(file.Number($"{Architecture}.feed_forward_length") ?? 0, routed);
-        return (long)VocabularyEntry * Vocabulary + sizeof(float) * (batchTokens * (3 * feedForward + 6L * Embedding) + (long)outputs * Vocabulary);
+        return sizeof(float) * (batchTokens * (3 * feedForward + 6L * Embedding) + (long)outputs * Vocabulary);
     }
 
     /// <summary>libllama ends the process when more experts are used than there are, or none of them.</summary>

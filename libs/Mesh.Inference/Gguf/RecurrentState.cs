@@ -15,27 +15,23 @@ internal static class RecurrentState
         Of(file, architecture, "ssm.state_size") > 0 || Of(file, architecture, "wkv.head_size") > 0
         || Of(file, architecture, "kda.head_dim") > 0 || Of(file, architecture, "shortconv.l_cache") > 0;
 
-    /// <summary>Layers that hold K and V for every position.</summary>
-    public static int AttentionLayers(GgufFile file, ModelFacts facts)
-    {
-        if (!IsIn(file, facts.Architecture))
-            return facts.Layers;
-        if (WithoutHeads(file, facts.Architecture) is > 0 and var without && without < facts.Layers)
-            return facts.Layers - without;
-        var interval = Interval(file, facts.Architecture);
-        return interval > 0 ? Math.Max(1, (int)(facts.Layers / interval)) : facts.Layers;
-    }
-
-    /// <summary>Of one sequence, in single precision as llama.cpp keeps it; 0 for a model that has attention only.</summary>
-    public static long BytesPerSequence(GgufFile file, ModelFacts facts)
+    /// <summary>Whether a layer holds K and V, and the bytes of one sequence's state in it, in single precision as llama.cpp keeps it.</summary>
+    public static (bool Attends, long Bytes) OfLayer(GgufFile file, ModelFacts facts, int layer)
     {
         var name = facts.Architecture;
         if (!IsIn(file, name))
-            return 0;
-        var attention = facts.Heads == 0 ? 0 : AttentionLayers(file, facts);
+            return (true, 0);
+        // A layer of Nemotron is one of three things, and its feed-forward layers keep nothing.
+        if (name.StartsWith("nemotron_h", StringComparison.Ordinal) && file.NumberOfLayer($"{name}.feed_forward_length", layer) > 0)
+            return (false, 0);
+        var bytes = sizeof(float) * Math.Clamp(NumbersPerLayer(file, facts, name), 1, (long)MostNumbers << 12);
+        bool? attends = facts.Heads == 0 ? false
+            : file.NumberOfLayer($"{name}.attention.recurrent_layers", layer) is { } recurrent ? recurrent == 0
+            : HasLayersWithoutHeads(file, name) ? facts.KvHeadsOf(file, layer) > 0
+            : Interval(file, name) is > 0 and var interval ? (layer + 1) % interval == 0
+            : null;
         // Where every layer has heads, as in Falcon-H1, every layer has both.
-        var layers = attention == facts.Layers ? facts.Layers : facts.Layers - attention;
-        return 4L * layers * NumbersPerLayer(file, facts, name);
+        return (attends != false, attends == true ? 0 : bytes);
     }
 
     /// <exception cref="ModelLoadException">A number that libllama multiplies or divides by is impossible.</exception>
@@ -61,12 +57,11 @@ internal static class RecurrentState
         return inner * state + (Of(file, name, "ssm.conv_kernel") - 1) * (inner + 2 * Of(file, name, "ssm.group_count") * state);
     }
 
-    private static int WithoutHeads(GgufFile file, string architecture) => file.Array($"{architecture}.attention.head_count_kv") is { Size: 4 } heads
-        ? System.Runtime.InteropServices.MemoryMarshal.Cast<byte, int>(heads.Bytes).Count(0)
-        : 0;
+    private static bool HasLayersWithoutHeads(GgufFile file, string architecture) =>
+        file.Array($"{architecture}.attention.head_count_kv") is { Size: 4 } heads && System.Runtime.InteropServices.MemoryMarshal.Cast<byte, int>(heads.Bytes).Contains(0);
 
     private static long Interval(GgufFile file, string architecture) =>
         Of(file, architecture, "full_attention_interval") is > 0 and var interval ? interval : architecture.StartsWith("qwen3", StringComparison.Ordinal) ? UsualInterval : 0;
 
-    private static long Of(GgufFile file, string architecture, string key) => file.Number($"{architecture}.{key}") ?? 0;
+    private static long Of(GgufFile file, string architecture, string key) => Math.Clamp(file.Number($"{architecture}.{key}") ?? 0, 0, MostNumbers);
 }

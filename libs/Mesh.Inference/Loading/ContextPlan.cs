@@ -1,16 +1,17 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Gguf;
 
 namespace Mesh.Inference.Loading;
 
 /// <summary>
-/// How long a session may be: as long as the model allows, if that fits the budget with no other model loaded. Only a part of it is reserved, so that a long context
-/// never keeps another expert from loading. The router makes room for the rest when a conversation needs it.
+/// How long a session may be: as long as the model allows, if that fits the budget with no other model loaded. Its cache is not reserved, so that a long context
+/// never keeps another expert from loading. The router makes room when a conversation needs it.
 /// </summary>
-/// <param name="Reserved">Tokens of <paramref name="Length"/> whose cache counts in the budget.</param>
-internal readonly record struct ContextPlan(int Length, int Reserved, ContextLimit Limit)
+/// <param name="UsualLength">Tokens that most conversations stay within: all that somebody named, if they fit. It does not change with the budget unless memory is short.</param>
+internal readonly record struct ContextPlan(int Length, int UsualLength, ContextLimit Limit)
 {
-    /// <summary>The most tokens that are reserved where nobody names a number.</summary>
+    /// <summary><see cref="UsualLength"/> where nobody names a number.</summary>
     public const int Usual = 8192;
 
     /// <summary>A model that has no memory for so many tokens is refused.</summary>
@@ -19,16 +20,19 @@ internal readonly record struct ContextPlan(int Length, int Reserved, ContextLim
     /// <summary>Lengths that memory sets are multiples of this.</summary>
     private const int Step = 1024;
 
-    /// <summary>Tokens that most conversations stay within. It does not change with the budget unless memory is short.</summary>
-    public int UsualLength => Math.Max(Reserved, Math.Min(Length, Usual));
+    /// <summary>Room for so many stays beside a full context.</summary>
+    private const int Checkpoints = 2;
 
-    /// <summary>Twice the cache: it is copied when it grows, and finished conversations are kept beside it. Each token also has a column in the mask of a batch.</summary>
-    public static long BytesPerFurtherToken(long perToken, InferenceOptions options) => 2 * perToken + (long)sizeof(float) * options.BatchTokens;
+    /// <summary>Each cell has a column in the mask of a batch, in half precision.</summary>
+    public static long MaskBytes(long cells, int batchTokens) => 2 * cells * batchTokens;
 
-    /// <param name="perToken">Bytes of KV cache.</param>
-    /// <param name="fixedBytes">What the expert takes whatever its context is.</param>
+    /// <summary>What one session of so many tokens takes.</summary>
+    public static long SessionBytes(CacheShape cache, int tokens, int batchTokens) =>
+        cache.Layers.Count == 0 ? 0 : cache.Bytes(tokens, 1, batchTokens) + MaskBytes(tokens + cache.SlidingCells(tokens, 1, batchTokens), batchTokens);
+
+    /// <param name="free">Bytes of the budget beside what the expert takes whatever its context is.</param>
     /// <param name="grows">Its memory is taken as sessions need it, and no text is computed in one piece.</param>
-    public static ContextPlan Make(ExpertSpec spec, InferenceOptions options, int trained, long perToken, long fixedBytes, bool grows)
+    public static ContextPlan Make(ExpertSpec spec, InferenceOptions options, int trained, CacheShape cache, long free, bool grows)
     {
         var (length, limit) = (trained, ContextLimit.Model);
         var isNamed = (spec.ContextLength ?? options.MaxContext) is not null;
@@ -37,21 +41,24 @@ internal readonly record struct ContextPlan(int Length, int Reserved, ContextLim
         Cap(grows || options.MaxContext is not null ? null : Usual, ContextLimit.Default);
         Cap(StepLimits.Tokens, ContextLimit.Protocol);
 
-        var free = (options.MemoryBudget > 0 ? options.MemoryBudget : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4 * 3) - fixedBytes;
-        var fitting = TokensIn(free, perToken);
-        var wanted = grows && !isNamed ? Math.Min(fitting, TokensIn(options.CacheBytes, perToken)) : fitting;
-        var reserved = isNamed && length <= fitting ? length : Math.Min(length, Math.Clamp(wanted, Least, Usual));
-        var further = BytesPerFurtherToken(perToken, options);
-        var spare = grows ? TokensIn(free, further) : 0;
-        Cap(Math.Max(reserved, spare), ContextLimit.Memory);
-        return new(length, reserved, limit);
+        // Checkpoints only save time, so they give way to a usual context and to one that somebody named.
+        var fitting = TokensIn(free);
+        var usual = isNamed && length == fitting ? length : Math.Min(length, Math.Clamp(fitting, Least, Usual));
+        Cap(Math.Max(usual, TokensIn(free - (grows ? Checkpoints * cache.StateBytes(length) : 0))), ContextLimit.Memory);
+        return new(length, usual, limit);
 
         void Cap(int? most, ContextLimit cause)
         {
             if (most < length)
                 (length, limit) = (most.Value, cause);
         }
-    }
 
-    private static int TokensIn(long bytes, long perToken) => (int)Math.Clamp(bytes / Math.Max(perToken, 1) / Step * Step, 0, int.MaxValue);
+        int TokensIn(long bytes)
+        {
+            var tokens = length;
+            while (tokens > 0 && SessionBytes(cache, tokens, options.BatchTokens) > bytes)
+                tokens = (tokens - 1) / Step * Step;
+            return tokens;
+        }
+    }
 }

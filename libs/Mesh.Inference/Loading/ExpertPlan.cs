@@ -19,9 +19,12 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
     public GpuCrashes.Watch? Crashes { get; init; }
 
     /// <summary>Cells that a GPU keeps for it from the start. A longer cache takes what is free then.</summary>
-    public int UsualCells => Model.Lanes == 0 ? 0 : Math.Max(Model.ReservedCells, Model.Context.UsualLength);
+    public int UsualCells => Model.IsExact ? Model.FirstCells : Math.Max(Model.FirstCells, Model.Context.UsualLength);
 
-    public LayerSizes UsualLayers => LayersWith(UsualCells, Model.MostSequences);
+    public LayerSizes UsualLayers => LayersWith(UsualCells, Model.FirstSequences);
+
+    /// <summary>With the largest cache: nobody makes room when that of a draft model grows.</summary>
+    private long BytesAsDraft => Model.BytesWith(Model.CellsPerLane, Model.Sequences);
 
     /// <summary>Without speeds.</summary>
     public ModelCard Card => new()
@@ -39,10 +42,10 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         ContextLength = Model.ContextLength,
         ContextLimit = Model.Context.Limit,
         Parameters = Model.Header.Parameters,
-        MemoryBytes = Model.MemoryBytes + (Draft?.Model.MemoryBytes ?? 0),
+        MemoryBytes = Model.MemoryBytes + (Draft?.BytesAsDraft ?? 0),
         GpuBytes = Wish.Max == 0 ? 0 : UsualLayers.BytesOfLast(Wish.Max) + (Draft?.Card.GpuBytes ?? 0),
         ReservedTokens = Model.ReservedCells,
-        BytesPerToken = Model.Cells > Model.ReservedCells ? ContextPlan.BytesPerFurtherToken(Model.CellBytes, Options) : 0,
+        BytesPerToken = Model.Cells > Model.ReservedCells ? Model.CellBytes + ContextPlan.MaskBytes(1, Model.BatchTokens) : 0,
         TokensPerSecond = 0,
         PromptTokensPerSecond = 0,
         Threads = Math.Max(Model.Lanes, Model.Threads),
@@ -51,7 +54,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         EmbeddingsOnly = Model.Embeddings.IsEncoder,
         Ranks = Model.Embeddings.Pooling == Pooling.Rank,
         KeepsContinuation = Draft is null,
-        IsRecurrent = Model.StateBytes > 0,
+        IsRecurrent = Model.IsRecurrent,
         DraftCost = Draft is null ? 0 : (float)Draft.Model.File.Length / Model.File.Length,
     };
 
@@ -67,15 +70,14 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         options = options with { UsesGpu = hasGpu && reason is null };
         var plan = ModelPlan.Make(spec, options);
         var draft = spec.DraftModelPath is { } path ? MakeDraft(spec, options, plan, path) with { Crashes = crashes } : null;
-        return new(spec, options, draft is null ? plan : ModelPlan.Make(spec, options, draft.Model.MemoryBytes), draft) { CpuReason = reason, Crashes = crashes };
+        return new(spec, options, draft is null ? plan : ModelPlan.Make(spec, options, draft.BytesAsDraft), draft) { CpuReason = reason, Crashes = crashes };
     }
 
     /// <summary>What its layers take on a GPU with a cache of this size. Each cell also has a column in the mask of a batch.</summary>
     public LayerSizes LayersWith(int cells, int sequences)
     {
-        var cache = cells * Model.CellBytes + sequences * Model.StateBytes + Spec.Adapters.Sum(adapter => new FileInfo(adapter.Path) is { Exists: true } file ? file.Length : 0);
-        var mask = (long)sizeof(float) * cells * Options.BatchTokens;
-        return new(LayerSizes.WeightsIn(Model.File, Model.Facts.Layers), cache / Model.Facts.Layers, Model.ComputeBytes + mask);
+        var cache = Model.CacheBytes(cells, sequences) + Spec.Adapters.Sum(adapter => new FileInfo(adapter.Path) is { Exists: true } file ? file.Length : 0);
+        return new(LayerSizes.WeightsIn(Model.File, Model.Facts.Layers), cache / Model.Facts.Layers, Model.ComputeBytes + Model.MaskBytes(cells, sequences));
     }
 
     private static ExpertPlan MakeDraft(ExpertSpec of, InferenceOptions options, ModelPlan target, string path)
@@ -94,7 +96,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         var fault = plan.Header.Hashes.OrdinaryTokens != target.Header.Hashes.OrdinaryTokens ? "it has a different vocabulary; name a model of the same family"
             : plan.File.Length >= target.File.Length ? "it is no smaller than the model"
             : plan.Embeddings.IsEncoder || target.Embeddings.IsEncoder ? "an encoder writes no text"
-            : plan.StateBytes > 0 || target.StateBytes > 0 ? "a model with recurrent layers cannot take back a draft"
+            : plan.IsRecurrent || target.IsRecurrent ? "a model with recurrent layers cannot take back a draft"
             : null;
         return fault is null
             ? new(spec, options, plan, null)

@@ -34,7 +34,7 @@ internal sealed class GpuLoad(ExpertPlan plan, LayerWish wish, string? reason) :
         if (Cache is not null)
             return;
         Take(weights.Runs);
-        if (Cache?.TryHold(plan.UsualCells, plan.Model.MostSequences) == false)
+        if (Cache?.TryHold(plan.UsualCells, plan.Model.FirstSequences) == false)
             Cache.Hold(0, 0);
     }
 
@@ -56,7 +56,7 @@ internal sealed class GpuLoad(ExpertPlan plan, LayerWish wish, string? reason) :
         if ((wish.Max > 0 || reason is not null) && plan.Options.MachineBytes is > 0 and var machine && left > machine)
             throw new ModelLoadException($"It needs {left >> 20} MiB of main memory, and the machine has {machine >> 20} MiB. {reason ?? "Too little of it fits on the GPU."}");
         Take(runs);
-        Cache?.Hold(plan.UsualCells, plan.Model.MostSequences);
+        Cache?.Hold(plan.UsualCells, plan.Model.FirstSequences);
         return new(runs, [.. runs.Select(run => (_memory.Devices[run.Gpu], run.Layers))], _memory.Claim(runs, run => sizes.WeightsOf(run.First, run.Layers)));
     }
 

@@ -4,12 +4,8 @@ using Mesh.Inference.Gguf;
 namespace Mesh.Inference.Loading;
 
 /// <summary>What loading an expert will take, reckoned from its header before anything is loaded.</summary>
-/// <param name="Cells">Positions that the shared K/V cache may grow to.</param>
-/// <param name="ReservedCells">Those of them that count in <paramref name="MemoryBytes"/>.</param>
+/// <param name="Cells">Positions that the caches of all lanes together may grow to.</param>
 /// <param name="MostSequences">Sessions it can keep at once.</param>
-/// <param name="MemoryBytes">Weights, adapters, compute buffers, K/V cache and the states of recurrent layers.</param>
-/// <param name="CellBytes">Of one position in the K/V cache.</param>
-/// <param name="StateBytes">Of one sequence's state in recurrent layers.</param>
 /// <param name="SharesCores">Nobody asked for this number of threads: it may be all cores, and less while others compute.</param>
 /// <param name="Lanes">How many decode loops share the model, each with a part of the cells. An encoder has no sessions, so no cache and no lanes.</param>
 /// <param name="IsExact">
@@ -17,21 +13,36 @@ namespace Mesh.Inference.Loading;
 /// where the others' cells lie changes the order of sums, and a rounded sum now and then the most probable token.
 /// The price is a larger cache, and prefixes that are not shared.
 /// </param>
-/// <param name="ComputeBytes">The buffers of a batch.</param>
-internal sealed record ModelPlan(
-    ModelHeader Header, ContextPlan Context, int Cells, int ReservedCells, int MostSequences, long MemoryBytes,
-    long CellBytes, long StateBytes, int Threads, bool SharesCores, int Lanes, bool IsExact, long ComputeBytes)
+internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheShape Cache, int Cells, int MostSequences, int Threads, bool SharesCores, int Lanes, bool IsExact)
 {
     /// <summary>Below this a second thread costs more in waiting than it computes: measured, a 5 MB model decodes half as fast on two.</summary>
     public const long SmallModel = 32 << 20;
 
     private const int MostLanes = 4, UsualOutputs = 128;
 
-    /// <summary>Recurrent states that are made even where the cache's budget is too small for them, if there is memory: with fewer, sessions soon wait for each other.</summary>
-    private const int FewStates = 4;
+    /// <summary>Sequences that are allowed even where the cache's budget is too small for their states, if there is memory: with fewer, sessions soon wait for each other.</summary>
+    private const int FewStates = 4, FewWindows = 16;
+
+    /// <summary>Sequences of a first context. Without states they take no memory, but every decode checks all pairs of them.</summary>
+    private const int FirstStreams = 4, FirstSharing = 16;
+
+    /// <summary>From this size on, a state is made only when a session needs it.</summary>
+    private const long LargeState = 4 << 20;
 
     /// <summary>Bounds the positions of a model that keeps nothing for them.</summary>
     private const long LeastPerToken = 64;
+
+    /// <summary>Weights, vocabulary and adapters.</summary>
+    private long LoadedBytes { get; init; }
+
+    /// <summary>The budget, less what a draft model takes.</summary>
+    private long BudgetBytes { get; init; }
+
+    /// <summary>The buffers of a lane's batch, without its masks.</summary>
+    public long ComputeBytes { get; private init; }
+
+    /// <summary>Tokens that a lane computes at once.</summary>
+    public int BatchTokens { get; private init; }
 
     /// <param name="besideBytes">What the expert's draft model takes of the budget.</param>
     /// <exception cref="ModelLoadException">The file cannot be used or takes more than the budget.</exception>
@@ -44,42 +55,34 @@ internal sealed record ModelPlan(
             AdapterFile.Check(adapter);
         if (spec.ContextLength is < 8)
             throw new ModelLoadException($"A context of {spec.ContextLength} tokens is too short; give at least 8.");
-        var (perToken, perState) = embeddings.IsEncoder ? default : (facts.CacheBytesPerToken(file), RecurrentState.BytesPerSequence(file, facts));
+        var cache = embeddings.IsEncoder ? CacheShape.None : CacheShape.Of(file, facts, options.KvType);
         // An encoder computes a text in one piece.
-        var batch = Math.Min(spec.ContextLength ?? options.MaxContext ?? ContextPlan.Usual, facts.TrainedContext);
-        var compute = embeddings.IsEncoder ? facts.ComputeBytes(file, batch, 0) : facts.ComputeBytes(file, Math.Min(batch, options.BatchTokens), UsualOutputs);
-        var fixedBytes = file.Length + spec.Adapters.Sum(a => new FileInfo(a.Path).Length) + compute;
-        var sequences = States(perState, options, besideBytes + fixedBytes + Math.Min(batch, ContextPlan.Least) * perToken);
-        var taken = besideBytes + fixedBytes + sequences * perState;
+        var text = Math.Min(spec.ContextLength ?? options.MaxContext ?? ContextPlan.Usual, facts.TrainedContext);
+        var compute = embeddings.IsEncoder ? facts.ComputeBytes(file, text, 0) : facts.ComputeBytes(file, Math.Min(text, options.BatchTokens), UsualOutputs);
+        var loaded = file.Length + facts.VocabularyBytes + spec.Adapters.Sum(a => new FileInfo(a.Path).Length);
+        var budget = (options.MemoryBudget > 0 ? options.MemoryBudget : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4 * 3) - besideBytes;
+        var free = budget - loaded - compute;
         var grows = !options.Deterministic && !embeddings.IsEncoder && embeddings.Pooling != Pooling.Rank;
-        var context = ContextPlan.Make(spec, options, facts.TrainedContext, perToken, taken, grows);
-        var cacheBytes = options.MemoryBudget > 0 ? Math.Min(options.CacheBytes, options.MemoryBudget - taken) : options.CacheBytes;
+        var context = ContextPlan.Make(spec, options, facts.TrainedContext, cache, free, grows);
+
         var isSmall = spec.Threads is null && options.Threads is null && file.Length < SmallModel;
-        // A small model gains next to nothing by batches, and streams for all of its sessions are cheap.
-        var perSession = context.Length * Math.Max(perToken, LeastPerToken) + perState;
-        var isExact = options.Deterministic || (isSmall && !options.UsesGpu && options.MaxSequences * perSession <= cacheBytes);
-        // Room for several sessions, within the cache's budget, but always for one of full length.
-        var cells = isExact && !options.Deterministic
-            ? options.MaxSequences * context.Length
-            : (int)Math.Clamp(perToken == 0 ? long.MaxValue : cacheBytes / perToken, context.Reserved, Math.Min(8L * context.Reserved, 1 << 20));
-        if (isExact)
-            sequences = Math.Min(sequences, cells / context.Length);
-        var memory = fixedBytes + cells * perToken + sequences * perState;
-        if (options.MemoryBudget > 0 && besideBytes + memory is var needed && needed > options.MemoryBudget)
+        var threads = isSmall ? 1 : options.ThreadsFor(spec.Threads);
+        var sharesCores = threads > 1 && spec.Threads is null && options is { Threads: null, ExpertsOnMachine: null, Deterministic: false };
+        var plan = new ModelPlan(header, context, cache, Cells: 0, MostSequences: 0, threads, sharesCores, Lanes: 0, IsExact: true)
+        {
+            LoadedBytes = loaded,
+            BudgetBytes = budget,
+            ComputeBytes = compute,
+            BatchTokens = options.BatchTokens,
+        };
+        if (!embeddings.IsEncoder)
+            plan = plan.WithSessions(options, free, isSmall);
+        if (options.MemoryBudget > 0 && besideBytes + plan.MemoryBytes is var needed && needed > options.MemoryBudget)
             throw new ModelLoadException($"It needs {needed >> 20} MiB of memory, but an expert's budget is {options.MemoryBudget >> 20} MiB. Raise Mesh__Inference__MemoryBudget.")
             {
                 NeededBytes = needed,
             };
-        var threads = isSmall ? 1 : options.ThreadsFor(spec.Threads);
-        var sharesCores = threads > 1 && spec.Threads is null && options is { Threads: null, ExpertsOnMachine: null, Deterministic: false };
-        if (embeddings.IsEncoder)
-            return new(header, context, Cells: 0, ReservedCells: 0, MostSequences: 0, memory, perToken, perState, threads, sharesCores, Lanes: 0, IsExact: true, compute);
-        var mostCells = Math.Max(cells, context.Length);
-        // A small model uses several cores by working on several sessions at once, each on one of them: nobody waits for anybody.
-        var lanes = isSmall && !options.Deterministic && !options.UsesGpu
-            ? Math.Clamp(options.LanesOfSmallModel, 1, Math.Min(MostLanes, Math.Min(mostCells / context.Length, sequences)))
-            : 1;
-        return new(header, context, mostCells, cells, sequences, memory, perToken, perState, threads, sharesCores, lanes, isExact, compute);
+        return plan;
     }
 
     /// <inheritdoc cref="ModelHeader.File"/>
@@ -92,22 +95,81 @@ internal sealed record ModelPlan(
     /// <summary>Tokens one session may hold.</summary>
     public int ContextLength => Context.Length;
 
-    public int CellsPerLane => Cells / Lanes;
+    public int CellsPerLane => Lanes == 0 ? 0 : Cells / Lanes;
 
-    /// <summary>How many sequences a lane's cache is made for.</summary>
-    public int Sequences => IsExact ? Math.Clamp(CellsPerLane / ContextLength, 1, MostSequences) : (MostSequences + Lanes - 1) / Lanes;
+    /// <summary>How many sequences a lane's cache may grow to.</summary>
+    public int Sequences => Lanes == 0 ? 0 : IsExact ? Math.Clamp(CellsPerLane / ContextLength, 1, MostSequences) : (MostSequences + Lanes - 1) / Lanes;
 
     /// <summary>Rows of logits one decode may ask for; llama.cpp wants at least one a sequence.</summary>
     public int MostOutputs => Math.Max(Sequences, UsualOutputs);
 
-    /// <summary>In a big hybrid model each state takes more than its K/V cache.</summary>
-    private static int States(long bytes, InferenceOptions options, long others)
+    /// <inheritdoc cref="CacheShape.CellBytes"/>
+    public long CellBytes => Cache.CellBytes;
+
+    /// <summary>What each sequence of a context costs, used or not: its recurrent states and one window of the sliding layers. It is also the size of a checkpoint.</summary>
+    public long StateBytes => Cache.StateBytes(ContextLength);
+
+    public bool IsRecurrent => Cache.RecurrentBytes > 0;
+
+    /// <inheritdoc cref="CacheShape.KvType"/>
+    public int KvType => Cache.KvType;
+
+    /// <summary>Of the context that a lane begins with.</summary>
+    public int FirstSequences { get; private init; }
+
+    /// <inheritdoc cref="FirstSequences"/>
+    public int FirstCells => IsExact ? FirstSequences * ContextLength : Math.Min(Math.Max(ContextPlan.Least, BatchTokens), CellsPerLane);
+
+    /// <summary>The first cells of all lanes.</summary>
+    public int ReservedCells => Lanes * FirstCells;
+
+    /// <summary>Weights, adapters, and each lane's first context with its compute buffers.</summary>
+    public long MemoryBytes => BytesWith(FirstCells, FirstSequences);
+
+    /// <summary>All that the lanes' caches, kept conversations and checkpoints together may ever take.</summary>
+    public long MaxCacheBytes => Math.Max(
+        Lanes * CacheBytes(FirstCells, FirstSequences), BudgetBytes - LoadedBytes - Lanes * (ComputeBytes + MaskBytes(IsExact ? FirstCells : CellsPerLane, FirstSequences)));
+
+    /// <summary>What llama.cpp allocates for the cache of one context, with <c>swa_full</c> off.</summary>
+    public long CacheBytes(int cells, int sequences) =>
+        IsExact ? sequences * Cache.Bytes(cells / Math.Max(sequences, 1), 1, BatchTokens) : Cache.Bytes(cells, sequences, BatchTokens);
+
+    /// <summary>Each layer's part of <see cref="CacheBytes"/>.</summary>
+    public IEnumerable<long> CacheBytesByLayer(int cells, int sequences) => Cache.Layers.Select(layer =>
+        IsExact ? sequences * Cache.BytesOf(layer, cells / Math.Max(sequences, 1), 1, BatchTokens) : Cache.BytesOf(layer, cells, sequences, BatchTokens));
+
+    /// <summary>The masks of a batch in a context of this size. A batch sees only the cells of its own stream.</summary>
+    public long MaskBytes(int cells, int sequences)
     {
-        if (bytes == 0)
-            return options.MaxSequences;
-        var most = Math.Max(options.CacheBytes / bytes, FewStates);
-        if (options.MemoryBudget > 0)
-            most = Math.Min(most, (options.MemoryBudget - others) / bytes);
-        return (int)Math.Clamp(most, 1, options.MaxSequences);
+        (cells, sequences) = IsExact ? (cells / Math.Max(sequences, 1), 1) : (cells, sequences);
+        return ContextPlan.MaskBytes(cells + Cache.SlidingCells(cells, sequences, BatchTokens), BatchTokens);
+    }
+
+    /// <summary>As <see cref="MemoryBytes"/>, where each lane has a context of this size.</summary>
+    public long BytesWith(int cells, int sequences) => LoadedBytes + Math.Max(Lanes, 1) * (ComputeBytes + MaskBytes(cells, sequences) + CacheBytes(cells, sequences));
+
+    /// <param name="free">Bytes of the budget for caches.</param>
+    private ModelPlan WithSessions(InferenceOptions options, long free, bool isSmall)
+    {
+        var (length, state) = (ContextLength, StateBytes);
+        var spare = free - ContextPlan.SessionBytes(Cache, Math.Min(length, ContextPlan.Least), BatchTokens);
+        var few = IsRecurrent ? FewStates : FewWindows;
+        var sequences = state == 0 ? options.MaxSequences : (int)Math.Clamp(Math.Min(Math.Max(options.CacheBytes / state, few), 1 + spare / state), 1, options.MaxSequences);
+        // A small model gains next to nothing by batches, and streams for all of its sessions are cheap.
+        var stream = Math.Max(Cache.Bytes(length, 1, BatchTokens), length * LeastPerToken);
+        var isExact = options.Deterministic || (isSmall && !options.UsesGpu && stream <= Math.Min(options.CacheBytes, free) / options.MaxSequences);
+        // Room for several sessions, within the cache's budget, but always for one of full length.
+        var most = Math.Min(options.CacheBytes / Math.Max(CellBytes, 1), (free - sequences * state) / (CellBytes + ContextPlan.MaskBytes(1, BatchTokens)));
+        var cells = isExact && !options.Deterministic ? options.MaxSequences * length : (int)Math.Max(length, Math.Min(most, Math.Min(8L * Context.UsualLength, 1 << 20)));
+        if (isExact)
+            sequences = Math.Min(sequences, cells / length);
+        // A small model uses several cores by working on several sessions at once, each on one of them: nobody waits for anybody.
+        var lanes = isSmall && !options.Deterministic && !options.UsesGpu ? Math.Clamp(options.LanesOfSmallModel, 1, Math.Min(MostLanes, Math.Min(cells / length, sequences))) : 1;
+        var plan = this with { Cells = cells, MostSequences = sequences, Lanes = lanes, IsExact = isExact, BatchTokens = Math.Min(BatchTokens, cells / lanes) };
+        plan = plan with { FirstSequences = Math.Min(plan.Sequences, isExact ? FirstStreams : state == 0 ? FirstSharing : state < LargeState ? FirstStreams : 1) };
+        // Where memory is short, it makes do with one lane, and then with one sequence.
+        if (plan.MemoryBytes > BudgetBytes && lanes > 1)
+            return WithSessions(options with { Neighbours = int.MaxValue, ExpertsOnMachine = null }, free, isSmall);
+        return plan.MemoryBytes > BudgetBytes && options.MaxSequences > 1 && (isExact || state > 0) ? WithSessions(options with { MaxSequences = 1 }, free, isSmall) : plan;
     }
 }

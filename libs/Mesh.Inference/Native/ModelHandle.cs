@@ -87,6 +87,9 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     /// <summary>Its memory is a state, at least in part: it can be dropped whole but not cut or shared in the middle.</summary>
     public bool IsRecurrent => llama_model_is_recurrent(this) != 0 || llama_model_is_hybrid(this) != 0;
 
+    /// <summary>Positions that its sliding layers attend to; 0 without such layers.</summary>
+    public int Window => llama_model_n_swa(this);
+
     /// <summary>llama_rope_type: 0 turns adjacent numbers, 2 halves.</summary>
     public int RopeType => llama_model_rope_type(this);
 
@@ -123,6 +126,7 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     [LibraryImport(LlamaLibrary.Name)] private static partial void llama_model_free(nint model);
     [LibraryImport(LlamaLibrary.Name)] private static partial nint llama_model_get_vocab(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial int llama_model_n_ctx_train(ModelHandle model);
+    [LibraryImport(LlamaLibrary.Name)] private static partial int llama_model_n_swa(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial int llama_model_n_embd(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial uint llama_model_n_cls_out(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial ulong llama_model_size(ModelHandle model);

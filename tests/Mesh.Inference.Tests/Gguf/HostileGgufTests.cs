@@ -17,7 +17,7 @@ public sealed class HostileGgufTests
         var file = GgufFile.Read(TestModels.Arithmetic);
         var facts = ModelFacts.Read(file);
         Assert.Equal(("llama", 4, 256, 8, 4, 512, 4096), (facts.Architecture, facts.Layers, facts.Embedding, facts.Heads, facts.KvHeads, facts.TrainedContext, facts.Vocabulary));
-        Assert.Equal(2 * 4 * 4 * (32 + 32), facts.CacheBytesPerToken(file));
+        Assert.Equal(2 * 4 * 4 * (32 + 32), CacheShape.Of(file, facts, CacheShape.F16).CellBytes);
         Assert.Equal(39, file.Tensors.Count);
     }
 

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Inference.Gguf;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Tests.Gguf;
 
@@ -12,22 +13,30 @@ public sealed class ContextPlanTests
 
     [Theory]
     [InlineData(131_072, 48, 131_072, ContextLimit.Model)]
-    [InlineData(131_072, 12, 27_648, ContextLimit.Memory)]
-    [InlineData(131_072, 6, 3072, ContextLimit.Memory)]
+    [InlineData(131_072, 12, 56_320, ContextLimit.Memory)]
+    [InlineData(131_072, 6, 7168, ContextLimit.Memory)]
     [InlineData(1_048_576, 1000, 262_144, ContextLimit.Protocol)]
     public void The_context_is_the_models_own_as_far_as_memory_allows(int trained, long budget, int length, ContextLimit limit) =>
-        Assert.Equal(new(length, 2048, limit), Plan(new() { MemoryBudget = budget * GiB }, trained));
+        Assert.Equal(new(length, Math.Min(length, 8192), limit), Plan(new() { MemoryBudget = budget * GiB }, trained));
 
     [Fact]
-    public void A_model_that_barely_fits_gets_a_short_context() => Assert.Equal(new(2048, 2048, ContextLimit.Memory), Plan(new() { MemoryBudget = 5 * GiB + GiB / 2 }));
+    public void A_model_that_barely_fits_gets_a_short_context() => Assert.Equal(new(3072, 3072, ContextLimit.Memory), Plan(new() { MemoryBudget = 5 * GiB + GiB / 2 }));
 
     [Fact]
-    public void A_context_that_somebody_names_is_reserved_where_it_fits()
+    public void A_context_that_somebody_names_is_the_usual_one_where_it_fits()
     {
         var options = new InferenceOptions { MemoryBudget = 12 * GiB };
         Assert.Equal(new(32_768, 32_768, ContextLimit.Setting), Plan(options with { MaxContext = 32_768 }));
         Assert.Equal(new(20_000, 20_000, ContextLimit.Entry), Plan(options with { MaxContext = 32_768 }, spec: Spec with { ContextLength = 20_000 }));
-        Assert.Equal(new(27_648, 8192, ContextLimit.Memory), Plan(options with { MaxContext = 100_000 }));
+        Assert.Equal(new(56_320, 8192, ContextLimit.Memory), Plan(options with { MaxContext = 100_000 }));
+    }
+
+    [Fact]
+    public void Two_checkpoints_have_room_beside_a_long_context_but_never_cost_a_usual_one()
+    {
+        var hybrid = new CacheShape([new(128 << 10, false, GiB)], 0, CacheShape.F16);
+        Assert.Equal(31_744, ContextPlan.Make(Spec, new(), 131_072, hybrid, free: 7 * GiB, grows: true).Length);
+        Assert.Equal(8192, ContextPlan.Make(Spec, new(), 131_072, hybrid, free: 3 * GiB, grows: true).Length);
     }
 
     [Fact]
@@ -41,5 +50,5 @@ public sealed class ContextPlanTests
     }
 
     private static ContextPlan Plan(InferenceOptions options, int trained = 131_072, ExpertSpec? spec = null) =>
-        ContextPlan.Make(spec ?? Spec, options, trained, perToken: 128 << 10, fixedBytes: 5 * GiB, grows: true);
+        ContextPlan.Make(spec ?? Spec, options, trained, new([new(128 << 10, false, 0)], 0, CacheShape.F16), free: options.MemoryBudget - 5 * GiB, grows: true);
 }

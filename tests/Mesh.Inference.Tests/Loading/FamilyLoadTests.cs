@@ -26,7 +26,7 @@ public sealed class FamilyLoadTests
     {
         var path = TestModels.Family("mamba");
         var file = GgufFile.Read(path);
-        var reckoned = RecurrentState.BytesPerSequence(file, ModelFacts.Read(file));
+        var reckoned = CacheShape.Of(file, ModelFacts.Read(file), CacheShape.F16).RecurrentBytes;
         using var model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
         using var context = ContextHandle.Create(model, ContextHandle.DefaultParams());
         using var batch = new Mesh.Inference.Decoding.BatchBuffer(8);
@@ -50,34 +50,34 @@ public sealed class FamilyLoadTests
         })
             path.Write(new GgufBytes(path.Path).And($"llama.{key}", value));
         var file = GgufFile.Read(path.Path);
-        var facts = ModelFacts.Read(file);
-        Assert.Equal(3 * 4 * (6144 * 128 + 3 * (6144 + 2 * 16 * 128)), RecurrentState.BytesPerSequence(file, facts));
-        Assert.Equal(2 * 1 * 4 * (32 + 32), facts.CacheBytesPerToken(file));
+        var cache = CacheShape.Of(file, ModelFacts.Read(file), CacheShape.F16);
+        Assert.Equal(3 * 4 * (6144 * 128 + 3 * (6144 + 2 * 16 * 128)), cache.RecurrentBytes);
+        Assert.Equal(2 * 1 * 4 * (32 + 32), cache.CellBytes);
         var plan = ModelPlan.Make(new() { Id = Contracts.Experts.ExpertId.Parse("h"), ModelPath = path.Path }, new());
-        Assert.Equal((256L << 20) / RecurrentState.BytesPerSequence(file, facts), plan.MostSequences);
+        Assert.Equal((256L << 20) / cache.RecurrentBytes, plan.MostSequences);
     }
 
     [SkippableFact]
-    public async Task There_are_as_many_states_as_fit_the_budget_and_they_count()
+    public async Task There_are_as_many_states_as_fit_the_budget_and_the_first_count()
     {
         var path = TestModels.Family("mamba");
         var file = GgufFile.Read(path);
-        var state = RecurrentState.BytesPerSequence(file, ModelFacts.Read(file));
+        var state = CacheShape.Of(file, ModelFacts.Read(file), CacheShape.F16).RecurrentBytes;
         var spec = new Contracts.Experts.ExpertSpec { Id = Contracts.Experts.ExpertId.Parse("m"), ModelPath = path };
         var fixedBytes = Planned(new() { MaxSequences = 1 }).Bytes - state;
-        Assert.Equal((64, fixedBytes + 64 * state), Planned(new()));
-        Assert.Equal((10, fixedBytes + 10 * state), Planned(new() { CacheBytes = 10 * state }));
+        Assert.Equal((64, fixedBytes + 4 * state), Planned(new()));
+        Assert.Equal((10, fixedBytes + 4 * state), Planned(new() { CacheBytes = 10 * state }));
         Assert.Equal((4, fixedBytes + 4 * state), Planned(new() { CacheBytes = 0 }));
         Assert.Equal((2, fixedBytes + 2 * state), Planned(new() { CacheBytes = 0, MemoryBudget = fixedBytes + 2 * state }));
         Assert.Throws<ModelLoadException>(() => Planned(new() { MemoryBudget = fixedBytes + state - 1 }));
 
-        await using var expert = await Session.LoadAsync(path, new() { CacheBytes = 0, MemoryBudget = fixedBytes + 2 * state });
+        await using var expert = await Session.LoadAsync(path, new() { Threads = 1, CacheBytes = 0, MemoryBudget = fixedBytes + 2 * state });
         Assert.Equal(fixedBytes + 2 * state, expert.Card.MemoryBytes);
         Assert.Equal(StepStatus.Ok, (await new Session(expert).StepAsync(0, [1, 2])).Status);
 
         (int Sequences, long Bytes) Planned(InferenceOptions options)
         {
-            var plan = ModelPlan.Make(spec, options);
+            var plan = ModelPlan.Make(spec, options with { Threads = 1 });
             return (plan.MostSequences, plan.MemoryBytes);
         }
     }

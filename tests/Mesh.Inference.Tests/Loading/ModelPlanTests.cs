@@ -38,6 +38,15 @@ public sealed class ModelPlanTests
         Assert.Contains("budget", Assert.Throws<ModelLoadException>(() => Plan(-1, new() { MemoryBudget = 6 << 20 })).Message);
     }
 
+    /// <summary>Streams for all of its sessions would take 64 MiB.</summary>
+    [Fact]
+    public void A_cache_that_has_not_grown_does_not_count()
+    {
+        var plan = Plan(0, new() { Neighbours = 243 });
+        Assert.Equal((64 << 20, 4 << 20), (plan.CacheBytes(plan.Cells, plan.Sequences), plan.CacheBytes(plan.FirstCells, plan.FirstSequences)));
+        Assert.InRange(plan.MemoryBytes, plan.File.Length + (4 << 20), 16 << 20);
+    }
+
     [Theory, InlineData("a b c d é", 5), InlineData("a b", null)]
     public void Valid_examples_of_the_header_are_in_the_card(string questions, int? count)
     {
