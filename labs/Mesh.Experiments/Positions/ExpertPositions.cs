@@ -1,5 +1,6 @@
 using Mesh.Contracts.Steps;
 using Mesh.Inference;
+using Mesh.Inference.Native;
 
 namespace Mesh.Experiments.Positions;
 
@@ -32,5 +33,5 @@ public static class ExpertPositions
     }
 
     private static async Task<SequenceKeys?> KeysAsync(LlamaExpert expert, SessionId session, CancellationToken cancellationToken) =>
-        await expert.ReadStateAsync(session, cancellationToken) is { } state ? SequenceKeys.Parse(state.Bytes, state.Tokens) : null;
+        await expert.ReadStateAsync(session, cancellationToken) is { } state ? SequenceKeys.Parse(state.Bytes, state.Tokens, LlamaLibrary.Layout.StateHasRotations) : null;
 }

@@ -21,19 +21,20 @@ internal sealed record SequenceKeys(int[] Tokens, int[] Positions, float[] Keys,
     /// bytes of a row and the rows of K.
     /// </summary>
     /// <param name="tokens">By position.</param>
+    /// <param name="hasRotations">Two more numbers follow the layers.</param>
     /// <exception cref="NotSupportedException">It is of another kind of memory, or its keys are quantized.</exception>
-    public static SequenceKeys Parse(ReadOnlySpan<byte> state, ReadOnlySpan<int> tokens)
+    public static SequenceKeys Parse(ReadOnlySpan<byte> state, ReadOnlySpan<int> tokens, bool hasRotations = false)
     {
         var reader = new Reader(state);
         if (state.Length >= 8 && MemoryMarshal.Read<uint>(state) == Magic)
             reader.Skip(8);
         for (var streams = reader.Count(); streams > 0; streams--)
             if (reader.Count() is > 0 and var cells)
-                return Stream(ref reader, cells, tokens);
+                return Stream(ref reader, cells, tokens, hasRotations);
         return new([], [], [], 0);
     }
 
-    private static SequenceKeys Stream(ref Reader reader, int cells, ReadOnlySpan<int> tokens)
+    private static SequenceKeys Stream(ref Reader reader, int cells, ReadOnlySpan<int> tokens, bool hasRotations)
     {
         var positions = new int[cells];
         for (var cell = 0; cell < cells; cell++)
@@ -44,6 +45,8 @@ internal sealed record SequenceKeys(int[] Tokens, int[] Positions, float[] Keys,
         reader.Skip(4);
         if (reader.Count() == 0)
             throw Unknown();
+        if (hasRotations)
+            reader.Skip(8);
         var (type, rowBytes) = (reader.Int32(), reader.Int64());
         if (type is not (HalfType or FloatType) || rowBytes is < 4 or > 1 << 20 || rowBytes % 4 != 0)
             throw Unknown();

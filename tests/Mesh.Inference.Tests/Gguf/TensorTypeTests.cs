@@ -26,7 +26,7 @@ public sealed class TensorTypeTests
         Assert.InRange(known, 25, 60);
     }
 
-    [Theory, InlineData(4u), InlineData(43u), InlineData(1000u), InlineData(uint.MaxValue)]
+    [Theory, InlineData(4u), InlineData(44u), InlineData(1000u), InlineData(uint.MaxValue)]
     public void A_type_that_it_does_not_know_is_refused(uint type)
     {
         using var file = new TemporaryFile().Write(Good.With(Good.Tensors["token_embd.weight"] + 20, type, 4));

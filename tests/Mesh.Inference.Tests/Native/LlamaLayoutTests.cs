@@ -37,12 +37,25 @@ public sealed unsafe class LlamaLayoutTests
     }
 
     [Fact]
-    public void The_newer_build_has_them_as_they_are_here()
+    public void Builds_without_a_cache_for_experts_have_what_follows_it_before()
+    {
+        var p = new ContextParams { TypeV = 1, MoeCacheBytes = 99, AbortUser = 2, Embeddings = 3, UnifiedKv = 4, OtherContext = 5 };
+        foreach (var layout in new[] { LlamaLayout.Ggml025, LlamaLayout.Ggml023, LlamaLayout.Ggml018 })
+        {
+            var native = layout.Write(p);
+            var bytes = new ReadOnlySpan<byte>(&native, sizeof(NativeContextParams));
+            Assert.Equal((1, 0L, 2L, 3, 4, 5L), (Int(bytes, 108), Long(bytes, 112), Long(bytes, 120), (int)bytes[128], (int)bytes[133], Long(bytes, 152)));
+            Assert.Equal(p with { MoeCacheBytes = 0 }, layout.Read(native));
+        }
+    }
+
+    [Fact]
+    public void The_newest_build_has_them_as_they_are_here()
     {
         var model = new ModelParams { LazyMode = 9, MainGpu = 3, LoadMtp = 8 };
-        var context = new ContextParams { MaxOutputsPerSequence = 99, Threads = 3, OtherContext = 13 };
-        Assert.Equal(model, LlamaLayout.Ggml025.Read(LlamaLayout.Ggml025.Write(model)));
-        Assert.Equal(context, LlamaLayout.Ggml025.Read(LlamaLayout.Ggml025.Write(context)));
+        var context = new ContextParams { MaxOutputsPerSequence = 99, Threads = 3, MoeCacheBytes = 7, OtherContext = 13 };
+        Assert.Equal(model, LlamaLayout.Ggml029.Read(LlamaLayout.Ggml029.Write(model)));
+        Assert.Equal(context, LlamaLayout.Ggml029.Read(LlamaLayout.Ggml029.Write(context)));
     }
 
     [Fact]
