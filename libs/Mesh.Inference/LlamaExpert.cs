@@ -58,7 +58,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
             foreach (var lane in _lanes)
             {
                 lane.Context.Speed.Guess(speed);
-                lane.Start(model.Weights, spec, plan, joins ? options : options with { Phases = null }, anchors, logger);
+                lane.Start(model.Weights, spec, plan, joins ? options : options with { Phases = null }, anchors, CostOf(model), logger);
             }
         }
         catch
@@ -84,8 +84,8 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <summary>Whether a step is under way.</summary>
     public bool IsStepping => _lanes.Any(lane => !lane.Loop.IsIdle);
 
-    /// <summary>What it reserves, and what its cache and finished sessions have taken beyond that.</summary>
-    public long UsedBytes => Card.MemoryBytes + Math.Max(0, _lanes.Sum(lane => lane.CacheBytes) - _model.Plan.ReservedCells * _model.Plan.CellBytes);
+    /// <summary>What it reserves, and what its cache, its checkpoints and finished sessions have taken beyond that.</summary>
+    public long UsedBytes => Card.MemoryBytes + _lanes.Sum(lane => lane.CacheBytes - _model.Plan.CacheBytes(_model.Plan.FirstCells, _model.Plan.FirstSequences));
 
     /// <summary>Tokens computed since it was loaded; one read from the cache is none.</summary>
     public long DecodedTokens => _lanes.Sum(lane => lane.Loop.DecodedTokens);
@@ -184,6 +184,12 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
             return;
         await Task.Run(Free);
     }
+
+    private static BatchCost CostOf(LlamaModel model) => model.Card.Offload! switch
+    {
+        { GpuLayers: 0 } => model.Plan.File.Number($"{model.Plan.Facts.Architecture}.expert_count") > 1 ? BatchCost.Falling : BatchCost.Proportional,
+        var offload => offload.GpuLayers < offload.Layers ? BatchCost.Fixed : BatchCost.Falling,
+    };
 
     private Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState, CancellationToken cancellationToken)
     {

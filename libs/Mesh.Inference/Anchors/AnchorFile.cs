@@ -9,6 +9,7 @@ namespace Mesh.Inference.Anchors;
 /// An anchor as bytes, all numbers little-endian. First "MESHANCH", the version (int32), the identity of the model (32 bytes), how many tokens and how many next
 /// tokens (int32 each), the bytes of the state (int64), the tokens (int32 each), the next tokens' ids (int32 each) and log-probabilities (float32 each), and the
 /// CRC-32C of all this (uint32). A start reads no further. Then the state as llama.cpp writes it, and the CRC-32C of both parts without the first checksum (uint32).
+/// The state of a model with recurrent or sliding layers is that before the last token.
 /// </summary>
 internal static unsafe class AnchorFile
 {

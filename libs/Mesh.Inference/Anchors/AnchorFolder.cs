@@ -26,29 +26,31 @@ internal sealed partial class AnchorFolder
     private readonly string _path, _name;
     private readonly byte[] _identity;
     private readonly int _mostTokens;
+    private readonly MemoryKind _memory;
     private readonly InferenceOptions _options;
     private readonly ILogger _logger;
     private readonly Lock _gate = new();
     private readonly PromptHistory _history = new();
     private readonly List<Anchor> _anchors = [];
 
-    private AnchorFolder(string path, byte[] identity, int mostTokens, InferenceOptions options, ILogger logger)
+    private AnchorFolder(string path, byte[] identity, int mostTokens, MemoryKind memory, InferenceOptions options, ILogger logger)
     {
-        (_path, _identity, _mostTokens, _options, _logger) = (path, identity, mostTokens, options, logger);
+        (_path, _identity, _mostTokens, _memory, _options, _logger) = (path, identity, mostTokens, memory, options, logger);
         _name = Convert.ToHexStringLower(identity.AsSpan(0, 8));
     }
 
-    /// <summary>Null: this expert keeps none. Its sessions share nothing, its state cannot be cut where prompts part, or the settings say so.</summary>
+    /// <summary>Null: this expert keeps none. Its sessions share nothing, or the settings say so.</summary>
     public static AnchorFolder? Open(LlamaModel model, ILogger logger)
     {
         var (plan, options) = (model.Plan, model.Options);
-        if (string.IsNullOrEmpty(options.PromptCacheFolder) || options.PromptCacheBytes == 0 || plan.IsExact || model.Weights.IsRecurrent)
+        if (string.IsNullOrEmpty(options.PromptCacheFolder) || options.PromptCacheBytes == 0 || plan.IsExact)
             return null;
         try
         {
             OwnerOnly.MakeFolder(options.PromptCacheFolder);
-            var identity = AnchorIdentity.Of(model.Spec, plan, model.Card.Offload!.GpuLayers);
-            var folder = new AnchorFolder(options.PromptCacheFolder, identity, plan.ContextLength - 1, options, logger);
+            var memory = MemoryKind.Of(model.Weights, plan.Facts.Architecture);
+            var identity = AnchorIdentity.Of(model.Spec, plan, model.Card.Offload!.GpuLayers, memory);
+            var folder = new AnchorFolder(options.PromptCacheFolder, identity, plan.ContextLength - 1, memory, options, logger);
             folder.Find();
             return folder;
         }
@@ -168,9 +170,12 @@ internal sealed partial class AnchorFolder
     {
         var (best, length) = ((Anchor?)null, 0);
         foreach (var anchor in _anchors)
-            if ((anchor.IsOnDisk || !isOnDisk) && anchor.Head.Tokens.AsSpan().CommonPrefixLength(prompt) is var common && common > length)
+            if ((anchor.IsOnDisk || !isOnDisk) && anchor.Head.Tokens.AsSpan().CommonPrefixLength(prompt) is var common && common > length && Reaches(anchor, common))
                 (best, length) = (anchor, common);
         return (best, length);
+
+        // A file holds the state before its last token, and no checkpoints.
+        bool Reaches(Anchor anchor, int common) => anchor.Head.Tokens.Length - 1 is var held && _memory.CanCut(_memory.FirstSaved(held), held, Math.Min(common, held));
     }
 
     /// <summary>What an earlier process left.</summary>

@@ -16,7 +16,7 @@ internal static class AnchorIdentity
     private const int Samples = 256, SampleBytes = 4096;
 
     /// <exception cref="IOException">A file cannot be read.</exception>
-    public static byte[] Of(ExpertSpec spec, ModelPlan plan, int gpuLayers)
+    public static byte[] Of(ExpertSpec spec, ModelPlan plan, int gpuLayers, MemoryKind memory)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         // The whole length changes with the budget, and a state does not depend on it.
@@ -25,6 +25,9 @@ internal static class AnchorIdentity
         // What computes on a GPU may lay out keys and values in another way.
         hash.AppendData(BitConverter.GetBytes(gpuLayers));
         hash.AppendData(SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(LlamaLibrary.Layout.GgmlVersion)));
+        // Older versions saved such models' states with holes in the window. Their files must not be found.
+        if (memory.HasState)
+            hash.AppendData([.. "checkpoint"u8, .. BitConverter.GetBytes(plan.KvType)]);
         foreach (var part in SplitFile.Of(spec.ModelPath) is { } split ? Enumerable.Range(1, split.Count).Select(split.PathOf) : [spec.ModelPath])
             Add(hash, part);
         foreach (var adapter in spec.Adapters)

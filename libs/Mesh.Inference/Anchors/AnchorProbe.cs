@@ -51,8 +51,9 @@ internal sealed class AnchorProbe(DecodeContext context, SequenceTable sequences
     private ReadOnlySpan<float> Decode(Sequence sequence, int token)
     {
         _batch.Clear();
-        _batch.Add(token, sequence.Length, sequence.Number, output: true);
-        for (var attempt = 0; attempt < Attempts; attempt++)
+        var length = sequence.Length;
+        _batch.Add(token, length, sequence.Number, output: true);
+        for (var attempt = 0; attempt < Attempts && sequence.Length == length; attempt++)
         {
             // Whoever raised it meant a batch that is over.
             abort.Lower(unless: false);
@@ -62,7 +63,7 @@ internal sealed class AnchorProbe(DecodeContext context, SequenceTable sequences
                 sequence.Append(token);
                 return context.Logits(0, vocabulary);
             }
-            sequences.Resync(sequence);
+            sequences.Rewinder.Resync(sequence);
             if (result != DecodeResult.Aborted)
                 break;
         }

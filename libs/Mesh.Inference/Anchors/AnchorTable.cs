@@ -70,16 +70,23 @@ internal sealed class AnchorTable(AnchorFolder folder, DecodeContext context, Se
     private void Keep(Sequence sequence, int length)
     {
         // One at a time, since each takes memory until it is written; the next session that begins so tries again.
-        if (!_writing.IsCompleted || length < AnchorFolder.LeastTokens || sequence.Length < length || sequences.Spare(1) is not { } copy)
+        if (!_writing.IsCompleted || length < AnchorFolder.LeastTokens || sequence.Length < length || sequences.Spare(1) is not { } copy || sequence.Length < length)
             return;
-        var tokens = sequence.Tokens[..length].ToArray();
-        context.Share(sequence.Id, copy.Id, length - 1);
-        copy.Fill(tokens.AsSpan(0, length - 1));
+        NativeBlock? saved = null;
         try
         {
+            // A model with checkpoints can only go back to one of them.
+            sequences.Rewinder.Copy(sequence, copy);
+            sequences.Rewinder.Resume(copy, length - 1);
+            int[] tokens = [.. sequence.Tokens[..(copy.Length + 1)]];
+            if (tokens.Length < AnchorFolder.LeastTokens)
+                return;
+            // A restored state must be able to decode the last token again.
+            saved = context.Memory.HasState ? context.Save(copy.Id) : null;
             if (_probe.Ask(copy, tokens[^1]) is not { } next || folder.Begin(new(tokens, next)) is not { } anchor)
                 return;
-            var state = context.Save(copy.Id);
+            var state = saved ?? context.Save(copy.Id);
+            saved = null;
             _writing = Task.Run(() =>
             {
                 using (state)
@@ -92,7 +99,8 @@ internal sealed class AnchorTable(AnchorFolder folder, DecodeContext context, Se
         }
         finally
         {
-            sequences.Cut(copy, 0);
+            saved?.Dispose();
+            sequences.Rewinder.Clear(copy);
         }
     }
 
@@ -121,14 +129,18 @@ internal sealed class AnchorTable(AnchorFolder folder, DecodeContext context, Se
         var isIn = context.Restore(sequence.Id, state);
         if (!isIn && !sequences.HasRoom(tokens.Length))
             return true;
-        sequence.Fill(tokens);
-        sequences.Resync(sequence);
-        var isWhole = isIn && sequence.Length == tokens.Length;
-        sequences.Cut(sequence, isWhole ? tokens.Length - 1 : 0);
+        var held = context.Memory.HasState ? tokens.Length - 1 : tokens.Length;
+        sequence.Fill(tokens.AsSpan(0, held));
+        var isWhole = isIn && context.LastPosition(sequence.Id) == held - 1;
+        if (isWhole)
+        {
+            sequences.Rewinder.Resume(sequence, tokens.Length - 1);
+            sequences.Rewinder.AddCheckpoint(sequence);
+        }
         var isConfirmed = isWhole ? _probe.Confirms(sequence, anchor.Head) : false;
         if (isConfirmed is true)
             return true;
-        sequences.Cut(sequence, 0);
+        sequences.Rewinder.Discard(sequence, held);
         if (isConfirmed is null)
             return true;
         folder.Drop(anchor, isWhole ? "the model's output differs after restoring it" : "the state does not fit the cache");

@@ -1,5 +1,18 @@
 namespace Mesh.Inference.Decoding;
 
+/// <summary>How the time of a batch follows its tokens.</summary>
+internal enum BatchCost
+{
+    /// <summary>A dense model on a CPU: small batches lose nothing.</summary>
+    Proportional,
+
+    /// <summary>On a GPU, and in a mixture of experts, a token is cheaper in a larger batch.</summary>
+    Falling,
+
+    /// <summary>llama.cpp copies the weights in main memory to the GPU for each batch of a prompt, so a small one delays others as long as a full one.</summary>
+    Fixed,
+}
+
 /// <summary>
 /// Fills the next batch: short steps of all sessions first, then prompts, as much of them as the others can wait for. Sarathi's chunked prefill
 /// (Agrawal et al., OSDI 2024) with the chunk reckoned from the speed of prompts lately.
@@ -17,13 +30,14 @@ internal sealed class BatchPlan
 
     private readonly int _outputs;
     private readonly bool _alone;
+    private readonly BatchCost _cost;
     private readonly InferenceOptions _options;
     private readonly SpeedMeter _speed;
 
     /// <param name="alone">One step at a time, as much of it as there is room for.</param>
     /// <param name="outputs">Rows of logits one decode may ask for; more end the process.</param>
-    public BatchPlan(BatchBuffer batch, InferenceOptions options, bool alone, int outputs, SpeedMeter speed) =>
-        (Batch, _options, _alone, _outputs, _speed) = (batch, options, alone, outputs, speed);
+    public BatchPlan(BatchBuffer batch, InferenceOptions options, bool alone, int outputs, SpeedMeter speed, BatchCost cost) =>
+        (Batch, _options, _alone, _outputs, _speed, _cost) = (batch, options, alone, outputs, speed, cost);
 
     public BatchBuffer Batch { get; }
 
@@ -66,6 +80,8 @@ internal sealed class BatchPlan
 
     private int RoomForPrompts()
     {
+        if (_cost == BatchCost.Fixed || (_cost == BatchCost.Falling && Works == 0))
+            return Batch.Capacity;
         var tokens = _speed.Speed.Prompt * _options.PromptShare.TotalSeconds;
         return (int)Math.Clamp(Works > 0 ? tokens : Math.Ceiling(Alone * tokens / Tile) * Tile, Math.Min(Works > 0 ? LeastPrompt : Tile, Batch.Capacity), Batch.Capacity);
     }
@@ -75,6 +91,8 @@ internal sealed class BatchPlan
     private void Add(StepWork work, int most)
     {
         var count = Math.Min(Math.Min(most, Remaining(work)), Batch.Capacity - Batch.Count);
+        if (work.Checkpoints.Count > 0)
+            count = Math.Min(count, work.Checkpoints[^1] - work.Next);
         work.BatchStart = Batch.Count;
         for (var i = 0; i < count; i++)
         {

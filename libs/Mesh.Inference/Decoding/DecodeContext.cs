@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Numerics;
 using Mesh.Contracts.Experts;
+using Mesh.Inference.Gguf;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.Offloading;
@@ -15,7 +16,10 @@ namespace Mesh.Inference.Decoding;
 /// </summary>
 internal sealed partial class DecodeContext : IDisposable
 {
-    private const int FirstCells = 2048, CellStep = 1024, FirstSequences = 4, FirstSharing = 16;
+    private const int CellStep = 1024, FirstStreams = 4;
+
+    /// <summary>The last number that llama.cpp knows in one cache for all. No session gets it.</summary>
+    private const int Pin = 255;
 
     private readonly ModelHandle _model;
     private readonly ModelPlan _plan;
@@ -32,21 +36,25 @@ internal sealed partial class DecodeContext : IDisposable
     private readonly float[] _scales;
     private readonly List<ContextHandle> _contexts = [];
     private ContextHandle _last = null!;
-    private readonly long _leastRoom;
+    private readonly string _copyFolder;
     private readonly bool _holdsModel;
-    private bool _isLargest;
+    private bool _isLargest, _lackedSequences;
 
-    /// <summary>Null where the cache does not lie on a GPU, or no longer.</summary>
-    private GpuCache? _gpu;
+    /// <summary>Null where the model has no layers on a GPU.</summary>
+    private readonly GpuCache? _gpu;
+
+    private bool _hasLeftGpu;
+
+    /// <summary>A cache of so many bytes could not be made on the GPU, although there seemed to be room.</summary>
+    private long _failedOnGpu = long.MaxValue;
 
     public DecodeContext(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, AbortFlag abort, ILogger logger, CoreTable.Place? place = null)
     {
         (_model, _plan, _abort, _logger, _gpu) = (model, plan, abort, logger, options.GpuCache);
-        (_parameters, _leastRoom) = (Parameters(plan, options, abort), options.CacheBytes / 2);
+        (_parameters, Budget, Memory) = (Parameters(plan, options, abort), new(plan, options), MemoryKind.Of(model, plan.Facts.Architecture));
+        _copyFolder = string.IsNullOrEmpty(options.PromptCacheFolder) ? Path.GetTempPath() : options.PromptCacheFolder;
         _choice = new(plan.Threads, !plan.SharesCores, Place = place ?? CoreTable.Open(options.CoresFile, logger).Join());
-        // A state takes memory for each sequence, used or not; cells of one cache for all do not. But every decode checks all pairs of sequences.
-        Sequences = Math.Min(plan.StateBytes > 0 || plan.IsExact ? FirstSequences : FirstSharing, plan.Sequences);
-        Cells = plan.IsExact ? Sequences * plan.ContextLength : Math.Min(Math.Max(FirstCells, (int)_parameters.BatchTokens), plan.CellsPerLane);
+        (Cells, Sequences) = (plan.FirstCells, plan.FirstSequences);
         // Adapters are freed last, and they are part of the model.
         model.DangerousAddRef(ref _holdsModel);
         try
@@ -75,16 +83,12 @@ internal sealed partial class DecodeContext : IDisposable
 
     public int Cells { get; private set; }
 
-    /// <summary>
-    /// Bytes for what finished sessions leave: what is reserved and not in use, half of the cache's budget at least. With spare memory it is enough for two conversations
-    /// that fill the cells, because an agent asks other things between two turns.
-    /// </summary>
-    public long Room => Math.Max(
-        _leastRoom + (IsLong ? Math.Min(2 * Cells, 2 * _plan.Cells - Cells) * _plan.CellBytes : 0),
-        (_plan.ReservedCells / _plan.Lanes - Cells) * _plan.CellBytes + (_plan.Sequences - Sequences) * _plan.StateBytes);
+    /// <summary>Of the KV cache and the states of all sequences. May be read by any thread.</summary>
+    public long Bytes => _plan.CacheBytes(Cells, Sequences);
 
-    /// <summary>The cache may outgrow what is reserved. With its copies it then has twice the bytes of its most cells.</summary>
-    private bool IsLong => _plan.Cells > _plan.ReservedCells;
+    public CacheBudget Budget { get; }
+
+    public MemoryKind Memory { get; }
 
     /// <summary>Where it tells the machine's other loops that it computes.</summary>
     public CoreTable.Place Place { get; }
@@ -95,23 +99,49 @@ internal sealed partial class DecodeContext : IDisposable
     public int Threads { get; private set; } = 1;
 
     /// <summary>The number under which a batch names a sequence.</summary>
-    public int NumberOf(int sequence) => _plan.IsExact ? sequence - (sequence < FirstSequences ? 0 : 1 << BitOperations.Log2((uint)sequence)) : sequence;
+    public int NumberOf(int sequence) => _plan.IsExact ? sequence - (sequence < FirstStreams ? 0 : 1 << BitOperations.Log2((uint)sequence)) : sequence;
 
-    public bool Remove(int sequence, int from) => ContextOf(sequence).Remove(NumberOf(sequence), from);
+    public void Clear(int sequence) => ContextOf(sequence).Remove(NumberOf(sequence), 0);
+
+    /// <summary>Whether a sequence of <paramref name="held"/> tokens can go back to <paramref name="length"/> without a checkpoint.</summary>
+    public bool CanCut(int sequence, int held, int length) => Memory.CanCut(ContextOf(sequence).FirstPosition(NumberOf(sequence)), held, length);
+
+    /// <summary>Drops all from <paramref name="length"/> on, and what an aborted batch has left behind the <paramref name="held"/> tokens.</summary>
+    /// <returns>False: what would remain is not what a fresh reading gives. Clear the sequence, or restore a checkpoint.</returns>
+    public bool TryCut(int sequence, int held, int length) =>
+        CanCut(sequence, held, length) && ContextOf(sequence).Remove(NumberOf(sequence), length) && LastPosition(sequence) == length - 1;
 
     public int LastPosition(int sequence) => ContextOf(sequence).LastPosition(NumberOf(sequence));
 
-    /// <summary>Where sequences share their cells.</summary>
-    public void Share(int source, int target, int to) => _last.Share(source, target, to);
+    /// <summary>Where sequences share their cells: an empty one gets all that another has.</summary>
+    public void Share(int source, int target) => _last.Share(source, target);
+
+    /// <summary>
+    /// Keeps these positions of a sequence from being overwritten, until <see cref="Unpin"/>. llama.cpp reuses the cells that have left a window, unless two sequences have them.
+    /// For sliding layers in one cache for all.
+    /// </summary>
+    public void PinCells(int sequence, int from, int to) => _last.Share(sequence, Pin, from, to);
+
+    public void Unpin() => _last.Remove(Pin, 0);
 
     /// <inheritdoc cref="ContextHandle.State"/>
     public byte[] State(int sequence) => ContextOf(sequence).State(NumberOf(sequence));
 
-    /// <inheritdoc cref="ContextHandle.Save"/>
-    public NativeBlock Save(int sequence) => ContextOf(sequence).Save(NumberOf(sequence));
+    /// <inheritdoc cref="ContextHandle.SavedBytes"/>
+    public long SavedBytes(int sequence, StatePart part = StatePart.Whole) => ContextOf(sequence).SavedBytes(NumberOf(sequence), part);
 
-    /// <inheritdoc cref="ContextHandle.Restore"/>
-    public bool Restore(int sequence, NativeBlock saved) => ContextOf(sequence).Restore(NumberOf(sequence), saved);
+    /// <inheritdoc cref="ContextHandle.Save"/>
+    public NativeBlock Save(int sequence, StatePart part = StatePart.Whole) => ContextOf(sequence).Save(NumberOf(sequence), part);
+
+    /// <summary>Replaces that part of a sequence by what was saved.</summary>
+    /// <returns>False: there is no room, and the sequence is empty now.</returns>
+    public bool Restore(int sequence, NativeBlock saved, StatePart part = StatePart.Whole)
+    {
+        if (ContextOf(sequence).Restore(NumberOf(sequence), saved, part))
+            return true;
+        Clear(sequence);
+        return false;
+    }
 
     /// <summary>Of the last decode.</summary>
     /// <inheritdoc cref="ContextHandle.Logits"/>
@@ -125,7 +155,7 @@ internal sealed partial class DecodeContext : IDisposable
         _last = ContextOf(sequence);
         var (threads, limit) = _choice.Begin(batch.Count);
         // What an ended batch leaves of a recurrent state nobody knows.
-        if (_model.IsRecurrent)
+        if (Memory.IsRecurrent)
             limit = TimeSpan.Zero;
         _last.UseThreads(Threads = threads);
         if (_pollingPool is not null && _pool is not null)
@@ -147,20 +177,82 @@ internal sealed partial class DecodeContext : IDisposable
         return _last.Decode(batch.Native);
     }
 
-    /// <summary>Makes room for so many tokens in one cache for all.</summary>
-    /// <returns>False: there is no more to be had.</returns>
-    public bool Grow(int cells) => !_plan.IsExact && cells > Cells && Replace(CellsFor(cells), Sequences);
-
-    /// <summary>As <see cref="Room"/>, while the cache grows to so many tokens: the copy of the old one and the new one are there at once.</summary>
-    public long RoomWhileGrowing(int cells) =>
-        IsLong && !_isLargest && CellsFor(cells) > Cells ? _leastRoom + Math.Max(0, 2 * _plan.Cells - Cells - CellsFor(cells)) * _plan.CellBytes : Room;
-
-    /// <summary>Makes room for more sequences.</summary>
-    /// <inheritdoc cref="Grow"/>
-    public bool GrowSequences()
+    /// <summary>The cells that it would grow to for so many tokens; those that it has where it cannot or need not grow.</summary>
+    public int CellsFor(int tokens)
     {
-        var sequences = Math.Min(2 * Sequences, _plan.Sequences);
-        return Replace(_plan.IsExact ? sequences * _plan.ContextLength : Cells, sequences);
+        if (_plan.IsExact || _isLargest || tokens <= Cells)
+            return Cells;
+        var (needed, cells) = (Rounded(tokens), Rounded(Math.Max(tokens, Cells + Cells / (Cells < ContextPlan.Usual ? 2 : 4))));
+        if (cells > needed && IsOnGpu && !TryClaimGpu(cells, Sequences))
+            cells = needed;
+        while (cells > Cells && !Budget.Fits(cells, Sequences))
+            cells -= CellStep;
+        return Math.Max(cells, Cells);
+    }
+
+    /// <summary>The sequences that it would grow to; those that it has where it cannot grow.</summary>
+    public int MoreSequences()
+    {
+        var sequences = _isLargest ? Sequences : Math.Min(2 * Sequences, _plan.Sequences);
+        if (_plan.IsExact)
+            return sequences;
+        while (sequences > Sequences + 1 && IsOnGpu && !TryClaimGpu(Cells, sequences))
+            sequences--;
+        for (; sequences > Sequences && !Budget.Fits(Cells, sequences); sequences--)
+            _lackedSequences = true;
+        return sequences;
+    }
+
+    /// <summary>Makes room for more cells or more sequences, and keeps all that it holds.</summary>
+    /// <param name="besideBytes">What else takes the lane's memory meanwhile.</param>
+    /// <returns>False: there is no more to be had.</returns>
+    public bool Grow(int cells, int sequences, long besideBytes = 0)
+    {
+        if (_plan.IsExact)
+            cells = sequences * _plan.ContextLength;
+        if (_isLargest || (cells <= Cells && sequences <= Sequences))
+            return false;
+        try
+        {
+            ClaimGpu(cells, sequences);
+            if (_plan.IsExact)
+                _contexts.Add(Create(cells - Cells, sequences - Sequences));
+            else
+                Move(cells, sequences, Budget.Spare(cells, sequences) - besideBytes);
+        }
+        catch (Exception fault) when (fault is ModelLoadException or InvalidOperationException or OutOfMemoryException or IOException or UnauthorizedAccessException)
+        {
+            LogStays(_logger, Cells, fault.Message);
+            _isLargest = true;
+            return false;
+        }
+        (Cells, Sequences) = (cells, sequences);
+        return true;
+    }
+
+    /// <summary>Whether a conversation of so many tokens, and those after it, would do better in a new context: its size is what earlier ones needed, and that is in the way now.</summary>
+    public bool IsInTheWayOf(int tokens)
+    {
+        if (_plan.IsExact)
+            return false;
+        var cells = Rounded(tokens);
+        if (_hasLeftGpu && _plan.CacheBytes(cells, _plan.FirstSequences) < _failedOnGpu && _gpu!.TryHold(cells, _plan.FirstSequences))
+            return true;
+        return (Sequences > _plan.FirstSequences && !Budget.Fits(Rounded(2 * tokens), Sequences)) || (_lackedSequences && 2 * cells <= Cells);
+    }
+
+    /// <summary>Drops all that it holds, and begins again with room for so many tokens, on the GPU if they fit there.</summary>
+    public void Reset(int tokens)
+    {
+        var (cells, sequences, hadLeft) = (Rounded(tokens), _plan.FirstSequences, _hasLeftGpu);
+        _hasLeftGpu &= _plan.CacheBytes(cells, sequences) >= _failedOnGpu;
+        if (IsOnGpu && !_gpu!.TryHold(cells, sequences))
+            _hasLeftGpu = true;
+        Replace(cells, sequences, saved: null);
+        (Cells, Sequences, _isLargest, _lackedSequences) = (cells, sequences, false, false);
+        _gpu?.Hold(IsOnGpu ? cells : 0, IsOnGpu ? sequences : 0);
+        if (hadLeft && IsOnGpu)
+            LogBackOnGpu(_logger);
     }
 
     /// <summary>The contexts first, then their threads and adapters: they use them.</summary>
@@ -176,72 +268,51 @@ internal sealed partial class DecodeContext : IDisposable
             _model.DangerousRelease();
     }
 
-    /// <summary>Beyond what is reserved it grows in smaller steps: the router has made room for the tokens and one copy of them.</summary>
-    private int CellsFor(int tokens)
-    {
-        var cells = Math.Max(tokens, Cells + Cells / (Cells < _plan.ReservedCells ? 2 : 4));
-        var most = tokens <= _plan.ReservedCells / _plan.Lanes ? _plan.ReservedCells / _plan.Lanes : _plan.CellsPerLane;
-        return Math.Min((cells + CellStep - 1) / CellStep * CellStep, most);
-    }
+    private bool IsOnGpu => _gpu is not null && !_hasLeftGpu;
 
-    private ContextHandle ContextOf(int sequence) => _contexts[_plan.IsExact && sequence >= FirstSequences ? BitOperations.Log2((uint)sequence) - 1 : 0];
+    private int Rounded(int tokens) => Math.Clamp((tokens + CellStep - 1) / CellStep * CellStep, _plan.FirstCells, _plan.CellsPerLane);
 
-    private bool Replace(int cells, int sequences)
+    private ContextHandle ContextOf(int sequence) => _contexts[_plan.IsExact && sequence >= FirstStreams ? BitOperations.Log2((uint)sequence) - 1 : 0];
+
+    /// <summary>As a whole, so that prefixes stay shared. The copy goes to a file where memory has no room for it, so that the longest context needs its cache only once.</summary>
+    private void Move(int cells, int sequences, long spareBytes)
     {
-        if (_isLargest || (cells <= Cells && sequences <= Sequences))
-            return false;
+        var inMemory = _last.SavedBytes(ContextHandle.AllSequences) <= spareBytes;
+        using var saved = _last.Save(ContextHandle.AllSequences, folder: inMemory ? null : _copyFolder);
         try
         {
-            ClaimGpu(cells, sequences);
-            if (_plan.IsExact)
-                _contexts.Add(Create(cells - Cells, sequences - Sequences));
-            else
-                Move(cells, sequences);
-        }
-        catch (Exception fault) when (fault is ModelLoadException or InvalidOperationException or OutOfMemoryException)
-        {
-            LogStays(_logger, Cells, fault.Message);
-            _isLargest = true;
-            return false;
-        }
-        (Cells, Sequences) = (cells, sequences);
-        return true;
-    }
-
-    /// <summary>As a whole, so that prefixes stay shared. The old cache goes before the new one comes, and is made again if that fails.</summary>
-    private void Move(int cells, int sequences)
-    {
-        using var saved = _last.Save(ContextHandle.AllSequences);
-        try
-        {
-            try
-            {
-                Fill(cells, sequences);
-            }
-            catch (ModelLoadException) when (_gpu is not null)
-            {
-                LeaveGpu(cells);
-                Fill(cells, sequences);
-            }
+            Replace(cells, sequences, saved);
         }
         catch
         {
-            Fill(Cells, Sequences);
+            Replace(Cells, Sequences, saved);
             throw;
-        }
-
-        void Fill(int withCells, int withSequences)
-        {
-            _last.Dispose();
-            _contexts[0] = _last = Create(withCells, withSequences);
-            if (!_last.Restore(ContextHandle.AllSequences, saved))
-                throw new InvalidOperationException("llama.cpp failed to copy the contents of the smaller cache.");
         }
     }
 
+    /// <summary>The old cache goes before the new one comes.</summary>
+    private void Replace(int cells, int sequences, NativeBlock? saved)
+    {
+        _last.Dispose();
+        try
+        {
+            _contexts[0] = _last = Create(cells, sequences);
+        }
+        catch (ModelLoadException) when (IsOnGpu)
+        {
+            _failedOnGpu = _plan.CacheBytes(cells, sequences);
+            LeaveGpu(cells);
+            _contexts[0] = _last = Create(cells, sequences);
+        }
+        if (saved is not null && !_last.Restore(ContextHandle.AllSequences, saved))
+            throw new InvalidOperationException("llama.cpp failed to copy the contents of the smaller cache.");
+    }
+
+    private bool TryClaimGpu(int cells, int sequences) => _gpu!.TryHold(cells, sequences);
+
     private void ClaimGpu(int cells, int sequences)
     {
-        if (_gpu?.TryHold(cells, sequences) == false)
+        if (IsOnGpu && !TryClaimGpu(cells, sequences))
             LeaveGpu(cells);
     }
 
@@ -251,12 +322,12 @@ internal sealed partial class DecodeContext : IDisposable
         LogLeftGpu(_logger, cells);
         if (!_plan.IsExact)
             _gpu!.Hold(0, 0);
-        _gpu = null;
+        _hasLeftGpu = true;
     }
 
     private ContextHandle Create(int cells, int sequences)
     {
-        var parameters = _model.IsOnGpu && _gpu is null ? _parameters.WithCacheInMainMemory() : _parameters;
+        var parameters = _model.IsOnGpu && !IsOnGpu ? _parameters.WithCacheInMainMemory() : _parameters;
         (parameters.Cells, parameters.MaxSequences) = ((uint)cells, (uint)sequences);
         var context = ContextHandle.Create(_model, parameters);
         try
@@ -278,6 +349,12 @@ internal sealed partial class DecodeContext : IDisposable
     {
         var parameters = ContextHandle.DefaultParams();
         parameters.UnifiedKv = plan.IsExact ? (byte)0 : (byte)1;
+        // In a ring of cells, a rejected draft moves the tokens after it, and with them the order of sums.
+        parameters.SwaFull = plan.IsExact ? (byte)1 : (byte)0;
+        parameters.TypeK = parameters.TypeV = plan.KvType;
+        // llama.cpp quantizes V only with flash attention.
+        if (plan.KvType != CacheShape.F16)
+            parameters.FlashAttention = 1;
         parameters.BatchTokens = parameters.MicroBatchTokens = (uint)Math.Min(options.BatchTokens, plan.CellsPerLane);
         parameters.MaxOutputs = (uint)plan.MostOutputs;
         parameters.Threads = parameters.BatchThreads = plan.Threads;
@@ -287,8 +364,11 @@ internal sealed partial class DecodeContext : IDisposable
     }
 
     [LoggerMessage(EventId = 4, Level = LogLevel.Warning,
-        Message = "The GPU has no room for a KV cache of {Cells} tokens. It stays in main memory, which is slower, until the model is loaded again.")]
+        Message = "The GPU has no room for a KV cache of {Cells} tokens. It moves to main memory, which is slower, until a conversation fits again. Mesh__Inference__CacheType=q8_0 halves it.")]
     private static partial void LogLeftGpu(ILogger logger, int cells);
+
+    [LoggerMessage(EventId = 24, Level = LogLevel.Information, Message = "The KV cache is on the GPU again.")]
+    private static partial void LogBackOnGpu(ILogger logger);
 
     [LoggerMessage(EventId = 14, Level = LogLevel.Warning, Message = "The KV cache stays at {Cells} cells: {Reason}")]
     private static partial void LogStays(ILogger logger, int cells, string reason);

@@ -16,14 +16,13 @@ internal sealed class DecodeLane : IDisposable
     private readonly AbortFlag _abort = new();
     private readonly DecodeContext _context;
     private readonly DraftModel? _draft;
-    private readonly long _cellBytes;
     private SequenceTable? _sequences;
     private DecodeLoop? _loop;
 
     /// <param name="name">Its own among the phases.</param>
     public DecodeLane(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, string name, ILogger logger, LlamaModel? draft = null)
     {
-        (Name, _cellBytes, _context) = (name, plan.CellBytes, new(model, spec, plan, options, _abort, logger));
+        (Name, _context) = (name, new(model, spec, plan, options, _abort, logger));
         try
         {
             _draft = draft is null ? null : new(draft, Native.Vocabulary.llama_vocab_n_tokens(model.Vocabulary), _context.Place, logger);
@@ -41,18 +40,18 @@ internal sealed class DecodeLane : IDisposable
 
     public DecodeLoop Loop => _loop!;
 
-    /// <summary>Of its cells, and of what finished sessions left. May be read by any thread.</summary>
-    public long CacheBytes => _context.Cells * _cellBytes + (_sequences?.KeptBytes ?? 0);
+    /// <summary>Of its KV cache, its checkpoints, and what finished sessions left. May be read by any thread.</summary>
+    public long CacheBytes => _context.Bytes + (_sequences?.SavedBytes ?? 0);
 
     /// <summary>Null where nobody turns the phases, or one session is computed at a time.</summary>
     public IPhase? Phase { get; private set; }
 
-    public void Start(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, AnchorFolder? folder, ILogger logger)
+    public void Start(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, AnchorFolder? folder, BatchCost cost, ILogger logger)
     {
         var vocabulary = Native.Vocabulary.llama_vocab_n_tokens(model.Vocabulary);
-        var sequences = _sequences = new(_context, plan.Sequences, plan.ContextLength, vocabulary, options, share: !plan.IsExact, canCut: !model.IsRecurrent);
+        var sequences = _sequences = new(_context, plan.Sequences, plan.ContextLength, vocabulary, options, share: !plan.IsExact, CheckpointPlaces.Of(model));
         var anchors = folder is null ? null : new AnchorTable(folder, _context, sequences, _abort, vocabulary, options.Time);
-        var batches = new BatchPlan(new(_context.BatchTokens), options, plan.IsExact, plan.MostOutputs, _context.Speed);
+        var batches = new BatchPlan(new(_context.BatchTokens), options, plan.IsExact, plan.MostOutputs, _context.Speed, cost);
         var answer = new StepAnswer(_context, vocabulary, model, _draft);
         Phase = plan.IsExact ? null : options.Phases?.Join(Name);
         _loop = new(_context, _abort, sequences, anchors, batches, answer, plan.ContextLength, Window(plan, options), Phase, spec.Id.Value, logger);

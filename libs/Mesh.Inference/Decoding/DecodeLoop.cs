@@ -99,10 +99,13 @@ internal sealed partial class DecodeLoop : IDisposable
 
     internal void Return(StepWork work) => _pool.Enqueue(work);
 
-    /// <summary>When nobody waits for anything in the batch under way any more, it is aborted within one micro-batch.</summary>
+    /// <summary>
+    /// When nobody waits for anything in the batch under way any more, it is aborted within one micro-batch. Not so with recurrent layers: a batch moves the states of
+    /// other sequences too, and half a batch would leave them wrong.
+    /// </summary>
     internal void OnCancelled(StepWork work)
     {
-        if (work.InBatch && Interlocked.Decrement(ref _liveInBatch) == 0)
+        if (work.InBatch && Interlocked.Decrement(ref _liveInBatch) == 0 && !_context.Memory.IsRecurrent)
             _abort.Raise();
         _inbox.Signal.Set();
     }
@@ -231,9 +234,7 @@ internal sealed partial class DecodeLoop : IDisposable
         _window?.BeginDecode(_plan.Works);
         _phase?.OnBegun();
         var begun = DecodeMetrics.Begin();
-        var result = _context.Decode(_batch, _plan.Works, _running[0].Sequence!.Id);
-        while (result == DecodeResult.NoRoom && _sequences.Evict())
-            result = _context.Decode(_batch, _plan.Works, _running[0].Sequence!.Id);
+        var result = Compute();
         foreach (var work in _running)
             work.InBatch = false;
         switch (result)
@@ -245,8 +246,7 @@ internal sealed partial class DecodeLoop : IDisposable
                 Volatile.Write(ref _allocatedBytes, GC.GetAllocatedBytesForCurrentThread());
                 break;
             case DecodeResult.Aborted:
-                foreach (var work in _running)
-                    _sequences.Resync(work.Sequence!);
+                AfterAbort();
                 break;
             case DecodeResult.NoRoom:
                 LogNoRoom(_logger, _batch.Count);
@@ -254,9 +254,37 @@ internal sealed partial class DecodeLoop : IDisposable
                 break;
             default:
                 LogDecodeFailed(_logger, result);
-                FinishAll(StepStatus.Failed);
+                Fail();
                 break;
         }
+    }
+
+    private DecodeResult Compute()
+    {
+        var (sequence, isPinned) = (_running[0].Sequence!.Id, _sequences.PinDraftWindows());
+        var result = _context.Decode(_batch, _plan.Works, sequence);
+        if (isPinned)
+            _context.Unpin();
+        while (result == DecodeResult.NoRoom && (isPinned || _sequences.Evict()))
+            (result, isPinned) = (_context.Decode(_batch, _plan.Works, sequence), false);
+        return result;
+    }
+
+    /// <summary>The same steps are tried again, unless a sequence has lost tokens that its step does not bring.</summary>
+    private void AfterAbort()
+    {
+        for (var i = _running.Count - 1; i >= 0; i--)
+        {
+            _sequences.Rewinder.Resync(_running[i].Sequence!);
+            if (_running[i].Sequence!.Length < _running[i].Next)
+                Finish(i, _stopping ? StepStatus.Refused : StepStatus.Failed, keep: false);
+        }
+    }
+
+    private void Fail()
+    {
+        FinishAll(StepStatus.Failed);
+        _sequences.AfterFailure();
     }
 
     private void Collect()
@@ -278,6 +306,8 @@ internal sealed partial class DecodeLoop : IDisposable
                     break;
             }
         }
+        foreach (var work in _running)
+            _sequences.Rewinder.TakeCheckpoint(work.Sequence!, work.Checkpoints);
     }
 
     private void FinishAll(StepStatus status)
@@ -294,7 +324,7 @@ internal sealed partial class DecodeLoop : IDisposable
         sequence.IsBusy = false;
         if (!keep)
         {
-            _sequences.Cut(sequence, 0);
+            _sequences.Rewinder.Clear(sequence);
             _window?.Leave(sequence.Id);
         }
         else

@@ -69,11 +69,11 @@ internal sealed class DraftModel : IDisposable
     private bool Read(int sequence)
     {
         while (sequence >= _context.Sequences)
-            if (!_context.GrowSequences())
+            if (!_context.Grow(_context.Cells, _context.MoreSequences()))
                 return false;
         var held = _held[sequence];
         var from = Math.Min(CollectionsMarshal.AsSpan(held).CommonPrefixLength(CollectionsMarshal.AsSpan(_text)), _text.Count - 1);
-        Cut(sequence, from);
+        from = Cut(sequence, from);
 
         var to = Math.Min(_text.Count, from + _batch.Capacity);
         _batch.Clear();
@@ -87,15 +87,22 @@ internal sealed class DraftModel : IDisposable
             return to == _text.Count;
         }
         Cut(sequence, from);
-        if (result == DecodeResult.NoRoom && !_context.Grow(_context.Cells + _batch.Count))
+        if (result == DecodeResult.NoRoom && !_context.Grow(_context.CellsFor(_context.Cells + _batch.Count), _context.Sequences))
             for (var other = 0; other < _context.Sequences; other++)
-                Cut(other, other == sequence ? from : 0);
+                if (other != sequence)
+                    Cut(other, 0);
         return false;
     }
 
-    private void Cut(int sequence, int length)
+    /// <returns>The tokens that are left: none where the window before that place is gone.</returns>
+    private int Cut(int sequence, int length)
     {
-        _context.Remove(sequence, length);
+        if (!_context.TryCut(sequence, _held[sequence].Count, length))
+        {
+            _context.Clear(sequence);
+            length = 0;
+        }
         CollectionsMarshal.SetCount(_held[sequence], length);
+        return length;
     }
 }

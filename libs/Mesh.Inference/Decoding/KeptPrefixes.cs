@@ -1,4 +1,3 @@
-using Mesh.Contracts.Steps;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Decoding;
@@ -6,8 +5,7 @@ namespace Mesh.Inference.Decoding;
 /// <summary>
 /// What finished sessions left: their tokens, and the model's memory of them outside the cells, which every decode looks over. The least recently used go first. For one thread.
 /// </summary>
-/// <param name="canCut">The model can drop the end of a sequence; else only the whole of one is of use.</param>
-internal sealed class KeptPrefixes(bool canCut) : IDisposable
+internal sealed class KeptPrefixes : IDisposable
 {
     private const int MostEntries = 256;
     private readonly List<Kept> _entries = [];   // the most recently used last
@@ -16,43 +14,34 @@ internal sealed class KeptPrefixes(bool canCut) : IDisposable
     /// <summary>Of all that is kept. May be read from any thread.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
+    public IReadOnlyList<Kept> Entries => _entries;
+
     /// <param name="most">Bytes that all may take together.</param>
     public void Keep(DecodeContext context, Sequence sequence, long most)
     {
+        var bytes = context.SavedBytes(sequence.Id);
+        if (bytes > most)
+            return;
         // Whoever begins with the longer one can do without the shorter.
-        if (canCut)
-            Drop(kept => sequence.Tokens.StartsWith(kept.Tokens));
+        for (var i = _entries.Count - 1; i >= 0; i--)
+            if (sequence.Tokens.StartsWith(_entries[i].Tokens))
+                Remove(i);
+        Limit(most - bytes, MostEntries - 1);
         try
         {
-            var kept = new Kept([.. sequence.Tokens], [.. sequence.Scores], context.Save(sequence.Id));
-            _entries.Add(kept);
-            _bytes += (long)kept.State.Length;
+            _entries.Add(new([.. sequence.Tokens], [.. sequence.Scores], context.Save(sequence.Id)));
+            _bytes += bytes;
         }
         catch (Exception fault) when (fault is InvalidOperationException or OutOfMemoryException)
         {
             // It is computed again when it is wanted.
         }
-        Limit(most);
     }
 
-    public void Limit(long most)
-    {
-        while (_entries.Count > 0 && (_bytes > most || _entries.Count > MostEntries))
-            Remove(0);
-    }
-
-    /// <summary>The one that saves a prompt the most decodes.</summary>
-    public (Kept? Kept, PromptMatch Match) Best(StepRequest prompt)
-    {
-        var (best, match) = ((Kept?)null, default(PromptMatch));
-        foreach (var kept in _entries)
-            if (PromptMatch.Of(prompt, kept.Tokens, kept.Scores) is var its && its.Saved > match.Saved && (canCut || its.Saved == kept.Tokens.Length))
-                (best, match) = (kept, its);
-        return (best, match);
-    }
+    public void Limit(long most) => Limit(most, MostEntries);
 
     /// <summary>Puts it into an empty sequence, whole.</summary>
-    /// <returns>False: there is no room.</returns>
+    /// <returns>False: there is no room, and the sequence is still empty.</returns>
     public bool Restore(Kept kept, DecodeContext context, Sequence sequence)
     {
         if (!context.Restore(sequence.Id, kept.State))
@@ -65,11 +54,10 @@ internal sealed class KeptPrefixes(bool canCut) : IDisposable
 
     public void Dispose() => Limit(-1);
 
-    private void Drop(Predicate<Kept> which)
+    private void Limit(long most, int entries)
     {
-        for (var i = _entries.Count - 1; i >= 0; i--)
-            if (which(_entries[i]))
-                Remove(i);
+        while (_entries.Count > 0 && (_bytes > most || _entries.Count > entries))
+            Remove(0);
     }
 
     private void Remove(int index)

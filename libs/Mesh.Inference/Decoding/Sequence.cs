@@ -12,6 +12,9 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
     private SparseDistribution[]? _ahead;
     private int _aheadFrom, _aheadCount;
 
+    /// <summary>After a rewind, the arrays still hold the tokens and scores up to here.</summary>
+    private int _rewoundFrom;
+
     public int Id { get; } = id;
 
     /// <summary>llama_seq_id, in its context.</summary>
@@ -24,6 +27,18 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
 
     /// <summary>Tokens of its session's prompt that others had computed. What an interrupted first step computed is not among them.</summary>
     public int Inherited { get; set; }
+
+    /// <summary>Tokens of the prompt that its last session began with.</summary>
+    public int PromptLength { get; set; }
+
+    /// <summary>Tokens of a prompt that some earlier text began with too, whether they could be used or not.</summary>
+    public int Common { get; set; }
+
+    /// <summary>Its cells are another sequence's too, and nothing has been cut or decoded since.</summary>
+    public bool IsCopy { get; set; }
+
+    /// <summary>Its last step brought or asked for drafts, so the next one may take some tokens back.</summary>
+    public bool HasDrafts { get; set; }
 
     /// <summary>Grows with every use; the least is evicted first.</summary>
     public long LastUse { get; set; }
@@ -54,13 +69,25 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
     public void Append(int token, float score = float.NaN)
     {
         Reserve(Length + 1);
+        if (Length >= _rewoundFrom || _tokens[Length] != token)
+            _rewoundFrom = 0;
+        else if (float.IsNaN(score))
+            score = _scores[Length];
         (_tokens[Length], _scores[Length]) = (token, score);
         Length++;
     }
 
+    /// <summary>Goes back further than it was asked to. The tokens that are read again keep their scores.</summary>
+    public void Rewind(int length)
+    {
+        var from = Math.Max(Length, _rewoundFrom);
+        Truncate(length);
+        _rewoundFrom = from;
+    }
+
     public void Truncate(int length)
     {
-        Length = Math.Min(Length, length);
+        (Length, _rewoundFrom) = (Math.Min(Length, length), 0);
         _aheadCount = Math.Clamp(Length - _aheadFrom, 0, _aheadCount);
         if (RowPosition >= Length)
             RowPosition = -1;
@@ -73,7 +100,7 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
         tokens.CopyTo(_tokens);
         _scores.AsSpan(0, tokens.Length).Fill(float.NaN);
         scores.CopyTo(_scores);
-        (Length, RowPosition, _aheadCount) = (tokens.Length, -1, 0);
+        (Length, RowPosition, _aheadCount, _rewoundFrom) = (tokens.Length, -1, 0, 0);
     }
 
     /// <summary>The distribution after the token at a position, if the last continuation computed it.</summary>

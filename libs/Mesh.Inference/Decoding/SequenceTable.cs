@@ -15,37 +15,44 @@ internal sealed class SequenceTable : IDisposable
     /// <summary>An end of at most so many tokens is read again in one decode. Keeping it would copy all before it, while the new prompt waits.</summary>
     private const int WorthKeeping = 16;
 
+    /// <summary>So many tokens are copied back in about the time that one takes to decode.</summary>
+    private const int CopiedPerDecoded = 256;
+
     private readonly DecodeContext _context;
     private readonly Sequence[] _sequences;
     private readonly Dictionary<SessionId, Sequence> _sessions = [];
     private readonly InferenceOptions _options;
     private readonly KeptPrefixes? _kept;
-    private readonly bool _canCut;
     private long _clock;
     private int _active;
 
     /// <param name="count">Most sessions at once.</param>
     /// <param name="capacity">Tokens of one.</param>
     /// <param name="share">Whether sessions may use what others have computed.</param>
-    /// <param name="canCut">The model can drop the end of a sequence.</param>
-    public SequenceTable(DecodeContext context, int count, int capacity, int vocabulary, InferenceOptions options, bool share, bool canCut)
+    public SequenceTable(DecodeContext context, int count, int capacity, int vocabulary, InferenceOptions options, bool share, CheckpointPlaces places)
     {
-        (_context, _options, _canCut) = (context, options, canCut);
+        (_context, _options) = (context, options);
         _sequences = [.. Enumerable.Range(0, count).Select(id => new Sequence(id, context.NumberOf(id), capacity, vocabulary))];
-        _kept = share ? new(canCut) : null;
+        _kept = share ? new() : null;
+        Rewinder = new(context, share && context.Memory.HasState ? places : null, () => _kept!.Limit(KeptRoom));
     }
+
+    /// <summary>Takes these sequences back to earlier tokens.</summary>
+    public Rewinder Rewinder { get; }
 
     /// <summary>Sessions that have not ended. May be read from any thread.</summary>
     public int Active => Volatile.Read(ref _active);
 
-    /// <inheritdoc cref="KeptPrefixes.Bytes"/>
-    public long KeptBytes => _kept?.Bytes ?? 0;
+    /// <summary>Of checkpoints and kept conversations. May be read from any thread.</summary>
+    public long SavedBytes => Rewinder.Bytes + (_kept?.Bytes ?? 0);
 
     /// <summary>Whether a session may use a part of what another one has computed.</summary>
-    public bool SharesPrefixes => _kept is not null && _canCut;
+    public bool SharesPrefixes => _kept is not null;
 
     /// <summary>Told of every sequence whose session has ended or was dropped.</summary>
     public Action<Sequence>? Ended { get; set; }
+
+    private long KeptRoom => _context.Budget.ForKept(_context.Cells, _context.Sequences, Rewinder.Bytes);
 
     public Sequence? Find(SessionId session)
     {
@@ -59,16 +66,20 @@ internal sealed class SequenceTable : IDisposable
     public Sequence? Look(SessionId session) => _sessions.GetValueOrDefault(session);
 
     /// <summary>
-    /// A sequence for a new session, filled with as much of its <paramref name="prompt"/> as is known here; null when every sequence is in use.
+    /// A sequence for a new session, filled with the known text that saves its <paramref name="prompt"/> the most; null when every sequence is in use.
+    /// <see cref="Rewinder.Resume"/> must cut it to the place where the session goes on.
     /// </summary>
     public Sequence? Allocate(StepRequest prompt)
     {
-        if (_sessions.Count == _sequences.Length)
+        if (_sessions.Count == _context.Sequences && _context.MoreSequences() == _context.Sequences)
             DropAbandoned();
-        var sequence = _kept is null ? Free() : Begin(prompt, _kept);
+        if (_kept is not null && _sessions.Count == 0 && _context.IsInTheWayOf(prompt.TokenCount))
+            Reset(prompt.TokenCount);
+        var common = 0;
+        var sequence = _kept is null ? Free() : Begin(prompt, _kept, out common);
         if (sequence is null)
             return null;
-        sequence.Session = prompt.Session;
+        (sequence.Session, sequence.PromptLength, sequence.Common) = (prompt.Session, prompt.TokenCount, common);
         Touch(sequence);
         _sessions.Add(prompt.Session, sequence);
         Volatile.Write(ref _active, _sessions.Count);
@@ -80,11 +91,11 @@ internal sealed class SequenceTable : IDisposable
     {
         if (!_sessions.Remove(session, out var sequence))
             return;
-        sequence.Session = default;
+        (sequence.Session, sequence.HasDrafts) = (default, false);
         Volatile.Write(ref _active, _sessions.Count);
         // Where nobody else works its cells cost nothing, and the next turn of a chat goes on right there.
         if (_sessions.Count > 0 && _kept is not null)
-            PutAside(_kept, except: null);
+            PutAside(except: null, WorthClearing);
         Ended?.Invoke(sequence);
     }
 
@@ -93,15 +104,12 @@ internal sealed class SequenceTable : IDisposable
     {
         foreach (var sequence in _sequences)
             tokens += sequence.Length;
-        if (tokens <= _context.Cells)
-            return;
-        _kept?.Limit(_context.RoomWhileGrowing(tokens));
-        if (_context.Grow(tokens))
-            _kept?.Limit(_context.Room);
+        if (tokens > _context.Cells)
+            Grow(_context.CellsFor(tokens), _context.Sequences);
     }
 
     /// <summary>How many tokens a prompt begins with are known here.</summary>
-    public int Known(StepRequest prompt) => Math.Max(Best(prompt).Match.Saved, _kept?.Best(prompt).Match.Saved ?? 0);
+    public int Known(StepRequest prompt) => Math.Max(BestSequence(prompt).Match.Saved, BestKept(prompt).Match.Saved);
 
     /// <summary>An empty sequence that no session has, and cells for so many tokens if there are any; null when every sequence is in use.</summary>
     public Sequence? Spare(int tokens)
@@ -125,32 +133,28 @@ internal sealed class SequenceTable : IDisposable
                 victim = sequence;
         if (victim is null)
             return false;
-        Cut(victim, 0);
+        Rewinder.Clear(victim);
         return true;
 
         static (bool, long) Rank(Sequence s) => (s.Session.Value != 0, s.LastUse);
     }
 
-    /// <summary>Drops all from <paramref name="length"/> on; all there is where the model cannot drop a part.</summary>
-    public void Cut(Sequence sequence, int length)
+    /// <inheritdoc cref="Rewinder.PinDraftWindows"/>
+    public bool PinDraftWindows() => Rewinder.PinDraftWindows(_sequences.AsSpan(0, _context.Sequences));
+
+    /// <summary>A decode that has failed may have left any recurrent state wrong, also of a sequence that took no part.</summary>
+    public void AfterFailure()
     {
-        if (sequence.Length <= length)
-            return;
-        if (!_context.Remove(sequence.Id, length))
-            _context.Remove(sequence.Id, length = 0);
-        sequence.Truncate(length);
+        if (_context.Memory.IsRecurrent)
+            foreach (var sequence in _sequences.AsSpan(0, _context.Sequences))
+                Rewinder.Clear(sequence);
     }
 
-    /// <summary>After an aborted or failed decode: believe the cache, not the plan.</summary>
-    public void Resync(Sequence sequence)
+    public void Dispose()
     {
-        var length = _context.LastPosition(sequence.Id) + 1;
-        if (length > sequence.Length)
-            _context.Remove(sequence.Id, sequence.Length);
-        sequence.Truncate(length);
+        _kept?.Dispose();
+        Rewinder.Dispose();
     }
-
-    public void Dispose() => _kept?.Dispose();
 
     private void Touch(Sequence sequence) => (sequence.LastUse, sequence.LastUseTime) = (++_clock, _options.Time.GetTimestamp());
 
@@ -158,58 +162,89 @@ internal sealed class SequenceTable : IDisposable
     private void DropAbandoned()
     {
         Sequence? oldest = null;
-        foreach (var sequence in _sequences)
+        foreach (var sequence in _sessions.Values)
             if (!sequence.IsBusy && (oldest is null || sequence.LastUse < oldest.LastUse))
                 oldest = sequence;
         if (oldest is not null && _options.Time.GetElapsedTime(oldest.LastUseTime) >= _options.SessionIdle)
             Release(oldest.Session);
     }
 
-    /// <summary>An empty sequence, or one that begins like the prompt.</summary>
-    private Sequence? Begin(StepRequest prompt, KeptPrefixes all)
+    /// <summary>What is saved beside the cache gives way to it.</summary>
+    private bool Grow(int cells, int sequences)
     {
-        var (source, (shared, saved)) = Best(prompt);
-        if (all.Best(prompt).Match.Saved > saved)
+        if (cells == _context.Cells && sequences == _context.Sequences)
+            return false;
+        LimitSaved(cells, sequences);
+        return _context.Grow(cells, sequences, SavedBytes);
+    }
+
+    private void LimitSaved(int cells, int sequences)
+    {
+        Rewinder.Limit(_context.Budget.ForCheckpoints(cells, sequences));
+        _kept?.Limit(_context.Budget.ForKept(cells, sequences, Rewinder.Bytes));
+    }
+
+    /// <summary>While no session is open: a new context for a prompt of so many tokens.</summary>
+    private void Reset(int tokens)
+    {
+        PutAside(except: null, least: 0);
+        LimitSaved(_context.CellsFor(tokens), sequences: 1);
+        _context.Reset(tokens);
+        LimitSaved(_context.Cells, _context.Sequences);
+    }
+
+    /// <summary>An empty sequence, or one that begins like the prompt.</summary>
+    /// <param name="common">The most tokens that any known text has in common with it.</param>
+    private Sequence? Begin(StepRequest prompt, KeptPrefixes all, out int common)
+    {
+        var (source, match) = BestSequence(prompt);
+        var keptMatch = BestKept(prompt).Match;
+        common = Math.Max(match.Common, keptMatch.Common);
+        if (keptMatch.Saved > match.Saved)
             source = null;
-        PutAside(all, except: source);
+        PutAside(except: source, WorthClearing);
         if (source is not null && IsFinished(source))
         {
-            // Nobody's any more: it is taken over.
-            if (source.Length - shared > WorthKeeping)
-                all.Keep(_context, source, _context.Room);
-            Cut(source, shared);
+            // Nobody's any more: it is taken over. Where the next turn has the answer in another form, nobody will ask for the old one.
+            var shared = source.CommonPrefix(prompt.Tokens);
+            var isNextTurn = prompt.TokenCount > source.PromptLength && source.PromptLength > 0 && source.PromptLength - shared <= WorthKeeping && shared > WorthKeeping;
+            if (source.Length - shared > WorthKeeping && !isNextTurn)
+                all.Keep(_context, source, KeptRoom);
             return source;
         }
         if (Free() is not { } sequence)
             return null;
         if (source is not null)
         {
-            _context.Share(source.Id, sequence.Id, shared);
-            sequence.Fill(source.Tokens[..shared], source.Scores[..shared]);
+            Rewinder.Copy(source, sequence);
             return sequence;
         }
-        Reserve(all.Best(prompt).Kept?.Tokens.Length ?? 0);
+        Reserve(BestKept(prompt).Kept?.Tokens.Length ?? 0);
         // Looked up anew: what was put aside, or a larger cache, may have taken its place.
-        if (all.Best(prompt) is ({ } kept, var match) && all.Restore(kept, _context, sequence))
-            Cut(sequence, match.Common);
+        if (BestKept(prompt).Kept is { } kept)
+            all.Restore(kept, _context, sequence);
         return sequence;
     }
 
-    /// <summary>Takes what finished sessions hold out of the cells, once it is so much that a decode notices.</summary>
-    private void PutAside(KeptPrefixes all, Sequence? except)
+    /// <summary>Takes what finished sessions hold out of the cells, if it is at least so many tokens.</summary>
+    private void PutAside(Sequence? except, int least)
     {
         var held = 0;
         foreach (var sequence in _sequences)
             held += IsFinished(sequence) && sequence != except ? sequence.Length : 0;
-        if (held < WorthClearing)
+        if (held < least)
             return;
         foreach (var sequence in _sequences)
-        {
-            if (sequence == except || !IsFinished(sequence) || sequence.Length == 0)
-                continue;
-            all.Keep(_context, sequence, _context.Room);
-            Cut(sequence, 0);
-        }
+            if (sequence != except && IsFinished(sequence))
+                Empty(sequence);
+    }
+
+    private void Empty(Sequence sequence)
+    {
+        if (sequence.Length == 0)
+            return;
+        _kept?.Keep(_context, sequence, KeptRoom);
+        Rewinder.Clear(sequence);
     }
 
     private static bool IsFinished(Sequence sequence) => sequence is { Session.Value: 0, IsBusy: false };
@@ -222,21 +257,39 @@ internal sealed class SequenceTable : IDisposable
             if (IsFinished(sequence) && (oldest is null || Key(sequence) < Key(oldest)))
                 oldest = sequence;
         if (oldest is null)
-            return _context.GrowSequences() ? Free() : null;
-        if (oldest.Length > 0)
-            _kept?.Keep(_context, oldest, _context.Room);
-        Cut(oldest, 0);
+            return Grow(_context.Cells, _context.MoreSequences()) ? Free() : null;
+        Empty(oldest);
+        oldest.PromptLength = 0;
         return oldest;
 
         static long Key(Sequence s) => s.Length == 0 ? -1 : s.LastUse;
     }
 
-    private (Sequence? Source, PromptMatch Match) Best(StepRequest prompt)
+    /// <returns>The one that saves a prompt the most decodes and how many, and the most tokens that any has in common with it.</returns>
+    private (Sequence? Source, PromptMatch Match) BestSequence(StepRequest prompt)
     {
-        var (source, match) = ((Sequence?)null, default(PromptMatch));
+        var (source, common, saved) = ((Sequence?)null, 0, 0);
         foreach (var sequence in _sequences)
-            if (PromptMatch.Of(prompt, sequence.Tokens, sequence.Scores) is var its && its.Saved > match.Saved && (_canCut || (its.Saved == sequence.Length && IsFinished(sequence))))
-                (source, match) = (sequence, its);
-        return (source, match);
+        {
+            var match = PromptMatch.Of(prompt, sequence.Tokens, sequence.Scores);
+            common = Math.Max(common, match.Common);
+            if (match.Saved > saved && Rewinder.Reach(sequence, match.Saved) is var reach && reach > saved)
+                (source, saved) = (sequence, reach);
+        }
+        return (source, new(common, saved));
+    }
+
+    /// <inheritdoc cref="BestSequence"/>
+    private (KeptPrefixes.Kept? Kept, PromptMatch Match) BestKept(StepRequest prompt)
+    {
+        var (best, common, saved) = ((KeptPrefixes.Kept?)null, 0, 0);
+        foreach (var kept in _kept?.Entries ?? [])
+        {
+            var match = PromptMatch.Of(prompt, kept.Tokens, kept.Scores);
+            common = Math.Max(common, match.Common);
+            if (match.Saved > saved && Rewinder.Reach(kept.Tokens, match.Saved) is var reach && reach > saved && reach >= kept.Tokens.Length / CopiedPerDecoded)
+                (best, saved) = (kept, reach);
+        }
+        return (best, new(common, saved));
     }
 }

@@ -37,16 +37,18 @@ internal sealed class StepAdmission(SequenceTable sequences, AnchorTable? anchor
         if (sequence is null || sequence.Length < request.Position)
             return NeedFrom(reply, sequence?.Length ?? 0);
         Plan(work, sequence);
-        sequences.Cut(sequence, work.Next);
+        sequences.Rewinder.Resume(sequence, work.Next);
+        // It had to go back to a checkpoint, or to its start.
+        if (sequence.Length < request.Position)
+            return NeedFrom(reply, sequence.Length);
         if (sequence.Length < work.Next)
-        {
-            // A recurrent state cannot be cut in the middle and was dropped whole.
-            if (request.Position > 0)
-                return NeedFrom(reply, 0);
-            (work.Next, work.NextScore) = (0, float.NaN);
-        }
+            (work.Next, work.NextScore) = (sequence.Length, float.NaN);
         if (request.Position == 0)
+        {
             reply.Cached = sequence.Inherited = Math.Min(sequence.Inherited, work.Next);
+            sequences.Rewinder.PlanCheckpoints(sequence, request.Tokens[..^request.Drafts], work.Checkpoints);
+        }
+        sequence.HasDrafts = request.Drafts + request.Continuation > 0;
         work.Sequence = sequence;
         sequence.IsBusy = true;
         return StepStatus.Ok;

@@ -18,7 +18,7 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
     private DecodeLoop? _loop;
     private volatile bool _cancelled;
 
-    public StepRequest Request { get; private set; } = null!;
+    public StepRequest Request { get; set; } = null!;
     public StepReply Reply { get; private set; } = null!;
 
     /// <summary>Set for a message that only ends a session.</summary>
@@ -40,6 +40,9 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
 
     /// <summary>Its first token was decoded before, and is sent again for its logits.</summary>
     public bool RepeatsFirst;
+
+    /// <summary>The lengths at which its prompt shall get a checkpoint, the next one last. No batch goes past one.</summary>
+    public readonly List<int> Checkpoints = [];
 
     /// <summary>Tokens of the continuation still to add, and the newest of them.</summary>
     public int Continuing, Continued;
@@ -68,6 +71,7 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
         _cancelled = _wasCancelled = false;
         Enqueued = Stopwatch.GetTimestamp();
         (Continuing, BatchCount, Anchor, AnchorLength) = (0, 0, null, 0);
+        Checkpoints.Clear();
         var task = new ValueTask(this, _source.Version);
         loop.Enqueue(this);
         // After it is queued: a token that is cancelled already calls back right here.

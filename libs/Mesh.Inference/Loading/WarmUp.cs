@@ -33,7 +33,7 @@ internal static class WarmUp
         void Decode()
         {
             var result = context.DecodeOnOneThread(batch);
-            context.Remove(0, 0);
+            context.Clear(0);
             if (result != DecodeResult.Ok)
                 throw new ModelLoadException($"The model loads but does not run: llama_decode returned {result}.");
         }

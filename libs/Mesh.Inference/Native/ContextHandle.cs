@@ -59,7 +59,10 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
 
     public bool Remove(int sequence, int from, int to = -1) => llama_memory_seq_rm(Memory, sequence, from, to) != 0;
 
-    public void Share(int source, int target, int to) => llama_memory_seq_cp(Memory, source, target, 0, to);
+    public void Share(int source, int target, int from = 0, int to = -1) => llama_memory_seq_cp(Memory, source, target, from, to);
+
+    /// <summary>The first position that all layers hold of a sequence; -1 where it is empty.</summary>
+    public int FirstPosition(int sequence) => llama_memory_seq_pos_min(Memory, sequence);
 
     public int LastPosition(int sequence) => llama_memory_seq_pos_max(Memory, sequence);
 
@@ -74,21 +77,29 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
         return state;
     }
 
+    /// <summary>The size of what <see cref="Save"/> writes.</summary>
+    public long SavedBytes(int sequence, StatePart part = StatePart.Whole) =>
+        (long)(sequence == AllSequences ? llama_state_get_size(this) : llama_state_seq_get_size_ext(this, sequence, part));
+
     /// <summary>What the cache holds of a sequence, or of all (<see cref="AllSequences"/>): where it is in the cells, and no logits.</summary>
+    /// <param name="folder">Where the bytes get a file; null: they stay in memory.</param>
     /// <exception cref="InvalidOperationException">llama.cpp could not write it.</exception>
-    public NativeBlock Save(int sequence)
+    public NativeBlock Save(int sequence, StatePart part = StatePart.Whole, string? folder = null)
     {
-        var block = new NativeBlock(sequence == AllSequences ? llama_state_get_size(this) : llama_state_seq_get_size(this, sequence));
-        var written = sequence == AllSequences ? llama_state_get_data(this, block.Address, block.Length) : llama_state_seq_get_data(this, block.Address, block.Length, sequence);
-        if (written == block.Length && written > 0)
+        var length = (nuint)SavedBytes(sequence, part);
+        var block = folder is null ? new(length) : NativeBlock.InFile(length, folder);
+        var written = sequence == AllSequences ? llama_state_get_data(this, block.Address, length) : llama_state_seq_get_data_ext(this, block.Address, length, sequence, part);
+        if (written == length && written > 0)
             return block;
         block.Dispose();
         throw new InvalidOperationException($"llama.cpp could not write the state of sequence {sequence}.");
     }
 
-    /// <summary>Puts a saved sequence into one that is empty, here or in another context of the model. False, and nothing changed: there is no room.</summary>
-    public bool Restore(int sequence, NativeBlock saved) =>
-        (sequence == AllSequences ? llama_state_set_data(this, saved.Address, saved.Length) : llama_state_seq_set_data(this, saved.Address, saved.Length, sequence)) == saved.Length;
+    /// <summary>Replaces that part of a sequence by what was saved, here or in another context of the model.</summary>
+    /// <returns>False: there is no room. The sequence may then hold a part of it.</returns>
+    public bool Restore(int sequence, NativeBlock saved, StatePart part = StatePart.Whole) => saved.Length == (sequence == AllSequences
+        ? llama_state_set_data(this, saved.Address, saved.Length)
+        : llama_state_seq_set_data_ext(this, saved.Address, saved.Length, sequence, part));
 
     public void Clear() => llama_memory_clear(Memory, 0);
 
@@ -124,10 +135,13 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
     [LibraryImport(LlamaLibrary.Name)] private static partial float* llama_get_embeddings_ith(ContextHandle context, int index);
     [LibraryImport(LlamaLibrary.Name)] private static partial byte llama_memory_seq_rm(nint memory, int sequence, int from, int to);
     [LibraryImport(LlamaLibrary.Name)] private static partial void llama_memory_seq_cp(nint memory, int source, int target, int from, int to);
+    [LibraryImport(LlamaLibrary.Name)] private static partial int llama_memory_seq_pos_min(nint memory, int sequence);
     [LibraryImport(LlamaLibrary.Name)] private static partial int llama_memory_seq_pos_max(nint memory, int sequence);
     [LibraryImport(LlamaLibrary.Name)] private static partial nuint llama_state_seq_get_size(ContextHandle context, int sequence);
     [LibraryImport(LlamaLibrary.Name)] private static partial nuint llama_state_seq_get_data(ContextHandle context, byte* state, nuint length, int sequence);
-    [LibraryImport(LlamaLibrary.Name)] private static partial nuint llama_state_seq_set_data(ContextHandle context, byte* state, nuint length, int sequence);
+    [LibraryImport(LlamaLibrary.Name)] private static partial nuint llama_state_seq_get_size_ext(ContextHandle context, int sequence, StatePart part);
+    [LibraryImport(LlamaLibrary.Name)] private static partial nuint llama_state_seq_get_data_ext(ContextHandle context, byte* state, nuint length, int sequence, StatePart part);
+    [LibraryImport(LlamaLibrary.Name)] private static partial nuint llama_state_seq_set_data_ext(ContextHandle context, byte* state, nuint length, int sequence, StatePart part);
     [LibraryImport(LlamaLibrary.Name)] private static partial nuint llama_state_get_size(ContextHandle context);
     [LibraryImport(LlamaLibrary.Name)] private static partial nuint llama_state_get_data(ContextHandle context, byte* state, nuint length);
     [LibraryImport(LlamaLibrary.Name)] private static partial nuint llama_state_set_data(ContextHandle context, byte* state, nuint length);
@@ -135,4 +149,13 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
     [LibraryImport(LlamaLibrary.Name)] private static partial void llama_attach_threadpool(ContextHandle context, ThreadPoolHandle pool, ThreadPoolHandle batchPool);
     [LibraryImport(LlamaLibrary.Name)] private static partial void llama_set_n_threads(ContextHandle context, int threads, int batchThreads);
     [LibraryImport(LlamaLibrary.Name)] private static partial int llama_set_adapters_lora(ContextHandle context, nint* adapters, nuint count, float* scales);
+}
+
+/// <summary>llama_state_seq_flags.</summary>
+internal enum StatePart : uint
+{
+    Whole = 0,
+
+    /// <summary>Only what cannot be cut: the state of recurrent layers, and the window of sliding layers.</summary>
+    Checkpoint = 1,
 }

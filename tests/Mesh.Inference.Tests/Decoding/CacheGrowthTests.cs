@@ -104,7 +104,7 @@ public sealed class CacheGrowthTests(SharedCacheFixture fixture) : IClassFixture
         var options = new InferenceOptions { Threads = 1 };
         using var model = LlamaModel.Load(new() { Id = Contracts.Experts.ExpertId.Parse("test"), ModelPath = TestModels.Arithmetic }, options, NullLogger.Instance, null, default);
         using var context = new DecodeContext(model.Weights, model.Spec, model.Plan, options, new(), NullLogger.Instance);
-        using var table = new SequenceTable(context, model.Plan.Sequences, 512, 4096, options, share: true, canCut: true);
+        using var table = new SequenceTable(context, model.Plan.Sequences, 512, 4096, options, share: true, CheckpointPlaces.Of(model.Weights));
         using var batch = new BatchBuffer(512);
         var (first, second, third) = (SessionId.New(), SessionId.New(), SessionId.New());
         var ended = Begin(first, Prompt(1, 300));

@@ -1,0 +1,31 @@
+using Mesh.Inference.Loading;
+
+namespace Mesh.Inference.Decoding;
+
+/// <summary>
+/// How a lane's memory is divided. The KV cache comes first. What it leaves is for checkpoints, and then for the conversations that are kept beside it.
+/// All sizes are in bytes, for a context of so many cells and sequences.
+/// </summary>
+internal sealed class CacheBudget(ModelPlan plan, InferenceOptions options)
+{
+    /// <summary>Checkpoints that a model with large states may keep: two conversations need about so many. Smaller states may take <see cref="CheckpointShare"/> times the cache's budget.</summary>
+    private const int FewCheckpoints = 8, CheckpointShare = 4;
+
+    public bool Fits(int cells, int sequences) => Spare(cells, sequences) >= 0;
+
+    /// <summary>What the KV cache leaves; below 0 where it is too large itself.</summary>
+    public long Spare(int cells, int sequences) => plan.MaxCacheBytes / plan.Lanes - plan.CacheBytes(cells, sequences);
+
+    /// <summary>Where memory is short they take half of it, but not less than a retry and an edit need.</summary>
+    public long ForCheckpoints(int cells, int sequences)
+    {
+        var spare = Spare(cells, sequences);
+        var checkpoint = plan.StateBytes + plan.StateBytes / 64 + sizeof(int) * (long)cells;
+        return Math.Min(Math.Max(FewCheckpoints * checkpoint, CheckpointShare * options.CacheBytes / plan.Lanes), Math.Max(spare / 2, Math.Min(spare, 2 * checkpoint)));
+    }
+
+    /// <summary>With spare memory it is enough for two conversations that fill the cells, because an agent asks other things between two turns.</summary>
+    /// <param name="checkpoints">What these take now.</param>
+    public long ForKept(int cells, int sequences, long checkpoints) =>
+        Math.Min(options.CacheBytes / plan.Lanes + 2 * (cells * plan.CellBytes + plan.StateBytes), Spare(cells, sequences) - checkpoints);
+}

@@ -1,0 +1,76 @@
+using Mesh.Inference.Native;
+
+namespace Mesh.Inference.Decoding;
+
+/// <summary>
+/// Where in a prompt a later prompt is likely to go another way. These are the places where llama-server keeps checkpoints too. An expert sees only tokens, so it finds
+/// messages by the tokens that end them.
+/// </summary>
+/// <param name="endsMessage">Whether a token is the end of a message.</param>
+internal sealed class CheckpointPlaces(Func<int, bool> endsMessage)
+{
+    /// <summary>A template ends a prompt with up to so many tokens that the same place lacks in the next turn, such as an empty reasoning block.</summary>
+    private const int Opening = 4;
+
+    /// <summary>A new question about a long text changes up to about so many tokens at the prompt's end.</summary>
+    private const int Question = 512;
+
+    /// <summary>The end token and the next one, a line break or the next message's mark, are the same whatever message follows.</summary>
+    private const int Separator = 2;
+
+    /// <summary>Messages at the start that many conversations share: a system prompt, and in some families the developer's.</summary>
+    private const int Shared = 2;
+
+    /// <summary>Between checkpoints in the middle of a long conversation.</summary>
+    private const int Spacing = 8192;
+
+    /// <summary>Fewer tokens are read again in about the time that it takes to interrupt a prompt for a checkpoint.</summary>
+    private const int MinSaving = 16;
+
+    public static unsafe CheckpointPlaces Of(ModelHandle model)
+    {
+        // gpt-oss ends its messages with a token that does not end an answer.
+        var (text, vocabulary, end) = ("<|end|>"u8.ToArray(), model.Vocabulary, -1);
+        fixed (byte* bytes = text)
+        {
+            var token = -1;
+            if (Vocabulary.llama_tokenize(vocabulary, bytes, text.Length, &token, 1, addSpecial: 0, parseSpecial: 1) == 1)
+                end = token;
+        }
+        return new(token => token == end || Vocabulary.llama_vocab_is_eog(vocabulary, token) != 0);
+    }
+
+    /// <summary>Lists the lengths at which a prompt's state is worth saving, in ascending order and each once. All are above 0 and below the prompt's length.</summary>
+    /// <param name="from">Tokens of it that need no decode.</param>
+    /// <param name="common">Tokens that an earlier text began with too.</param>
+    public void Find(ReadOnlySpan<int> prompt, int from, int common, List<int> places)
+    {
+        places.Clear();
+        var last = prompt.Length - Opening;
+        if (last < MinSaving)
+            return;
+        var (ends, previous, beforePrevious, spaced) = (0, 0, 0, 0);
+        for (var i = 0; i < prompt.Length; i++)
+        {
+            if (!endsMessage(prompt[i]))
+                continue;
+            // The last end is left out: the answer begins there.
+            if (ends > 0 && (ends <= Shared || previous - spaced >= Spacing))
+                Add(spaced = previous);
+            (ends, beforePrevious, previous) = (ends + 1, previous, i + Separator);
+        }
+        Add(beforePrevious);
+        // Where two texts have parted, a third may. The last common token is left to be decoded, for its logits.
+        foreach (var place in (ReadOnlySpan<int>)[common - 1, last - Question])
+            if (place - from >= MinSaving)
+                Add(place);
+        places.Add(last);
+        places.Sort();
+
+        void Add(int place)
+        {
+            if (place >= MinSaving && place < last && !places.Contains(place))
+                places.Add(place);
+        }
+    }
+}

@@ -1,0 +1,165 @@
+using Mesh.Contracts.Steps;
+using Mesh.Inference.Native;
+
+namespace Mesh.Inference.Decoding;
+
+/// <summary>
+/// Every way back in a sequence. Afterwards the sequence holds what a fresh reading of its remaining tokens would give. Where the model cannot go back to a token,
+/// it goes to the latest checkpoint before it, or to the start. For the decode thread.
+/// </summary>
+/// <param name="places">Null: it keeps no checkpoints.</param>
+/// <param name="added">Called after a checkpoint has taken memory.</param>
+internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, Action added) : IDisposable
+{
+    /// <summary>The most that a step takes back: the last step's drafts and continuation, and the accepted drafts before them, which it may score again.</summary>
+    private const int DraftReach = 3 * StepLimits.Drafts + 2;
+
+    private readonly Checkpoints _checkpoints = new();
+
+    /// <inheritdoc cref="Checkpoints.Bytes"/>
+    public long Bytes => _checkpoints.Bytes;
+
+    /// <summary>The tokens that a cut to <paramref name="length"/> would leave.</summary>
+    public int Reach(Sequence sequence, int length) => context.CanCut(sequence.Id, sequence.Length, length) ? length : LatestIn(sequence.Tokens[..length]);
+
+    /// <summary>The same for a text that was saved whole and would be restored.</summary>
+    public int Reach(ReadOnlySpan<int> saved, int length) =>
+        context.Memory.CanCut(context.Memory.FirstSaved(saved.Length), saved.Length, length) ? length : LatestIn(saved[..length]);
+
+    /// <summary>Makes an empty sequence a copy of another. <see cref="Resume"/> must follow before a decode.</summary>
+    public void Copy(Sequence source, Sequence target)
+    {
+        context.Share(source.Id, target.Id);
+        target.Fill(source.Tokens, source.Scores);
+        target.IsCopy = true;
+    }
+
+    /// <summary>Drops all from <paramref name="length"/> on. The sequence may be left shorter than that.</summary>
+    public void Resume(Sequence sequence, int length)
+    {
+        length = Math.Min(length, sequence.Length);
+        if (length < sequence.Length && !context.TryCut(sequence.Id, sequence.Length, length))
+        {
+            Restore(sequence, length);
+        }
+        else if (length < sequence.Length || sequence.IsCopy)
+        {
+            sequence.Truncate(length);
+            if (sequence.IsCopy && length > 0 && context.Memory.Window > 0)
+                Unshare(sequence);
+        }
+        sequence.IsCopy = false;
+    }
+
+    public void Clear(Sequence sequence)
+    {
+        context.Clear(sequence.Id);
+        sequence.Truncate(0);
+    }
+
+    /// <summary>Clears a sequence whose state is wrong, with the checkpoint that was made of it.</summary>
+    /// <param name="length">Of that checkpoint.</param>
+    public void Discard(Sequence sequence, int length)
+    {
+        _checkpoints.Remove(sequence.Tokens[..Math.Min(length, sequence.Length)]);
+        Clear(sequence);
+    }
+
+    /// <summary>After an aborted or failed decode: drops what it has left of its batch.</summary>
+    public void Resync(Sequence sequence)
+    {
+        if (context.Memory.IsRecurrent || !context.TryCut(sequence.Id, sequence.Length, sequence.Length))
+            Clear(sequence);
+    }
+
+    /// <summary>Chooses the checkpoints of a prompt, of which the sequence holds the start. Those that exist count as used.</summary>
+    /// <param name="lengths">Gets those to come, the next one last.</param>
+    public void PlanCheckpoints(Sequence sequence, ReadOnlySpan<int> prompt, List<int> lengths)
+    {
+        if (places is null)
+            return;
+        places.Find(prompt, sequence.Length, sequence.Common, lengths);
+        for (var i = 0; i < lengths.Count; i++)
+            if (_checkpoints.Touch(prompt[..lengths[i]]) || lengths[i] < sequence.Length)
+                lengths.RemoveAt(i--);
+        lengths.Reverse();
+        TakeCheckpoint(sequence, lengths);
+    }
+
+    /// <summary>Saves the sequence's state if it has come to the last of <paramref name="lengths"/>, and removes that.</summary>
+    public void TakeCheckpoint(Sequence sequence, List<int> lengths)
+    {
+        if (lengths.Count == 0 || lengths[^1] != sequence.Length)
+            return;
+        lengths.RemoveAt(lengths.Count - 1);
+        AddCheckpoint(sequence);
+    }
+
+    public void AddCheckpoint(Sequence sequence)
+    {
+        if (places is null)
+            return;
+        _checkpoints.Add(context, sequence, context.Budget.ForCheckpoints(context.Cells, context.Sequences));
+        added();
+    }
+
+    /// <summary>
+    /// Keeps the next decode from overwriting what has only left a window because of drafts. Else a rejected draft could cost the whole answer, which has no checkpoint.
+    /// </summary>
+    /// <returns>True: <see cref="DecodeContext.Unpin"/> must follow the decode.</returns>
+    public bool PinDraftWindows(ReadOnlySpan<Sequence> sequences)
+    {
+        if (places is null || context.Memory.IsRecurrent)
+            return false;
+        var isPinned = false;
+        foreach (var sequence in sequences)
+        {
+            var (from, to) = (context.Memory.FirstSeenBy(Math.Max(0, sequence.Length - DraftReach)), context.Memory.FirstSeenBy(sequence.Length));
+            if (!sequence.HasDrafts || from == to)
+                continue;
+            context.PinCells(sequence.Id, from, to);
+            isPinned = true;
+        }
+        return isPinned;
+    }
+
+    /// <summary>Drops the least recently used checkpoints.</summary>
+    public void Limit(long maxBytes) => _checkpoints.Limit(maxBytes);
+
+    public void Dispose() => _checkpoints.Dispose();
+
+    private int LatestIn(ReadOnlySpan<int> text) => _checkpoints.LatestIn(text)?.Tokens.Length ?? 0;
+
+    private void Restore(Sequence sequence, int length)
+    {
+        if (_checkpoints.LatestIn(sequence.Tokens[..length]) is { Tokens.Length: var found } checkpoint
+            && context.Restore(sequence.Id, checkpoint.State, StatePart.Checkpoint) && context.TryCut(sequence.Id, found, found))
+        {
+            _checkpoints.Touch(checkpoint.Tokens);
+            sequence.Rewind(found);
+            return;
+        }
+        context.Clear(sequence.Id);
+        // Where sessions share nothing, none gets the scores of another.
+        if (places is null)
+            sequence.Truncate(0);
+        else
+            sequence.Rewind(0);
+    }
+
+    /// <summary>Gives a copy a window of its own. Sliding layers have room for one window a sequence, and never reuse a cell that two sequences have.</summary>
+    private void Unshare(Sequence sequence)
+    {
+        try
+        {
+            using var window = context.Save(sequence.Id, StatePart.Checkpoint);
+            if (context.Restore(sequence.Id, window, StatePart.Checkpoint))
+                return;
+        }
+        catch (Exception fault) when (fault is InvalidOperationException or OutOfMemoryException)
+        {
+            // It is read again.
+        }
+        Clear(sequence);
+    }
+}

@@ -1,0 +1,154 @@
+using Mesh.Contracts.Steps;
+using Mesh.Inference.Anchors;
+using Mesh.Inference.Decoding;
+using Mesh.Inference.Native;
+using Mesh.Testing;
+using Mesh.Testing.Models;
+
+namespace Mesh.Inference.Tests.Decoding;
+
+/// <summary>What going back costs in models with recurrent or sliding layers. A message here ends with two tokens, and an answer opens with four.</summary>
+public sealed class CheckpointTests
+{
+    private static readonly InferenceOptions Options = new() { Threads = 1 };
+
+    [Fact]
+    public void A_prompt_gets_checkpoints_after_its_first_messages_before_its_last_and_near_its_end()
+    {
+        int[] prompt = [.. Message(100), .. Message(200), .. Message(300), .. Message(400), .. Message(1000), 1, 1, 1];
+        Assert.Equal([100, 300, 1000, 1487, 1999], Places(prompt, from: 0, common: 0));
+        Assert.Equal([100, 300, 1000, 1699, 1999], Places(prompt, from: 1500, common: 1700));
+        Assert.Equal([], Places(Message(19), from: 0, common: 0));
+        Assert.Equal([1000, 2000, 11_000, 19_000, 19_484, 19_996], Places([.. Enumerable.Repeat(Message(1000), 20).SelectMany(tokens => tokens)], from: 0, common: 0));
+
+        static int[] Message(int tokens) => [.. Enumerable.Repeat(1, tokens - 2), 0, 1];
+
+        static List<int> Places(int[] prompt, int from, int common)
+        {
+            var places = new List<int>();
+            new CheckpointPlaces(token => token == 0).Find(prompt, from, common, places);
+            return places;
+        }
+    }
+
+    [Theory]
+    [InlineData(false, 0, false, 0, 3, true), InlineData(true, 0, false, 999, 999, false), InlineData(true, 0, false, 999, 1000, true), InlineData(true, 0, false, 999, 0, true)]
+    [InlineData(false, 128, false, 500, 627, true), InlineData(false, 128, false, 500, 626, false), InlineData(false, 128, false, 0, 3, true)]
+    [InlineData(false, 128, true, 896, 897, true), InlineData(false, 128, true, 896, 895, false)]
+    public void A_cut_needs_the_whole_window_before_it(bool isRecurrent, int window, bool isChunked, int first, int length, bool isPossible) =>
+        Assert.Equal(isPossible, new MemoryKind(isRecurrent, window, isChunked).CanCut(first, held: 1000, length));
+
+    [SkippableTheory, InlineData("qwen35"), InlineData("gpt-oss"), Trait("Tier", "CI")]
+    public async Task A_next_turn_a_retry_an_edit_and_a_shared_system_prompt_read_only_what_is_new(string family)
+    {
+        using var fresh = new FreshReader(TodayModels.Path(family));
+        await using var expert = await Session.LoadAsync(TodayModels.Path(family), Options);
+        var random = new Random(1);
+        int[] system = fresh.Message(random, 700), opening = fresh.Letters[..4], first = [.. system, .. fresh.Message(random, 300)];
+        Assert.Equal(1004, await AskAsync(expert, fresh, [.. first, .. opening], answer: 700));
+        Assert.InRange(await AskAsync(expert, fresh, [.. first, .. opening], answer: 1200), 1, 4);
+        Assert.Equal(4, await AskAsync(expert, fresh, [.. first, .. opening], answer: 1200));
+
+        // The history has the answer without its opening.
+        int[] history = [.. first, fresh.Letters[9], .. fresh.Message(random, 99)];
+        Assert.Equal(100 + 60 + 4, await AskAsync(expert, fresh, [.. history, .. fresh.Message(random, 60), .. opening], answer: 700));
+        Assert.Equal(400, await AskAsync(expert, fresh, [fresh.Letters[25], .. fresh.Message(random, 399)]));
+        Assert.Equal(40 + 4, await AskAsync(expert, fresh, [.. history, .. fresh.Message(random, 40), .. opening], answer: 700));
+        Assert.Equal(30 + 4, await AskAsync(expert, fresh, [.. system, .. fresh.Message(random, 30), .. opening]));
+    }
+
+    [SkippableTheory, InlineData("qwen35"), InlineData("gpt-oss"), Trait("Tier", "CI")]
+    public async Task A_shared_system_prompt_outlives_the_expert(string family)
+    {
+        using var folder = new TemporaryFolder();
+        using var fresh = new FreshReader(TodayModels.Path(family));
+        var (random, options) = (new Random(2), Options with { PromptCacheFolder = folder.Path });
+        int[] system = [.. fresh.Message(random, 700), fresh.Letters[1]];
+        await using (var expert = await Session.LoadAsync(TodayModels.Path(family), options))
+            for (var n = 0; n < 3; n++)
+                await AskAsync(expert, fresh, [.. system, fresh.Letters[n], .. fresh.Message(random, 799)]);
+        Assert.Single(Directory.GetFiles(folder.Path));
+        await using (var expert = await Session.LoadAsync(TodayModels.Path(family), options))
+            for (var n = 3; n < 5; n++)
+                Assert.InRange(await AskAsync(expert, fresh, [.. system, fresh.Letters[n], .. fresh.Message(random, 799)]), 800, 801);
+    }
+
+    /// <summary>The released version named files by the identity that a model without a window has.</summary>
+    [SkippableFact]
+    public async Task Prompt_cache_files_of_a_sliding_window_from_before_checkpoints_are_not_found()
+    {
+        await using var expert = await Session.LoadAsync(TodayModels.Path("gemma3"), Options);
+        var model = expert.Model;
+        Assert.NotEqual(AnchorIdentity.Of(model.Spec, model.Plan, 0, default), AnchorIdentity.Of(model.Spec, model.Plan, 0, MemoryKind.Of(model.Weights, "gemma3")));
+    }
+
+    [SkippableFact, Trait("Tier", "CI")]
+    public async Task Checkpoints_count_as_used_memory_and_are_bounded()
+    {
+        using var fresh = new FreshReader(TodayModels.Path("qwen35"));
+        await using var expert = await Session.LoadAsync(TodayModels.Path("qwen35"), Options with { CacheBytes = 0 });
+        var (random, state, text) = (new Random(3), expert.Model.Plan.StateBytes, Array.Empty<int>());
+        for (var turn = 1; turn <= 20; turn++)
+        {
+            await AskAsync(expert, fresh, text = [.. text, .. fresh.Message(random, 30)]);
+            Assert.InRange(expert.UsedBytes - expert.Card.MemoryBytes, Math.Min(turn, 7) * state, 8 * (state * 65 / 64 + 2048 * sizeof(int)));
+        }
+    }
+
+    /// <summary>Each session's continuation moves its window on, and the others' decodes look for cells meanwhile.</summary>
+    [SkippableFact, Trait("Tier", "CI")]
+    public async Task Rejected_drafts_of_several_sessions_never_cost_their_windows()
+    {
+        using var fresh = new FreshReader(TodayModels.Path("gpt-oss"));
+        await using var expert = await Session.LoadAsync(TodayModels.Path("gpt-oss"), Options);
+        var random = new Random(4);
+        var chats = Enumerable.Range(0, 4).Select(n => (Session: new Session(expert), Text: fresh.Message(random, 200 + 50 * n).ToList())).ToArray();
+        foreach (var (session, text) in chats)
+            await session.StepAsync(0, [.. text]);
+        for (var round = 0; round < 400; round++)
+        {
+            var (session, text) = chats[random.Next(chats.Length)];
+            var tokens = random.GetItems(fresh.Letters, 1 + StepLimits.Drafts);
+            Assert.Equal(StepStatus.Ok, (await session.StepAsync(text.Count, tokens, StepLimits.Drafts, continuation: 4)).Status);
+            text.AddRange(tokens[..random.Next(1, tokens.Length)]);
+        }
+    }
+
+    [SkippableFact, Trait("Tier", "CI")]
+    public async Task The_longest_context_fits_after_many_sessions_without_room_for_a_copy_of_the_cache()
+    {
+        var path = TodayModels.Path("gemma3");
+        using var fresh = new FreshReader(path);
+        long budget;
+        await using (var unlimited = await Session.LoadAsync(path, Options))
+            budget = unlimited.Model.Plan.BytesWith(8192, 4) + (64 << 10);
+        await using var expert = await Session.LoadAsync(path, Options with { MemoryBudget = budget, MaxContext = 8192 });
+        var random = new Random(5);
+        var sessions = Enumerable.Range(0, 5).Select(_ => new Session(expert)).ToArray();
+        foreach (var session in sessions)
+            Assert.Equal(StepStatus.Ok, (await session.StepAsync(0, fresh.Message(random, 30))).Status);
+        Array.ForEach(sessions, session => session.Release());
+
+        await AskAsync(expert, fresh, fresh.Message(random, 4500), answer: 8192 - 4500);
+        Assert.InRange(expert.UsedBytes, expert.Card.MemoryBytes, budget);
+    }
+
+    /// <param name="answer">Tokens that the session adds before it ends.</param>
+    /// <returns>The tokens of the prompt that were decoded.</returns>
+    private static async Task<long> AskAsync(LlamaExpert expert, FreshReader fresh, int[] prompt, int answer = 0)
+    {
+        var (session, before) = (new Session(expert), expert.DecodedTokens);
+        var reply = await session.StepAsync(0, prompt);
+        var decoded = expert.DecodedTokens - before;
+        Session.AssertNear(fresh.LastRows(prompt)[0], reply.Distributions[0]);
+        Assert.Equal(prompt.Length - decoded, reply.Cached);
+        if (answer > 0)
+        {
+            var tokens = fresh.Message(new(answer), answer);
+            Assert.Equal(StepStatus.Ok, (await session.StepAsync(prompt.Length, tokens)).Status);
+            Assert.Equal(decoded + answer, expert.DecodedTokens - before);
+        }
+        session.Release();
+        return decoded;
+    }
+}

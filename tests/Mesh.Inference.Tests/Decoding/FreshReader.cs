@@ -1,0 +1,67 @@
+using Mesh.Inference.Decoding;
+using Mesh.Inference.Native;
+
+namespace Mesh.Inference.Tests.Decoding;
+
+/// <summary>The reference for long texts: an empty context that keeps every position, and reads the whole text each time.</summary>
+internal sealed class FreshReader : IDisposable
+{
+    private const int Cells = 8192, BatchTokens = 512;
+    private readonly ModelHandle _model;
+    private readonly ContextHandle _context;
+    private readonly BatchBuffer _batch = new(BatchTokens);
+    private readonly int _vocabulary;
+
+    public FreshReader(string path)
+    {
+        _model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
+        _context = ContextHandle.Create(_model, ContextHandle.DefaultParams() with { Cells = Cells, Threads = 1, BatchThreads = 1, SwaFull = 1 });
+        _vocabulary = Vocabulary.llama_vocab_n_tokens(_model.Vocabulary);
+        EndOfMessage = Vocabulary.llama_vocab_eos(_model.Vocabulary);
+        Letters = [.. Enumerable.Range('a', 26).Select(letter => TokenOf((byte)letter))];
+    }
+
+    public int EndOfMessage { get; }
+
+    /// <summary>The tokens of a to z.</summary>
+    public int[] Letters { get; }
+
+    /// <summary>Natural log-probabilities of every token after each of the text's last tokens.</summary>
+    public double[][] LastRows(ReadOnlySpan<int> text, int count = 1)
+    {
+        var rows = new List<double[]>();
+        _context.Clear();
+        for (var from = 0; from < text.Length; from += BatchTokens)
+        {
+            _batch.Clear();
+            for (var position = from; position < Math.Min(text.Length, from + BatchTokens); position++)
+                _batch.Add(text[position], position, 0, output: position >= text.Length - count);
+            Assert.Equal(DecodeResult.Ok, _context.Decode(_batch.Native));
+            for (var i = 0; i < _batch.Count; i++)
+                if (_batch.HasOutput(i))
+                    rows.Add(BareLoop.LogSoftmax(_context.Logits(i, _vocabulary)));
+        }
+        return [.. rows];
+    }
+
+    /// <summary>A message with its end. Each has letters of its own, so that the loss of a part changes what follows.</summary>
+    public int[] Message(Random random, int tokens)
+    {
+        var letters = random.GetItems(Letters, 4);
+        return [.. random.GetItems(letters, tokens - 2), EndOfMessage, Letters[0]];
+    }
+
+    public void Dispose()
+    {
+        _batch.Dispose();
+        _context.Dispose();
+        _model.Dispose();
+    }
+
+    private unsafe int TokenOf(byte letter)
+    {
+        var token = -1;
+        Assert.Equal(1, Vocabulary.llama_tokenize(_model.Vocabulary, &letter, 1, &token, 1, 0, 0));
+        return token;
+    }
+}

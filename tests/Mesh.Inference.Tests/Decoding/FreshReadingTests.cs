@@ -1,0 +1,196 @@
+using Mesh.Contracts.Steps;
+using Mesh.Inference.Tests.Gguf;
+using Mesh.Testing;
+using Mesh.Testing.Models;
+
+namespace Mesh.Inference.Tests.Decoding;
+
+/// <summary>Whatever sessions do to an expert's cache, every answer is that of a fresh reading.</summary>
+public sealed class FreshReadingTests
+{
+    public static TheoryData<string, int> AllFamilies()
+    {
+        var cases = new TheoryData<string, int>();
+        foreach (var family in TodayModels.Families)
+            for (var seed = 3; seed <= 6; seed++)
+                cases.Add(family, seed);
+        return cases;
+    }
+
+    [SkippableTheory, Trait("Tier", "CI")]
+    [InlineData("gpt-oss", 1), InlineData("gemma4", 2), InlineData("qwen35", 1), InlineData("lfm2", 2), InlineData("glm-4.7-flash", 2)]
+    public Task Random_steps_answer_as_a_fresh_reading(string family, int seed) => Traffic.PlayAsync(family, seed);
+
+    [SkippableTheory, MemberData(nameof(AllFamilies)), Trait("Tier", "Full")]
+    public Task Random_steps_answer_as_a_fresh_reading_in_every_family(string family, int seed) => Traffic.PlayAsync(family, seed);
+
+    /// <summary>Sessions as routers drive them, several at once. Even seeds have so little memory that caches are evicted, and copied through a file.</summary>
+    private sealed class Traffic(string path, int seed, FreshReader fresh, string folder) : IAsyncDisposable
+    {
+        /// <summary>Rounding stays below 0.07 in these models, and a hole in a window makes whole nats.</summary>
+        private const double Rounding = 0.15;
+
+        private const int Rounds = 40, MaxSessions = 6, MaxTokens = 1700;
+
+        private readonly Random _random = new(seed);
+        private readonly List<Chat> _chats = [];
+        private readonly List<int[]> _texts = [];
+        private LlamaExpert _expert = null!;
+        private InferenceOptions _options = new() { Threads = 1, PromptCacheFolder = folder };
+        private int _compared, _cached;
+
+        public static async Task PlayAsync(string family, int seed)
+        {
+            // With a shorter window, short texts pass through several.
+            var model = TodayModels.Path(family);
+            var isGemma = family.StartsWith("gemma", StringComparison.Ordinal);
+            using var file = new TemporaryFile().Write(isGemma ? new GgufBytes(model).With($"{family}.attention.sliding_window", 192u) : File.ReadAllBytes(model));
+            using var folder = new TemporaryFolder();
+            using var fresh = new FreshReader(file.Path);
+            await using var traffic = new Traffic(file.Path, seed, fresh, folder.Path);
+            await traffic.PlayAsync();
+        }
+
+        public ValueTask DisposeAsync() => _expert.DisposeAsync();
+
+        private async Task PlayAsync()
+        {
+            _expert = await Session.LoadAsync(path, _options);
+            if (seed % 2 == 0)
+            {
+                var plan = _expert.Model.Plan;
+                _options = _options with { MemoryBudget = plan.BytesWith(4096, 4) + 2 * plan.StateBytes };
+                await RestartAsync();
+            }
+            int[][] systems = [fresh.Message(_random, 150), fresh.Message(_random, 600)];
+            for (var round = 0; round < Rounds; round++)
+            {
+                if (round == Rounds * 2 / 3)
+                    await RestartAsync();
+                foreach (var ended in _chats.Where(chat => _random.Next(5) == 0 || chat.Text.Count > MaxTokens || round % 16 == 15).ToArray())
+                    End(ended);
+                var steps = _chats.Where(_ => _random.Next(3) > 0).Select(Next).ToList();
+                for (var count = _random.Next(round % 8 == 7 ? 5 : 2); count > 0 && _chats.Count < MaxSessions; count--)
+                    steps.Add(Begin(systems));
+                foreach (var step in await Task.WhenAll(steps.Select(AskAsync)))
+                    Compare(step, round);
+                if (_options.MemoryBudget > 0)
+                    Assert.InRange(_expert.UsedBytes, 1, _options.MemoryBudget);
+            }
+            Assert.InRange(_compared, Rounds / 2, int.MaxValue);
+            Assert.InRange(_cached, 1, int.MaxValue);
+        }
+
+        /// <summary>Open sessions go on at an expert that knows nothing of them, as after a failover.</summary>
+        private async Task RestartAsync()
+        {
+            await _expert.DisposeAsync();
+            _expert = await Session.LoadAsync(path, _options);
+            _chats.ForEach(chat => chat.Session = new(_expert));
+        }
+
+        private void End(Chat chat)
+        {
+            chat.Session.Release();
+            _chats.Remove(chat);
+            _texts.Add([.. chat.Text]);
+        }
+
+        /// <summary>A new conversation, a retry, a next turn, or an edit anywhere.</summary>
+        private Step Begin(int[][] systems)
+        {
+            var earlier = _texts.Count == 0 ? systems[1] : _texts[^(1 + _random.Next(Math.Min(_texts.Count, 8)))];
+            var question = fresh.Message(_random, _random.Next(3) == 0 ? _random.Next(200, 600) : _random.Next(6, 60));
+            int[] prompt = _random.Next(7) switch
+            {
+                0 => question,
+                1 or 2 => [.. systems[_random.Next(systems.Length)], .. question],
+                3 => earlier,
+                4 => [.. earlier, .. question],
+                5 => [.. earlier[..Math.Max(0, earlier.Length - _random.Next(6))], .. question],
+                _ => [.. earlier[.._random.Next(earlier.Length)], .. question],
+            };
+            prompt = prompt[..Math.Min(prompt.Length, MaxTokens)];
+            _texts.Add(prompt);
+            _chats.Add(new(new(_expert), [.. prompt]));
+            return new(_chats[^1], From: 0, Scores: _random.Next(4) == 0 ? Math.Min(prompt.Length - 1, 40) : 0, IsCancelled: _random.Next(5) == 0);
+        }
+
+        /// <summary>After the last step's drafts were rejected or not: a roll-back, drafts with a continuation, a long or a short step.</summary>
+        private Step Next(Chat chat)
+        {
+            var kind = _random.Next(8);
+            var kept = Math.Max(1, chat.Text.Count - _random.Next(1 + (kind == 0 ? 400 : chat.Drafts)));
+            chat.Text.RemoveRange(kept, chat.Text.Count - kept);
+            chat.Drafts = kind is 1 or 2 or 3 ? _random.Next(1, StepLimits.Drafts + 1) : 0;
+            chat.Text.AddRange(kind == 4 ? fresh.Message(_random, _random.Next(100, 400)) : _random.GetItems(fresh.Letters, 1 + chat.Drafts));
+            return new(chat, kept, Continuation: kind is 2 or 5 ? _random.Next(1, StepLimits.Drafts + 1) : 0, IsCancelled: kind == 4 && _random.Next(2) == 0);
+        }
+
+        /// <returns>Null: the expert has no room for it now.</returns>
+        private async Task<Step?> AskAsync(Step step)
+        {
+            var (chat, from) = (step.Chat, step.From);
+            if (step.IsCancelled)
+                await CancelAsync(chat, from);
+            for (; ; )
+            {
+                var reply = await chat.Session.StepAsync(from, [.. chat.Text[from..]], chat.Drafts, step.Scores, step.Continuation);
+                if (reply.Status == StepStatus.Busy && _options.MemoryBudget > 0)
+                    return null;
+                if (reply.Status != StepStatus.NeedFrom)
+                {
+                    Assert.Equal(StepStatus.Ok, reply.Status);
+                    return step;
+                }
+                Assert.InRange(reply.NeedFrom, 0, from - 1);
+                from = reply.NeedFrom;
+            }
+        }
+
+        /// <summary>Once the expert has begun to compute, so that it mostly hits a batch.</summary>
+        private async Task CancelAsync(Chat chat, int from)
+        {
+            using var cancellation = new CancellationTokenSource();
+            var before = _expert.DecodedTokens;
+            Task asking = chat.Session.StepAsync(from, [.. chat.Text[from..]], cancellationToken: cancellation.Token);
+            while (!asking.IsCompleted && _expert.DecodedTokens == before)
+                await Task.Yield();
+            await Task.Delay(1, CancellationToken.None);
+            await cancellation.CancelAsync();
+            await asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            Assert.True(asking.IsCanceled || chat.Session.Reply.Status != StepStatus.Failed);
+        }
+
+        private void Compare(Step? step, int round)
+        {
+            if (step is null)
+                return;
+            var (reply, text) = (step.Chat.Session.Reply, step.Chat.Text.ToArray());
+            var rows = fresh.LastRows(text, 1 + Math.Max(step.Chat.Drafts, step.Scores));
+            Assert.Equal((1 + step.Chat.Drafts, step.Scores), (reply.Distributions.Length, reply.Scores.Length));
+            var off = 0d;
+            for (var i = 1; i <= reply.Distributions.Length; i++)
+                for (var entry = 0; entry < reply.Distributions[^i].Count; entry++)
+                    if (rows[^i][reply.Distributions[^i].Ids[entry]] is var right and > -5)
+                        off = Math.Max(off, Math.Abs(right - reply.Distributions[^i].LogProbabilities[entry]));
+            for (var i = 1; i <= step.Scores; i++)
+                if (rows[^(i + 1)][text[^i]] is var right and > -5)
+                    off = Math.Max(off, Math.Abs(right - reply.Scores[^i]));
+            Assert.True(off <= Rounding, $"Round {round}: {text.Length} tokens from {step.From}, {reply.Cached} cached, are off by {off:0.00}.");
+            (_compared, _cached) = (_compared + 1, _cached + reply.Cached);
+        }
+
+        private sealed record Step(Chat Chat, int From, int Scores = 0, int Continuation = 0, bool IsCancelled = false);
+
+        private sealed class Chat(Session session, List<int> text)
+        {
+            public Session Session { get; set; } = session;
+
+            public List<int> Text => text;
+
+            /// <summary>Of its last step, at the end of the text.</summary>
+            public int Drafts { get; set; }
+        }
+    }
+}
