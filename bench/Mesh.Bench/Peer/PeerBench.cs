@@ -13,13 +13,14 @@ internal static class PeerBench
         It also starts the mesh with plain `dotnet run`, and llama-server with n-gram drafting. Figures are medians of the rounds, with the lowest and highest.
         It needs llama-server on the PATH, or the command that starts it in MESH_PEER.
         rounds: 1 to 50, default 3. model: GGUF files; default MESH_BENCH_MODEL.
-        llama-1b, llama-8b, qwen-0.6b and qwen-4b name random weights of that size. They need ../shared/families/full-size, which is not in the repository.
+        llama-1b, llama-8b, qwen-0.6b, qwen-4b, qwen35-2b (hybrid) and gemma3-1b (sliding window) name random weights of that shape.
+        They need ../shared/families, which is not in the repository.
         --gpu: all layers on the GPU on both sides. It needs a llama-server that is built for the GPU.
         """;
 
     private const string Mesh = "mesh", Peer = "llama-server", PlainRun = "plain `dotnet run`", Drafting = "llama-server drafts n-grams";
 
-    private static readonly string[] Shapes = ["llama-1b", "llama-8b", "qwen-0.6b", "qwen-4b"];
+    private static readonly string[] Shapes = ["llama-1b", "llama-8b", "qwen-0.6b", "qwen-4b", RandomModel.Hybrid, RandomModel.Sliding];
     private static readonly string[] Run = ["dotnet", "run", "--project", "AppHost"];
 
     private static readonly Row[] Rows =
@@ -28,6 +29,8 @@ internal static class PeerBench
         new(UserRound.Warm, "0.9", (ours, theirs) => ours >= 0.9 * theirs),
         new(UserRound.Cold, "0.6", (ours, theirs) => ours >= 0.6 * theirs),
         new(UserRound.Cold, Ours: PlainRun),
+        new(UserRound.Tenth, "0.95", (ours, theirs) => ours >= 0.95 * theirs),
+        new(UserRound.TenthRead, "no more", (ours, theirs) => ours <= theirs),
         new(UserRound.Eight, "0.9", (ours, theirs) => ours >= 0.9 * theirs),
         new(UserRound.Rewrite, "1.3", (ours, theirs) => ours >= 1.3 * theirs),
         new(UserRound.Rewrite, Theirs: Drafting),

@@ -88,9 +88,14 @@ internal sealed class Server : IAsyncDisposable
     /// <summary>Seconds for a greedy answer of exactly so many tokens, its prompt included.</summary>
     /// <param name="drafts">False turns the mesh's speculation off.</param>
     /// <param name="keepAlive">Seconds; negative is for ever.</param>
-    public async Task<double> AskAsync(string text, int tokens, string? system = null, bool drafts = true, string? model = null, int? keepAlive = null)
+    public async Task<double> AskAsync(string text, int tokens, string? system = null, bool drafts = true, string? model = null, int? keepAlive = null) =>
+        (await AskAsync(system is null ? [("user", text)] : [("system", system), ("user", text)], tokens, drafts, model, keepAlive)).Seconds;
+
+    /// <summary>The same for a conversation, with the tokens of its prompt that were not cached.</summary>
+    public async Task<(double Seconds, int Computed)> AskAsync(
+        IReadOnlyList<(string Role, string Content)> conversation, int tokens, bool drafts = true, string? model = null, int? keepAlive = null)
     {
-        object[] messages = [.. system is null ? [] : new[] { new { role = "system", content = system } }, new { role = "user", content = text }];
+        var messages = conversation.Select(message => new { role = message.Role, content = message.Content });
         var request = new Dictionary<string, object> { ["temperature"] = 0, ["max_tokens"] = tokens, ["ignore_eos"] = true, ["messages"] = messages };
         if (model is not null)
             request["model"] = model;
@@ -101,8 +106,10 @@ internal sealed class Server : IAsyncDisposable
         var clock = Stopwatch.StartNew();
         using var response = await _client.PostAsJsonAsync("/v1/chat/completions", request);
         var answer = await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
-        var made = answer.GetProperty("usage").GetProperty("completion_tokens").GetInt32();
-        return made == tokens ? clock.Elapsed.TotalSeconds : throw new BenchException($"{_client.BaseAddress} made {made} tokens instead of {tokens}.");
+        var (seconds, usage) = (clock.Elapsed.TotalSeconds, answer.GetProperty("usage"));
+        var made = usage.GetProperty("completion_tokens").GetInt32();
+        var cached = usage.TryGetProperty("prompt_tokens_details", out var details) ? details.GetProperty("cached_tokens").GetInt32() : 0;
+        return made == tokens ? (seconds, usage.GetProperty("prompt_tokens").GetInt32() - cached) : throw new BenchException($"{_client.BaseAddress} made {made} tokens instead of {tokens}.");
     }
 
     /// <summary>Private megabytes (Pss_Anon) and processor seconds of all its processes. Only Linux tells; elsewhere they are NaN.</summary>

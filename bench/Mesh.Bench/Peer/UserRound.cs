@@ -9,6 +9,7 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
 {
     public const string Start = "from the start to an answer, s", Cold = "tokens/s, first answer after the start", Warm = "tokens/s, warm",
         Known = "first token behind a known system text, ms", Rewrite = "tokens/s, rewriting a given text", Code = "tokens/s, asked to rewrite code",
+        Tenth = "tokens/s, tenth turn of a conversation", TenthRead = "prompt tokens computed in the tenth turn",
         Eight = "tokens/s, eight at once", Memory = "private memory of all processes, MB", Idle = "idle, % of a core";
 
     private const string Text = "The old mill stands at the bend of the river, a short walk from the village. It was built of grey stone more than two hundred years ago, and for "
@@ -41,6 +42,7 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
         add(Known, 1000 * await MedianAsync(5, n => server.AskAsync($"Write about night {n}.", 1, Rules)));
         if (isTrained)
             await RewriteAsync();
+        await TalkAsync();
         var clock = Stopwatch.StartNew();
         await Task.WhenAll(Enumerable.Range(0, 8).Select(n => server.AskAsync($"Write about town {n}.", _tokens)));
         add(Eight, 8 * _tokens / clock.Elapsed.TotalSeconds);
@@ -62,6 +64,27 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
     public static string TextPrompt(int n) => $"{Edits[n % Edits.Length]}\n\n{Text}";
 
     public static string CodePrompt(int n) => $"Repeat this code, with the name {Names[n % Names.Length]} in place of total.\n\n{Functions}";
+
+    /// <summary>Both servers get the same history of about 900 tokens. So it has given answers instead of their own, and each turn computes the last answer again.</summary>
+    private async Task TalkAsync()
+    {
+        const int Conversations = 3, Turns = 10, EarlyTokens = 4;
+        var (sentences, last) = (Text.Split(". "), new List<(double Seconds, int Computed)>());
+        for (var n = 0; n < Conversations; n++)
+        {
+            List<(string Role, string Content)> messages = [("system", Text)];
+            for (var turn = 1; turn <= Turns; turn++)
+            {
+                messages.Add(("user", $"This is question {turn} of visitor {n}. What else should one know about the mill, the river and the village before going there?"));
+                var answer = await server.AskAsync(messages, turn == Turns ? _tokens : EarlyTokens);
+                messages.Add(("assistant", $"{sentences[turn % sentences.Length]}. {sentences[(turn + 1) % sentences.Length]}."));
+                if (turn == Turns)
+                    last.Add(answer);
+            }
+        }
+        add(Tenth, _tokens / last.Select(answer => answer.Seconds).Median());
+        add(TenthRead, last.Select(answer => (double)answer.Computed).Median());
+    }
 
     private static async Task<double> MedianAsync(int count, Func<int, Task<double>> measure)
     {
