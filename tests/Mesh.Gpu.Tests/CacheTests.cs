@@ -71,6 +71,28 @@ public sealed class CacheTests
     }
 
     [SkippableFact]
+    public async Task A_KV_cache_returns_to_the_GPU_after_a_long_conversation()
+    {
+        using var file = new TemporaryFile().Write(new GgufBytes(Checkout.Model("scripture")).With("llama.context_length", 16_384u));
+        var (spec, log) = (Spec(file.Path), new FakeLogger());
+        await using var gpu = await OnGpuAsync(spec, logger: log);
+        await using var cpu = await OnCpuAsync(spec);
+        // Others take all that is left once this expert has room for its first cache only.
+        var (claims, device, plan) = (GpuClaims.Open(null, TimeProvider.System), GpuDevices.All[0], gpu.Model.Plan);
+        gpu.Model.Options.GpuCache!.Hold(plan.FirstCells, plan.FirstSequences);
+        using var others = claims.Add(device.Id, GpuDevice.BudgetOf(device.TotalBytes, 0) - claims.On(device.Id));
+
+        using (var longChat = new Chat(gpu))
+            await longChat.AddAsync(Chat.Text("scripture", plan.FirstCells + 1));
+        Assert.True(SaysMainMemory(log));
+        using var shortChat = new Chat(gpu);
+        await shortChat.AddAsync(Chat.Text("scripture", 34, skip: 100));
+
+        Assert.Equal("The KV cache is on the GPU again.", log.Collector.GetSnapshot().Last(line => line.Message.Contains("KV cache", StringComparison.Ordinal)).Message);
+        await Band.AssertWithinAsync(shortChat.Steps, cpu);
+    }
+
+    [SkippableFact]
     public async Task A_prompt_cache_that_the_GPU_saved_is_used_there_after_a_restart_and_not_on_the_CPU()
     {
         const int System = 130, Question = 17;

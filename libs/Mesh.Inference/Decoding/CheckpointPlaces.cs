@@ -7,7 +7,8 @@ namespace Mesh.Inference.Decoding;
 /// messages by the tokens that end them.
 /// </summary>
 /// <param name="endsMessage">Whether a token is the end of a message.</param>
-internal sealed class CheckpointPlaces(Func<int, bool> endsMessage)
+/// <param name="hasPreamble">The template writes a message of its own before the system prompt, and adds a line to it where there are tools.</param>
+internal sealed class CheckpointPlaces(Func<int, bool> endsMessage, bool hasPreamble)
 {
     /// <summary>A template ends a prompt with up to so many tokens that the same place lacks in the next turn, such as an empty reasoning block.</summary>
     private const int Opening = 4;
@@ -18,9 +19,6 @@ internal sealed class CheckpointPlaces(Func<int, bool> endsMessage)
     /// <summary>The end token and the next one, a line break or the next message's mark, are the same whatever message follows.</summary>
     private const int Separator = 2;
 
-    /// <summary>Messages at the start that many conversations share: a system prompt, and in some families the developer's.</summary>
-    private const int Shared = 2;
-
     /// <summary>Between checkpoints in the middle of a long conversation.</summary>
     private const int Spacing = 8192;
 
@@ -29,7 +27,7 @@ internal sealed class CheckpointPlaces(Func<int, bool> endsMessage)
 
     public static unsafe CheckpointPlaces Of(ModelHandle model)
     {
-        // gpt-oss ends its messages with a token that does not end an answer.
+        // gpt-oss has a preamble, and ends its messages with a token that does not end an answer.
         var (text, vocabulary, end) = ("<|end|>"u8.ToArray(), model.Vocabulary, -1);
         fixed (byte* bytes = text)
         {
@@ -37,7 +35,7 @@ internal sealed class CheckpointPlaces(Func<int, bool> endsMessage)
             if (Vocabulary.llama_tokenize(vocabulary, bytes, text.Length, &token, 1, addSpecial: 0, parseSpecial: 1) == 1)
                 end = token;
         }
-        return new(token => token == end || Vocabulary.llama_vocab_is_eog(vocabulary, token) != 0);
+        return new(token => token == end || Vocabulary.llama_vocab_is_eog(vocabulary, token) != 0, hasPreamble: end >= 0);
     }
 
     /// <summary>Lists the lengths at which a prompt's state is worth saving, in ascending order and each once. All are above 0 and below the prompt's length.</summary>
@@ -54,9 +52,12 @@ internal sealed class CheckpointPlaces(Func<int, bool> endsMessage)
         {
             if (!endsMessage(prompt[i]))
                 continue;
-            // The last end is left out: the answer begins there.
-            if (ends > 0 && (ends <= Shared || previous - spaced >= Spacing))
+            // After the system prompt, and now and then. The last end is left out: the answer begins there.
+            if (ends == (hasPreamble ? 2 : 1) || previous - spaced >= Spacing)
                 Add(spaced = previous);
+            // The preamble's last token may merge with what is added.
+            if (ends == 0 && hasPreamble)
+                Add(i - 1);
             (ends, beforePrevious, previous) = (ends + 1, previous, i + Separator);
         }
         Add(beforePrevious);

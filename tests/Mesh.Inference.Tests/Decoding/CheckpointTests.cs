@@ -13,20 +13,21 @@ public sealed class CheckpointTests
     private static readonly InferenceOptions Options = new() { Threads = 1 };
 
     [Fact]
-    public void A_prompt_gets_checkpoints_after_its_first_messages_before_its_last_and_near_its_end()
+    public void A_prompt_gets_checkpoints_after_its_system_prompt_before_its_last_and_near_its_end()
     {
         int[] prompt = [.. Message(100), .. Message(200), .. Message(300), .. Message(400), .. Message(1000), 1, 1, 1];
-        Assert.Equal([100, 300, 1000, 1487, 1999], Places(prompt, from: 0, common: 0));
-        Assert.Equal([100, 300, 1000, 1699, 1999], Places(prompt, from: 1500, common: 1700));
+        Assert.Equal([100, 1000, 1487, 1999], Places(prompt, from: 0, common: 0));
+        Assert.Equal([97, 300, 1000, 1487, 1999], Places(prompt, from: 0, common: 0, hasPreamble: true));
+        Assert.Equal([100, 1000, 1699, 1999], Places(prompt, from: 1500, common: 1700));
         Assert.Equal([], Places(Message(19), from: 0, common: 0));
-        Assert.Equal([1000, 2000, 11_000, 19_000, 19_484, 19_996], Places([.. Enumerable.Repeat(Message(1000), 20).SelectMany(tokens => tokens)], from: 0, common: 0));
+        Assert.Equal([1000, 10_000, 19_000, 19_484, 19_996], Places([.. Enumerable.Repeat(Message(1000), 20).SelectMany(tokens => tokens)], from: 0, common: 0));
 
         static int[] Message(int tokens) => [.. Enumerable.Repeat(1, tokens - 2), 0, 1];
 
-        static List<int> Places(int[] prompt, int from, int common)
+        static List<int> Places(int[] prompt, int from, int common, bool hasPreamble = false)
         {
             var places = new List<int>();
-            new CheckpointPlaces(token => token == 0).Find(prompt, from, common, places);
+            new CheckpointPlaces(token => token == 0, hasPreamble).Find(prompt, from, common, places);
             return places;
         }
     }
@@ -44,7 +45,7 @@ public sealed class CheckpointTests
         using var fresh = new FreshReader(TodayModels.Path(family));
         await using var expert = await Session.LoadAsync(TodayModels.Path(family), Options);
         var random = new Random(1);
-        int[] system = fresh.Message(random, 700), opening = fresh.Letters[..4], first = [.. system, .. fresh.Message(random, 300)];
+        int[] system = SystemPrompt(family, fresh, random), opening = fresh.Letters[..4], first = [.. system, .. fresh.Message(random, 300)];
         Assert.Equal(1004, await AskAsync(expert, fresh, [.. first, .. opening], answer: 700));
         Assert.InRange(await AskAsync(expert, fresh, [.. first, .. opening], answer: 1200), 1, 4);
         Assert.Equal(4, await AskAsync(expert, fresh, [.. first, .. opening], answer: 1200));
@@ -63,7 +64,7 @@ public sealed class CheckpointTests
         using var folder = new TemporaryFolder();
         using var fresh = new FreshReader(TodayModels.Path(family));
         var (random, options) = (new Random(2), Options with { PromptCacheFolder = folder.Path });
-        int[] system = [.. fresh.Message(random, 700), fresh.Letters[1]];
+        int[] system = [.. SystemPrompt(family, fresh, random), fresh.Letters[1]];
         await using (var expert = await Session.LoadAsync(TodayModels.Path(family), options))
             for (var n = 0; n < 3; n++)
                 await AskAsync(expert, fresh, [.. system, fresh.Letters[n], .. fresh.Message(random, 799)]);
@@ -132,6 +133,9 @@ public sealed class CheckpointTests
         await AskAsync(expert, fresh, fresh.Message(random, 4500), answer: 8192 - 4500);
         Assert.InRange(expert.UsedBytes, expert.Card.MemoryBytes, budget);
     }
+
+    private static int[] SystemPrompt(string family, FreshReader fresh, Random random) =>
+        family == "gpt-oss" ? [.. fresh.Message(random, 100), .. fresh.Message(random, 600)] : fresh.Message(random, 700);
 
     /// <param name="answer">Tokens that the session adds before it ends.</param>
     /// <returns>The tokens of the prompt that were decoded.</returns>
