@@ -49,6 +49,8 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
             var speed = model.Speed ??= plan.Embeddings.IsEncoder ? WarmUp.Run(_embedder) : WarmUp.Run(_lanes[0].Context, model.Weights.IsOnGpu);
             Card = model.Card with
             {
+                // A few architectures compute this length, and their header does not have it.
+                Weights = model.Card.Weights! with { Width = model.Weights.EmbeddingLength },
                 TokensPerSecond = speed.Generated,
                 PromptTokensPerSecond = speed.Prompt,
                 // An architecture that is newer than this code may have a state that its header does not show.

@@ -29,6 +29,10 @@ internal sealed record EmbeddingFacts(Pooling Pooling, bool IsEncoder)
         return new(pooling, IsBidirectional(file, architecture));
     }
 
+    /// <summary>Numbers in an embedding: a model may project its last hidden state to another length.</summary>
+    public static int LengthOf(GgufFile file, ModelFacts facts) =>
+        file.Number($"{facts.Architecture}.embedding_length_out") is > 0 and <= 1 << 17 and var length ? (int)length : facts.Embedding;
+
     /// <summary>Some converters leave the attention out where the architecture has one kind only.</summary>
     private static bool IsBidirectional(GgufFile file, string architecture) =>
         file.Values.GetValueOrDefault($"{architecture}.attention.causal") is false

@@ -71,7 +71,7 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
 
     public int TrainedContext => llama_model_n_ctx_train(this);
 
-    public int EmbeddingLength => llama_model_n_embd(this);
+    public int EmbeddingLength => llama_model_n_embd_out(this);
 
     /// <summary>Scores that a reranker or classifier gives a text.</summary>
     public int Classes => (int)llama_model_n_cls_out(this);
@@ -123,7 +123,7 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     [LibraryImport(LlamaLibrary.Name)] private static partial void llama_model_free(nint model);
     [LibraryImport(LlamaLibrary.Name)] private static partial nint llama_model_get_vocab(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial int llama_model_n_ctx_train(ModelHandle model);
-    [LibraryImport(LlamaLibrary.Name)] private static partial int llama_model_n_embd(ModelHandle model);
+    [LibraryImport(LlamaLibrary.Name)] private static partial int llama_model_n_embd_out(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial uint llama_model_n_cls_out(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial ulong llama_model_size(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial ulong llama_model_n_params(ModelHandle model);

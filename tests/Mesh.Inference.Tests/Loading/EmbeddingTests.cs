@@ -1,9 +1,11 @@
 using System.Numerics.Tensors;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Gguf;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.Tests.Decoding;
 using Mesh.Inference.Tests.Gguf;
+using Mesh.Testing.Models;
 
 namespace Mesh.Inference.Tests.Loading;
 
@@ -26,6 +28,27 @@ public sealed class EmbeddingTests
         Assert.Equal(1, (await expert.EmbedAsync(Text)).Sum(v => v * v), 1e-4);
         Assert.Equal(64, (await expert.EmbedAsync(new int[512])).Length);
         await Assert.ThrowsAsync<ArgumentException>(() => expert.LastStateAsync(Text));
+    }
+
+    /// <summary>As LFM2's ColBERT, which ends with a projection to a shorter vector.</summary>
+    [SkippableFact, Trait("Tier", "CI")]
+    public async Task An_embedding_has_the_length_of_the_output_and_the_card_says_so()
+    {
+        const int Length = 8;
+        var path = TodayModels.Path("lfm2");
+        int[] text = [100, 101, 102];
+        await using var whole = await Session.LoadAsync(path);
+        var width = whole.Card.Weights!.Width;
+        float[] firstNumbers = [.. Enumerable.Range(0, Length * width).Select(i => i / width == i % width ? 1f : 0f)];
+        using var file = new TemporaryFile().Write(new GgufBytes(path).And("lfm2.embedding_length_out", 0u));
+        file.Write(new GgufBytes(file.Path).With("lfm2.embedding_length_out", Length, "dense_2.weight", [(ulong)width, Length], firstNumbers));
+        await using var expert = await Session.LoadAsync(file.Path);
+
+        var (found, expected) = (await expert.EmbedAsync(text), await whole.EmbedAsync(text));
+
+        Assert.Equal((Length, Length, Length), (found.Length, expert.Card.Weights!.Width, ModelHeader.Of(file.Path, TimeProvider.System).Weights.Width));
+        Assert.Equal(1, TensorPrimitives.CosineSimilarity<float>(found, expected.AsSpan(0, Length)), 1e-3);
+        Assert.All((await expert.StatesAsync([text]))[0], state => Assert.Equal(Length, state.Length));
     }
 
     [Fact]
