@@ -51,6 +51,7 @@ internal static class MachineStatus
         TokensPerSecond = Clamp(card.TokensPerSecond, MostSpeed),
         PromptTokensPerSecond = Clamp(card.PromptTokensPerSecond, MostSpeed),
         Threads = Math.Clamp(card.Threads, 0, MostCount),
+        Sampling = card.Sampling?.Checked(card.VocabularySize),
         DraftCost = Clamp(card.DraftCost, 1),
         Offload = card.Offload is { } offload ? Clean(offload) : null,
     };

@@ -205,6 +205,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         && request.Drafts >= 0 && request.Drafts < request.TokenCount && request.Drafts <= StepLimits.Drafts
         && request.Scores >= 0 && request.Scores <= request.TokenCount
         && request.Continuation is >= 0 and <= StepLimits.Drafts && request.DraftTemperature is >= 0f and <= StepLimits.Temperature
+        && request.Biases.Ids is [] or [>= 0, ..]
         && request.Tokens.IndexOfAnyExceptInRange(0, Card.VocabularySize - 1) < 0;
 
     /// <summary>The lanes first, the model last: each uses the next.</summary>

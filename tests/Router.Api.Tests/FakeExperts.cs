@@ -118,6 +118,8 @@ internal sealed partial class FakeExperts : IExpertDirectory, IExpertFamily, IEm
 
     public void Offload(string name, Offload offload) => Set(_known[ExpertId.Parse(name)] with { Model = Card(name) with { Offload = offload } });
 
+    public void Change(string name, Func<ModelCard, ModelCard> change) => Set(_known[ExpertId.Parse(name)] with { Model = change(_known[ExpertId.Parse(name)].Model!) });
+
     public void Progress(string name, float progress) => Set(_known[ExpertId.Parse(name)] with { Progress = progress });
 
     public void Align(string name, Alignment? alignment) => Set(_known[ExpertId.Parse(name)] with { Alignment = alignment });

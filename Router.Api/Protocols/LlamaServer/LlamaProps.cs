@@ -3,7 +3,9 @@ using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Sampling;
 using Mesh.Pools;
+using Mesh.Serving.Requests;
 using Mesh.Templates;
 using Microsoft.Extensions.Options;
 using Router.Api.Http.Json;
@@ -26,7 +28,7 @@ internal static class LlamaProps
             json.WriteStartObject();
             json.WriteStartObject("default_generation_settings"u8);
             json.WriteStartObject("params"u8);
-            SamplingJson.Write(json, new() { Temperature = 1, MinP = (float)limits.Value.MinP });
+            SamplingJson.Write(json, SamplingDefaults.Apply(new() { Unset = SamplingFields.All, MinP = (float)limits.Value.MinP }, lease));
             json.WriteEndObject();
             json.WriteNumber("n_ctx"u8, ContextWindow.Of(lease.Cards));
             json.WriteEndObject();

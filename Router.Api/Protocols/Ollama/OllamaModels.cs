@@ -5,6 +5,7 @@ using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Pools;
 using Mesh.Pools.Memory;
+using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 
@@ -53,8 +54,9 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
             json.WriteStartObject();
             json.WriteString("template"u8, lease.Card?.EmbeddingsOnly == true ? "" : lease.Tokenizer.ChatTemplate);
             // The mesh has none of these, and some clients need them to be strings.
-            foreach (var absent in (string[])["license", "modelfile", "parameters"])
+            foreach (var absent in (string[])["license", "modelfile"])
                 json.WriteString(absent, "");
+            json.WriteString("parameters"u8, OllamaOptions.Describe(SamplingDefaults.Of(lease)));
             WriteDetails(json, model);
             json.WriteStartObject("model_info"u8);
             json.WriteString("general.architecture"u8, architecture);

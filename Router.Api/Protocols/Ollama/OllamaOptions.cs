@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Sampling;
 using Router.Api.Protocols.Reading;
@@ -16,6 +17,8 @@ internal readonly struct OllamaOptions(JsonFields? options, RouterOptions limits
 
     public SamplingOptions Sampling => new()
     {
+        Unset = Unset("temperature", SamplingFields.Temperature) | Unset("top_k", SamplingFields.TopK) | Unset("top_p", SamplingFields.TopP) | Unset("min_p", SamplingFields.MinP)
+            | Unset("repeat_penalty", SamplingFields.RepetitionPenalty) | Unset("repeat_last_n", SamplingFields.PenaltyWindow),
         Temperature = Within("temperature", 0, 2) ?? 0.8f,
         TopK = (int)(Within("top_k", 0, MaxCount) ?? 40),
         TopP = Within("top_p", 1e-6, 1) ?? 0.9f,
@@ -37,6 +40,19 @@ internal readonly struct OllamaOptions(JsonFields? options, RouterOptions limits
             .Where(one => one.Item.ValueKind != JsonValueKind.String || !one.Item.ValueEquals(""))
             .Select(one => SettingsReader.ReadStop(one.Item, $"options.stop[{one.Index}]"))]
         : [];
+
+    /// <summary>A model's defaults as <c>/api/show</c> lists them: a name and a value on each line.</summary>
+    public static string Describe(ModelSampling? file)
+    {
+        (string Name, IFormattable? Value)[] all =
+        [
+            ("min_p", file?.MinP), ("repeat_last_n", file?.PenaltyWindow), ("repeat_penalty", file?.RepetitionPenalty),
+            ("temperature", file?.Temperature), ("top_k", file?.TopK), ("top_p", file?.TopP),
+        ];
+        return string.Join('\n', all.Where(one => one.Value is not null).Select(one => FormattableString.Invariant($"{one.Name,-30} {one.Value}")));
+    }
+
+    private SamplingFields Unset(string name, SamplingFields field) => Number(name) is null ? field : SamplingFields.None;
 
     private double? Number(string name) => options?.Number(name, double.MinValue, double.MaxValue);
 

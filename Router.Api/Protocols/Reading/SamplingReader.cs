@@ -17,23 +17,28 @@ internal static class SamplingReader
     public static SamplingOptions Read(in JsonFields body, double defaultMinP)
     {
         var (topP, topK, window, seed) = (Field.In(body, "top_p"), Field.In(body, "top_k"), Field.In(body, "repeat_last_n"), Field.In(body, "seed"));
+        var (temperature, minP, penalty) = (Field.In(body, "temperature"), Field.In(body, "min_p"), Field.In(body, "repetition_penalty", "repeat_penalty"));
         return new()
         {
-            Temperature = (float)(Field.In(body, "temperature").Number(0, 2) ?? 1),
+            Unset = Unset(temperature, SamplingFields.Temperature) | Unset(topK, SamplingFields.TopK) | Unset(topP, SamplingFields.TopP) | Unset(minP, SamplingFields.MinP)
+                | Unset(penalty, SamplingFields.RepetitionPenalty) | Unset(window, SamplingFields.PenaltyWindow),
+            Temperature = (float)(temperature.Number(0, 2) ?? 1),
             TopP = (float)Math.Max(topP.Number(0, 1) ?? 1, LeastTopP),
             TopK = topK.IsNoBound ? 0 : (int)(topK.Integer(0, 1 << 20) ?? 0),
             // Whoever does not say which tokens to leave out does not want those that are one in a thousand: small models say nonsense with them.
-            MinP = (float)(Field.In(body, "min_p").Number(0, 0.999) ?? (topP.IsGiven || topK.IsGiven ? 0 : defaultMinP)),
+            MinP = (float)(minP.Number(0, 0.999) ?? (topP.IsGiven || topK.IsGiven ? 0 : defaultMinP)),
             TypicalP = (float)(Field.In(body, "typical_p", "typ_p", "typical").Number(0, 1) ?? 1),
             TopA = (float)(Field.In(body, "top_a").Number(0, 1) ?? 0),
             Seed = seed.Integer(long.MinValue, long.MaxValue) is { } given && given != AnySeed ? given : null,
             PresencePenalty = (float)(Field.In(body, "presence_penalty").Number(-2, 2) ?? 0),
             FrequencyPenalty = (float)(Field.In(body, "frequency_penalty").Number(-2, 2) ?? 0),
-            RepetitionPenalty = (float)(Field.In(body, "repetition_penalty", "repeat_penalty").Number(LeastRepetitionPenalty, 10) ?? 1),
+            RepetitionPenalty = (float)(penalty.Number(LeastRepetitionPenalty, 10) ?? 1),
             PenaltyWindow = window.IsNoBound ? null : (int?)window.Integer(0, 1 << 20),
             LogitBias = ReadBias(body),
         };
     }
+
+    private static SamplingFields Unset(Field field, SamplingFields name) => field.IsGiven ? SamplingFields.None : name;
 
     /// <summary>Token ids are property names, as OpenAI has them; those outside the vocabulary are refused once it is known.</summary>
     private static Dictionary<int, float>? ReadBias(in JsonFields body)

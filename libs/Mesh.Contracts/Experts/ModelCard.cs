@@ -106,6 +106,14 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepsContinuation { get; init; }
 
+    /// <summary>Its steps may have <see cref="Steps.StepRequest.Biases"/>. An earlier release would take them for a broken stream.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TakesBiases { get; init; }
+
+    /// <summary>Null where its file says nothing of it, and from an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ModelSampling? Sampling { get; init; }
+
     /// <summary>What a token of its draft model costs, as a share of one of its own: the ratio of their sizes, below 1. It is 0 without a draft model.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public float DraftCost { get; init; }
@@ -116,5 +124,5 @@ public sealed record ModelCard
 /// <param name="Bytes">Of all its parts.</param>
 /// <param name="Architecture">As llama.cpp names it, such as <c>qwen3</c>.</param>
 /// <param name="Quantization">Such as <c>Q4_K_M</c>; empty where it is not known.</param>
-/// <param name="Width">Numbers in a hidden state, and so in an embedding.</param>
+/// <param name="Width">Numbers in a final hidden state, and so in an embedding.</param>
 public sealed record WeightsFile(string Id, long Bytes, DateTimeOffset Modified, string Architecture, string Quantization, int Width = 0);

@@ -18,7 +18,20 @@ public sealed class SparseDistribution
 
     public ReadOnlySpan<float> LogProbabilities => _logProbabilities.AsSpan(0, Count);
 
-    public void Clear() => (Count, Tail) = (0, 0f);
+    /// <summary>
+    /// Exact log-probabilities of unlisted tokens that <see cref="StepRequest.Biases"/> can make probable: the biased ones, and the next best where listed ones are lowered.
+    /// No bias is added to them. Their mass is part of <see cref="Tail"/>, so all else is the same with and without biases, and audits need not know of them.
+    /// </summary>
+    public TokenValues Extra { get; } = new();
+
+    /// <summary>The log-probability of a listed or extra token; null for any other.</summary>
+    public float? Find(int token) => Ids.BinarySearch(token) is >= 0 and var index ? _logProbabilities[index] : Extra.Find(token);
+
+    public void Clear()
+    {
+        (Count, Tail) = (0, 0f);
+        Extra.Clear();
+    }
 
     /// <exception cref="IndexOutOfRangeException">More than <see cref="StepLimits.Entries"/>.</exception>
     public void Add(int id, float logProbability)
@@ -27,9 +40,14 @@ public sealed class SparseDistribution
         _logProbabilities[Count++] = logProbability;
     }
 
-    /// <summary>Gives the probability of one token to another, if it is listed.</summary>
+    /// <summary>Gives the probability of one token to another, if it is listed. Of two extra tokens, the more probable one counts.</summary>
     public void Move(int from, int to)
     {
+        if (from != to && Extra.Find(from) is { } extra)
+        {
+            Extra.Set(to, Math.Max(extra, Extra.Find(to) ?? extra));
+            Extra.Set(from, StepLimits.MinLogProbability);
+        }
         var index = Ids.IndexOf(from);
         if (index < 0 || from == to)
             return;
@@ -54,6 +72,7 @@ public sealed class SparseDistribution
         other.Ids.CopyTo(_ids);
         other.LogProbabilities.CopyTo(_logProbabilities);
         (Count, Tail) = (other.Count, other.Tail);
+        Extra.CopyFrom(other.Extra);
     }
 
     private void Shift(int from, int to, int count)

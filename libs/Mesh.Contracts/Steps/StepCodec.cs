@@ -8,21 +8,26 @@ namespace Mesh.Contracts.Steps;
 /// Reply: session (u64), turn (varint), status (byte), need-from, microseconds (varints), scores (varint count, f32 each), distributions (varint count,
 /// <see cref="SparseCodec"/> each), continuation (varint count, varints).
 /// With the status Ok, need-from holds the cached tokens: older workers send 0 there, and older routers do not look at it.
+/// A request with biases has <see cref="Extended"/> added to its continuation, and ends with them. A reply with extra tokens has it added to its count of distributions,
+/// and each distribution is followed by its own. Both are <see cref="TokenValues"/>. Earlier releases refuse such messages, and are never sent any.
 /// </summary>
 public static class StepCodec
 {
     private const int Varint = 5;
 
+    /// <summary>A bit above every count that it is added to.</summary>
+    private const int Extended = 32;
+
     public static void Write(StepRequest request, IBufferWriter<byte> target)
     {
-        var writer = new WireWriter(target.GetSpan(8 + 6 * Varint + 12 + Varint * request.TokenCount));
+        var writer = new WireWriter(target.GetSpan(8 + 6 * Varint + 12 + Varint * request.TokenCount + request.Biases.MaxBytes));
         writer.UInt64(request.Session.Value);
         writer.Varint(request.Turn);
         writer.Varint((uint)request.Position);
         writer.Varint((uint)request.TokenCount);
         writer.Varint((uint)request.Drafts);
         writer.Varint((uint)request.Scores);
-        writer.Varint((uint)request.Continuation);
+        writer.Varint((uint)(request.Continuation + (request.Biases.Count > 0 ? Extended : 0)));
         if (request.Continuation > 0)
         {
             writer.Single(request.DraftTemperature);
@@ -31,6 +36,8 @@ public static class StepCodec
         }
         foreach (var token in request.Tokens)
             writer.Varint((uint)token);
+        if (request.Biases.Count > 0)
+            request.Biases.Write(ref writer);
         target.Advance(writer.Written);
     }
 
@@ -44,7 +51,7 @@ public static class StepCodec
         var count = reader.Varint(StepLimits.Tokens, "the number of tokens");
         into.Drafts = reader.Varint(StepLimits.Drafts, "drafts");
         into.Scores = reader.Varint(StepLimits.Tokens, "scores");
-        into.Continuation = reader.Varint(StepLimits.Drafts, "continuation");
+        into.Continuation = ReadCount(ref reader, StepLimits.Drafts, "continuation", out var hasBiases);
         if (into.Continuation > 0)
         {
             into.DraftTemperature = reader.Single();
@@ -57,12 +64,17 @@ public static class StepCodec
             reader.Fail("A step needs at least one token, more tokens than drafts, and no more scores than tokens.");
         for (var i = 0; i < count && reader.Error is null; i++)
             into.Append(reader.Varint(StepLimits.Vocabulary - 1, "a token id"));
+        if (hasBiases)
+            into.Biases.Read(ref reader, StepLimits.Biases, float.NegativeInfinity, StepLimits.Bias);
         return Finish(ref source, in reader, out error);
     }
 
     public static void Write(StepReply reply, IBufferWriter<byte> target)
     {
         var bound = 8 + 1 + 7 * Varint + 4 * reply.ScoreCount + SparseCodec.MaxBytes * reply.DistributionCount + Varint * reply.ContinuationCount;
+        var hasExtra = false;
+        foreach (var distribution in reply.Distributions)
+            (bound, hasExtra) = (bound + distribution.Extra.MaxBytes, hasExtra || distribution.Extra.Count > 0);
         var writer = new WireWriter(target.GetSpan(bound));
         writer.UInt64(reply.Session.Value);
         writer.Varint(reply.Turn);
@@ -72,9 +84,13 @@ public static class StepCodec
         writer.Varint((uint)reply.ScoreCount);
         foreach (var score in reply.Scores)
             writer.Single(score);
-        writer.Varint((uint)reply.DistributionCount);
+        writer.Varint((uint)(reply.DistributionCount + (hasExtra ? Extended : 0)));
         foreach (var distribution in reply.Distributions)
+        {
             SparseCodec.Write(ref writer, distribution);
+            if (hasExtra)
+                distribution.Extra.Write(ref writer);
+        }
         writer.Varint((uint)reply.ContinuationCount);
         foreach (var token in reply.Continuation)
             writer.Varint((uint)token);
@@ -103,9 +119,14 @@ public static class StepCodec
                 reader.Fail($"A score is {score}; it must be finite and at most 0.");
             into.AddScore(score);
         }
-        var distributions = reader.Varint(StepLimits.Drafts + 1, "the number of distributions");
+        var distributions = ReadCount(ref reader, StepLimits.Drafts + 1, "the number of distributions", out var hasExtra);
         for (var i = 0; i < distributions && reader.Error is null; i++)
-            SparseCodec.Read(ref reader, into.AddDistribution());
+        {
+            var distribution = into.AddDistribution();
+            SparseCodec.Read(ref reader, distribution);
+            if (hasExtra)
+                distribution.Extra.Read(ref reader, StepLimits.Biases + StepLimits.Entries, StepLimits.MinLogProbability, 0f);
+        }
         var continuation = reader.Varint(StepLimits.Drafts, "the number of continuation tokens");
         for (var i = 0; i < continuation && reader.Error is null; i++)
             into.AddContinuation(reader.Varint(StepLimits.Vocabulary - 1, "a token id"));
@@ -120,6 +141,17 @@ public static class StepCodec
         session = new(reader.UInt64());
         turn = reader.Varint("turn");
         return source.Length > sizeof(ulong);
+    }
+
+    private static int ReadCount(ref WireReader reader, int max, string field, out bool isExtended)
+    {
+        var value = reader.Varint(field);
+        var count = value & ~(uint)Extended;
+        isExtended = count != value;
+        if (count <= max)
+            return (int)count;
+        reader.Fail($"{field} is {value}; at most {max} is allowed.");
+        return 0;
     }
 
     private static bool Finish(ref ReadOnlySpan<byte> source, in WireReader reader, out string? error)

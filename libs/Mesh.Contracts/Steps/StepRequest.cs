@@ -38,6 +38,12 @@ public sealed class StepRequest
     /// </summary>
     public ulong DraftKey;
 
+    /// <summary>
+    /// What the router adds to log-probabilities before it draws: at most <see cref="StepLimits.Bias"/>, and negative infinity for a token that it never draws.
+    /// The expert answers with <see cref="SparseDistribution.Extra"/> and drafts accordingly. Only for one whose card says that it takes biases.
+    /// </summary>
+    public TokenValues Biases { get; } = new();
+
     public ReadOnlySpan<int> Tokens => _tokens.AsSpan(0, TokenCount);
 
     public int TokenCount { get; private set; }
@@ -47,6 +53,7 @@ public sealed class StepRequest
         (Session, Turn, Position) = (session, turn, position);
         Drafts = Scores = Continuation = TokenCount = 0;
         (DraftTemperature, DraftKey) = (0f, 0);
+        Biases.Clear();
     }
 
     public void Append(int token)
@@ -76,6 +83,15 @@ public static class StepLimits
 
     /// <summary>Most entries of a sparse distribution.</summary>
     public const int Entries = 256;
+
+    /// <summary>Most biased tokens in a request.</summary>
+    public const int Biases = 4096;
+
+    /// <summary>Greatest bias.</summary>
+    public const float Bias = 100f;
+
+    /// <summary>A less probable token of <see cref="SparseDistribution.Extra"/> is given this log-probability, which no bias makes up for.</summary>
+    public const float MinLogProbability = -1000f;
 
     /// <summary>Most tokens in one request: a whole prompt.</summary>
     public const int Tokens = 262_144;

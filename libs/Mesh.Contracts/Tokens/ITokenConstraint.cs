@@ -9,7 +9,7 @@ public interface ITokenConstraint
     /// <summary>Whether <paramref name="token"/> may come next. Asked of every listed candidate, so it should be quick.</summary>
     bool Allows(int token);
 
-    /// <summary>Asked only when no token that an expert lists may come next: some that may, of the whole vocabulary.</summary>
+    /// <summary>Asked only when no token that an expert lists may come next, or only lowered ones: some that may, of the whole vocabulary.</summary>
     ReadOnlySpan<int> Propose();
 
     /// <summary><paramref name="token"/> was chosen.</summary>

@@ -14,6 +14,9 @@ public static class AnswerCheck
     /// <summary>The least mass an answer must account for; an honest one is within quantisation of 1.</summary>
     public const float LeastMass = 0.9f;
 
+    /// <summary>By how much extra tokens may exceed the tail, which is a difference of rounded sums.</summary>
+    private const double ExtraTolerance = 1e-3;
+
     /// <summary>Why an <see cref="StepStatus.Ok"/> answer must not be used, or null. Never throws, whatever the reply holds.</summary>
     public static string? Fault(StepRequest request, StepReply reply, int vocabularySize)
     {
@@ -30,7 +33,7 @@ public static class AnswerCheck
             if ((uint)token >= (uint)vocabularySize)
                 return "bad-token";
         foreach (var distribution in reply.Distributions)
-            if (Fault(distribution, vocabularySize) is { } fault)
+            if ((Fault(distribution, vocabularySize) ?? ExtraFault(distribution, request.Biases.Count, vocabularySize)) is { } fault)
                 return fault;
         return null;
     }
@@ -60,5 +63,28 @@ public static class AnswerCheck
             return "bad-tail";
         mass += distribution.Tail;
         return mass > 1 + MassTolerance ? "mass-above-one" : mass < LeastMass ? "mass-missing" : null;
+    }
+
+    /// <summary>Audits do not compare extra tokens. So none may be more probable than the listed tokens and the tail allow, which audits do compare.</summary>
+    private static string? ExtraFault(SparseDistribution distribution, int biases, int vocabularySize)
+    {
+        var extra = distribution.Extra;
+        if (extra.Count == 0)
+            return null;
+        // The biased tokens, the next best, and room for the end tokens of an expert with its own markup.
+        if (biases == 0 || extra.Count > biases + 2 * StepLimits.Entries)
+            return "wrong-count";
+        if (extra.Ids[0] < 0 || extra.Ids[^1] >= vocabularySize)
+            return "bad-token";
+        var (least, mass) = (0f, 0.0);
+        foreach (var log in distribution.LogProbabilities)
+            least = Math.Min(least, log);
+        foreach (var log in extra.Values)
+        {
+            if (!(log >= StepLimits.MinLogProbability && log <= least + 2 * SparseCodec.MaxError))
+                return "bad-tail";
+            mass += Math.Exp(log);
+        }
+        return mass > distribution.Tail + ExtraTolerance ? "bad-tail" : null;
     }
 }

@@ -22,12 +22,19 @@ public sealed class Mixture(int vocabularySize)
     private float[] _logs = new float[StepLimits.Entries];
     private readonly float[] _probabilities = new float[StepLimits.Entries];
 
+    /// <summary>Of each answer: its share of the weights, the log of its mass, and the normalised log-probability of a token that it does not list.</summary>
+    private readonly (double Weight, double LogMass, double LogRest)[] _parts = new (double, double, double)[MostExperts];
+    private double _logNormalizer;
+
     public int VocabularySize { get; private set; } = vocabularySize;
 
-    /// <summary>Tokens that at least one expert lists.</summary>
+    /// <summary>Tokens that at least one expert lists, or gives as <see cref="SparseDistribution.Extra"/>.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The listed tokens, in no particular order.</summary>
+    /// <summary>So many of the first <see cref="Ids"/> are not just extra. Tokens that nobody lists may be more probable than the others.</summary>
+    public int TopCount { get; private set; }
+
+    /// <summary>The listed tokens, in no particular order, then the extra ones.</summary>
     public ReadOnlySpan<int> Ids => _ids.AsSpan(0, Count);
 
     /// <summary>Natural log-probabilities of <see cref="Ids"/>.</summary>
@@ -65,22 +72,28 @@ public sealed class Mixture(int vocabularySize)
         var unlisted = 0.0;
         for (var i = 0; i < answers.Length; i++)
             if (weights[i] > 0f)
-                unlisted += Add(answers[i], weights[i] / total, mode);
+                unlisted += Add(answers[i], weights[i] / total, mode, out _parts[i]);
+            else
+                _parts[i] = default;
         if (mode == MixMode.Arithmetic)
             FinishArithmetic(unlisted);
         else
             FinishGeometric(unlisted);
+        TopCount = Count;
+        for (var i = 0; i < answers.Length; i++)
+            if (weights[i] > 0f)
+                AddExtra(answers[i].Extra, answers, mode);
     }
 
     private void Clear()
     {
         foreach (var id in Ids)
             _slots[id] = 0;
-        Count = 0;
+        Count = TopCount = 0;
     }
 
     /// <summary>Adds the listed entries relative to the expert's unlisted token; returns that token's own part.</summary>
-    private double Add(SparseDistribution answer, double weight, MixMode mode)
+    private double Add(SparseDistribution answer, double weight, MixMode mode, out (double Weight, double LogMass, double LogRest) part)
     {
         var ids = answer.Ids[..(answer.Ids.LastIndexOfAnyInRange(0, VocabularySize - 1) + 1)];
         var logs = answer.LogProbabilities[..ids.Length];
@@ -89,6 +102,9 @@ public sealed class Mixture(int vocabularySize)
         var others = VocabularySize - ids.Length;
         var tail = others > 0 ? Math.Max(answer.Tail, LeastTail) : 0.0;
         var mass = listed + tail;
+        var logMass = Math.Log(mass);
+        var logRest = others > 0 ? Math.Log(tail / others) - logMass : 0.0;
+        part = (weight, logMass, logRest);
         Reserve(Count + ids.Length);
         if (mode == MixMode.Arithmetic)
         {
@@ -98,12 +114,33 @@ public sealed class Mixture(int vocabularySize)
                 _sums[Slot(ids[i])] += scale * probabilities[i] - rest;
             return rest;
         }
-        var logMass = Math.Log(mass);
-        var logRest = others > 0 ? Math.Log(tail / others) - logMass : 0.0;
         for (var i = 0; i < ids.Length; i++)
             _sums[Slot(ids[i])] += weight * (logs[i] - logMass - logRest);
         return weight * logRest;
     }
+
+    /// <summary>Mixes these tokens anew, one by one and in logarithms: the sums above would round their probabilities away. Their mass is already counted in the tails.</summary>
+    private void AddExtra(TokenValues extra, ReadOnlySpan<SparseDistribution> answers, MixMode mode)
+    {
+        Reserve(Count + extra.Count);
+        foreach (var token in extra.Ids)
+        {
+            if (token >= VocabularySize || _slots[token] > TopCount)
+                continue;
+            var mixed = mode == MixMode.Arithmetic ? double.NegativeInfinity : -_logNormalizer;
+            for (var i = 0; i < answers.Length; i++)
+            {
+                var (weight, logMass, logRest) = _parts[i];
+                if (weight == 0)
+                    continue;
+                var log = answers[i].Find(token) - logMass ?? logRest;
+                mixed = mode == MixMode.Arithmetic ? LogSum(mixed, Math.Log(weight) + log) : mixed + weight * log;
+            }
+            _logs[Slot(token)] = (float)Math.Min(mixed, 0);
+        }
+    }
+
+    private static double LogSum(double a, double b) => Math.Max(a, b) + Math.Log(1 + Math.Exp(-Math.Abs(a - b)));
 
     private void FinishArithmetic(double unlisted)
     {
@@ -120,7 +157,7 @@ public sealed class Mixture(int vocabularySize)
         var sum = (VocabularySize - Count) * Math.Exp(unlisted - max);
         for (var i = 0; i < Count; i++)
             sum += Math.Exp(unlisted + _sums[i] - max);
-        var logZ = max + Math.Log(sum);
+        var logZ = _logNormalizer = max + Math.Log(sum);
         for (var i = 0; i < Count; i++)
             _logs[i] = (float)(unlisted + _sums[i] - logZ);
         UnlistedLogProbability = (float)(unlisted - logZ);

@@ -18,6 +18,7 @@ public sealed class Sampler
     private readonly ITokenConstraint? _constraint;
     private readonly Dictionary<int, (int Times, int Generated)>? _seen;   // by token; Times counts those of the prompt too
     private readonly Queue<(int Token, int Generated)> _window = [];   // empty where the penalties look at the whole text
+    private readonly int[] _raised;
     private int[] _ids = new int[256];
     private float[] _logits = new float[256];
     private int _count, _kept, _greedy;
@@ -28,6 +29,7 @@ public sealed class Sampler
     {
         (_options, _constraint) = (options, constraint);
         _seed = options.Seed is { } chosen ? (ulong)chosen : seed;
+        _raised = options.LogitBias is { } biases ? [.. biases.Where(bias => bias.Value > 0f).Select(bias => bias.Key)] : [];
         if (!options.Penalizes)
             return;
         _seen = [];
@@ -44,6 +46,8 @@ public sealed class Sampler
     {
         Collect(mixture);
         Constrain(mixture);
+        if (_count == 0)
+            throw new ConstraintException();
         var best = 0;
         for (var i = 1; i < _count; i++)
             if (_logits[i] > _logits[best] || (_logits[i] == _logits[best] && _ids[i] < _ids[best]))
@@ -114,14 +118,17 @@ public sealed class Sampler
         mixture.Ids.CopyTo(_ids);
         mixture.LogProbabilities.CopyTo(_logits);
         _count = mixture.Count;
-        if (_options.LogitBias is { } biases)
-            foreach (var (token, bias) in biases)
-                if (bias > 0f && (uint)token < (uint)mixture.VocabularySize && !mixture.Lists(token))
-                    Add(token, mixture.UnlistedLogProbability);
+        // An expert of an earlier release says nothing of biased tokens that it does not list.
+        foreach (var token in _raised)
+            if ((uint)token < (uint)mixture.VocabularySize && !mixture.Lists(token))
+                Add(token, mixture.UnlistedLogProbability);
         if (_seen is null && _options.LogitBias is null)
             return;
+        var kept = 0;
         for (var i = 0; i < _count; i++)
-            _logits[i] = Adjusted(_ids[i], _logits[i]);
+            if (Adjusted(_ids[i], _logits[i]) is > float.NegativeInfinity and var logit)
+                (_ids[kept], _logits[kept++]) = (_ids[i], logit);
+        _count = kept;
     }
 
     private float Adjusted(int token, float logit)
@@ -132,25 +139,30 @@ public sealed class Sampler
             if (seen.Generated > 0)
                 logit -= _options.PresencePenalty + seen.Generated * _options.FrequencyPenalty;
         }
-        return _options.LogitBias is { } biases && biases.TryGetValue(token, out var bias) ? logit + bias : logit;
+        return logit + BiasOf(token);
     }
+
+    private float BiasOf(int token) => _options.LogitBias is { } biases && biases.TryGetValue(token, out var bias) ? bias : 0f;
 
     private void Constrain(Mixture mixture)
     {
         if (_constraint is null)
             return;
-        var kept = 0;
+        var (kept, areAllLowered) = (0, true);
         for (var i = 0; i < _count; i++)
-            if (_constraint.Allows(_ids[i]))
-                (_ids[kept], _logits[kept++]) = (_ids[i], _logits[i]);
+        {
+            if (!_constraint.Allows(_ids[i]))
+                continue;
+            areAllLowered &= BiasOf(_ids[i]) < 0f;
+            (_ids[kept], _logits[kept++]) = (_ids[i], _logits[i]);
+        }
         _count = kept;
-        if (kept > 0)
+        // A token must not win only because its negative bias made it a candidate.
+        if (!areAllLowered)
             return;
         foreach (var token in _constraint.Propose())
-            if ((uint)token < (uint)mixture.VocabularySize)
+            if ((uint)token < (uint)mixture.VocabularySize && BiasOf(token) > float.NegativeInfinity && !_ids.AsSpan(0, kept).Contains(token))
                 Add(token, Adjusted(token, mixture.LogProbability(token)));
-        if (_count == 0)
-            throw new ConstraintException();
     }
 
     private void Truncate(float best)

@@ -43,8 +43,25 @@ public sealed record SamplingOptions
     /// <summary>The penalties look at so many of the last tokens, the prompt's included; null is all of them.</summary>
     public int? PenaltyWindow { get; init; }
 
-    /// <summary>Added to the log-probabilities of these tokens, -100 to 100; -100 bans a token. Tokens that no expert lists can be raised too.</summary>
+    /// <summary>Added to the log-probabilities of these tokens, -100 to 100. A token with negative infinity is never drawn.</summary>
     public IReadOnlyDictionary<int, float>? LogitBias { get; init; }
 
+    /// <summary>The values that the request did not give. They are its API's defaults, which those of a model replace.</summary>
+    public SamplingFields Unset { get; init; }
+
     internal bool Penalizes => PresencePenalty != 0f || FrequencyPenalty != 0f || RepetitionPenalty != 1f;
+}
+
+/// <summary>The <see cref="SamplingOptions"/> that a model's file can have defaults for.</summary>
+[Flags]
+public enum SamplingFields
+{
+    None = 0,
+    Temperature = 1,
+    TopK = 2,
+    TopP = 4,
+    MinP = 8,
+    RepetitionPenalty = 16,
+    PenaltyWindow = 32,
+    All = Temperature | TopK | TopP | MinP | RepetitionPenalty | PenaltyWindow,
 }

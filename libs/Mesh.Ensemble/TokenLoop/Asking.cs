@@ -48,6 +48,9 @@ internal sealed class Asking(
             if (routing.Options.CoupledDrafts && lane.Peer.Standing.IsOwn)
                 choice.ShareNoise(request);
         }
+        // In a geometric mix, an untrusted expert could veto any token by giving it next to no probability.
+        if (lane.Peer.Card.TakesBiases && (!lane.Peer.IsUntrusted || roster.Lanes.Count == 1 || routing.Options.Mix == MixMode.Arithmetic))
+            choice.ShareBiases(request);
         request.Scores = IsScored ? evidence.Wanted(lane, request.TokenCount, request.Drafts) : 0;
         var expected = lane.Pace.Expected(request.TokenCount, request.Continuation).Ticks;
         var patience = Math.Max(routing.Options.MinimumDeadline.Ticks, (long)(expected * routing.Options.DeadlineFactor));

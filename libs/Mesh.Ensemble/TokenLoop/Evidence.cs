@@ -125,9 +125,8 @@ internal sealed class Evidence(SessionRouting routing, SessionText text, IGenera
     private float Foretold(Lane lane, int place)
     {
         var distribution = lane.Reply.Distributions[place];
-        return distribution.Ids.BinarySearch(text.Last) is >= 0 and var index
-            ? distribution.LogProbabilities[index]
-            : MathF.Log(Math.Max(distribution.Tail, Mixing.Mixture.LeastTail) / Math.Max(1, lane.Peer.Card.VocabularySize - distribution.Count));
+        return distribution.Find(text.Last)
+            ?? MathF.Log(Math.Max(distribution.Tail, Mixing.Mixture.LeastTail) / Math.Max(1, lane.Peer.Card.VocabularySize - distribution.Count));
     }
 
     /// <summary>The text was cut.</summary>

@@ -13,6 +13,7 @@ namespace Mesh.Ensemble.TokenLoop;
 internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, SessionRouting routing, SessionText text, Evidence evidence) : IDisposable
 {
     private Sampler _sampler = new(request.Sampling, request.Prompt.Span, SessionId.New().Value, request.Constraint);
+    private readonly TokenValues? _biases = BiasesOf(request.Sampling);
     private readonly List<Lane> _voters = [];
     private readonly SparseDistribution[] _distributions = new SparseDistribution[Mixture.MostExperts];
     private Mixture? _mixture;
@@ -27,6 +28,13 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
     /// <summary>Lets an expert draft with the noise that the next tokens are drawn with.</summary>
     public void ShareNoise(StepRequest step) =>
         (step.DraftTemperature, step.DraftKey) = (Math.Min(request.Sampling.Temperature, StepLimits.Temperature), Key(text.Epoch));
+
+    /// <summary>Has an expert tell the true probabilities of the tokens that the biases bring into play.</summary>
+    public void ShareBiases(StepRequest step)
+    {
+        if (_biases is not null)
+            step.Biases.CopyFrom(_biases);
+    }
 
     /// <summary>Adds the round's tokens to the text and to <paramref name="events"/>. True when continuations begin at the last of them.</summary>
     public bool Run(Roster roster, Selection selection, Drafting drafting, List<TokenEvent> events, TimeSpan elapsed)
@@ -80,6 +88,17 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
             buffers.Return(_kept);
         if (_mixture is not null)
             buffers.Return(_mixture);
+    }
+
+    /// <summary>Those beyond the limit still count in the sampler.</summary>
+    private static TokenValues? BiasesOf(SamplingOptions sampling)
+    {
+        if (sampling.LogitBias is not { } given)
+            return null;
+        var biases = new TokenValues();
+        foreach (var (token, bias) in given.Where(bias => bias is { Key: >= 0 and < StepLimits.Vocabulary, Value: < 0f or > 0f }).Take(StepLimits.Biases).OrderBy(bias => bias.Key))
+            biases.Set(token, Math.Min(bias, StepLimits.Bias));
+        return biases;
     }
 
     /// <summary>The best K of those that answered, weighted by what the text has shown so far, the drafts accepted in this round included.</summary>
@@ -213,9 +232,7 @@ internal static class TraceWriter
         {
             if (!lane.IsVoter)
                 continue;
-            float? chance = null;
-            if (lane.HasAnswered && lane.Reply.Distributions[place] is var listed && listed.Ids.BinarySearch(token) is >= 0 and var index)
-                chance = listed.LogProbabilities[index];
+            var chance = lane.HasAnswered ? lane.Reply.Distributions[place].Find(token) : null;
             var dropped = lane.HasAnswered ? lane.Weight > 0 ? null : DropReason.Surplus : lane.Dropped ?? DropReason.Late;
             var milliseconds = lane.HasAnswered ? lane.Step.Elapsed.TotalMilliseconds : elapsed.TotalMilliseconds;
             votes.Add(new(roster.NameOf(lane), lane.Weight, chance, milliseconds, lane.HasAnswered ? lane.Reply.WireBytes : 0, dropped) { Replica = lane.Peer.Replica });
@@ -226,9 +243,9 @@ internal static class TraceWriter
 
     public static TokenChance[] Top(Mixture mixture, int count)
     {
-        var top = new TokenChance[Math.Min(count, mixture.Count)];
+        var top = new TokenChance[Math.Min(count, mixture.TopCount)];
         var filled = 0;
-        for (var i = 0; i < mixture.Count; i++)
+        for (var i = 0; i < mixture.TopCount; i++)
         {
             var chance = new TokenChance(mixture.Ids[i], mixture.LogProbabilities[i]);
             var index = filled;

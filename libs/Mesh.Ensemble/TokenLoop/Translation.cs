@@ -61,6 +61,10 @@ internal sealed class Translation
         _request.Append(tokens);
         // Without the noise, which belongs to the session's positions, the expert drafts its most probable tokens.
         (_request.Drafts, _request.Scores, _request.Continuation) = (request.Drafts, request.Scores, request.Continuation);
+        _request.Biases.CopyFrom(request.Biases);
+        if (request.Biases.Find(_own.End) is { } bias)
+            for (var i = 0; i < _own.Ends.Count && _request.Biases.Count < StepLimits.Biases; i++)
+                _request.Biases.Set(_own.Ends[i], bias);
     }
 
     private void Rename(StepReply reply, int end)

@@ -6,6 +6,7 @@ namespace Mesh.Inference.Decoding;
 /// <summary>One K/V sequence: the tokens it holds and the logits after the last of them. Owned by a session, or a finished one's, kept for its prefix.</summary>
 internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
 {
+    private readonly TokenValues _aheadBiases = new();
     private int[] _tokens = new int[Math.Min(capacity, ContextPlan.Usual)];
     private float[] _scores = new float[Math.Min(capacity, ContextPlan.Usual)];
     private float[]? _row;
@@ -76,11 +77,16 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
         (Length, RowPosition, _aheadCount) = (tokens.Length, -1, 0);
     }
 
-    /// <summary>The distribution after the token at a position, if the last continuation computed it.</summary>
-    public SparseDistribution? Ahead(int position) => position >= _aheadFrom && position < _aheadFrom + _aheadCount ? _ahead![position - _aheadFrom] : null;
+    /// <summary>The distribution after the token at a position, if the last continuation computed it with these biases.</summary>
+    public SparseDistribution? Ahead(int position, TokenValues biases) =>
+        position >= _aheadFrom && position < _aheadFrom + _aheadCount && biases.IsSameAs(_aheadBiases) ? _ahead![position - _aheadFrom] : null;
 
     /// <summary>A continuation begins behind the last token.</summary>
-    public void BeginAhead() => (_aheadFrom, _aheadCount) = (Length, 0);
+    public void BeginAhead(TokenValues biases)
+    {
+        (_aheadFrom, _aheadCount) = (Length, 0);
+        _aheadBiases.CopyFrom(biases);
+    }
 
     /// <summary>The place for the distribution after the continuation's next token.</summary>
     public SparseDistribution AddAhead() => (_ahead ??= [.. Enumerable.Range(0, StepLimits.Drafts).Select(_ => new SparseDistribution())])[_aheadCount++];

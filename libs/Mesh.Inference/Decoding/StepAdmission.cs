@@ -75,7 +75,7 @@ internal sealed class StepAdmission(SequenceTable sequences, AnchorTable? anchor
             reply.AddScore(sequence.Scores[unscored++]);
 
         var firstRow = Math.Min(unscored, end - request.Drafts) - 1;
-        for (; request.Scores == 0 && firstRow < held && sequence.Ahead(firstRow) is { } known; firstRow++)
+        for (; request.Scores == 0 && firstRow < held && sequence.Ahead(firstRow, request.Biases) is { } known; firstRow++)
             reply.AddDistribution().CopyFrom(known);
         if (start == 0 && request.Scores > 0 && sequences.SharesPrefixes)
             // A cached prefix that lacks scores gets all that a later prompt can ask for, so that it is read again only once.

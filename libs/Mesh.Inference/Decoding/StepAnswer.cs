@@ -13,7 +13,6 @@ internal enum StepProgress
 /// <summary>Reads a decoded batch into the replies: exact scores, sparse distributions, the continuation.</summary>
 internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHandle model, DraftModel? draftModel)
 {
-    private readonly TopTokens _top = new();
     private readonly DraftChoice _choice = new();
 
     public StepProgress Collect(StepWork work, BatchBuffer batch)
@@ -44,8 +43,7 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
             }
             if (position < work.End - 1 - request.Drafts)
                 continue;
-            var distribution = reply.AddDistribution();
-            _top.Extract(row, max, logSumExp, distribution);
+            _choice.List(request, row, max, logSumExp, reply.AddDistribution());
             if (position < work.End - 1)
                 continue;
             sequence.KeepRow(row, position, logSumExp);
@@ -65,7 +63,7 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
             return;
         }
         work.Continuing = work.Request.Continuation;
-        work.Sequence!.BeginAhead();
+        work.Sequence!.BeginAhead(work.Request.Biases);
         Continue(work, DraftChoice.Of(work.Request, work.Reply.Distributions[^1], work.End));
     }
 

@@ -48,6 +48,8 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         Threads = Math.Max(Model.Lanes, Model.Threads),
         Description = Spec.Description,
         Examples = ExampleQuestions.OrNull(Model.File.Strings("mesh.examples")),
+        Sampling = Model.Header.Sampling,
+        TakesBiases = true,
         EmbeddingsOnly = Model.Embeddings.IsEncoder,
         Ranks = Model.Embeddings.Pooling == Pooling.Rank,
         KeepsContinuation = Draft is null,

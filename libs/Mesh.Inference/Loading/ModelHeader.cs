@@ -17,6 +17,8 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
     private static readonly Memo<VocabularyHashes> Vocabularies = new();
     private static readonly Memo<string> TokenizerFiles = new();
 
+    public ModelSampling? Sampling { get; private init; }
+
     public long Parameters => File.Tensors.Sum(tensor => tensor.Shape.Aggregate((elements, size) => elements * size));
 
     /// <exception cref="ModelLoadException">The file is missing, or no model.</exception>
@@ -39,7 +41,7 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
         var tokenizer = VocabularyFile.Of(file);
         var tokenizerHash = TokenizerFiles.Get(DigestOf(file, "tokenizer.") + Convert.ToHexString(tokenizer.Head), tokenizer.ComputeHash);
         var weights = new WeightsFile(stamp.Id, file.Length, stamp.Modified, facts.Architecture, Quantization.Of(file), EmbeddingFacts.LengthOf(file, facts));
-        return new(file.WithoutVocabulary(), facts, embeddings, hashes, tokenizerHash, weights);
+        return new(file.WithoutVocabulary(), facts, embeddings, hashes, tokenizerHash, weights) { Sampling = SamplingKeys.Read(file, facts.Vocabulary) };
     }
 
     /// <summary>Equal for files that agree in all entries whose keys begin so.</summary>

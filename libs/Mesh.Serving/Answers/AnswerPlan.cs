@@ -29,6 +29,7 @@ public sealed record AnswerPlan
     internal AnswerPlan(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts, int maxTokens, string? id = null)
     {
         (Request, Model, Prompts, MaxTokens) = (request, model, prompts, maxTokens);
+        Settings = request.Settings with { Sampling = SamplingDefaults.Apply(request.Settings.Sampling, model) };
         Id = id ?? request.IdPrefix + RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", IdLength);
         if (prompts is not [var prompt])
             return;
@@ -39,7 +40,10 @@ public sealed record AnswerPlan
 
     public string Id { get; }
     public AnswerRequest Request { get; }
-    public CompletionSettings Settings => Request.Settings;
+
+    /// <summary>The request's, with the <see cref="SamplingDefaults"/> of its model.</summary>
+    public CompletionSettings Settings { get; }
+
     public ModelLease Model { get; }
 
     /// <summary>None is empty. Every prompt has <see cref="CompletionSettings.Candidates"/> choices, in order.</summary>

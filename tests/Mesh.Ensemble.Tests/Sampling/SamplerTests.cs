@@ -72,8 +72,11 @@ public sealed class SamplerTests
         {
             var options = new SamplingOptions
             {
-                Temperature = 0.3f + random.NextSingle() * 1.5f, TopP = random.Next(2) == 0 ? 1 : 0.5f + random.NextSingle() / 2, TopK = random.Next(12),
-                MinP = random.Next(2) * 0.05f, Seed = i,
+                Temperature = 0.3f + random.NextSingle() * 1.5f,
+                TopP = random.Next(2) == 0 ? 1 : 0.5f + random.NextSingle() / 2,
+                TopK = random.Next(12),
+                MinP = random.Next(2) * 0.05f,
+                Seed = i,
             };
             var (sampler, mixture, counts) = (Make(options), Mixed(), new int[Vocabulary]);
             sampler.Prepare(mixture);
@@ -216,13 +219,5 @@ public sealed class SamplerTests
             sampler.Prepare(mixture);
             sampler.Accept(sampler.Draw(Key, 0));
         }
-    }
-
-    private sealed class OnlyThese(params int[] tokens) : ITokenConstraint
-    {
-        public List<int> Accepted { get; } = [];
-        public bool Allows(int token) => tokens.Contains(token);
-        public ReadOnlySpan<int> Propose() => tokens;
-        public void Accept(int token) => Accepted.Add(token);
     }
 }

@@ -4,8 +4,8 @@ namespace Mesh.Inference.Tests.Decoding;
 
 public sealed class AllocationTests
 {
-    [Fact]
-    public async Task A_warm_step_allocates_nothing_on_the_decode_thread()
+    [Theory, InlineData(0), InlineData(300)]
+    public async Task A_warm_step_allocates_nothing_on_the_decode_thread(int biases)
     {
         await using var expert = await Session.LoadAsync(TestModels.Arithmetic);
         var (request, reply, session) = (new StepRequest(), new StepReply(), SessionId.New());
@@ -32,6 +32,8 @@ public sealed class AllocationTests
             request.Append(40 + position % 100);
             request.Append(41);
             (request.Scores, request.Drafts, request.Continuation) = (2, 1, 2);
+            for (var token = 0; token < biases; token++)
+                request.Biases.Set(token, token % 2 == 0 ? -100 : 1);
             await expert.StepAsync(request, reply, default);
             Assert.Equal(StepStatus.Ok, reply.Status);
             position++;

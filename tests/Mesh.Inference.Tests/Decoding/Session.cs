@@ -15,6 +15,7 @@ internal sealed class Session(LlamaExpert expert)
 
     public SessionId Id { get; } = SessionId.New();
     public StepReply Reply { get; } = new();
+    public Dictionary<int, float> Biases { get; } = [];
 
     public static Task<LlamaExpert> LoadAsync(string model, InferenceOptions? options = null, Func<ExpertSpec, ExpertSpec>? with = null)
     {
@@ -29,6 +30,8 @@ internal sealed class Session(LlamaExpert expert)
         _request.Append(tokens);
         (_request.Drafts, _request.Scores, _request.Continuation) = (drafts, scores, continuation);
         (_request.DraftTemperature, _request.DraftKey) = draws;
+        foreach (var (token, bias) in Biases)
+            _request.Biases.Set(token, bias);
         await expert.StepAsync(_request, Reply, cancellationToken).AsTask().WaitAsync(Limit, CancellationToken.None);
         Assert.Equal((Id, _turn), (Reply.Session, Reply.Turn));
         return Reply;

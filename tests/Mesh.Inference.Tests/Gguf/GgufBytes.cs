@@ -67,6 +67,8 @@ internal sealed class GgufBytes
     /// <summary>With one more number in the header.</summary>
     public byte[] And(string key, uint value) => And(key, 4, BitConverter.GetBytes(value));
 
+    public byte[] And(string key, float value) => And(key, 6, BitConverter.GetBytes(value));
+
     /// <summary>With one more text in the header.</summary>
     public byte[] And(string key, string value) => And(key, 8, [.. Bytes((ulong)Encoding.UTF8.GetByteCount(value)), .. Encoding.UTF8.GetBytes(value)]);
 

@@ -1,0 +1,49 @@
+using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Sampling;
+using Mesh.Pools;
+
+namespace Mesh.Serving.Requests;
+
+/// <summary>
+/// What the files of a model say of sampling. An ensemble has the defaults of its first expert, and suppresses what any of them does. Joined machines count only
+/// where there is no other expert, and then only the first: one could otherwise forbid everyone the token that ends an answer.
+/// </summary>
+public static class SamplingDefaults
+{
+    /// <summary>llama.cpp's, which a file's repetition penalty is meant for.</summary>
+    private const int UsualPenaltyWindow = 64;
+
+    public static ModelSampling? Of(ModelLease model) => CardsOf(model).FirstOrDefault()?.Sampling;
+
+    /// <summary>The request's options with the model's values where it gave none, and with the model's suppressed tokens.</summary>
+    public static SamplingOptions Apply(SamplingOptions asked, ModelLease model)
+    {
+        var file = Of(model) ?? new();
+        var penalty = Unless(SamplingFields.RepetitionPenalty, file.RepetitionPenalty);
+        var window = Unless(SamplingFields.PenaltyWindow, file.PenaltyWindow ?? (penalty is null or 1 ? null : UsualPenaltyWindow));
+        return asked with
+        {
+            Unset = SamplingFields.None,
+            Temperature = Unless(SamplingFields.Temperature, file.Temperature) ?? asked.Temperature,
+            TopK = Unless(SamplingFields.TopK, file.TopK) ?? asked.TopK,
+            TopP = Unless(SamplingFields.TopP, file.TopP) ?? asked.TopP,
+            MinP = Unless(SamplingFields.MinP, file.MinP) ?? asked.MinP,
+            RepetitionPenalty = penalty ?? asked.RepetitionPenalty,
+            PenaltyWindow = window is ModelSampling.WholeText ? null : window ?? asked.PenaltyWindow,
+            LogitBias = WithSuppressed(asked.LogitBias, model),
+        };
+
+        T? Unless<T>(SamplingFields given, T? value) where T : struct => asked.Unset.HasFlag(given) ? value : null;
+    }
+
+    private static IEnumerable<ModelCard> CardsOf(ModelLease model) => model.Cards.Any(card => !card.IsJoined) ? model.Cards.Where(card => !card.IsJoined) : model.Cards.Take(1);
+
+    private static IReadOnlyDictionary<int, float>? WithSuppressed(IReadOnlyDictionary<int, float>? biases, ModelLease model)
+    {
+        Dictionary<int, float>? all = null;
+        foreach (var token in CardsOf(model).SelectMany(card => card.Sampling?.Suppressed ?? model.Pool.Tokenizers.SuppressedBy(card)))
+            if (token < model.Tokenizer.VocabularySize)
+                (all ??= biases?.ToDictionary() ?? [])[token] = float.NegativeInfinity;
+        return all ?? biases;
+    }
+}
