@@ -49,6 +49,8 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
             var speed = model.Speed ??= plan.Embeddings.IsEncoder ? WarmUp.Run(_embedder) : WarmUp.Run(_lanes[0].Context, model.Weights.IsOnGpu);
             Card = model.Card with
             {
+                // A few architectures compute this length, and their header does not have it.
+                Weights = model.Card.Weights! with { Width = model.Weights.EmbeddingLength },
                 TokensPerSecond = speed.Generated,
                 PromptTokensPerSecond = speed.Prompt,
                 // An architecture that is newer than this code may have a state that its header does not show.
@@ -209,6 +211,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         && request.Drafts >= 0 && request.Drafts < request.TokenCount && request.Drafts <= StepLimits.Drafts
         && request.Scores >= 0 && request.Scores <= request.TokenCount
         && request.Continuation is >= 0 and <= StepLimits.Drafts && request.DraftTemperature is >= 0f and <= StepLimits.Temperature
+        && request.Biases.Ids is [] or [>= 0, ..]
         && request.Tokens.IndexOfAnyExceptInRange(0, Card.VocabularySize - 1) < 0;
 
     /// <summary>The lanes first, the model last: each uses the next.</summary>
