@@ -183,11 +183,9 @@ internal sealed partial class DecodeContext : IDisposable
         if (_plan.IsExact || _isLargest || tokens <= Cells)
             return Cells;
         var (needed, cells) = (Rounded(tokens), Rounded(Math.Max(tokens, Cells + Cells / (Cells < ContextPlan.Usual ? 2 : 4))));
-        if (cells > needed && IsOnGpu && !TryClaimGpu(cells, Sequences))
-            cells = needed;
         while (cells > Cells && !Budget.Fits(cells, Sequences))
             cells -= CellStep;
-        return Math.Max(cells, Cells);
+        return cells > needed && IsOnGpu && !_gpu!.TryHold(cells, Sequences) ? needed : Math.Max(cells, Cells);
     }
 
     /// <summary>The sequences that it would grow to; those that it has where it cannot grow.</summary>
@@ -196,10 +194,10 @@ internal sealed partial class DecodeContext : IDisposable
         var sequences = _isLargest ? Sequences : Math.Min(2 * Sequences, _plan.Sequences);
         if (_plan.IsExact)
             return sequences;
-        while (sequences > Sequences + 1 && IsOnGpu && !TryClaimGpu(Cells, sequences))
-            sequences--;
         for (; sequences > Sequences && !Budget.Fits(Cells, sequences); sequences--)
             _lackedSequences = true;
+        while (sequences > Sequences + 1 && IsOnGpu && !_gpu!.TryHold(Cells, sequences))
+            sequences--;
         return sequences;
     }
 
@@ -279,19 +277,24 @@ internal sealed partial class DecodeContext : IDisposable
     {
         var inMemory = _last.SavedBytes(ContextHandle.AllSequences) <= spareBytes;
         using var saved = _last.Save(ContextHandle.AllSequences, folder: inMemory ? null : _copyFolder);
+        Replace(cells, sequences, saved);
+    }
+
+    /// <summary>The old cache goes before the new one comes, and is made again if that fails.</summary>
+    private void Replace(int cells, int sequences, NativeBlock? saved)
+    {
         try
         {
-            Replace(cells, sequences, saved);
+            Fill(cells, sequences, saved);
         }
         catch
         {
-            Replace(Cells, Sequences, saved);
+            Fill(Cells, Sequences, saved);
             throw;
         }
     }
 
-    /// <summary>The old cache goes before the new one comes.</summary>
-    private void Replace(int cells, int sequences, NativeBlock? saved)
+    private void Fill(int cells, int sequences, NativeBlock? saved)
     {
         _last.Dispose();
         try
@@ -308,11 +311,9 @@ internal sealed partial class DecodeContext : IDisposable
             throw new InvalidOperationException("llama.cpp failed to copy the contents of the smaller cache.");
     }
 
-    private bool TryClaimGpu(int cells, int sequences) => _gpu!.TryHold(cells, sequences);
-
     private void ClaimGpu(int cells, int sequences)
     {
-        if (IsOnGpu && !TryClaimGpu(cells, sequences))
+        if (IsOnGpu && !_gpu!.TryHold(cells, sequences))
             LeaveGpu(cells);
     }
 

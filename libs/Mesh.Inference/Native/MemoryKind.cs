@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Mesh.Inference.Native;
 
 /// <summary>
@@ -8,9 +6,9 @@ namespace Mesh.Inference.Native;
 /// </summary>
 /// <param name="Window">Positions that a token of a sliding layer sees, its own included; 0 without such layers.</param>
 /// <param name="IsChunked">A window does not slide, but begins at a multiple of its length.</param>
-internal readonly partial record struct MemoryKind(bool IsRecurrent, int Window, bool IsChunked)
+internal readonly record struct MemoryKind(bool IsRecurrent, int Window, bool IsChunked)
 {
-    public static MemoryKind Of(ModelHandle model, string architecture) => new(model.IsRecurrent, llama_model_n_swa(model), IsChunked: architecture == "llama4");
+    public static MemoryKind Of(ModelHandle model, string architecture) => new(model.IsRecurrent, model.Window, IsChunked: architecture == "llama4");
 
     /// <summary>Going back in a text may need a checkpoint.</summary>
     public bool HasState => IsRecurrent || Window > 0;
@@ -25,6 +23,4 @@ internal readonly partial record struct MemoryKind(bool IsRecurrent, int Window,
 
     /// <summary>The first position that the token at <paramref name="position"/> sees in all layers.</summary>
     public int FirstSeenBy(int position) => Window == 0 ? 0 : IsChunked ? position / Window * Window : Math.Max(0, position - Window + 1);
-
-    [LibraryImport(LlamaLibrary.Name)] private static partial int llama_model_n_swa(ModelHandle model);
 }
