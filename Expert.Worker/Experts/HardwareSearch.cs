@@ -54,6 +54,8 @@ internal sealed partial class HardwareSearch : IHardwareSource
             LogCpu(logger, reason);
         foreach (var gpu in survey.Hardware.Gpus)
             LogGpu(logger, gpu.Name, gpu.Description, gpu.BudgetBytes >> 20, survey.Backend);
+        if (survey.Advice is { } advice)
+            LogAdvice(logger, advice);
         return survey.Hardware;
     }
 
@@ -66,6 +68,10 @@ internal sealed partial class HardwareSearch : IHardwareSource
                 lines.Report(new($"llama.cpp ({value.Package})", value.Done, value.Total));
         }
     }
+
+    /// <summary>A warning, so that a quiet terminal shows it.</summary>
+    [LoggerMessage(LogLevel.Warning, "{Advice}")]
+    private static partial void LogAdvice(ILogger logger, string advice);
 
     [LoggerMessage(LogLevel.Information, "This worker computes on the CPU. {Reason}")]
     private static partial void LogCpu(ILogger logger, string reason);

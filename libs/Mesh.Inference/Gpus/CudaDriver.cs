@@ -56,14 +56,12 @@ internal static unsafe class CudaDriver
         return Math.Max(value, 0);
     }
 
-    /// <summary>Where the system finds it, or where NVIDIA's toolkit puts it.</summary>
+    /// <summary>The first that loads: where the system finds it, or in one of <see cref="CudaFolders"/>.</summary>
     private static CudaRuntime? Runtime(int major)
     {
-        string[] names = OperatingSystem.IsWindows() ? [$"cudart64_{major}.dll", $"cublas64_{major}.dll"] : [$"libcudart.so.{major}", $"libcublas.so.{major}"];
-        string?[] toolkits = [Environment.GetEnvironmentVariable("CUDA_PATH"), .. OperatingSystem.IsWindows() ? [] : new[] { $"/usr/local/cuda-{major}", "/usr/local/cuda" }];
-        var folders = toolkits.OfType<string>().Where(Path.IsPathRooted)
-            .SelectMany(toolkit => new[] { Path.Combine(toolkit, "lib64"), Path.Combine(toolkit, "bin", "x64"), Path.Combine(toolkit, "bin") });
-        return folders.Prepend("").Select(folder => names.Select(name => Path.Combine(folder, name)).ToArray())
+        var isWindows = OperatingSystem.IsWindows();
+        return CudaFolders.Find(major, isWindows, Environment.GetEnvironmentVariable)
+            .Prepend([CudaFolders.FileOf("cudart", major, isWindows), CudaFolders.FileOf("cublas", major, isWindows)])
             .Where(files => files.All(file => NativeLibrary.TryLoad(file, out _))).Select(files => new CudaRuntime(major, files)).FirstOrDefault();
     }
 }

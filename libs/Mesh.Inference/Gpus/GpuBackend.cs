@@ -18,8 +18,10 @@ internal sealed record GpuBackend(string Name, string Api, Version Driver, Versi
     /// <summary>In the order of preference.</summary>
     public static readonly GpuBackend[] All = [Cuda13, Cuda12, Vulkan];
 
-    /// <summary>RTX 30 and 40 get machine code, which any driver of the same major version runs. Other cards get PTX.</summary>
-    private static readonly Version[] Compiled = [new(8, 6), new(8, 9)];
+    /// <summary>For an NVIDIA card that has neither CUDA's runtime nor a Vulkan driver.</summary>
+    public static readonly GpuObstacle VulkanInstead = new(Vulkan.Name, "Vulkan would do instead of CUDA, but does not show the card. " + (OperatingSystem.IsWindows()
+        ? "Install NVIDIA's full graphics driver."
+        : "Install libvulkan1 with libnvidia-gl-VERSION (Ubuntu) or nvidia-vulkan-icd (Debian)."));
 
     /// <param name="visible">The value of <see cref="VisibleVariable"/>.</param>
     /// <returns>Null: it is worth downloading and trying.</returns>
@@ -35,9 +37,9 @@ internal sealed record GpuBackend(string Name, string Api, Version Driver, Versi
                 : $"{old.Name} has Vulkan {old.Level}, and llama.cpp needs {Level}. Update its driver.");
         if (Api != GpuDriver.Cuda)
             return null;
-        if (driver.Version < (devices.All(device => Compiled.Contains(device.Level)) ? new(Driver.Major, 0) : Driver))
+        if (driver.Version < (devices.All(device => HasMachineCode(device.Level)) ? new(Driver.Major, 0) : Driver))
             return new(Name, $"The NVIDIA driver supports CUDA {driver.Version}, and llama.cpp needs {Driver}. Update the driver.");
-        return RuntimeOf(driver) is null ? new(Name, $"The CUDA {Driver.Major} runtime is not found. Install cudart and cuBLAS, or set CUDA_PATH.") : null;
+        return RuntimeOf(driver) is null ? new(Name, $"The CUDA {Driver.Major} runtime is not found. {CudaFolders.Remedy(Driver.Major)}", LacksRuntime: true) : null;
     }
 
     /// <summary>Those that llama.cpp will take. A software device is taken only where it is named.</summary>
@@ -50,6 +52,9 @@ internal sealed record GpuBackend(string Name, string Api, Version Driver, Versi
         // NuGet's build, which has no plug-ins, is for CUDA 12.
         .Where(build => build.Backend == Api && (Api != GpuDriver.Cuda || (build.IsFallback || !build.HasPlugins) == (this == Cuda12)))
         .Select(build => build with { Runtime = RuntimeOf(driver)?.Files ?? [] }).FirstOrDefault();
+
+    /// <summary>Any driver of the same major version runs that. RTX 30 and 40 get it, and RTX 50 with CUDA 13. Other cards get PTX.</summary>
+    private bool HasMachineCode(Version? level) => level is { Major: 8, Minor: 6 or 9 } || (this == Cuda13 && level is { Major: 12, Minor: 0 or 1 });
 
     private CudaRuntime? RuntimeOf(GpuDriver driver) => driver.Runtimes.FirstOrDefault(runtime => runtime.Major == Driver.Major);
 

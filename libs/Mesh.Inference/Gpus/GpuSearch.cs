@@ -57,7 +57,7 @@ public sealed class GpuSearch
             return OnCpu($"The search for GPUs failed: {fault.Message}", isMissed: true);
         }
         var faults = _obstacles.Where(obstacle => !obstacle.IsAbsence).ToArray();
-        var told = (faults.Length > 0 ? faults : [.. _obstacles]).DistinctBy(obstacle => obstacle.Reason).ToArray();
+        var told = (faults.Length > 0 ? faults : [.. _obstacles]).DistinctBy(obstacle => obstacle.LacksRuntime ? "" : obstacle.Reason).ToArray();
         var reason = string.Join(' ', told.Select(obstacle => faults.Length > 0 && told.Length > 1 ? $"{obstacle.Backend}: {obstacle.Reason}" : obstacle.Reason));
         return OnCpu(reason.Length > 0 ? reason : $"There is no {_settings.Mode} backend for {Platform}.", faults.Length > 0 || _settings.Mode != GpuSettings.Auto);
     }
@@ -84,18 +84,14 @@ public sealed class GpuSearch
             var driver = _drivers.Find(driver => driver.Api == backend.Api);
             if (backend.ObstacleIn(driver, _visible) is { } obstacle)
             {
-                _obstacles.Add(obstacle);
+                _obstacles.Add(obstacle.IsAbsence && _obstacles.Any(earlier => earlier.LacksRuntime) ? GpuBackend.VulkanInstead : obstacle);
                 continue;
             }
             var build = backend.BuildIn(_own, driver!) ?? backend.BuildIn(cache.Find(backend), driver!);
             if (build is null && !cache.CanFetch(backend))
                 _obstacles.Add(new(backend.Name, $"There is no build of llama.cpp with {backend.Api} for {Platform}. Set MESH_LLAMA_DIR to one of your own."));
             else if (build is null && !downloads)
-                return On(backend.Name, backend.Api, backend.DevicesOf(driver!, _visible).Select(Describe)) with
-                {
-                    NeedsDownload = true,
-                    NeedsNpm = NuGetBuild.PackageOf(backend, Platform) is null,
-                };
+                return On(backend.Name, backend.Api, backend.DevicesOf(driver!, _visible).Select(Describe)) with { NeedsDownload = true };
             else if ((build ?? await FetchAsync(cache, backend, driver!, progress)) is { } ready && await TryAsync(backend.Name, ready) is { } found)
                 return found;
         }
@@ -114,7 +110,7 @@ public sealed class GpuSearch
         catch (IOException fault)
         {
             _obstacles.Add(new(backend.Name, $"The download of llama.cpp for {backend.Name} failed: {fault.Message.TrimEnd('.')}. The next start tries again."));
-            return null;
+            return backend.BuildIn(cache.FindEarlier(backend), driver);
         }
     }
 

@@ -19,7 +19,7 @@ public sealed record GpuSettings
     /// <summary>For downloaded libraries.</summary>
     public required string CacheFolder { get; init; }
 
-    /// <summary>The address of npm's registry; null: npm is asked for it.</summary>
+    /// <summary>The address of npm's registry; null: the one that npm would use.</summary>
     public string? Registry { get; init; }
 
     /// <inheritdoc cref="InferenceOptions.GpuBudget"/>

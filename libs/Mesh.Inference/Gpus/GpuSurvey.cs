@@ -12,20 +12,24 @@ public sealed record GpuSurvey(Hardware Hardware, string? Backend, IReadOnlyList
     /// <summary>The backend's libraries are not here yet, so it has not been tried.</summary>
     public bool NeedsDownload { get; init; }
 
-    /// <summary>Only npm's registry has that download.</summary>
-    public bool NeedsNpm { get; init; }
-
     /// <summary>Why the CPU is used, in sentences; null where a GPU is.</summary>
     public string? Reason { get; init; }
 
     /// <summary>The CPU is used although the machine has a GPU, or a setting asks for one.</summary>
     public bool IsMissed { get; init; }
+
+    /// <summary>What might be faster than the backend that is used, in sentences; null if nothing is known.</summary>
+    public string? Advice => Backend != GpuDriver.Vulkan ? null
+        : Obstacles.FirstOrDefault(obstacle => obstacle.LacksRuntime) is { } cuda ? $"CUDA is usually faster than Vulkan. {cuda.Reason}"
+        : Hardware.Gpus.All(gpu => gpu.SharesMemory) ? "Integrated graphics can be slower than the CPU. To compare, set Mesh__Gpu=off."
+        : null;
 }
 
 /// <param name="Backend">Such as <c>cuda13</c>.</param>
 /// <param name="Reason">Sentences that say what is wrong and what to do.</param>
 /// <param name="IsAbsence">There is just no such GPU here.</param>
-public sealed record GpuObstacle(string Backend, string Reason, bool IsAbsence = false);
+/// <param name="LacksRuntime">Card and driver would do for CUDA.</param>
+public sealed record GpuObstacle(string Backend, string Reason, bool IsAbsence = false, bool LacksRuntime = false);
 
 /// <summary>What a driver says of itself, before any library of llama.cpp is there.</summary>
 /// <param name="Api"><c>cuda</c> or <c>vulkan</c>.</param>
@@ -44,7 +48,7 @@ public sealed record DriverDevice(string Name, long TotalBytes, DeviceKind Kind,
 
 public enum DeviceKind { Discrete, Integrated, Software }
 
-/// <param name="Files">cudart and cuBLAS, by the names or paths under which they load.</param>
+/// <param name="Files">cudart and cuBLAS, by the names or paths under which they load, in that order.</param>
 public sealed record CudaRuntime(int Major, IReadOnlyList<string> Files);
 
 /// <summary>How far the download of a backend's libraries is.</summary>

@@ -44,9 +44,10 @@ internal static unsafe class VulkanDriver
         var kind = *(int*)(bytes + TypeAt) switch { 1 => DeviceKind.Integrated, 2 => DeviceKind.Discrete, _ => DeviceKind.Software };
         ((delegate* unmanaged<nint, byte*, void>)NativeLibrary.GetExport(vulkan, "vkGetPhysicalDeviceMemoryProperties"))(handle, bytes);
         var memory = 0L;
+        // As llama.cpp counts. An integrated GPU's own heap may be tiny, and it uses the shared one too.
         for (var heap = 0; heap < Math.Min(*(int*)(bytes + HeapCountAt), MaxHeaps); heap++)
-            if ((*(int*)(bytes + HeapsAt + heap * HeapBytes + sizeof(long)) & DeviceLocal) != 0)
-                memory = Math.Max(memory, *(long*)(bytes + HeapsAt + heap * HeapBytes));
+            if (kind == DeviceKind.Integrated || (*(int*)(bytes + HeapsAt + heap * HeapBytes + sizeof(long)) & DeviceLocal) != 0)
+                memory += *(long*)(bytes + HeapsAt + heap * HeapBytes);
         NativeMemory.Free(bytes);
         return new(name, memory, kind, new(version >> 22 & 0x7F, version >> 12 & 0x3FF));
     }

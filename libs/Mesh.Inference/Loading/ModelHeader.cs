@@ -29,6 +29,7 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
     private static ModelHeader Read(string path, FileStamp stamp)
     {
         var file = GgufFile.Read(path);
+        Native.Architectures.Check(file.Text("general.architecture"));
         var facts = ModelFacts.Read(file);
         if (facts.Architecture is "t5" or "t5encoder")
             throw new ModelLoadException($"A model of architecture '{facts.Architecture}' does not generate text.");

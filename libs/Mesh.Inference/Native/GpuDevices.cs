@@ -63,10 +63,8 @@ internal static unsafe partial class GpuDevices
         {
             using var use = CpuKernels.Enter(null);
             LlamaLog.TakeLastError();
-            // llama.cpp's own loader does not say why a plug-in fails, and misreads paths beyond ASCII on Windows.
-            if (build.HasPlugins && NativeLibrary.TryGetExport(LlamaLibrary.Open(library), "ggml_backend_init", out var init)
-                && ((delegate* unmanaged[Cdecl]<nint>)init)() is not 0 and var registration)
-                ggml_backend_register(registration);
+            if (build.HasPlugins)
+                LlamaLibrary.Register(library);
             var devices = Enumerable.Range(0, (int)ggml_backend_dev_count()).Select(index => ggml_backend_dev_get((nuint)index)).ToLookup(ggml_backend_dev_type);
             return devices[devices.Contains(Discrete) ? Discrete : Integrated].Take(Max).Select(device => Describe(device, build)).ToArray() is { Length: > 0 } found
                 ? found
@@ -103,7 +101,6 @@ internal static unsafe partial class GpuDevices
         public nint Id;
     }
 
-    [LibraryImport(LlamaLibrary.Ggml)] private static partial void ggml_backend_register(nint registration);
     [LibraryImport(LlamaLibrary.Ggml)] private static partial nuint ggml_backend_dev_count();
     [LibraryImport(LlamaLibrary.Ggml)] private static partial nint ggml_backend_dev_get(nuint index);
     [LibraryImport(LlamaLibrary.GgmlBase)] private static partial int ggml_backend_dev_type(nint device);

@@ -32,13 +32,14 @@ internal sealed unsafe class LlamaLayout
         Model = [new(0, 0, 80)], Context = [new(0, 0, 112), new(120, 112, 48)],
     };
 
-    /// <summary>@node-llama-cpp 3.21.1, which brings the GPU backends for Windows.</summary>
+    /// <summary>@node-llama-cpp 3.21.1, the newest for Windows and Apple Silicon.</summary>
     public static readonly LlamaLayout Ggml023 = new()
     {
         GgmlVersion = "0.23.0", LlamaVersion = "0.4.0-dev", Origin = "@node-llama-cpp 3.21.1", LoadMode = -1, LazyMode = 1, ModelBytes = 80,
         Model = Ggml025.Model, Context = Ggml025.Context,
     };
 
+    /// <summary>The newest first.</summary>
     public static readonly LlamaLayout[] Known = [Ggml029, Ggml025, Ggml023, Ggml018];
 
     /// <summary>The known builds, for messages.</summary>

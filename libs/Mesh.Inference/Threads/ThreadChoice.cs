@@ -6,7 +6,8 @@ namespace Mesh.Inference.Threads;
 /// </summary>
 /// <param name="most">Threads at hand.</param>
 /// <param name="isFixed">So many were asked for.</param>
-internal sealed class ThreadChoice(int most, bool isFixed, CoreTable.Place place)
+/// <param name="fastShare">Null: <see cref="FastCores.Share"/>.</param>
+internal sealed class ThreadChoice(int most, bool isFixed, CoreTable.Place place, double? fastShare = null)
 {
     /// <summary>A few tokens and a prompt are different work: what is best for one need not be for the other.</summary>
     private const int FewTokens = 4;
@@ -14,7 +15,7 @@ internal sealed class ThreadChoice(int most, bool isFixed, CoreTable.Place place
     /// <summary>A decode whose process got less than this share of its threads' time was kept from the cores.</summary>
     private const double FairShare = 0.8;
 
-    private readonly ThreadTrial _few = new(), _many = new();
+    private readonly ThreadTrial _few = new(fastShare ?? FastCores.Share), _many = new(fastShare ?? FastCores.Share);
     private float _others;
     private int _threads;
     private TimeSpan _usedBefore;

@@ -6,7 +6,8 @@ namespace Mesh.Inference.Threads;
 /// Tries now and then whether half or twice the threads do better, and keeps what does. With all of them a decode is slower where another program wants a core, or where two threads share one.
 /// One thread is tried in place of two only while they are kept from their cores: else it is never faster, and the trial is time lost.
 /// </summary>
-internal sealed class ThreadTrial
+/// <param name="fastShare">See <see cref="FastCores.Share"/>. Below 1 it begins with that share of the threads, and the next step up is all of them.</param>
+internal sealed class ThreadTrial(double fastShare = 1)
 {
     private const int Classes = 16;       // of batches, by the logarithm of their tokens
     private const int Decodes = 3;        // of a trial
@@ -22,7 +23,7 @@ internal sealed class ThreadTrial
     /// <summary>Seconds of a decode by class, as of the class's smallest batch: with the threads of now, 0 where unknown. And the last one's own, with any.</summary>
     private readonly double[] _means = new double[Classes], _last = new double[Classes];
 
-    private int _share, _level, _tried, _left, _slow, _single, _pause = Decodes;
+    private int _share, _level = fastShare < 1 ? 1 : 0, _tried, _left, _slow, _single, _pause = Decodes;
     private double _budget = Often, _spent, _ratio, _crowded;
     private bool _more;
 
@@ -41,7 +42,7 @@ internal sealed class ThreadTrial
             return 1;
         if (_left == 0 && _means[ClassOf(tokens)] is > 0 and var mean && _spent * _budget >= Decodes * mean)
             Begin();
-        return Math.Max(1, share >> (_left > 0 ? _tried : _level));
+        return ThreadsAt(_left > 0 ? _tried : _level);
     }
 
     /// <summary>How long a batch may take with several threads before it is better begun anew with one; zero where nothing is known.</summary>
@@ -92,7 +93,7 @@ internal sealed class ThreadTrial
     private void Begin()
     {
         _spent = 0;
-        var (canMore, canLess) = (_level > 0, _share >> _level > (IsCrowded ? 1 : 3));
+        var (canMore, canLess) = (_level > 0, ThreadsAt(_level) > (IsCrowded ? 1 : 3));
         _tried = canMore && (_more || !canLess) ? _level - 1 : _level + 1;
         (_left, _ratio) = (canMore || canLess ? Decodes : 0, 0);
     }
@@ -111,6 +112,8 @@ internal sealed class ThreadTrial
         _level = _tried;
         Array.Clear(_means);
     }
+
+    private int ThreadsAt(int level) => Math.Max(1, level > 0 && fastShare < 1 ? (int)Math.Round(_share * fastShare) >> (level - 1) : _share >> level);
 
     private static int ClassOf(int tokens) => Math.Min(Classes - 1, BitOperations.Log2((uint)tokens));
 }

@@ -10,7 +10,7 @@ public sealed class ImageTargetsTests : IDisposable
     public void Dispose() => _checkout.Dispose();
 
     [Theory]
-    [InlineData("osx-arm64", "libllama.dylib", "libggml-cpu-armv8"), InlineData("win-x64", "avx2/llama.dll", "libggml-cpu-haswell")]
+    [InlineData("osx-arm64", "libggml-metal.so", "libggml-cpu-armv8"), InlineData("win-x64", "ggml-base.dll", "libggml-cpu-haswell")]
     public async Task An_image_has_Linux_libraries_whatever_system_builds_it(string host, string own, string kernels)
     {
         var files = await _checkout.GatherImageAsync(Host + host);
@@ -24,7 +24,7 @@ public sealed class ImageTargetsTests : IDisposable
     {
         await _checkout.PublishAsync("-p:MeshGpu=vulkan", "-r", "win-x64");
         Assert.Contains("libggml-vulkan.so", await _checkout.PublishAsync("-p:MeshGpu=vulkan", "-r", "linux-x64"));
-        Assert.Contains(_checkout.FilesIn("libs/Mesh.Inference/llama/vulkan"), file => file.EndsWith("/ggml-vulkan.dll", StringComparison.Ordinal));
+        Assert.Contains(_checkout.FilesIn("libs/Mesh.Inference/llama/obj"), file => file.EndsWith("/ggml-vulkan.dll", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+
 namespace Architecture.Tests.Natives;
 
 /// <summary>Which llama.cpp libraries a build brings. npm and its packages are real; LLamaSharp's CUDA packages are empty files, laid out as in its nuspecs.</summary>
@@ -14,7 +17,7 @@ public sealed class LlamaTargetsTests : IDisposable
     public void Dispose() => _checkout.Dispose();
 
     [Theory]
-    [InlineData("", "linux-x64", "libggml-cpu-haswell.so"), InlineData("off", "win-x64", "avx2/llama.dll"), InlineData("metal", "osx-arm64", "libggml-metal.dylib")]
+    [InlineData("", "linux-x64", "libggml-cpu-haswell.so"), InlineData("off", "win-x64", "ggml-cpu-haswell.dll"), InlineData("metal", "osx-arm64", "libggml-metal.so")]
     [InlineData("vulkan", "win-x64", "ggml-vulkan.dll"), InlineData("cuda13", "win-x64", "fallback/ggml-cuda.dll"), InlineData("cuda", "linux-x64", "fallback/libggml-cuda.so")]
     public async Task MeshGpu_chooses_the_libraries_and_is_told_to_the_program(string gpu, string platform, string library)
     {
@@ -35,6 +38,41 @@ public sealed class LlamaTargetsTests : IDisposable
     [InlineData("were found (MESH_LLAMA_DIR", "-p:MESH_LLAMA_DIR=nowhere")]
     public async Task A_build_that_cannot_bring_what_is_asked_fails_with_one_error(string error, params string[] options) =>
         Assert.Contains(error, await _checkout.FailAsync(options));
+
+    [Fact]
+    public async Task Without_npm_the_build_downloads_the_same_libraries()
+    {
+        _checkout.HideNpm();
+        Assert.Contains("libggml-metal.so", await _checkout.PublishAsync("-r", "osx-arm64"));
+    }
+
+    [Fact]
+    public async Task A_download_with_another_hash_from_the_registry_of_the_npmrc_ends_in_NuGets_libraries()
+    {
+        using var registry = new TcpListener(IPAddress.Loopback, 0);
+        registry.Start();
+        _ = Task.Run(async () =>
+        {
+            while (true)
+            {
+                using var client = await registry.AcceptTcpClientAsync();
+                using var request = new StreamReader(client.GetStream());
+                while (await request.ReadLineAsync() is { Length: > 0 })
+                    continue;
+                await client.GetStream().WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 3\r\nConnection: close\r\n\r\nabc"u8.ToArray());
+            }
+        });
+        _checkout.HideNpm();
+        _checkout.Variables["npm_config_registry"] = _checkout.Variables["NPM_CONFIG_REGISTRY"] = null;
+        _checkout.Write(".npmrc", $"; registry=none\nfund=false\nregistry = http://user:secret@{registry.LocalEndpoint}/\n");
+
+        var said = await _checkout.SucceedAsync("-o", "published", "-r", "win-x64", "-v:n");
+
+        Assert.Contains("is not the pinned one", said);
+        Assert.DoesNotContain("secret", said);
+        Assert.Contains("avx2/llama.dll", _checkout.FilesIn("published/llama"));
+        Assert.Contains("its download failed", await _checkout.FailAsync("-r", "win-x64", "-p:MeshNatives=npm"));
+    }
 
     [Fact]
     public async Task A_folder_of_ones_own_is_found_from_where_the_command_is_typed()

@@ -11,8 +11,7 @@ public sealed class StubCheckout : IDisposable
 
     public StubCheckout()
     {
-        var pins = from set in (string[])["cpu", "cuda", "vulkan"] from name in (string[])["package.json", "package-lock.json"] select $"{Llama}/{set}/{name}";
-        foreach (var file in pins.Concat([$"{Llama}/Llama.targets", "deploy/Images.targets", "Directory.Packages.props", "global.json"]))
+        foreach (var file in (string[])[$"{Llama}/Llama.targets", $"{Llama}/Npm.targets", $"{Llama}/Pins.props", "deploy/Images.targets", "Directory.Packages.props", "global.json"])
             Write(file, File.ReadAllText(Path.Combine(Repository.Root, file)));
         Write("Directory.Build.props", """
             <Project>
@@ -36,6 +35,19 @@ public sealed class StubCheckout : IDisposable
     }
 
     public string Root { get; } = Directory.CreateTempSubdirectory("mesh-natives-").FullName;
+
+    /// <summary>Variables of the build. Null removes one.</summary>
+    public Dictionary<string, string?> Variables { get; } = [];
+
+    /// <summary>Puts an npm that fails before any other.</summary>
+    public void HideNpm()
+    {
+        Write("path/npm.cmd", "exit /b 1");
+        Write("path/npm", "#!/bin/sh\nexit 127\n");
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(Path.Combine(Root, "path/npm"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        Variables["PATH"] = Path.Combine(Root, "path") + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH");
+    }
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 
@@ -106,6 +118,8 @@ public sealed class StubCheckout : IDisposable
         };
         foreach (var name in (string[])["MeshGpu", "MeshNatives", "MESH_LLAMA_DIR"])
             start.Environment.Remove(name);
+        foreach (var (name, value) in Variables)
+            start.Environment[name] = value;
         using var limit = new CancellationTokenSource(Limit);
         using var dotnet = Process.Start(start)!;
         using var end = limit.Token.Register(() => dotnet.Kill(entireProcessTree: true));

@@ -36,7 +36,7 @@ internal static class NamedSettings
         ("MESH_LLAMA_CPU OMP_WAIT_POLICY", "llama.cpp's CPU variant, such as `haswell`; how its threads wait (`passive`)."),
         ("CUDA_VISIBLE_DEVICES GGML_VK_VISIBLE_DEVICES GGML_NO_BACKTRACE", "As in llama.cpp."),
         ("CUDA_PATH", "A CUDA toolkit whose libraries the system does not find."),
-        ("npm_config_registry NPM_CONFIG_REGISTRY", "Where GPU libraries are downloaded from. Default: npm's own setting."),
+        ("npm_config_registry NPM_CONFIG_REGISTRY", "Where llama.cpp is downloaded from. Default: as for npm."),
         ("MESH_SERVICE", "`1`: save the dashboard's login link instead of printing it."),
         ("DAPRD", "Where `daprd` is, before `PATH` and `~/.dapr/bin`."),
         ("DAPR_HTTP_ENDPOINT DAPR_HTTP_PORT DAPR_GRPC_ENDPOINT DAPR_GRPC_PORT DAPR_API_TOKEN APP_API_TOKEN NAMESPACE", "As in Dapr."),
@@ -49,7 +49,7 @@ internal static class NamedSettings
     public static IReadOnlyList<Setting> OfBuild { get; } =
     [
         new("MeshGpu", "`auto`", "The default of `Mesh__Gpu`. `cuda`, `cuda12` and `vulkan` also bundle their libraries."),
-        new("MeshNatives", "", "Source of llama.cpp: `npm` or `nuget`. Default: npm on Linux, if it works."),
+        new("MeshNatives", "", "Source of llama.cpp: `npm` or `nuget`. Default: npm, if the download works."),
         new("MeshNativePlatform", "", "Platform of llama.cpp, such as `linux-arm64`."),
         new("MeshConsole", "", "`npm` requires the console's Markdown libraries. `plain` omits them."),
         new("PackagePlatform", "", "Platform to pack the tool for, such as `win-x64`, or `all`. Default: this machine's."),

@@ -5,7 +5,7 @@ using Mesh.Testing.Npm;
 
 namespace Expert.Worker.Tests.Experts;
 
-/// <summary>The worker's own probe, with stand-ins for NVIDIA's libraries. Alone, since the child finds them by the environment.</summary>
+/// <summary>The worker's own probe, with stand-ins for drivers. Alone, since the child finds them by the environment.</summary>
 [CollectionDefinition(nameof(GpuDriverTests), DisableParallelization = true)]
 [Collection(nameof(GpuDriverTests))]
 public sealed class GpuDriverTests : IDisposable
@@ -56,6 +56,45 @@ public sealed class GpuDriverTests : IDisposable
         Assert.Equal(("Tesla T4", 15L << 30), (survey.Hardware.Gpus[0].Description, survey.Hardware.Gpus[0].BudgetBytes));
         Assert.Contains("supports CUDA 12.8", Assert.Single(survey.Obstacles).Reason);
         Assert.Empty((await SurveyAsync(GpuSettings.Off)).Drivers);
+    }
+
+    [SkippableFact]
+    public async Task A_card_with_only_its_driver_is_told_how_to_get_cuda_or_vulkan_and_gets_cuda_from_pips_folder()
+    {
+        await CompileAsync("libcuda.so.1", Working.Replace("12080", "13010"));
+        await CompileAsync("libvulkan.so.1", "int vkCreateInstance() { return -9; }");
+        var before = Environment.GetEnvironmentVariable("CUDA_PATH");
+        Environment.SetEnvironmentVariable("CUDA_PATH", _folder.Path);
+        try
+        {
+            var survey = await SurveyAsync(GpuSettings.Auto);
+            Skip.If(survey.Drivers[0].Runtimes.Count > 0, "This machine has a CUDA runtime.");
+            Assert.Matches("^cuda13: The CUDA 13 runtime is not found. Run `pip install [^:]* vulkan: Vulkan would do .*libvulkan1", survey.Reason);
+
+            Directory.CreateDirectory(Path.Combine(_folder.Path, "nvidia/cu13/lib"));
+            await CompileAsync("nvidia/cu13/lib/libcudart.so.13", "");
+            await CompileAsync("nvidia/cu13/lib/libcublas.so.13", "");
+            Assert.Equal("cuda13", (await SurveyAsync(GpuSettings.Auto)).Backend);
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable("CUDA_PATH", before);
+        }
+    }
+
+    [SkippableFact]
+    public async Task Integrated_graphics_count_their_shared_heap_too()
+    {
+        await CompileAsync("libvulkan.so.1", """
+            int vkCreateInstance() { return 0; }
+            int vkEnumeratePhysicalDevices(void *instance, int *count, void **devices) { *count = 1; return 0; }
+            void vkGetPhysicalDeviceProperties(void *device, int *properties) { properties[0] = 1 << 22 | 3 << 12; properties[4] = 1; }
+            void vkGetPhysicalDeviceMemoryProperties(void *device, long *memory) { ((int *)memory)[65] = 2; memory[33] = 1L << 29; memory[34] = 1; memory[35] = 1L << 33; }
+            """);
+
+        var survey = await SurveyAsync(GpuDriver.Vulkan);
+
+        Assert.Equal((1L << 29) + (1L << 33), survey.Drivers.Single().Devices.Single().TotalBytes);
     }
 
     private Task<GpuSurvey> SurveyAsync(string mode) =>

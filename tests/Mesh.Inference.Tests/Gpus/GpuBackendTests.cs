@@ -13,6 +13,7 @@ public sealed class GpuBackendTests
     [Theory]
     [InlineData("13.1", "7.5", "13 12", "cuda13 cuda12")]
     [InlineData("13.0", "8.9", "13", "cuda13")]
+    [InlineData("13.0", "12.0", "13", "cuda13")]
     [InlineData("13.0", "8.0", "13 12", "cuda12")]
     [InlineData("13.1", "6.1", "13 12", "cuda12")]
     [InlineData("12.8", "8.6", "13 12", "cuda12")]

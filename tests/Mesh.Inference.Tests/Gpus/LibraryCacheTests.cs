@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.IO.Compression;
 using System.Net;
 using Mesh.Inference.Gpus;
 using Mesh.Inference.Native;
@@ -29,7 +28,7 @@ public sealed class LibraryCacheTests : IProgress<GpuDownload>, IDisposable
         var packages = GpuBackend.All.Select(backend => NpmPackage.Of(backend, platform)).ToArray();
 
         Assert.Equal([cuda13, cuda12, vulkan], packages.Select(parts => parts.Length));
-        Assert.All(packages.SelectMany(parts => parts), part => Assert.Contains(LlamaLayout.Known, layout => layout.Origin == $"@node-llama-cpp {part.Version}"));
+        Assert.All(NpmPackage.All, part => Assert.Contains(LlamaLayout.Known, layout => layout.Origin == $"@node-llama-cpp {part.Version}"));
     }
 
     [Fact]
@@ -53,17 +52,21 @@ public sealed class LibraryCacheTests : IProgress<GpuDownload>, IDisposable
     }
 
     [Fact, Trait("Tier", "CI")]
-    public async Task Where_npm_has_nothing_the_libraries_come_from_nuget()
+    public async Task A_registry_that_wants_a_login_is_named_as_the_cause()
     {
-        File.WriteAllText(
-            Path.Combine(_folder.Path, "nuget.config"),
-            """<configuration><packageSources><clear /><add key="own" value="." /></packageSources></configuration>""");
-        Pack("LLamaSharp.Backend.Vulkan.Windows", "vulkan/ggml-vulkan.dll", "vulkan/llama.dll");
-        Pack("LLamaSharp.Backend.Cpu", "avx2/ggml-cpu.dll", "avx2/llama.dll");
+        var cache = Cache("linux-x64", Serve(HttpStatusCode.Unauthorized));
 
-        var folder = await Cache("win-x64", Serve(HttpStatusCode.Unauthorized)).FetchAsync(GpuBackend.Vulkan, this, CancellationToken.None);
+        Assert.Contains("status 401. Log in", (await Assert.ThrowsAsync<IOException>(() => cache.FetchAsync(GpuBackend.Vulkan, this, CancellationToken.None))).Message);
+    }
 
-        Assert.Equal(["avx2/ggml-cpu.dll", "vulkan/ggml-vulkan.dll", "vulkan/llama.dll"], Directory.GetFiles(folder).Order().Select(File.ReadAllText));
+    [Fact]
+    public void The_download_of_an_earlier_version_is_only_a_fallback()
+    {
+        var cache = Cache("linux-x64", null);
+        Assert.Null(cache.FindEarlier(GpuBackend.Vulkan));
+        var earlier = Directory.CreateDirectory(Path.Combine(_folder.Path, "cache", "linux-x64-vulkan-nuget-0.30.0")).FullName;
+
+        Assert.Equal((null, earlier, null), (cache.Find(GpuBackend.Vulkan), cache.FindEarlier(GpuBackend.Vulkan), cache.FindEarlier(GpuBackend.Cuda12)));
     }
 
     /// <summary>From npm's own registry.</summary>
@@ -82,7 +85,7 @@ public sealed class LibraryCacheTests : IProgress<GpuDownload>, IDisposable
     private LibraryCache Cache(string platform, string? registry) =>
         new(new() { Mode = GpuSettings.Auto, Probe = "", CacheFolder = Path.Combine(_folder.Path, "cache"), Registry = registry }, platform, TimeProvider.System);
 
-    /// <summary>Answers one request with three bytes.</summary>
+    /// <summary>Answers every request with three bytes.</summary>
     private string Serve(HttpStatusCode status)
     {
         var address = $"http://127.0.0.1:{Ports.Free(1)[0]}/";
@@ -90,25 +93,13 @@ public sealed class LibraryCacheTests : IProgress<GpuDownload>, IDisposable
         _registry.Start();
         _ = Task.Run(async () =>
         {
-            var response = (await _registry.GetContextAsync()).Response;
-            response.StatusCode = (int)status;
-            response.Close([1, 2, 3], willBlock: true);
+            while (_registry.IsListening)
+            {
+                var response = (await _registry.GetContextAsync()).Response;
+                response.StatusCode = (int)status;
+                response.Close([1, 2, 3], willBlock: true);
+            }
         });
         return address;
-    }
-
-    /// <summary>Each file holds its own name.</summary>
-    private void Pack(string id, params string[] files)
-    {
-        using var zip = ZipFile.Open(Path.Combine(_folder.Path, $"{id}.{NuGetBuild.Version}.nupkg"), ZipArchiveMode.Create);
-        Add($"{id}.nuspec", $"<package><metadata><id>{id}</id><version>{NuGetBuild.Version}</version><authors>test</authors><description>test</description></metadata></package>");
-        foreach (var file in files)
-            Add($"LLamaSharpRuntimes/win-x64/native/{file}", file);
-
-        void Add(string name, string text)
-        {
-            using var writer = new StreamWriter(zip.CreateEntry(name).Open());
-            writer.Write(text);
-        }
     }
 }

@@ -7,7 +7,7 @@ namespace Mesh.Inference.Tests.Native;
 /// <summary>What a library for another system exports, and which libraries beside it it needs, read from the file.</summary>
 internal sealed record NativeFile(IReadOnlySet<string> Exports, IReadOnlyList<string> Needs)
 {
-    /// <summary>A .dll or a .dylib.</summary>
+    /// <summary>A .dll, or a library or plug-in for macOS.</summary>
     public static NativeFile Read(string path) => Path.GetExtension(path) == ".dll" ? Windows(path) : Mac(File.ReadAllBytes(path));
 
     /// <summary>Microsoft, PE Format: the export directory has the number of names at 24 and their addresses at 32; an import descriptor has 20 bytes, with the name's address at 12.</summary>

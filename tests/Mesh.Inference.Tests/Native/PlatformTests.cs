@@ -4,7 +4,7 @@ using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Tests.Native;
 
-/// <summary>The libraries for Windows and macOS, read here: whether what Mesh.Inference calls is where it looks for it.</summary>
+/// <summary>NuGet's libraries for Windows and macOS, read here: whether what Mesh.Inference calls is where it looks for it.</summary>
 public sealed class PlatformTests
 {
     private static readonly string Platforms = typeof(PlatformTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(a => a.Key == "Platforms").Value!;
@@ -44,5 +44,5 @@ public sealed class PlatformTests
     /// <summary>What LibraryImport made of the declarations.</summary>
     internal static (string Library, string Function)[] Calls() =>
         [.. typeof(LlamaLibrary).Assembly.GetTypes().SelectMany(type => type.GetMethods(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly))
-            .Select(method => method.GetCustomAttribute<DllImportAttribute>()).OfType<DllImportAttribute>().Where(import => import.Value != "libc").Select(import => (import.Value, import.EntryPoint!))];
+            .Select(method => method.GetCustomAttribute<DllImportAttribute>()).OfType<DllImportAttribute>().Where(import => import.Value is not ("libc" or "kernel32")).Select(import => (import.Value, import.EntryPoint!))];
 }

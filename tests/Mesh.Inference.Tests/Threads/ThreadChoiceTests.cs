@@ -53,7 +53,7 @@ public sealed class ThreadChoiceTests : IDisposable
         Directory.CreateDirectory(_file);
         try
         {
-            Assert.Equal(4, new ThreadChoice(4, isFixed: false, CoreTable.Open(_file, NullLogger.Instance).Join()).Begin(1).Threads);
+            Assert.Equal(4, new ThreadChoice(4, isFixed: false, CoreTable.Open(_file, NullLogger.Instance).Join(), fastShare: 1).Begin(1).Threads);
         }
         finally
         {
@@ -63,7 +63,7 @@ public sealed class ThreadChoiceTests : IDisposable
 
     private CoreTable Table => CoreTable.Open(_file, NullLogger.Instance);
 
-    private ThreadChoice Choice(int cores) => new(cores, isFixed: false, Table.Join());
+    private ThreadChoice Choice(int cores) => new(cores, isFixed: false, Table.Join(), fastShare: 1);
 
     private static int Decode(ThreadChoice choice)
     {

@@ -5,7 +5,15 @@ namespace Mesh.Inference.Tests.Threads;
 /// <summary>Machines as functions: how many seconds a decode takes with so many threads.</summary>
 public sealed class ThreadTrialTests
 {
-    private readonly ThreadTrial _trial = new();
+    private ThreadTrial _trial = new();
+
+    [Theory, InlineData(0.06, 4), InlineData(0.02, 10)]
+    public void It_begins_with_the_performance_cores_and_takes_all_only_where_that_is_faster(double withAll, int best)
+    {
+        _trial = new(fastShare: 0.4);
+        Assert.Equal(4, _trial.Choose(10, 1));
+        Assert.InRange(ShareWith(10, 2000, _ => best, (threads, _) => threads > 4 ? withAll : 0.16 / threads), 0.9, 1);
+    }
 
     [Fact]
     public void All_threads_stay_where_they_are_the_fastest() => Assert.InRange(ShareWith(16, 2000, _ => 16, (threads, _) => 0.16 / threads), 0.95, 1);

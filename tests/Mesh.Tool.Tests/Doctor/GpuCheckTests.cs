@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Gpus;
+using Mesh.Testing;
 using Mesh.Tool.Doctor;
 
 namespace Mesh.Tool.Tests.Doctor;
@@ -30,11 +31,29 @@ public sealed class GpuCheckTests
         Assert.Equal((warns, warns), (findings[^1].Severity == Severity.Warning, findings[^1].Remedy is not null));
     }
 
-    [Theory, InlineData(true, false, true), InlineData(true, true, false), InlineData(false, false, false)]
-    public void A_download_that_needs_npm_is_a_warning_without_it(bool needsNpm, bool hasRegistry, bool warns) => Assert.Equal(
-        warns ? (Severity.Warning, "Install npm, or set npm_config_registry.") : (Severity.Ok, null),
-        GpuCheck.Describe(new(new("cuda", [Card]), "cuda13", [], []) { NeedsDownload = true, NeedsNpm = needsNpm }, hasRegistry)
-            .Select(one => (one.Severity, one.Remedy)).Single());
+    [Theory, InlineData("vulkan", true), InlineData("metal", false)]
+    public void Integrated_graphics_come_with_the_setting_that_turns_them_off(string backend, bool advises) =>
+        Assert.Equal(advises, $"{GpuCheck.Describe(new(new(backend, [Card with { SharesMemory = true }]), backend, [], [])).Single()}".Contains("Mesh__Gpu=off"));
+
+    [Fact]
+    public void A_card_on_Vulkan_for_want_of_the_CUDA_runtime_comes_with_how_to_get_it() => Assert.Equal(
+        "CUDA is usually faster than Vulkan. Get it.",
+        new GpuSurvey(new("vulkan", [Card]), "vulkan", [], [new("cuda13", Old), new("cuda12", "Get it.", LacksRuntime: true)]).Advice);
+
+    /// <summary>A folder stands for the node, since it is denied to root too.</summary>
+    [Fact]
+    public void A_render_node_that_cannot_be_opened_is_a_warning()
+    {
+        using var nodes = new TemporaryFolder();
+        File.WriteAllText(Path.Combine(nodes.Path, "renderD128"), "");
+        Directory.CreateDirectory(Path.Combine(nodes.Path, "renderD129"));
+
+        var finding = Assert.Single(GpuCheck.RenderNodes(nodes.Path));
+
+        Assert.Equal(Severity.Warning, finding.Severity);
+        Assert.All(["renderD129", "usermod -aG render"], words => Assert.Contains(words, $"{finding}"));
+        Assert.Empty(GpuCheck.RenderNodes(Path.Combine(nodes.Path, "none")));
+    }
 
     [Fact]
     public void A_machine_without_a_GPU_has_no_problem() => Assert.Equal(

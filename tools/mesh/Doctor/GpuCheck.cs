@@ -22,7 +22,8 @@ internal static class GpuCheck
         try
         {
             var gpu = GpuSettings.Read(name => settings[name], HardwareSearch.Probe);
-            return Describe(await GpuSearch.SurveyAsync(gpu, time, either.Token), hasRegistry: gpu.Registry is not null || HasNpm(settings));
+            var survey = await GpuSearch.SurveyAsync(gpu, time, either.Token);
+            return [.. Describe(survey), .. gpu.Mode is GpuSettings.Auto or GpuDriver.Vulkan && survey.Hardware.Backend != GpuDriver.Cuda ? RenderNodes("/dev/dri") : []];
         }
         catch (FormatException fault)
         {
@@ -34,28 +35,43 @@ internal static class GpuCheck
         }
     }
 
-    /// <param name="hasRegistry">npm is installed, or a variable names its registry.</param>
-    public static Finding[] Describe(GpuSurvey survey, bool hasRegistry = true)
+    public static Finding[] Describe(GpuSurvey survey)
     {
         var faults = survey.Obstacles.Where(obstacle => !obstacle.IsAbsence).GroupBy(obstacle => obstacle.Reason, obstacle => obstacle.Backend).ToArray();
         return
         [
-            .. survey.Backend is null ? [OnCpu(survey, hasFaults: faults.Length > 0)] : survey.Hardware.Gpus.Select(gpu => OnGpu(survey, gpu, hasRegistry)),
+            .. survey.Backend is null ? [OnCpu(survey, hasFaults: faults.Length > 0)] : survey.Hardware.Gpus.Select(gpu => OnGpu(survey, gpu)),
             .. survey.Drivers.Where(driver => driver.Fault is null).Select(driver => Finding.Ok("driver", Describe(driver))),
             .. faults.Select(fault => PassedOver(survey, [.. fault], fault.Key)),
         ];
     }
 
-    private static bool HasNpm(IConfiguration settings) =>
-        (settings["PATH"] ?? "").Split(Path.PathSeparator).Any(folder => File.Exists(Path.Combine(folder, OperatingSystem.IsWindows() ? "npm.cmd" : "npm")));
+    /// <summary>On Linux, Vulkan reaches an AMD or Intel GPU through these files. It does not show one that it cannot open.</summary>
+    public static IEnumerable<Finding> RenderNodes(string folder) =>
+        from node in Directory.Exists(folder) ? Directory.GetFileSystemEntries(folder, "renderD*", new EnumerationOptions()) : []
+        where IsDenied(node)
+        orderby node
+        select Finding.Warning("gpu", $"This user may not open {node}, so Vulkan does not see that GPU.", "Run `sudo usermod -aG render $USER` and restart the machine.");
 
-    private static Finding OnGpu(GpuSurvey survey, Gpu gpu, bool hasRegistry)
+    private static bool IsDenied(string node)
+    {
+        try
+        {
+            File.OpenHandle(node, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite).Dispose();
+            return false;
+        }
+        catch (Exception fault) when (fault is UnauthorizedAccessException or IOException)
+        {
+            return fault is UnauthorizedAccessException;
+        }
+    }
+
+    private static Finding OnGpu(GpuSurvey survey, Gpu gpu)
     {
         var found = $"{gpu.Description} with {survey.Backend}: {Sizes.Of(gpu.TotalBytes)}{(gpu.SharesMemory ? " shared with the system" : "")}, "
             + $"{Sizes.Of(gpu.BudgetBytes)} for models.";
-        return survey.NeedsNpm && !hasRegistry
-            ? Finding.Warning("gpu", $"{found} Its libraries cannot be downloaded, because npm is not installed.", "Install npm, or set npm_config_registry.")
-            : Finding.Ok("gpu", survey.NeedsDownload ? $"{found} Its libraries are downloaded and tried at the first start." : found);
+        var advice = gpu.SharesMemory && survey.Advice is { } said ? $" {said}" : "";
+        return Finding.Ok("gpu", $"{found}{(survey.NeedsDownload ? " Its libraries are downloaded and tried at the first start." : "")}{advice}");
     }
 
     /// <param name="hasFaults">They get lines of their own.</param>
