@@ -35,7 +35,7 @@ internal static class NamedSettings
         ("MESH_LLAMA_DIR", "Your own llama.cpp libraries, for building and running."),
         ("MESH_LLAMA_CPU OMP_WAIT_POLICY", "llama.cpp's CPU variant, such as `haswell`; how its threads wait (`passive`)."),
         ("CUDA_VISIBLE_DEVICES GGML_VK_VISIBLE_DEVICES GGML_NO_BACKTRACE", "As in llama.cpp."),
-        ("CUDA_PATH", "A CUDA toolkit whose libraries the system does not find."),
+        ("CUDA_PATH CONDA_PREFIX VIRTUAL_ENV", "Searched for cudart and cuBLAS."),
         ("npm_config_registry NPM_CONFIG_REGISTRY", "Where llama.cpp is downloaded from. Default: as for npm."),
         ("MESH_SERVICE", "`1`: save the dashboard's login link instead of printing it."),
         ("DAPRD", "Where `daprd` is, before `PATH` and `~/.dapr/bin`."),

@@ -29,7 +29,7 @@ internal static partial class ProductSource
     /// <summary>The build's properties that it compares with the empty string, to see whether the user gave them.</summary>
     public static IEnumerable<string> BuildProperties => Find(
         Repository.Projects.SelectMany(project => Files(project, "*.targets")).Concat(Directory.GetFiles(Repository.Root, "*.targets")).Select(File.ReadAllText), BuildProperty())
-        .Except(["MeshNpmMissing"]);   // a result of the build
+        .Except(["MeshRegistry"]);   // a result of the build
 
     private static IEnumerable<string> Files(Project project, string pattern)
     {
