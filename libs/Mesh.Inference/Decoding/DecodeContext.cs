@@ -4,7 +4,6 @@ using Mesh.Contracts.Experts;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
-using Mesh.Inference.Offloading;
 using Mesh.Inference.Threads;
 using Microsoft.Extensions.Logging;
 
@@ -14,16 +13,15 @@ namespace Mesh.Inference.Decoding;
 /// What a decode loop computes with: the K/V cache and the threads. It begins small. Where sequences share their cells there is one context, and when they are all in use a larger one takes its place
 /// with all that it holds. Where each has a stream of cells of its own, more contexts come beside the first: what a stream holds cannot go to a context with another number of them. For one thread.
 /// </summary>
-internal sealed partial class DecodeContext : IDisposable
+internal sealed class DecodeContext : IDisposable
 {
-    private const int CellStep = 1024, FirstStreams = 4;
+    private const int FirstStreams = 4;
 
     /// <summary>The last number that llama.cpp knows in one cache for all. No session gets it.</summary>
     private const int Pin = 255;
 
     private readonly ModelHandle _model;
     private readonly ModelPlan _plan;
-    private readonly ILogger _logger;
     private readonly AbortFlag _abort;
     private readonly ContextParams _parameters;
     private readonly ThreadPoolHandle? _pool;
@@ -38,23 +36,14 @@ internal sealed partial class DecodeContext : IDisposable
     private ContextHandle _last = null!;
     private readonly string _copyFolder;
     private readonly bool _holdsModel;
-    private bool _isLargest, _lackedSequences;
-
-    /// <summary>Null where the model has no layers on a GPU.</summary>
-    private readonly GpuCache? _gpu;
-
-    private bool _hasLeftGpu;
-
-    /// <summary>A cache of so many bytes could not be made on the GPU, although there seemed to be room.</summary>
-    private long _failedOnGpu = long.MaxValue;
 
     public DecodeContext(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, AbortFlag abort, ILogger logger, CoreTable.Place? place = null)
     {
-        (_model, _plan, _abort, _logger, _gpu) = (model, plan, abort, logger, options.GpuCache);
+        (_model, _plan, _abort) = (model, plan, abort);
         (_parameters, Budget, Memory) = (Parameters(plan, options, abort), new(plan, options), MemoryKind.Of(model, plan.Facts.Architecture));
         _copyFolder = string.IsNullOrEmpty(options.PromptCacheFolder) ? Path.GetTempPath() : options.PromptCacheFolder;
         _choice = new(plan.Threads, !plan.SharesCores, Place = place ?? CoreTable.Open(options.CoresFile, logger).Join());
-        (Cells, Sequences) = (plan.FirstCells, plan.FirstSequences);
+        Size = new(plan, Budget, options.GpuCache, logger);
         // Adapters are freed last, and they are part of the model.
         model.DangerousAddRef(ref _holdsModel);
         try
@@ -65,7 +54,7 @@ internal sealed partial class DecodeContext : IDisposable
                 _pollingPool = ThreadPoolHandle.TryCreate(model, plan.Threads, polls: true);
             _adapters = [.. spec.Adapters.Select(a => Adapter.Load(model, a.Path))];
             _scales = [.. spec.Adapters.Select(a => a.Scale)];
-            ClaimGpu(Cells, Sequences);
+            Size.Claim(Cells, Sequences);
             _contexts.Add(_last = Create(Cells, Sequences));
         }
         catch
@@ -78,13 +67,12 @@ internal sealed partial class DecodeContext : IDisposable
     /// <summary>Most tokens of a batch.</summary>
     public int BatchTokens => _last.BatchTokens;
 
-    /// <summary>Sequences that it has room for; numbers below are theirs.</summary>
-    public int Sequences { get; private set; }
+    /// <inheritdoc cref="CacheSize.Sequences"/>
+    public int Sequences => Size.Sequences;
 
-    public int Cells { get; private set; }
+    public int Cells => Size.Cells;
 
-    /// <summary>Of the KV cache and the states of all sequences. May be read by any thread.</summary>
-    public long Bytes => _plan.CacheBytes(Cells, Sequences);
+    public CacheSize Size { get; }
 
     public CacheBudget Budget { get; }
 
@@ -177,80 +165,30 @@ internal sealed partial class DecodeContext : IDisposable
         return _last.Decode(batch.Native);
     }
 
-    /// <summary>The cells that it would grow to for so many tokens; those that it has where it cannot or need not grow.</summary>
-    public int CellsFor(int tokens)
-    {
-        if (_plan.IsExact || _isLargest || tokens <= Cells)
-            return Cells;
-        var (needed, cells) = (Rounded(tokens), Rounded(Math.Max(tokens, Cells + Cells / (Cells < ContextPlan.Usual ? 2 : 4))));
-        while (cells > Cells && !Budget.Fits(cells, Sequences))
-            cells -= CellStep;
-        return cells > needed && IsOnGpu && !_gpu!.TryHold(cells, Sequences) ? needed : Math.Max(cells, Cells);
-    }
-
-    /// <summary>The sequences that it would grow to; those that it has where it cannot grow.</summary>
-    public int MoreSequences()
-    {
-        var sequences = _isLargest ? Sequences : Math.Min(2 * Sequences, _plan.Sequences);
-        if (_plan.IsExact)
-            return sequences;
-        for (; sequences > Sequences && !Budget.Fits(Cells, sequences); sequences--)
-            _lackedSequences = true;
-        while (sequences > Sequences + 1 && IsOnGpu && !_gpu!.TryHold(Cells, sequences))
-            sequences--;
-        return sequences;
-    }
-
-    /// <summary>Makes room for more cells or more sequences, and keeps all that it holds.</summary>
+    /// <summary>Makes room for more cells or more sequences, as <see cref="Size"/> allows them, and keeps all that it holds.</summary>
     /// <param name="besideBytes">What else takes the lane's memory meanwhile.</param>
     /// <returns>False: there is no more to be had.</returns>
     public bool Grow(int cells, int sequences, long besideBytes = 0)
     {
+        if (cells <= Cells && sequences <= Sequences)
+            return false;
         if (_plan.IsExact)
             cells = sequences * _plan.ContextLength;
-        if (_isLargest || (cells <= Cells && sequences <= Sequences))
-            return false;
-        try
+        Size.Claim(cells, sequences);
+        return TryResize(cells, sequences, () =>
         {
-            ClaimGpu(cells, sequences);
             if (_plan.IsExact)
                 _contexts.Add(Create(cells - Cells, sequences - Sequences));
             else
                 Move(cells, sequences, Budget.Spare(cells, sequences) - besideBytes);
-        }
-        catch (Exception fault) when (fault is ModelLoadException or InvalidOperationException or OutOfMemoryException or IOException or UnauthorizedAccessException)
-        {
-            LogStays(_logger, Cells, fault.Message);
-            _isLargest = true;
-            return false;
-        }
-        (Cells, Sequences) = (cells, sequences);
-        return true;
+        });
     }
 
-    /// <summary>Whether a conversation of so many tokens, and those after it, would do better in a new context: its size is what earlier ones needed, and that is in the way now.</summary>
-    public bool IsInTheWayOf(int tokens)
-    {
-        if (_plan.IsExact)
-            return false;
-        var cells = Rounded(tokens);
-        if (_hasLeftGpu && _plan.CacheBytes(cells, _plan.FirstSequences) < _failedOnGpu && _gpu!.TryHold(cells, _plan.FirstSequences))
-            return true;
-        return (Sequences > _plan.FirstSequences && !Budget.Fits(Rounded(2 * tokens), Sequences)) || (_lackedSequences && 2 * cells <= Cells);
-    }
-
-    /// <summary>Drops all that it holds, and begins again with room for so many tokens, on the GPU if they fit there.</summary>
+    /// <summary>Drops all that it holds, and begins again with room for so many tokens.</summary>
     public void Reset(int tokens)
     {
-        var (cells, sequences, hadLeft) = (Rounded(tokens), _plan.FirstSequences, _hasLeftGpu);
-        _hasLeftGpu &= _plan.CacheBytes(cells, sequences) >= _failedOnGpu;
-        if (IsOnGpu && !_gpu!.TryHold(cells, sequences))
-            _hasLeftGpu = true;
-        Replace(cells, sequences, saved: null);
-        (Cells, Sequences, _isLargest, _lackedSequences) = (cells, sequences, false, false);
-        _gpu?.Hold(IsOnGpu ? cells : 0, IsOnGpu ? sequences : 0);
-        if (hadLeft && IsOnGpu)
-            LogBackOnGpu(_logger);
+        var (cells, sequences) = Size.ClaimFirst(tokens);
+        TryResize(cells, sequences, () => Replace(cells, sequences, saved: null));
     }
 
     /// <summary>The contexts first, then their threads and adapters: they use them.</summary>
@@ -266,11 +204,22 @@ internal sealed partial class DecodeContext : IDisposable
             _model.DangerousRelease();
     }
 
-    private bool IsOnGpu => _gpu is not null && !_hasLeftGpu;
-
-    private int Rounded(int tokens) => Math.Clamp((tokens + CellStep - 1) / CellStep * CellStep, _plan.FirstCells, _plan.CellsPerLane);
-
     private ContextHandle ContextOf(int sequence) => _contexts[_plan.IsExact && sequence >= FirstStreams ? BitOperations.Log2((uint)sequence) - 1 : 0];
+
+    private bool TryResize(int cells, int sequences, Action resize)
+    {
+        try
+        {
+            resize();
+        }
+        catch (Exception fault) when (fault is ModelLoadException or InvalidOperationException or OutOfMemoryException or IOException or UnauthorizedAccessException)
+        {
+            Size.OnFailed(fault.Message);
+            return false;
+        }
+        Size.OnMade(cells, sequences);
+        return true;
+    }
 
     /// <summary>As a whole, so that prefixes stay shared. The copy goes to a file where memory has no room for it, so that the longest context needs its cache only once.</summary>
     private void Move(int cells, int sequences, long spareBytes)
@@ -301,34 +250,18 @@ internal sealed partial class DecodeContext : IDisposable
         {
             _contexts[0] = _last = Create(cells, sequences);
         }
-        catch (ModelLoadException) when (IsOnGpu)
+        catch (ModelLoadException) when (Size.IsOnGpu)
         {
-            _failedOnGpu = _plan.CacheBytes(cells, sequences);
-            LeaveGpu(cells);
+            Size.OnFailedOnGpu(cells, sequences);
             _contexts[0] = _last = Create(cells, sequences);
         }
         if (saved is not null && !_last.Restore(ContextHandle.AllSequences, saved))
             throw new InvalidOperationException("llama.cpp failed to copy the contents of the smaller cache.");
     }
 
-    private void ClaimGpu(int cells, int sequences)
-    {
-        if (IsOnGpu && !_gpu!.TryHold(cells, sequences))
-            LeaveGpu(cells);
-    }
-
-    /// <summary>Caches that are made from now on lie in main memory: a long conversation gets slower instead of being refused.</summary>
-    private void LeaveGpu(int cells)
-    {
-        LogLeftGpu(_logger, cells);
-        if (!_plan.IsExact)
-            _gpu!.Hold(0, 0);
-        _hasLeftGpu = true;
-    }
-
     private ContextHandle Create(int cells, int sequences)
     {
-        var parameters = _model.IsOnGpu && !IsOnGpu ? _parameters.WithCacheInMainMemory() : _parameters;
+        var parameters = _model.IsOnGpu && !Size.IsOnGpu ? _parameters.WithCacheInMainMemory() : _parameters;
         (parameters.Cells, parameters.MaxSequences) = ((uint)cells, (uint)sequences);
         var context = ContextHandle.Create(_model, parameters);
         try
@@ -363,14 +296,4 @@ internal sealed partial class DecodeContext : IDisposable
         parameters.AbortUser = abort.Address;
         return parameters;
     }
-
-    [LoggerMessage(EventId = 4, Level = LogLevel.Warning,
-        Message = "The GPU has no room for a KV cache of {Cells} tokens. It moves to main memory, which is slower, until a conversation fits again. Mesh__Inference__CacheType=q8_0 halves it.")]
-    private static partial void LogLeftGpu(ILogger logger, int cells);
-
-    [LoggerMessage(EventId = 24, Level = LogLevel.Information, Message = "The KV cache is on the GPU again.")]
-    private static partial void LogBackOnGpu(ILogger logger);
-
-    [LoggerMessage(EventId = 14, Level = LogLevel.Warning, Message = "The KV cache stays at {Cells} cells: {Reason}")]
-    private static partial void LogStays(ILogger logger, int cells, string reason);
 }
