@@ -1,5 +1,6 @@
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
+using Mesh.Hub.Progress;
 using Mesh.Platform.Catalog;
 
 namespace Expert.Worker.Experts;
@@ -7,6 +8,9 @@ namespace Expert.Worker.Experts;
 /// <summary>What happens to an expert in the background: it is downloaded, inspected and, if it is wanted, loaded.</summary>
 internal sealed partial class ExpertHost
 {
+    /// <summary>With fewer tokens, a reasoning model often ends before its answer.</summary>
+    private const int ShortContext = 8192;
+
     private readonly SemaphoreSlim _loads = new(1);
 
     /// <summary>Reading a header blocks a thread and takes megabytes, and a folder may hold hundreds of models.</summary>
@@ -92,9 +96,25 @@ internal sealed partial class ExpertHost
         if (expert.Downloads.TryGetValue(model, out var path) && File.Exists(path))
             return path;
         expert.Fetches("Looking for its model.");
-        path = expert.Downloads[model] = await hub.FetchAsync(expert, model);
+        path = expert.Downloads[model] = await hub.FetchAsync(expert, model, bytes => CheckSizeAsync(expert, bytes));
         expert.Fetched();
         return path;
+    }
+
+    /// <summary>Only a model that main memory cannot hold waits for the GPUs to be found: that may be a download too.</summary>
+    /// <exception cref="ExpertRefusedException">Its weights alone are more than the budget.</exception>
+    private async Task CheckSizeAsync(HostedExpert expert, long bytes)
+    {
+        if (bytes > budget.BytesFor(expert.Spec, bytes))
+        {
+            var found = await hardware.WaitAsync(expert);
+            (expert.Memory, expert.Computer) = (budget.With(found), OwnComputer.With(found));
+        }
+        var (shared, own) = (budget.BytesFor(expert.Spec, bytes), loader.ExpertBudget);
+        var (most, setting) = own > 0 && own < shared ? (own, "Mesh__Inference__MemoryBudget") : (shared, "Mesh__Worker__MemoryBudget");
+        if (bytes > most)
+            throw new ExpertRefusedException(
+                $"It was not downloaded: its weights alone need {Sizes.Of(bytes)} of memory, but the memory budget is {Sizes.Of(most)}. Raise {setting}, or use a smaller model.");
     }
 
     private async Task<IExpertBackend> LoadAsync(HostedExpert expert, ExpertSpec spec, long mostBytes)
@@ -102,6 +122,8 @@ internal sealed partial class ExpertHost
         var started = time.GetTimestamp();
         var backend = await loader.LoadAsync(spec, mostBytes, expert, expert.Stopping);
         LogLoaded(spec.Id, backend.Card.MemoryBytes >> 20, time.GetElapsedTime(started).TotalMilliseconds);
+        if (backend.Card is { ContextLimit: ContextLimit.Memory, ContextLength: < ShortContext })
+            LogShortContext(spec.Id, backend.Card.ContextLength, Sizes.Of(mostBytes));
         return backend;
     }
 

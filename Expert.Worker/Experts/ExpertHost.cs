@@ -205,6 +205,10 @@ internal sealed partial class ExpertHost(
     [LoggerMessage(LogLevel.Information, "Expert {Expert} is loaded: {MiB} MiB, in {Milliseconds:0} ms")]
     private partial void LogLoaded(ExpertId expert, long miB, double milliseconds);
 
+    [LoggerMessage(LogLevel.Warning, "Memory limits the context of expert {Expert} to {Tokens} tokens. "
+        + "Raise Mesh__Worker__MemoryBudget (now {Budget}), set Mesh__Inference__CacheType=q8_0, or use a smaller model.")]
+    private partial void LogShortContext(ExpertId expert, int tokens, string budget);
+
     [LoggerMessage(LogLevel.Debug, "Expert {Expert} is ready on the machine {Machine}")]
     private partial void LogReached(ExpertId expert, string machine);
 

@@ -24,15 +24,16 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
 
     /// <summary>Tries on while there is no network.</summary>
     /// <param name="name">Of another model than its own.</param>
+    /// <param name="checkSize">See <see cref="ModelHub.CheckSize"/>.</param>
     /// <returns>The path.</returns>
     /// <exception cref="ExpertRefusedException">It cannot be had.</exception>
-    public async Task<string> FetchAsync(HostedExpert expert, string? name = null)
+    public async Task<string> FetchAsync(HostedExpert expert, string? name = null, Func<long, Task>? checkSize = null)
     {
         for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
         {
             try
             {
-                return await PullAsync(expert, name ?? expert.Spec.ModelPath);
+                return await PullAsync(expert, name ?? expert.Spec.ModelPath, checkSize);
             }
             catch (HubException fault) when (fault.Fault is HubFault.Unreachable or HubFault.CutOff)
             {
@@ -48,11 +49,11 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
         }
     }
 
-    private async Task<string> PullAsync(HostedExpert expert, string name)
+    private async Task<string> PullAsync(HostedExpert expert, string name, Func<long, Task>? checkSize)
     {
         expert.Download = null;
         // Made anew each time: by then there may be a token.
-        using var hub = new ModelHub(Settings(), time);
+        using var hub = new ModelHub(Settings(), time) { CheckSize = checkSize };
         var progress = new Watching(expert, new(people, isTerminal: false, time));
         return (await hub.PullAsync(HubName.Parse(name), progress, expert.Stopping)).Path;
     }

@@ -50,6 +50,9 @@ public interface IExpertBackend : IAsyncDisposable
 /// <summary>Makes backends of specifications whose paths have been checked. Whatever it throws is why the expert is refused.</summary>
 public interface IExpertLoader
 {
+    /// <summary>Bytes that one expert may take, whatever the machine's budget is; 0: no such limit.</summary>
+    long ExpertBudget => 0;
+
     /// <summary>The card that it will have once it is loaded, without speeds. Only headers are read.</summary>
     /// <param name="mostBytes">What it may take of the machine's budget if it is alone, here and below.</param>
     ModelCard Inspect(ExpertSpec spec, long mostBytes);

@@ -37,6 +37,8 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
     private sealed record Prepared(LlamaModel Model, FileStamp File);
 
+    public long ExpertBudget => _options.MemoryBudget;
+
     public ModelCard Inspect(ExpertSpec spec, long mostBytes)
     {
         _markers.Check(spec);

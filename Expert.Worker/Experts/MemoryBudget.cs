@@ -22,7 +22,7 @@ internal sealed class MemoryBudget(long limit)
 
     public long Bytes => _main + Volatile.Read(ref _ofGpus);
 
-    /// <summary>The most that one expert may plan with. Only weights and a usual cache are sure to lie on a GPU: a long cache is copied through main memory.</summary>
+    /// <summary>The most that one expert may plan with. Only weights and a usual cache are sure to lie on a GPU: a long cache may have to move to main memory.</summary>
     /// <param name="weights">Bytes of its files.</param>
     public long BytesFor(ExpertSpec spec, long weights) => _main + (spec.GpuLayers == 0 ? 0 : Math.Min(Volatile.Read(ref _ofGpus), weights + weights / 4));
 

@@ -74,6 +74,9 @@ internal static class MachineStatus
         var layers = Math.Clamp(offload.Layers, 1, MostCount);
         return offload.GpuLayers > 0
             ? new(Line(offload.Device) ?? "GPU", Math.Min(offload.GpuLayers, layers), layers, Math.Clamp(offload.GpuBytes, 0, MostBytes), Line(offload.Reason))
+            {
+                CpuExpertLayers = Math.Clamp(offload.CpuExpertLayers, 0, Math.Min(offload.GpuLayers, layers) - 1),
+            }
             : new(Hardware.Cpu, 0, layers, 0, Line(offload.Reason));
     }
 

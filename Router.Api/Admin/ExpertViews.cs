@@ -65,6 +65,7 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
             Device = offload?.Device,
             GpuLayers = offload?.GpuLayers,
             Layers = offload?.Layers,
+            CpuExpertLayers = offload?.CpuExpertLayers,
             GpuBytes = offload?.GpuBytes,
             DeviceReason = offload?.Reason is { } why ? ModelSource.WithoutFolders(why) : null,
         };

@@ -74,6 +74,9 @@ public sealed record ExpertView(
     [Description("All its layers; the output counts as one. Null when device is.")]
     public int? Layers { get; init; }
 
+    [Description("How many of the layers on a GPU have their expert tensors in main memory. Null when device is.")]
+    public int? CpuExpertLayers { get; init; }
+
     [Description("The GPU memory that it takes. Null when device is.")]
     public long? GpuBytes { get; init; }
 

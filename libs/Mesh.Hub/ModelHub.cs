@@ -27,6 +27,9 @@ public sealed class ModelHub : IDisposable
         _api = new(_http, settings, time);
     }
 
+    /// <summary>Gets the bytes of all files of a model before any is downloaded. It refuses the model by throwing.</summary>
+    public Func<long, Task>? CheckSize { get; init; }
+
     /// <summary>Free bytes of the disk that a folder is on.</summary>
     internal Func<string, long> RoomOf { get; init; } = FreeBytes;
 
@@ -126,9 +129,10 @@ public sealed class ModelHub : IDisposable
         var needed = PresetBase.Of(name);
         var (revision, commit, model, parts) = needed is null ? await DescribeAsync(name, retries, cancellationToken) : await DescribeAsync(needed, retries, cancellationToken);
         var snapshot = folder.SnapshotOf(commit);
+        var (before, total) = (0L, parts.Sum(p => p.Bytes));
+        await (CheckSize?.Invoke(total) ?? Task.CompletedTask);
         MustFit(folder, snapshot, parts);
         var download = new FileDownload(_api, folder, name.Repository, retries, _time) { AnswerBytes = AnswerBytes, Link = Link };
-        var (before, total) = (0L, parts.Sum(p => p.Bytes));
         foreach (var part in parts)
         {
             await download.FetchAsync(part, snapshot, bytes => progress?.Report(new(part.Path, before + bytes, total)), cancellationToken);

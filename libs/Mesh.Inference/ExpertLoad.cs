@@ -32,7 +32,7 @@ internal static partial class ExpertLoad
             }
             catch (ModelLoadException fault) when (attempt.Layers > 0)
             {
-                (wish, reason) = (wish.After(attempt.Layers), $"Loading with {attempt.Layers} layers on the GPU failed: {fault.Message}");
+                (wish, reason) = (wish.After(attempt.Layers, attempt.Placement.CpuExpertBlocks > 0), $"Loading with {attempt.Layers} layers on the GPU failed: {fault.Message}");
             }
             catch (TimeoutException)
             {

@@ -42,7 +42,7 @@ public sealed class LlamaModel : IDisposable
         }
         var offload = gpu.Describe();
         // The CPU then only looks up the input, and threads that wait for that take cores from others.
-        if (offload.GpuLayers == offload.Layers && Plan.SharesCores)
+        if (offload.IsWhole && Plan.SharesCores)
             Plan = Plan with { Threads = 1, SharesCores = false };
         Options = plan.Options with { GpuCache = gpu.Cache };
         Card = plan.Card with

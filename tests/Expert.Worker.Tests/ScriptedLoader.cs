@@ -17,6 +17,8 @@ internal sealed class ScriptedLoader : IExpertLoader
 
     public long MemoryBytes { get; set; } = 1 << 20;
 
+    public ContextLimit ContextLimit { get; set; }
+
     public List<SessionId> Released { get; } = [];
 
     public TimeSpan Stalled { get; set; }
@@ -42,6 +44,7 @@ internal sealed class ScriptedLoader : IExpertLoader
         ContextLength = 100,
         Parameters = 1,
         MemoryBytes = MemoryBytes,
+        ContextLimit = ContextLimit,
         TokensPerSecond = 0,
         PromptTokensPerSecond = 0,
     };

@@ -74,7 +74,7 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
 
     /// <summary>Clients show "100% GPU" only where it equals the size, although a small part of every model stays in main memory.</summary>
     private static long VramOf(Offload? offload, long bytes) =>
-        offload is not { GpuLayers: > 0 } ? 0 : offload.GpuLayers == offload.Layers ? bytes : Math.Min(offload.GpuBytes, bytes);
+        offload is not { GpuLayers: > 0 } ? 0 : offload.IsWhole ? bytes : Math.Min(offload.GpuBytes, bytes);
 
     /// <summary>Every name in Ollama's lists has a tag, and clients add this one before they look a name up there.</summary>
     private static string Tagged(string name) => name.Contains(':') ? name : $"{name}:latest";

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Mesh.Contracts.Experts;
 
 /// <summary>What a worker computes with.</summary>
@@ -23,4 +25,13 @@ public sealed record Gpu(string Name, string Description, long TotalBytes, long 
 /// <param name="Layers">Its blocks, and the output as one more, as llama.cpp counts.</param>
 /// <param name="GpuBytes">Its weights there, and what is kept there for its cache and its batches.</param>
 /// <param name="Reason">One sentence on why it has fewer layers there than could be expected; null where nothing is amiss.</param>
-public sealed record Offload(string Device, int GpuLayers, int Layers, long GpuBytes, string? Reason = null);
+public sealed record Offload(string Device, int GpuLayers, int Layers, long GpuBytes, string? Reason = null)
+{
+    /// <summary>In a mixture of experts, those of <see cref="GpuLayers"/> whose expert tensors lie in main memory.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int CpuExpertLayers { get; init; }
+
+    /// <summary>The CPU only looks up the input.</summary>
+    [JsonIgnore]
+    public bool IsWhole => GpuLayers == Layers && CpuExpertLayers == 0;
+}

@@ -58,7 +58,7 @@ public sealed record ModelCard
 
     public required long Parameters { get; init; }
 
-    /// <summary>Bytes that are reserved for weights and KV cache. A long conversation takes more, out of the memory that no expert has reserved.</summary>
+    /// <summary>Bytes that are reserved for weights and the first KV cache. A long conversation takes more, out of the memory that no expert has reserved.</summary>
     public required long MemoryBytes { get; init; }
 
     /// <summary>Bytes of GPU memory that it takes if all its layers fit, with its weights. 0 where it gets no GPU.</summary>

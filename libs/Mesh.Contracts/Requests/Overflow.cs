@@ -22,7 +22,7 @@ public sealed record Overflow(int Tokens, int Limit, ContextLimit Cause)
         ContextLimit.Setting or ContextLimit.Default => $"{separator}The model can read more: raise Mesh__Inference__MaxContext.",
         ContextLimit.Entry => $"{separator}The model can read more: raise the expert's contextLength.",
         ContextLimit.Memory => $"{separator}Memory limits the context, not the model. Raise Mesh__Worker__MemoryBudget, "
-            + "or reserve a longer context with Mesh__Inference__MaxContext.",
+            + "or use a smaller cache with Mesh__Inference__CacheType=q8_0.",
         ContextLimit.Protocol => $"{separator}That is the largest context window that the mesh supports, regardless of the model.",
         _ => "",
     };

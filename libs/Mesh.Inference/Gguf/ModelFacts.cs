@@ -1,3 +1,5 @@
+using Mesh.Inference.Native;
+
 namespace Mesh.Inference.Gguf;
 
 /// <summary>What a model's header says of its shape; checked, because libllama divides by these numbers.</summary>
@@ -5,7 +7,7 @@ namespace Mesh.Inference.Gguf;
 internal sealed record ModelFacts(string Architecture, string Name, int Layers, int Embedding, int Heads, int KvHeads, int TrainedContext, int Vocabulary)
 {
     /// <summary>libllama's own bound; more end the process.</summary>
-    private const int MostLayers = 512, MostExperts = 1024;
+    private const int MostLayers = 512, MostExperts = 1024, MostExpertsOfOldBuilds = 512;
 
     private static readonly Memo<int> Checked = new();
 
@@ -64,7 +66,8 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
     {
         var routed = Math.Clamp(file.Number($"{Architecture}.expert_feed_forward_length") ?? 0, 0, 1 << 22) * (file.Number($"{Architecture}.expert_used_count") ?? 0);
         var feedForward = Math.Max(file.Number($"{Architecture}.feed_forward_length") ?? 0, routed);
-        return sizeof(float) * (batchTokens * (3 * feedForward + 6L * Embedding) + (long)outputs * Vocabulary);
+        var widest = Math.Max(3 * feedForward, 5 * (file.Number($"{Architecture}.ssm.inner_size") ?? 0));
+        return sizeof(float) * (batchTokens * (widest + 6L * Embedding) + (long)outputs * Vocabulary);
     }
 
     /// <summary>libllama ends the process when more experts are used than there are, or none of them.</summary>
@@ -73,10 +76,18 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
         if (file.Number($"{architecture}.expert_count") is null && file.Number($"{architecture}.expert_used_count") is null)
             return;
         var experts = Need(file, $"{architecture}.expert_count", 0, MostExperts);
+        if (experts > MostExpertsOfOldBuilds && IsOldBuild())
+            throw new ModelLoadException($"It has {experts} experts, and this build of llama.cpp (ggml {LlamaLibrary.Layout.GgmlVersion}) allows {MostExpertsOfOldBuilds}.");
         if (experts > 0 || file.Number($"{architecture}.expert_used_count") is not null)
             Need(file, $"{architecture}.expert_used_count", Math.Min(experts, 1), experts);
         if (file.Number($"{architecture}.expert_group_count") is { } groups and not 0 && (groups < 0 || experts % groups != 0))
             throw new ModelLoadException($"{experts} experts cannot be divided into {groups} groups.");
+    }
+
+    internal static bool IsOldBuild()
+    {
+        LlamaLibrary.EnsureLoaded();
+        return Version.Parse(LlamaLibrary.Layout.GgmlVersion) < new Version(0, 25);
     }
 
     private static void CheckEpsilons(GgufFile file)

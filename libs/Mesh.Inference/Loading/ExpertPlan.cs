@@ -18,10 +18,10 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
     /// <summary>Null where crashes are not remembered.</summary>
     public GpuCrashes.Watch? Crashes { get; init; }
 
-    /// <summary>Cells that a GPU keeps for it from the start. A longer cache takes what is free then.</summary>
-    public int UsualCells => Model.IsExact ? Model.FirstCells : Math.Max(Model.FirstCells, Model.Context.UsualLength);
+    /// <summary>The least that a GPU keeps room for from the start. A longer cache takes what is free then.</summary>
+    public CacheSize UsualCache => new(Model.IsExact ? Model.FirstCells : Math.Max(Model.FirstCells, Model.Context.UsualLength), Model.FirstSequences);
 
-    public LayerSizes UsualLayers => LayersWith(UsualCells, Model.FirstSequences);
+    public LayerSizes UsualLayers => LayersWith(UsualCache.Cells, UsualCache.Sequences);
 
     /// <summary>With the largest cache: nobody makes room when that of a draft model grows.</summary>
     private long BytesAsDraft => Model.BytesWith(Model.CellsPerLane, Model.Sequences);
@@ -73,12 +73,21 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         return new(spec, options, draft is null ? plan : ModelPlan.Make(spec, options, draft.BytesAsDraft), draft) { CpuReason = reason, Crashes = crashes };
     }
 
-    /// <summary>What its layers take on a GPU with a cache of this size. Each cell also has a column in the mask of a batch.</summary>
+    /// <summary>What its layers take on a GPU with a cache of this size.</summary>
     public LayerSizes LayersWith(int cells, int sequences)
     {
-        var cache = Model.CacheBytes(cells, sequences) + Spec.Adapters.Sum(adapter => new FileInfo(adapter.Path) is { Exists: true } file ? file.Length : 0);
-        return new(LayerSizes.WeightsIn(Model.File, Model.Facts.Layers), cache / Model.Facts.Layers, Model.ComputeBytes + Model.MaskBytes(cells, sequences));
+        var adapters = Spec.Adapters.Sum(adapter => new FileInfo(adapter.Path) is { Exists: true } file ? file.Length : 0) / Model.Facts.Layers;
+        return LayerSizes.Of(Model.File, Model.Facts) with
+        {
+            Cache = [.. Model.CacheBytesByLayer(cells, sequences).Select(bytes => bytes + adapters)],
+            PerGpu = Model.ComputeBytes + Model.MaskBytes(cells, sequences),
+        };
     }
+
+    /// <param name="room">Bytes that each GPU has for it.</param>
+    /// <inheritdoc cref="LayerPlacement.Choose"/>
+    public (LayerPlacement Placement, CacheSize Cache) PlaceIn(IReadOnlyList<long> room, LayerWish wish) => LayerPlacement.Choose(
+        cache => LayersWith(cache.Cells, cache.Sequences), UsualCache, Model.IsExact ? UsualCache : new(Model.CellsPerLane, Model.Sequences), room, wish);
 
     private static ExpertPlan MakeDraft(ExpertSpec of, InferenceOptions options, ModelPlan target, string path)
     {

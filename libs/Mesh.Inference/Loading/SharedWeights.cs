@@ -22,7 +22,7 @@ internal sealed class SharedWeights : IDisposable
     public static SharedWeights Take(string path, GpuLoad load, Func<float, bool> progress)
     {
         // A file that was replaced is another one.
-        var key = new Key(FileStamp.Of(path).Id, load.Wish.Max, load.Wish.IsExact);
+        var key = new Key(FileStamp.Of(path).Id, load.Wish.Max, load.Wish.IsExact, load.Wish.LeavesExperts);
         SharedWeights? weights;
         lock (All)
         {
@@ -37,7 +37,7 @@ internal sealed class SharedWeights : IDisposable
                 {
                     weights._place?.Dispose();
                     weights._place = load.PlaceWeights();
-                    weights._model = ModelHandle.Load(path, vocabularyOnly: false, Releasing(path, progress), weights._place.Gpus);
+                    weights._model = ModelHandle.Load(path, vocabularyOnly: false, Releasing(path, progress), weights._place.Split);
                 }
             load.Join(weights._place!);
             return weights;
@@ -79,5 +79,5 @@ internal sealed class SharedWeights : IDisposable
         };
     }
 
-    private sealed record Key(string File, int GpuLayers, bool IsExact);
+    private sealed record Key(string File, int GpuLayers, bool IsExact, bool LeavesExperts);
 }

@@ -6,6 +6,9 @@ namespace Mesh.Inference.Native;
 /// <summary>A loaded model. Contexts and adapters made of it keep it alive.</summary>
 internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: true)
 {
+    /// <summary>LLAMA_LOAD_MODE_NONE.</summary>
+    private const int Unmapped = 0;
+
     /// <summary>llama.cpp keeps the pointers of its parameters.</summary>
     private DeviceLists* _lists;
 
@@ -23,11 +26,12 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     public GpuCrashes.Watch? Crashes { get; set; }
 
     /// <param name="progress">Gets 0 to 1; answering false cancels.</param>
-    /// <param name="gpus">Who gets how many of the last layers, in their order. The output counts as one.</param>
+    /// <param name="split">Null: all stays with the CPU.</param>
     /// <exception cref="ModelLoadException">llama.cpp refused the file, or loading was cancelled.</exception>
-    public static ModelHandle Load(string path, bool vocabularyOnly, Func<float, bool>? progress, params IReadOnlyList<(GpuDevice Device, int Layers)> gpus)
+    public static ModelHandle Load(string path, bool vocabularyOnly, Func<float, bool>? progress, WeightsSplit? split = null)
     {
         LlamaLibrary.EnsureLoaded();
+        var gpus = (split ??= WeightsSplit.Cpu).Gpus;
         // Without a list, even an empty one, llama.cpp prepares every GPU, takes memory there and computes long prompts there.
         var lists = (DeviceLists*)NativeMemory.AllocZeroed((nuint)sizeof(DeviceLists));
         for (var i = 0; i < gpus.Count; i++)
@@ -35,6 +39,13 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
         var parameters = DefaultParams();
         parameters.VocabOnly = vocabularyOnly ? (byte)1 : (byte)0;
         (parameters.GpuLayers, parameters.Devices, parameters.TensorSplit) = (gpus.Sum(gpu => gpu.Layers), (nint)lists->Devices, (nint)lists->Shares);
+        if (split.CpuTensors is { } pattern)
+        {
+            (lists->CpuPattern, lists->CpuBuffers) = (Marshal.StringToCoTaskMemUTF8(pattern), ggml_backend_cpu_buffer_type());
+            parameters.TensorBufferOverrides = (nint)(&lists->CpuPattern);
+        }
+        if (!split.MayMap(LlamaLibrary.Build?.Backend))
+            parameters.LoadMode = Unmapped;
         var user = progress is null ? default : GCHandle.Alloc(progress);
         try
         {
@@ -62,7 +73,7 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
         {
             if (user.IsAllocated)
                 user.Free();
-            NativeMemory.Free(lists);
+            Free(lists);
         }
     }
 
@@ -97,15 +108,26 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     {
         using var change = ResidentMemory.BeginChange();
         llama_model_free(handle);
-        NativeMemory.Free(_lists);
+        Free(_lists);
         return true;
     }
 
+    private static void Free(DeviceLists* lists)
+    {
+        if (lists is not null)
+            Marshal.FreeCoTaskMem(lists->CpuPattern);
+        NativeMemory.Free(lists);
+    }
+
+    [StructLayout(LayoutKind.Sequential)]
     private struct DeviceLists
     {
         /// <summary>Ends with 0.</summary>
         public fixed long Devices[GpuDevices.Max + 1];
         public fixed float Shares[GpuDevices.Max];
+
+        /// <summary>One llama_model_tensor_buft_override, and the empty one that ends their list.</summary>
+        public nint CpuPattern, CpuBuffers, EndPattern, EndBuffers;
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
@@ -121,6 +143,7 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
         }
     }
 
+    [LibraryImport(LlamaLibrary.GgmlBase)] private static partial nint ggml_backend_cpu_buffer_type();
     [LibraryImport(LlamaLibrary.Name)] private static partial NativeModelParams llama_model_default_params();
     [LibraryImport(LlamaLibrary.Name, StringMarshalling = StringMarshalling.Utf8)] private static partial ModelHandle llama_model_load_from_file(string path, NativeModelParams parameters);
     [LibraryImport(LlamaLibrary.Name)] private static partial void llama_model_free(nint model);

@@ -1,6 +1,9 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Expert.Worker.Tests.Experts;
 
@@ -40,6 +43,17 @@ public sealed class ExpertHostTests
         Assert.Equal(ExpertState.Refused, broken.State);
         Assert.NotEmpty(broken.Describe("w", null).Reason!);
         Assert.Equal(ExpertState.Ready, sound.State);
+    }
+
+    [Theory, InlineData(ContextLimit.Memory, 1), InlineData(ContextLimit.Model, 0)]
+    public async Task A_context_that_memory_cuts_short_gets_a_warning(ContextLimit limit, int warnings)
+    {
+        await using var worker = await WorkerApp.StartAsync(new ScriptedLoader { ContextLimit = limit }, "--Mesh:Worker:MemoryBudget=50000000");
+        using var log = new FakeLoggerProvider();
+        worker.Services.GetRequiredService<ILoggerFactory>().AddProvider(log);
+        await worker.LoadAsync(Checkout.Spec("unix"));
+        Assert.Equal(warnings, log.Collector.GetSnapshot().Count(record => record.Level == LogLevel.Warning
+            && record.Message.StartsWith("Memory limits the context of expert unix to 100 tokens. Raise Mesh__Worker__MemoryBudget (now 50 MB)", StringComparison.Ordinal)));
     }
 
     [Fact]

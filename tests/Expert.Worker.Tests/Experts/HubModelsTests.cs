@@ -117,6 +117,16 @@ public sealed class HubModelsTests : IAsyncLifetime
         }
     }
 
+    [Theory, InlineData("Worker"), InlineData("Inference")]
+    public async Task What_cannot_fit_is_refused_before_its_download(string section)
+    {
+        await using var worker = await StartAsync($"--Mesh:{section}:MemoryBudget=2000000");
+        var status = (await worker.LoadAsync(Unix)).Describe("w", null);
+        Assert.Equal(ExpertState.Refused, status.State);
+        Assert.Matches($@"weights alone need 5[.\d]* MB of memory, but the memory budget is 2[.0]* MB. Raise Mesh__{section}__MemoryBudget", status.Reason);
+        Assert.Equal(0, _hub.Store.CopiesSent);
+    }
+
     [Fact]
     public async Task Without_a_network_it_is_tried_again_after_a_pause()
     {
@@ -138,8 +148,8 @@ public sealed class HubModelsTests : IAsyncLifetime
         Assert.Contains("unix.gguf 100 % of", people.ToString());
     }
 
-    private Task<WorkerApp> StartAsync() =>
-        WorkerApp.StartAsync(null, [.. Variables().Select(v => $"--{v.Key}={v.Value}"), $"--Mesh:ModelRoots={Checkout.Models}", "--Mesh:Worker:Standby=false"]);
+    private Task<WorkerApp> StartAsync(params string[] settings) =>
+        WorkerApp.StartAsync(null, [.. Variables().Select(v => $"--{v.Key}={v.Value}"), $"--Mesh:ModelRoots={Checkout.Models}", "--Mesh:Worker:Standby=false", .. settings]);
 
     private Dictionary<string, string?> Variables() => new() { ["HF_HOME"] = _folder.Path, ["HF_ENDPOINT"] = _hub.Url };
 

@@ -12,7 +12,7 @@ namespace Mesh.Inference.Tests.Gguf;
 
 /// <summary>The plan beside the buffers that llama.cpp reports. Its log belongs to the process, so these tests run alone.</summary>
 [Collection(nameof(CacheShapeTests)), CollectionDefinition(nameof(CacheShapeTests), DisableParallelization = true), Trait("Tier", "CI")]
-public sealed partial class CacheShapeTests(Xunit.Abstractions.ITestOutputHelper output)
+public sealed partial class CacheShapeTests
 {
     private const double MiB = 1 << 20;
 
@@ -47,12 +47,13 @@ public sealed partial class CacheShapeTests(Xunit.Abstractions.ITestOutputHelper
     }
 
     [SkippableFact]
-    public void A_mixture_may_have_1024_experts()
+    public void A_mixture_may_have_as_many_experts_as_llama_cpp_allows()
     {
+        var most = ModelFacts.IsOldBuild() ? 512u : 1024u;
         var good = new GgufBytes(TodayModels.Path("gpt-oss"));
-        using var file = new TemporaryFile().Write(good.With("gpt-oss.expert_count", 1024u));
+        using var file = new TemporaryFile().Write(good.With("gpt-oss.expert_count", most));
         Assert.Equal("gpt-oss", ModelFacts.Read(GgufFile.Read(file.Path)).Architecture);
-        Assert.Throws<ModelLoadException>(() => ModelFacts.Read(GgufFile.Read(file.Write(good.With("gpt-oss.expert_count", 1025u)).Path)));
+        Assert.Throws<ModelLoadException>(() => ModelFacts.Read(GgufFile.Read(file.Write(good.With("gpt-oss.expert_count", most + 1)).Path)));
     }
 
     /// <summary>The mebibytes are those that llama-fit-params prints.</summary>
@@ -64,13 +65,12 @@ public sealed partial class CacheShapeTests(Xunit.Abstractions.ITestOutputHelper
         Assert.Equal((2048, 1), (plan.FirstCells, plan.FirstSequences));
     }
 
-    /// <summary>The last number is the longest context whose weights, cache and buffers llama-fit-params puts within the budget, with llama-server's four slots.</summary>
+    /// <summary>The last number is the longest context that fits by the sizes of llama-fit-params, with the states of llama-server's four slots.</summary>
     [SkippableTheory]
-    [InlineData("gemma4-12b", 12, 0), InlineData("gemma4-12b", 24, 0), InlineData("gemma4-31b", 24, 0), InlineData("qwen35-9b", 12, 0), InlineData("qwen35-9b", 24, 0)]
+    [InlineData("gemma4-12b", 12, 131_072), InlineData("gemma4-31b", 24, 49_500), InlineData("qwen35-9b", 12, 209_500), InlineData("qwen35-9b", 24, 262_144)]
     public void A_model_of_real_size_gets_about_the_context_of_llama_server(string shape, long gibibytes, int peer)
     {
         var plan = Plan(TodayModels.Path(shape), new() { MemoryBudget = gibibytes << 30 });
-        output.WriteLine($"{shape} {gibibytes}: {plan.ContextLength}, {plan.MemoryBytes >> 20} compute {plan.ComputeBytes >> 20} seq {plan.Sequences}");
         Assert.InRange(plan.ContextLength, 0.9 * peer, plan.Facts.TrainedContext);
         Assert.True(plan.CacheBytes(plan.ContextLength, 1) + 2 * plan.StateBytes <= plan.MaxCacheBytes);
         Assert.True(plan.BytesWith(plan.ContextLength, 1) + 2 * plan.StateBytes <= gibibytes << 30);
@@ -91,7 +91,7 @@ public sealed partial class CacheShapeTests(Xunit.Abstractions.ITestOutputHelper
         Assert.Equal(4, (await new Session(expert).GreedyAsync([1, 2, 3], 4)).Count);
     }
 
-    private void AssertPlanned(string path)
+    private static void AssertPlanned(string path)
     {
         using var model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
         foreach (var options in (InferenceOptions[])[new() { Threads = 1 }, new() { Threads = 1, CacheType = "q8_0" }, new() { Deterministic = true }])
@@ -102,9 +102,9 @@ public sealed partial class CacheShapeTests(Xunit.Abstractions.ITestOutputHelper
             {
                 var log = Allocate(model, plan, cells, sequences);
                 var (cache, compute) = (Sum(log, "KV") + Sum(log, "RS"), Sum(log, "compute"));
-                output.WriteLine($"{Path.GetFileName(path)} {plan.KvType} {plan.IsExact} {cells} {sequences}: cache {cache:0.00} {plan.CacheBytes(cells, sequences) / MiB:0.00} compute {compute:0.00} {plan.ComputeBytes / MiB:0.00} + {plan.MaskBytes(cells, sequences) / MiB:0.00}  ratio {plan.BytesWith(cells, sequences) / MiB / (model.Size / MiB + cache + compute):0.00}");
                 // The log has two decimals.
                 Assert.InRange(plan.CacheBytes(cells, sequences) / MiB, cache - 0.02, cache + 0.02);
+                Assert.InRange((plan.BytesWith(cells, sequences) - plan.Facts.VocabularyBytes) / (model.Size + MiB * (cache + compute)), 0.85, 1.15);
             }
         }
     }

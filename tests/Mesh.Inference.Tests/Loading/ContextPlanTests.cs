@@ -43,7 +43,7 @@ public sealed class ContextPlanTests
     public void A_long_context_reserves_no_more_than_a_usual_one_and_a_deterministic_expert_has_none()
     {
         using var file = new TemporaryFile().Write(new GgufBytes(TestModels.Arithmetic).With("llama.context_length", 131_072u));
-        var (spec, options) = (Spec with { ModelPath = file.Path }, new InferenceOptions { MemoryBudget = 4 * GiB });
+        var (spec, options) = (Spec with { ModelPath = file.Path }, new InferenceOptions { MemoryBudget = 4 * GiB, Threads = 1 });
         var plan = ModelPlan.Make(spec, options);
         Assert.Equal((131_072, ModelPlan.Make(spec, options with { MaxContext = 8192 }).MemoryBytes), (plan.ContextLength, plan.MemoryBytes));
         Assert.Equal(new(8192, 8192, ContextLimit.Default), ModelPlan.Make(spec, options with { Deterministic = true }).Context);

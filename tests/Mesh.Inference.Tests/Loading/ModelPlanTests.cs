@@ -44,7 +44,7 @@ public sealed class ModelPlanTests
     {
         var plan = Plan(0, new() { Neighbours = 243 });
         Assert.Equal((64 << 20, 4 << 20), (plan.CacheBytes(plan.Cells, plan.Sequences), plan.CacheBytes(plan.FirstCells, plan.FirstSequences)));
-        Assert.InRange(plan.MemoryBytes, plan.File.Length + (4 << 20), 16 << 20);
+        Assert.InRange(plan.MemoryBytes, plan.File.Length + (4 << 20), 24 << 20);
     }
 
     [Theory, InlineData("a b c d é", 5), InlineData("a b", null)]

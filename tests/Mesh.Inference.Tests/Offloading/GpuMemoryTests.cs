@@ -62,7 +62,7 @@ public sealed class GpuMemoryTests : IDisposable
     public void A_cache_grows_while_there_is_room()
     {
         var memory = Worker();
-        using (var cache = new GpuCache(memory, Runs, (cells, _) => new([0, 0], cells, 10)))
+        using (var cache = new GpuCache(memory, Runs, (cells, _) => new([0, 0], [cells], 10)))
         {
             Assert.True(cache.TryHold(50, 1));
             Assert.True(cache.TryHold(20, 1));

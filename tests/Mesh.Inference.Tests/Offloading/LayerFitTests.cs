@@ -8,12 +8,12 @@ public sealed class LayerFitTests(FullSizeHeaders models) : IClassFixture<FullSi
     private const long GiB = 1L << 30;
 
     /// <summary>Four blocks and the output: 10 of weights each, 1 of cache for a block, and 5 for each GPU.</summary>
-    private static readonly LayerSizes Toy = new([10, 10, 10, 10, 10], 1, 5);
+    private static readonly LayerSizes Toy = new([10, 10, 10, 10, 10], [1, 1, 1, 1], 5);
 
     [SkippableTheory]
-    [InlineData("qwen-0.6b", 2, 20), InlineData("qwen-0.6b", 4, 29), InlineData("llama-1b", 4, 17)]
-    [InlineData("qwen-4b", 4, 31), InlineData("qwen-4b", 6, 37)]
-    [InlineData("llama-8b", 2, 4), InlineData("llama-8b", 4, 18), InlineData("llama-8b", 6, 31), InlineData("llama-8b", 8, 33), InlineData("llama-8b", 24, 33)]
+    [InlineData("qwen-0.6b", 2, 21), InlineData("qwen-0.6b", 4, 29), InlineData("llama-1b", 4, 17)]
+    [InlineData("qwen-4b", 4, 32), InlineData("qwen-4b", 6, 37)]
+    [InlineData("llama-8b", 2, 4), InlineData("llama-8b", 4, 18), InlineData("llama-8b", 6, 32), InlineData("llama-8b", 8, 33), InlineData("llama-8b", 24, 33)]
     public async Task A_card_gets_the_layers_that_fit(string shape, int gibibytes, int layers)
     {
         var sizes = (await models.PlanAsync(shape)).UsualLayers;
@@ -29,7 +29,7 @@ public sealed class LayerFitTests(FullSizeHeaders models) : IClassFixture<FullSi
         Assert.Equal(own.Model.File.Tensors.Where(tensor => tensor.Name != "token_embd.weight").Sum(tensor => tensor.Bytes), own.UsualLayers.Weights.Sum());
         Assert.Equal(tied.Model.File.Tensors.Sum(tensor => tensor.Bytes), tied.UsualLayers.Weights.Sum());
         // llama.cpp reports 1024 MiB for 8,192 tokens of Llama 3.1 8B.
-        Assert.Equal(GiB, 32 * own.UsualLayers.CachePerBlock);
+        Assert.Equal(GiB, own.UsualLayers.Cache.Sum());
     }
 
     [SkippableFact]
@@ -67,7 +67,8 @@ public sealed class LayerFitTests(FullSizeHeaders models) : IClassFixture<FullSi
         for (var seed = 0; seed < 500; seed++)
         {
             var random = new Random(seed);
-            var sizes = new LayerSizes([.. Enumerable.Range(0, random.Next(2, 60)).Select(_ => random.NextInt64(100))], random.Next(20), random.Next(50));
+            long[] weights = [.. Enumerable.Range(0, random.Next(2, 60)).Select(_ => random.NextInt64(100))];
+            var sizes = new LayerSizes(weights, [.. weights.Skip(1).Select(_ => random.NextInt64(20))], random.Next(50));
             var (room, max) = (Enumerable.Range(0, random.Next(5)).Select(_ => random.NextInt64(-50, 2000)).ToArray(), random.Next(70));
 
             var runs = LayerFit.Fit(sizes, room, max);

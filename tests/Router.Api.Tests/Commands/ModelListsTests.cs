@@ -59,6 +59,20 @@ public sealed class ModelListsTests
     }
 
     [Fact]
+    public async Task A_mixture_without_its_expert_tensors_is_not_wholly_on_the_gpu()
+    {
+        await using var router = await RouterHost.StartAsync(new FakeExperts("mixture"));
+        router.Experts.Offload("mixture", new("CUDA0", 5, 5, 3_000_000, "The expert tensors of 3 layers are in main memory.") { CpuExpertLayers = 3 });
+
+        var table = (await new CommandLine(router.Address.ToString(), "").RunAsync("ps")).Output;
+
+        Assert.Matches("mixture .* 60%/40% CPU/GPU", table);
+        Assert.Contains("5 of 5 layers on CUDA0. The expert tensors of 3 layers are in main memory.", table);
+        using var http = new HttpClient { BaseAddress = router.Address };
+        Assert.Equal(3_000_000, (await http.GetFromJsonAsync<JsonElement>("/api/ps")).GetProperty("models")[0].GetProperty("size_vram").GetInt64());
+    }
+
+    [Fact]
     public async Task Every_list_says_where_a_loaded_model_computes()
     {
         await using var router = await RouterHost.StartAsync(new FakeExperts("all", "part", "none", "gone"));

@@ -81,10 +81,10 @@ internal sealed record ArtifactAnswer(string Hash);
 internal sealed record ExpertAnswer(
     string Id, string State, float Progress = 0, string? Reason = null, string? Worker = null, int ActiveSessions = 0, ModelAnswer? Model = null, string? Source = null,
     string? Name = null, IReadOnlyList<string>? Aliases = null, string? Pool = null, bool? Loaded = null, long UsedBytes = 0, DateTimeOffset? ExpiresAt = null,
-    string? Device = null, int? GpuLayers = null, int? Layers = null, string? DeviceReason = null, string? ReplicaOf = null, string? OnlyByName = null)
+    string? Device = null, int? GpuLayers = null, int? Layers = null, string? DeviceReason = null, string? ReplicaOf = null, string? OnlyByName = null, int? CpuExpertLayers = null)
 {
-    /// <summary>As Ollama shows it, by the share of layers. Null while it is not loaded, and from an earlier release.</summary>
-    public string? Processor => (GpuLayers, Layers) switch
+    /// <summary>As Ollama shows it, by the share of layers; one without its expert tensors counts for the CPU. Null while it is not loaded, and from an earlier release.</summary>
+    public string? Processor => (GpuLayers - (CpuExpertLayers ?? 0), Layers) switch
     {
         (0, _) => "100% CPU",
         ({ } some, > 0 and { } all) when some < all && Math.Clamp(100L * some / all, 1, 99) is var share => $"{100 - share}%/{share}% CPU/GPU",
