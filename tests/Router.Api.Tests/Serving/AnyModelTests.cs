@@ -108,10 +108,11 @@ public sealed class AnyModelTests
         Assert.Matches(@"needs \d+ MB .* is 1(\.0)? MB", (await RouterHost.ErrorAsync(refused, 503)).GetProperty("message").GetString());
     }
 
+    /// <summary>Beside the others: a model that is alone has more lanes.</summary>
     private static async Task<long> BytesOfOneAsync()
     {
-        await using var mesh = await WholeRouter.StartAsync(Checkout.Model("code"));
-        await mesh.ReachesAsync("ready");
+        await using var mesh = await WholeRouter.StartAsync(Three);
+        await mesh.ReachesAsync("ready ready ready");
         return (await mesh.ExpertsAsync())[0].GetProperty("model").GetProperty("memory_bytes").GetInt64();
     }
 
