@@ -29,8 +29,8 @@ public sealed record InferenceOptions
     /// <remarks>Active or finished; fewer where recurrent states or sliding windows take too much memory.</remarks>
     public int MaxSequences { get; init; } = 64;
 
-    /// <summary>KV cache per expert. One full session always fits. Finished sessions may add half.</summary>
-    /// <remarks>Allocated as sessions need it. Recurrent states may take as much again, or four of them if that is more.</remarks>
+    /// <summary>KV cache per expert. One full session always fits.</summary>
+    /// <remarks>Allocated as sessions need it. Recurrent states, checkpoints and finished sessions take more, as far as the memory budget allows.</remarks>
     public long CacheBytes { get; init; } = 256L << 20;
 
     /// <summary><c>f16</c>, or <c>q8_0</c> for a KV cache of about half the size.</summary>

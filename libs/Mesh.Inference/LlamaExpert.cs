@@ -87,7 +87,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     public bool IsStepping => _lanes.Any(lane => !lane.Loop.IsIdle);
 
     /// <summary>What it reserves, and what its cache, its checkpoints and finished sessions have taken beyond that.</summary>
-    public long UsedBytes => Card.MemoryBytes + _lanes.Sum(lane => lane.CacheBytes - _model.Plan.CacheBytes(_model.Plan.FirstCells, _model.Plan.FirstSequences));
+    public long UsedBytes => Card.MemoryBytes + _lanes.Sum(lane => lane.GrownBytes);
 
     /// <summary>Tokens computed since it was loaded; one read from the cache is none.</summary>
     public long DecodedTokens => _lanes.Sum(lane => lane.Loop.DecodedTokens);
@@ -190,7 +190,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     private static BatchCost CostOf(LlamaModel model) => model.Card.Offload! switch
     {
         { GpuLayers: 0 } => model.Plan.File.Number($"{model.Plan.Facts.Architecture}.expert_count") > 1 ? BatchCost.Falling : BatchCost.Proportional,
-        var offload => offload.GpuLayers < offload.Layers ? BatchCost.Fixed : BatchCost.Falling,
+        var offload => offload.IsWhole ? BatchCost.Falling : BatchCost.Fixed,
     };
 
     private Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState, CancellationToken cancellationToken)

@@ -22,8 +22,8 @@ internal sealed partial class CacheSize(ModelPlan plan, CacheBudget budget, GpuC
     /// <summary>Sequences that it has room for; numbers below are theirs.</summary>
     public int Sequences { get; private set; } = plan.FirstSequences;
 
-    /// <summary>With the states of all sequences. May be read by any thread.</summary>
-    public long Bytes => plan.CacheBytes(Cells, Sequences);
+    /// <summary>What it has grown by, with the states of its sequences and the masks of a batch. May be read by any thread.</summary>
+    public long GrownBytes => BytesOf(Cells, Sequences) - BytesOf(plan.FirstCells, plan.FirstSequences);
 
     /// <summary>Where the next cache is made.</summary>
     public bool IsOnGpu => gpu is not null && !_hasLeftGpu;
@@ -79,9 +79,6 @@ internal sealed partial class CacheSize(ModelPlan plan, CacheBudget budget, GpuC
             LogBackOnGpu(logger);
         }
         Claim(cells, sequences);
-        // A claim does not shrink by itself.
-        if (IsOnGpu)
-            gpu!.Hold(cells, sequences);
         return (cells, sequences);
     }
 
@@ -99,6 +96,8 @@ internal sealed partial class CacheSize(ModelPlan plan, CacheBudget budget, GpuC
         _failedOnGpu = plan.CacheBytes(cells, sequences);
         LeaveGpu(cells);
     }
+
+    private long BytesOf(int cells, int sequences) => plan.CacheBytes(cells, sequences) + plan.MaskBytes(cells, sequences);
 
     private bool FitsGpu(int cells) => plan.CacheBytes(cells, plan.FirstSequences) < _failedOnGpu && gpu!.TryHold(cells, plan.FirstSequences);
 

@@ -40,8 +40,8 @@ internal sealed class DecodeLane : IDisposable
 
     public DecodeLoop Loop => _loop!;
 
-    /// <summary>Of its KV cache, its checkpoints, and what finished sessions left. May be read by any thread.</summary>
-    public long CacheBytes => _context.Size.Bytes + (_sequences?.SavedBytes ?? 0);
+    /// <summary>What its KV cache has grown by, its checkpoints, and what finished sessions left. May be read by any thread.</summary>
+    public long GrownBytes => _context.Size.GrownBytes + (_sequences?.SavedBytes ?? 0);
 
     /// <summary>Null where nobody turns the phases, or one session is computed at a time.</summary>
     public IPhase? Phase { get; private set; }

@@ -68,6 +68,9 @@ internal sealed record CacheShape(IReadOnlyList<CacheLayer> Layers, int Window, 
         long? Number(string key) => file.Number($"{facts.Architecture}.attention.{key}");
     }
 
+    /// <summary>With <c>swa_full</c> on, where sliding layers keep all positions too.</summary>
+    public CacheShape WithoutWindows() => new([.. Layers.Select(layer => layer with { Slides = false })], 0, KvType);
+
     /// <summary>Of one sequence of at most so many tokens: its recurrent states and one window.</summary>
     public long StateBytes(int tokens) => RecurrentBytes + Math.Min(Window, tokens) * SlidingBytes;
 

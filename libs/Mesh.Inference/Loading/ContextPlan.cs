@@ -20,8 +20,8 @@ internal readonly record struct ContextPlan(int Length, int UsualLength, Context
     /// <summary>Lengths that memory sets are multiples of this.</summary>
     private const int Step = 1024;
 
-    /// <summary>Room for so many stays beside a full context.</summary>
-    private const int Checkpoints = 2;
+    /// <summary>Room for so many stays beside a full context, but not more than one part in <see cref="CheckpointParts"/> of its memory.</summary>
+    private const int Checkpoints = 2, CheckpointParts = 16;
 
     /// <summary>Each cell has a column in the mask of a batch, in half precision.</summary>
     public static long MaskBytes(long cells, int batchTokens) => 2 * cells * batchTokens;
@@ -44,7 +44,7 @@ internal readonly record struct ContextPlan(int Length, int UsualLength, Context
         // Checkpoints only save time, so they give way to a usual context and to one that somebody named.
         var fitting = TokensIn(free);
         var usual = isNamed && length == fitting ? length : Math.Min(length, Math.Clamp(fitting, Least, Usual));
-        Cap(Math.Max(usual, TokensIn(free - (grows ? Checkpoints * cache.StateBytes(length) : 0))), ContextLimit.Memory);
+        Cap(Math.Max(usual, TokensIn(free - (grows ? Math.Min(Checkpoints * cache.StateBytes(length), free / CheckpointParts) : 0))), ContextLimit.Memory);
         return new(length, usual, limit);
 
         void Cap(int? most, ContextLimit cause)

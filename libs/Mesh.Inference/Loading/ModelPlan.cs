@@ -11,7 +11,7 @@ namespace Mesh.Inference.Loading;
 /// <param name="IsExact">
 /// Every session has a stream of cells of its own and is decoded alone, in one shape, so that what others do changes no bit of it. In one cache for all,
 /// where the others' cells lie changes the order of sums, and a rounded sum now and then the most probable token.
-/// The price is a larger cache, and prefixes that are not shared.
+/// The price is a larger cache, in which sliding layers keep all positions too, and prefixes that are not shared.
 /// </param>
 internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheShape Cache, int Cells, int MostSequences, int Threads, bool SharesCores, int Lanes, bool IsExact)
 {
@@ -56,6 +56,8 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
         if (spec.ContextLength is < 8)
             throw new ModelLoadException($"A context of {spec.ContextLength} tokens is too short; give at least 8.");
         var cache = embeddings.IsEncoder ? CacheShape.None : CacheShape.Of(file, facts, options.KvType);
+        if (options.Deterministic)
+            cache = cache.WithoutWindows();
         // An encoder computes a text in one piece.
         var text = Math.Min(spec.ContextLength ?? options.MaxContext ?? ContextPlan.Usual, facts.TrainedContext);
         var compute = embeddings.IsEncoder ? facts.ComputeBytes(file, text, 0) : facts.ComputeBytes(file, Math.Min(text, options.BatchTokens), UsualOutputs);
@@ -130,7 +132,7 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
     public long MaxCacheBytes => Math.Max(
         Lanes * CacheBytes(FirstCells, FirstSequences), BudgetBytes - LoadedBytes - Lanes * (ComputeBytes + MaskBytes(IsExact ? FirstCells : CellsPerLane, FirstSequences)));
 
-    /// <summary>What llama.cpp allocates for the cache of one context, with <c>swa_full</c> off.</summary>
+    /// <summary>What llama.cpp allocates for the cache of one context.</summary>
     public long CacheBytes(int cells, int sequences) =>
         IsExact ? sequences * Cache.Bytes(cells / Math.Max(sequences, 1), 1, BatchTokens) : Cache.Bytes(cells, sequences, BatchTokens);
 
@@ -156,7 +158,7 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
         var few = IsRecurrent ? FewStates : FewWindows;
         var sequences = state == 0 ? options.MaxSequences : (int)Math.Clamp(Math.Min(Math.Max(options.CacheBytes / state, few), 1 + spare / state), 1, options.MaxSequences);
         // A small model gains next to nothing by batches, and streams for all of its sessions are cheap.
-        var stream = Math.Max(Cache.Bytes(length, 1, BatchTokens), length * LeastPerToken);
+        var stream = Math.Max(Cache.WithoutWindows().Bytes(length, 1, BatchTokens), length * LeastPerToken);
         var isExact = options.Deterministic || (isSmall && !options.UsesGpu && stream <= Math.Min(options.CacheBytes, free) / options.MaxSequences);
         // Room for several sessions, within the cache's budget, but always for one of full length.
         var most = Math.Min(options.CacheBytes / Math.Max(CellBytes, 1), (free - sequences * state) / (CellBytes + ContextPlan.MaskBytes(1, BatchTokens)));
@@ -165,7 +167,8 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
             sequences = Math.Min(sequences, cells / length);
         // A small model uses several cores by working on several sessions at once, each on one of them: nobody waits for anybody.
         var lanes = isSmall && !options.Deterministic && !options.UsesGpu ? Math.Clamp(options.LanesOfSmallModel, 1, Math.Min(MostLanes, Math.Min(cells / length, sequences))) : 1;
-        var plan = this with { Cells = cells, MostSequences = sequences, Lanes = lanes, IsExact = isExact, BatchTokens = Math.Min(BatchTokens, cells / lanes) };
+        var plan = this with { Cache = isExact ? Cache.WithoutWindows() : Cache };
+        plan = plan with { Cells = cells, MostSequences = sequences, Lanes = lanes, IsExact = isExact, BatchTokens = Math.Min(BatchTokens, cells / lanes) };
         plan = plan with { FirstSequences = Math.Min(plan.Sequences, isExact ? FirstStreams : state == 0 ? FirstSharing : state < LargeState ? FirstStreams : 1) };
         // Where memory is short, it makes do with one lane, and then with one sequence.
         if (plan.MemoryBytes > BudgetBytes && lanes > 1)

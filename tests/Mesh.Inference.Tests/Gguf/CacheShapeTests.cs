@@ -65,15 +65,15 @@ public sealed partial class CacheShapeTests
         Assert.Equal((2048, 1), (plan.FirstCells, plan.FirstSequences));
     }
 
-    /// <summary>The last number is the longest context that fits by the sizes of llama-fit-params, with the states of llama-server's four slots.</summary>
+    /// <summary>The last number is the longest context that fits by the sizes of llama-fit-params, for one sequence.</summary>
     [SkippableTheory]
-    [InlineData("gemma4-12b", 12, 131_072), InlineData("gemma4-31b", 24, 49_500), InlineData("qwen35-9b", 12, 209_500), InlineData("qwen35-9b", 24, 262_144)]
+    [InlineData("gemma4-12b", 12, 131_072), InlineData("gemma4-31b", 24, 80_000), InlineData("qwen35-9b", 12, 214_000), InlineData("qwen35-9b", 24, 262_144)]
     public void A_model_of_real_size_gets_about_the_context_of_llama_server(string shape, long gibibytes, int peer)
     {
         var plan = Plan(TodayModels.Path(shape), new() { MemoryBudget = gibibytes << 30 });
         Assert.InRange(plan.ContextLength, 0.9 * peer, plan.Facts.TrainedContext);
-        Assert.True(plan.CacheBytes(plan.ContextLength, 1) + 2 * plan.StateBytes <= plan.MaxCacheBytes);
-        Assert.True(plan.BytesWith(plan.ContextLength, 1) + 2 * plan.StateBytes <= gibibytes << 30);
+        Assert.True(plan.CacheBytes(plan.ContextLength, 1) + (plan.IsRecurrent ? 2 * plan.StateBytes : 0) <= plan.MaxCacheBytes);
+        Assert.True(plan.BytesWith(plan.ContextLength, 1) <= gibibytes << 30);
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed partial class CacheShapeTests
         foreach (var options in (InferenceOptions[])[new() { Threads = 1 }, new() { Threads = 1, CacheType = "q8_0" }, new() { Deterministic = true }])
         {
             var plan = Plan(path, options);
-            Assert.Equal((model.Window, model.IsRecurrent), (plan.Cache.Window, plan.IsRecurrent));
+            Assert.Equal((plan.IsExact ? 0 : model.Window, model.IsRecurrent), (plan.Cache.Window, plan.IsRecurrent));
             foreach (var (cells, sequences) in ((int, int)[])[(plan.FirstCells, plan.FirstSequences), (32_768, 1), (32_768, 16)])
             {
                 var log = Allocate(model, plan, cells, sequences);
@@ -119,7 +119,7 @@ public sealed partial class CacheShapeTests
             MicroBatchTokens = (uint)plan.BatchTokens,
             MaxOutputs = (uint)plan.MostOutputs,
             UnifiedKv = plan.IsExact ? (byte)0 : (byte)1,
-            SwaFull = 0,
+            SwaFull = plan.IsExact ? (byte)1 : (byte)0,
             TypeK = plan.KvType,
             TypeV = plan.KvType,
         };

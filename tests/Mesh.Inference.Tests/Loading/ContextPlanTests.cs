@@ -32,11 +32,12 @@ public sealed class ContextPlanTests
     }
 
     [Fact]
-    public void Two_checkpoints_have_room_beside_a_long_context_but_never_cost_a_usual_one()
+    public void Two_checkpoints_have_room_beside_a_long_context_unless_that_costs_much_of_it()
     {
-        var hybrid = new CacheShape([new(128 << 10, false, GiB)], 0, CacheShape.F16);
-        Assert.Equal(31_744, ContextPlan.Make(Spec, new(), 131_072, hybrid, free: 7 * GiB, grows: true).Length);
-        Assert.Equal(8192, ContextPlan.Make(Spec, new(), 131_072, hybrid, free: 3 * GiB, grows: true).Length);
+        Assert.Equal(54_272, Length(state: GiB / 8, free: 7 * GiB + GiB / 8));
+        Assert.Equal(45_056, Length(state: GiB, free: 7 * GiB));
+
+        static int Length(long state, long free) => ContextPlan.Make(Spec, new(), 131_072, new([new(128 << 10, false, state)], 0, CacheShape.F16), free, grows: true).Length;
     }
 
     [Fact]
