@@ -49,6 +49,9 @@ public struct Frame
     public int C;
     public long Value;
 
+    /// <summary>Of a rule that lends the other numbers to the rule that it wraps.</summary>
+    public int Outer;
+
     public readonly bool IsAt(in Frame other) =>
-        Rule == other.Rule && State == other.State && A == other.A && B == other.B && C == other.C && Value == other.Value;
+        Rule == other.Rule && State == other.State && A == other.A && B == other.B && C == other.C && Value == other.Value && Outer == other.Outer;
 }

@@ -16,6 +16,9 @@ internal sealed class ArrayRule : Rule
     /// <summary>Null where the prefix is all there can be.</summary>
     public Rule? Items { get; set; }
 
+    /// <summary>The same array with other rules for its items.</summary>
+    public ArrayRule With(Func<Rule, Rule> item) => new(_least, _most) { Prefix = [.. Prefix.Select(item)], Items = Items is null ? null : item(Items) };
+
     public override void Advance(JsonMachine machine, JsonThread thread, byte next)
     {
         ref var frame = ref thread.Top;   // A: items; B: white space; C: where the memory of the items begins

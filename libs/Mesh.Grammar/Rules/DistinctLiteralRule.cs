@@ -17,6 +17,8 @@ internal sealed class DistinctLiteralRule : Rule
         Measure();
     }
 
+    public IReadOnlyList<byte[]> Texts => _texts;
+
     public override void Advance(JsonMachine machine, JsonThread thread, byte next)
     {
         ref var frame = ref thread.Top;   // State: bytes read; A to B: the texts that start like this; C: where the numbers of those before it begin in the memory

@@ -13,18 +13,18 @@ public class DistinctTextRule(PatternAutomaton text, int count, IReadOnlyList<by
 
     private readonly PatternAutomaton _text = text;
 
-    public override void Advance(JsonMachine machine, JsonThread thread, byte next)
+    public override bool Read(JsonThread thread, byte next)
     {
         ref var frame = ref thread.Top;   // C: where the texts before it begin in the thread's memory
         if (frame.State == Body && next == '"')
         {
             if (IsForbidden(thread, frame))
-                return;
+                return false;
             thread.Remember(EndOfText);
         }
         else if (frame.State != Opening)
             thread.Remember(next);
-        base.Advance(machine, thread, next);
+        return base.Read(thread, next);
     }
 
     public override int Remaining(JsonThread thread, in Frame frame)

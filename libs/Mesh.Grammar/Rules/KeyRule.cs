@@ -12,8 +12,8 @@ internal sealed class KeyRule : Rule
     public KeyRule(ObjectRule of)
     {
         _of = of;
-        _properties = [.. Enumerable.Range(0, of.Properties.Count)];
-        _keys = [.. of.Properties.Select(p => p.Key)];
+        _properties = [.. of.Properties.SelectMany((p, i) => Enumerable.Repeat(i, 1 + p.OtherKeys.Count))];
+        _keys = [.. of.Properties.SelectMany(p => p.OtherKeys.Prepend(p.Key))];
         Array.Sort(_keys, _properties, Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b)));
     }
 
@@ -28,7 +28,7 @@ internal sealed class KeyRule : Rule
         {
             if (!MayCome(thread, i))
                 continue;
-            if (_keys[i].Length == frame.State)   // no key starts another: the closing quote is part of it
+            if (_keys[i].Length == frame.State)   // no key starts another: the closing quote or the colon is part of it
                 ObjectRule.EndKey(thread, _properties[i]);
             machine.Keep(thread);
             return;

@@ -3,10 +3,18 @@ using Mesh.Grammar.Machine;
 namespace Mesh.Grammar.Rules;
 
 /// <param name="Key">The name as JSON, quotes included.</param>
-public sealed record Property(byte[] Key, Rule Value, bool Required);
+public sealed record Property(byte[] Key, Rule Value, bool Required)
+{
+    /// <summary>Other ways to write the key.</summary>
+    public IReadOnlyList<byte[]> OtherKeys { get; init; } = [];
+}
 
 /// <summary>Properties that the schema does not name, or only by a pattern.</summary>
-public sealed record OtherProperties(FreeKeyRule Key, Rule Value);
+public sealed record OtherProperties(FreeKeyRule Key, Rule Value)
+{
+    /// <summary>The key in the object's notation.</summary>
+    public Rule Written { get; init; } = Key;
+}
 
 /// <summary>
 /// A JSON object: its properties in the order of the schema, optional ones perhaps left out, then any others where those are allowed.
@@ -40,6 +48,13 @@ public sealed class ObjectRule : Rule
     public int Least => _least;
     public int Most => _most;
 
+    public (byte Opening, byte Closing) Brackets { get; init; } = ((byte)'{', (byte)'}');
+
+    /// <summary>For other notations than JSON: a key may begin with any byte, and holds what stands between it and its value.</summary>
+    public bool KeysHoldColon { get; init; }
+
+    private int Colon => KeysHoldColon ? 0 : 1;
+
     private int Count => Properties.Count;
 
     public override void Advance(JsonMachine machine, JsonThread thread, byte next)
@@ -47,12 +62,14 @@ public sealed class ObjectRule : Rule
         // A: the first property that may still come; B: white space; C: where the memory of keys begins;
         // Value: how many came (high half), and the one that is read, below zero for another (low half)
         ref var frame = ref thread.Top;
+        if (frame.State == AfterKey && KeysHoldColon)
+            (frame.State, frame.B) = (AfterColon, 0);
         switch (frame.State)
         {
-            case Opening when next == '{':
+            case Opening when next == Brackets.Opening:
                 (frame.State, frame.C) = (First, thread.Memory.Length);
                 break;
-            case First or AfterValue when next == '}' && _nextRequired[frame.A] == Count && Came(frame) >= _least:
+            case First or AfterValue when next == Brackets.Closing && _nextRequired[frame.A] == Count && Came(frame) >= _least:
                 thread.Forget(frame.C);
                 thread.Pop();
                 break;
@@ -64,7 +81,7 @@ public sealed class ObjectRule : Rule
                 break;
             case First or AfterColon or AfterValue or AfterComma when Whitespace.Read(ref frame, next):
                 break;
-            case First or AfterComma when next == '"':
+            case First or AfterComma when next == '"' || KeysHoldColon:
                 StartKey(machine, thread, next);
                 return;
             case AfterColon:
@@ -83,7 +100,7 @@ public sealed class ObjectRule : Rule
         Opening => MinBytes,
         First => Tail(frame.A, Came(frame), comma: false),
         InKey => 0,   // the key knows what comes after it
-        AfterKey => Sum(1, ValueOf(frame).MinBytes, Tail(frame.A, Came(frame), comma: true)),
+        AfterKey => Sum(Colon, ValueOf(frame).MinBytes, Tail(frame.A, Came(frame), comma: true)),
         AfterColon => Sum(ValueOf(frame).MinBytes, Tail(frame.A, Came(frame), comma: true)),
         AfterValue => Tail(frame.A, Came(frame), comma: true),
         _ => AfterCommaTail(frame.A, Came(frame)),
@@ -110,7 +127,7 @@ public sealed class ObjectRule : Rule
     }
 
     /// <summary>Bytes from a key's end to the object's.</summary>
-    public int AfterKeyOf(in Frame frame, int property) => Sum(1, Properties[property].Value.MinBytes, Tail(property + 1, Came(frame) + 1, comma: true));
+    public int AfterKeyOf(in Frame frame, int property) => Sum(Colon, Properties[property].Value.MinBytes, Tail(property + 1, Came(frame) + 1, comma: true));
 
     protected override int ComputeMinBytes() => _requiredFrom[0] > _most ? Endless : Sum(1, Tail(0, 0, comma: false));
 
@@ -168,7 +185,7 @@ public sealed class ObjectRule : Rule
     {
         var other = Endless;
         foreach (var others in Others)
-            other = Math.Min(other, Sum(others.Key.MinBytes, 1, others.Value.MinBytes));
+            other = Math.Min(other, Sum(others.Written.MinBytes, Colon, others.Value.MinBytes));
         Span<int> costs = stackalloc int[Count - from];
         var optional = 0;
         for (var i = from; i < Count; i++)
@@ -181,7 +198,7 @@ public sealed class ObjectRule : Rule
         return Sum(sum);
     }
 
-    private static int BytesOf(Property property) => Sum(property.Key.Length, 1, property.Value.MinBytes);
+    private int BytesOf(Property property) => Sum(property.Key.Length, Colon, property.Value.MinBytes);
 
     private void StartKey(JsonMachine machine, JsonThread thread, byte next)
     {
@@ -193,7 +210,7 @@ public sealed class ObjectRule : Rule
                 frame.State = AfterKey;
                 Begin(ref frame, ~i, Count);   // the properties of the schema are behind: they come in order, before the others
                 var memory = frame.C;
-                other.Push(Others[i].Key).C = memory;
+                other.Push(Others[i].Written).C = memory;
                 machine.Deliver(other, next);
             }
         if (thread.Top.A == Count)

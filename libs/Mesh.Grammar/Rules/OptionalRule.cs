@@ -3,7 +3,7 @@ using Mesh.Grammar.Machine;
 namespace Mesh.Grammar.Rules;
 
 /// <summary>A rule, or nothing: then the byte belongs to what follows.</summary>
-internal sealed class OptionalRule : Rule
+public sealed class OptionalRule : Rule
 {
     private readonly Rule _some;
 

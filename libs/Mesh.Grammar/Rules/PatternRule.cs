@@ -4,7 +4,7 @@ using Mesh.Grammar.Patterns;
 namespace Mesh.Grammar.Rules;
 
 /// <summary>A JSON string whose text is of a pattern's language. Characters are written plainly, or escaped where JSON demands it.</summary>
-public class PatternRule : Rule
+public class PatternRule : TextRule
 {
     protected const int Opening = 0, Body = 1, Escape = 2, Continuation = 3;   // from 3 on: bytes of the whole character, plus 1
 
@@ -18,7 +18,7 @@ public class PatternRule : Rule
 
     public PatternAutomaton Text => _text;
 
-    public override void Advance(JsonMachine machine, JsonThread thread, byte next)
+    public override bool Read(JsonThread thread, byte next)
     {
         ref var frame = ref thread.Top;   // A: state of the automaton; B: continuation bytes to come; Value: the bits of the character so far
         switch (frame.State)
@@ -28,10 +28,9 @@ public class PatternRule : Rule
                 break;
             case Body when next == '"':
                 if (_text.Distance(frame.A) > 0)
-                    return;
+                    return false;
                 End(thread);
-                machine.Keep(thread);
-                return;
+                return true;
             case Body when next == '\\':
                 frame.State = Escape;
                 break;
@@ -51,15 +50,14 @@ public class PatternRule : Rule
                 {
                     // Overlong forms and surrogates lead nowhere: no class has that many bytes there.
                     if (_text.Nearest(frame.A, (int)frame.Value, (int)frame.Value, frame.State - Continuation + 2) >= Endless)
-                        return;
+                        return false;
                     (frame.State, frame.A) = (Body, _text.Next(frame.A, (int)frame.Value));
                 }
                 break;
             default:
-                return;
+                return false;
         }
-        if (Remaining(thread, frame) < Endless)
-            machine.Keep(thread);
+        return Remaining(thread, frame) < Endless;
     }
 
     /// <summary>The text is complete.</summary>

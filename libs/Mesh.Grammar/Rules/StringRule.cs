@@ -3,7 +3,7 @@ using Mesh.Grammar.Machine;
 namespace Mesh.Grammar.Rules;
 
 /// <summary>A JSON string of well-formed UTF-8, its length bounded in characters.</summary>
-public sealed class StringRule : Rule
+public sealed class StringRule : TextRule
 {
     private const int Opening = 0, Body = 1, Escape = 2, Hex = 3, SurrogateHex = 4, Continuation = 5;
 
@@ -18,7 +18,7 @@ public sealed class StringRule : Rule
     public int Least => _least;
     public int Most => _most;
 
-    public override void Advance(JsonMachine machine, JsonThread thread, byte next)
+    public override bool Read(JsonThread thread, byte next)
     {
         ref var frame = ref thread.Top;   // A: characters; B: bytes or digits to come; Value: what the next of them may be
         switch (frame.State)
@@ -39,9 +39,9 @@ public sealed class StringRule : Rule
                     frame.State = Body;
                 break;
             default:
-                return;
+                return false;
         }
-        machine.Keep(thread);
+        return true;
     }
 
     public override int Remaining(JsonThread thread, in Frame frame) => frame.State switch
