@@ -65,7 +65,7 @@ internal sealed class ChatRequest(ChatTemplate template, Func<string, string> di
         catch (Exception fault) when (fault is JsonException or InvalidOperationException)   // no JSON, or half a surrogate pair in it
         {
         }
-        return template.Calls?.Parameters is null ? disguise(json) : new JsonObject { ["arguments"] = disguise(json) };
+        return template.Calls is null or { Parameters: null, Literals: null } ? disguise(json) : new JsonObject { ["arguments"] = disguise(json) };
     }
 
     /// <summary>The same value, with every text in it disguised. Of two properties with one name the last counts.</summary>

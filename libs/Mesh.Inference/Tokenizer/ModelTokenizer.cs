@@ -221,8 +221,8 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
             return Vocabulary.llama_token_to_piece(_vocabulary, token, target, buffer.Length, 0, special ? (byte)1 : (byte)0);
     }
 
-    /// <summary>Those of the GGUF token type 3. User-defined ones, type 4, are found in any text.</summary>
-    private static IReadOnlyList<string> Controls(GgufFile file, IReadOnlyList<string> texts)
+    /// <summary>Those of the GGUF token type 3, and end tokens, which llama.cpp gives that type. Other user-defined ones, type 4, are found in any text.</summary>
+    private IReadOnlyList<string> Controls(GgufFile file, IReadOnlyList<string> texts)
     {
         var types = file.Array("tokenizer.ggml.token_type");
         if (types is not { Size: 4 } || types.Count != texts.Count)
@@ -230,7 +230,7 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
         var kinds = System.Runtime.InteropServices.MemoryMarshal.Cast<byte, int>(types.Bytes);
         var special = new List<string>();
         for (var i = 0; i < texts.Count; i++)
-            if (kinds[i] == 3 && texts[i].Length > 0)
+            if ((kinds[i] == 3 || (EndTokens.Contains(i) && Piece(i).IsEmpty)) && texts[i].Length > 0)
                 special.Add(texts[i]);
         return special;
     }
