@@ -16,8 +16,9 @@ public static class ChatPrompt
             return Render(tokenizer, turns, end, form.Template, form.Tools);
         var prompt = Render(tokenizer, turns, end, TemplateVariables.WithoutThinking(form.Template), form.Tools);
         var isCall = form.Tools?.IsForced == true;
+        var hasOwnHead = isCall && tokenizer.Calls == ToolCallForm.Channels;
         if (MarkTokens.Of(tokenizer) is { } marks && end == ChatEnd.NewAnswer)
-            prompt = [.. prompt, .. tokenizer.Encode(BeforeAnswer(tokenizer.Thoughts!, marks.IsOpenBehind(prompt), isCall), parseSpecial: true)];
+            prompt = [.. prompt, .. tokenizer.Encode(BeforeAnswer(tokenizer.Thoughts!, marks.IsOpenBehind(prompt), hasOwnHead), parseSpecial: true)];
         return isCall ? [.. prompt, .. tokenizer.Encode(CallMarkup.Of(tokenizer).Form.Opening, parseSpecial: true)] : prompt;
     }
 
@@ -103,10 +104,15 @@ public static class ChatPrompt
             throw ApiErrors.Invalid("chat_template_kwargs", $"Invalid 'chat_template_kwargs': the model's chat template fails with these variables. {fault.Message}");
         }
 
-        IReadOnlyList<(string, bool)> With(JsonObject? given) =>
-            isPlain ? tokenizer.WriteChat(turns, end, given) : new TemplateFit(tokenizer, end, given, definitions).Write(turns);
+        IReadOnlyList<(string, bool)> With(JsonObject? given)
+        {
+            // A model that can think does, as in llama-server and Ollama. Some templates would leave it off.
+            if (tokenizer.Thoughts is not null)
+                given = TemplateVariables.ThinkingByDefault(given);
+            return isPlain ? tokenizer.WriteChat(turns, end, given) : new TemplateFit(tokenizer, end, given, definitions).Write(turns);
+        }
     }
 
-    /// <summary>Some templates begin a thought whatever they are told: it ends at once. A call has a mark of its own.</summary>
-    private static string BeforeAnswer(ThoughtMarks marks, bool isOpen, bool isCall) => (isOpen ? $"\n{marks.Closing}\n\n" : "") + (isCall ? "" : marks.Answer);
+    /// <summary>Some templates begin a thought whatever they are told: it ends at once. A call in a channel has a head of its own.</summary>
+    private static string BeforeAnswer(ThoughtMarks marks, bool isOpen, bool hasOwnHead) => (isOpen ? $"\n{marks.Closing}\n\n" : "") + (hasOwnHead ? "" : marks.Answer);
 }

@@ -16,6 +16,7 @@ public sealed class ChatTemplate
     private const int ShortId = 9;
     private readonly JinjaTemplate _template;
     private readonly string _bos, _eos;
+    private readonly bool _omitsCalls, _wantsResultsInCalls;
 
     private ChatTemplate(JinjaTemplate template, string bos, string eos, ThoughtMarks? thoughts)
     {
@@ -28,8 +29,16 @@ public sealed class ChatTemplate
             && (Rendered(Answered(null)) is not null || Rendered(Answered("")) is null);
         TakesAnyCallId = Rendered(Called("", Arguments(), "call_" + Needle)) is not null || Rendered(Called("", Arguments())) is null;
         TakesBareTools = Shows(Tool());
-        if (TakesBareTools || Shows(Completed(Tool())))
-            Calls = new ToolCallProbe(messages => Rendered(messages, isOver: true), Said, TakesArgumentObjects, thoughts).Find();
+        if (!TakesBareTools && !Shows(Completed(Tool())))
+            return;
+        Calls = new ToolCallProbe(messages => Rendered(messages, isOver: true), Said, TakesArgumentObjects, thoughts).Find();
+        // The first templates of LFM2 show no calls, so only their words for the tools tell the form.
+        _omitsCalls = Calls is null && TakesTextContent && TakesArgumentObjects && WithTool(Completed(Tool()))?.Contains("List of tools: ") == true;
+        if (_omitsCalls)
+            Calls = ToolCallForm.Python;
+        var answered = Called("", Arguments());
+        answered[^1]![CallHistory.Results] = new JsonArray(new JsonObject { ["name"] = "look", ["response"] = Needle });
+        _wantsResultsInCalls = Probe(answered) && Rendered(Answered(""))?.Contains("tool\nSeen") == true;
     }
 
     /// <summary>The marks of the model's thoughts; null where it has none.</summary>
@@ -73,7 +82,10 @@ public sealed class ChatTemplate
         if (!TakesBareTools)
             foreach (var tool in variables["tools"] as JsonArray ?? [])
                 Completed(tool!.AsObject());
-        return _template.Render(JsonSerializer.SerializeToElement(variables), now, cancellationToken);
+        var prompt = _template.Render(JsonSerializer.SerializeToElement(variables), now, cancellationToken);
+        // After a call with text beside it, Gemma 4's template ends the model's turn and opens no other.
+        var isAsked = variables["add_generation_prompt"]?.GetValueKind() == JsonValueKind.True;
+        return isAsked && prompt.EndsWith("<turn|>\n", StringComparison.Ordinal) ? prompt + "<|turn>model\n" : prompt;
     }
 
     /// <summary>What is there in every conversation, as transformers hands it over.</summary>
@@ -105,8 +117,10 @@ public sealed class ChatTemplate
                 ShortenId(call as JsonObject, "id");
             }
             ShortenId(message, "tool_call_id");
+            if (_omitsCalls)
+                CallHistory.WriteCallsInContent(message);
         }
-        return [.. prepared];
+        return [.. _wantsResultsInCalls ? CallHistory.WithResultsInCalls(prepared) : prepared];
     }
 
     private void ShortenId(JsonObject? owner, string name)
@@ -117,7 +131,9 @@ public sealed class ChatTemplate
             owner[name] = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..ShortId];
     }
 
-    private bool Shows(JsonObject tool) => Rendered(new(Message("user", Said("Hi"))), tools: new(tool))?.Contains(Needle) == true;
+    private bool Shows(JsonObject tool) => WithTool(tool)?.Contains(Needle) == true;
+
+    private string? WithTool(JsonObject tool) => Rendered(new(Message("user", Said("Hi"))), tools: new(tool));
 
     private static JsonObject Tool() => new() { ["type"] = "function", ["function"] = new JsonObject { ["name"] = Needle } };
 

@@ -7,6 +7,7 @@ public sealed record ThoughtMarks(string Opening, string Closing)
     [
         new("<think>", "</think>"), new("<|channel>thought", "<channel|>"), new("[THINK]", "[/THINK]"), new("<seed:think>", "</seed:think>"),
         new("<|channel|>analysis<|message|>", "<|end|><|start|>assistant") { Answer = "<|channel|>final<|message|>" },
+        new(" to=self<|message|>", "<|eom|><|start|>assistant") { Answer = " to=user<|message|>" },
     ];
 
     /// <summary>What stands before an answer, with a thought or without one; empty in most models.</summary>

@@ -20,17 +20,23 @@ public sealed partial record ToolCallForm(string Before, string AfterName, strin
         Other = new(" to=functions.", "<|channel|>commentary json<|message|>", null, "") { Opening = " to=functions." },
     };
 
+    /// <summary>A list of Python calls, as LFM2 writes it.</summary>
+    public static ToolCallForm Python { get; } = new("<|tool_call_start|>[", "", ", ", "]<|tool_call_end|>") { Literals = new(Quote: null) };
+
     /// <summary>A second form that the model may choose; null in most.</summary>
     public ToolCallForm? Other { get; init; }
 
-    /// <summary>Around each argument; null where the arguments are a JSON object.</summary>
+    /// <summary>Around each argument; null where the arguments are one object.</summary>
     public ParameterForm? Parameters { get; init; }
+
+    /// <summary>The notation of that object; null for JSON.</summary>
+    public LiteralForm? Literals { get; init; }
 
     /// <summary>The mark by which a call is told from text; empty where a call is the whole answer.</summary>
     public string Opening { get => field ?? Mark().Match(Before).Value; init; }
 
     /// <summary>Every mark in it; some may be control tokens.</summary>
-    public IEnumerable<string> Marks => MarksIn($"{Before}\n{AfterName}\n{Between}\n{After}");
+    public IEnumerable<string> Marks => MarksIn($"{Before}\n{AfterName}\n{Between}\n{After}\n{Literals?.Quote}");
 
     /// <summary>What looks like a token of its own.</summary>
     public static IEnumerable<string> MarksIn(string markup) => Marked().Matches(markup).Select(m => m.Value).Distinct();
@@ -45,3 +51,8 @@ public sealed partial record ToolCallForm(string Before, string AfterName, strin
 /// <summary>An argument that is written by itself: a text as it is, any other value as JSON.</summary>
 /// <param name="Before">From the end of what came before it to its name.</param>
 public sealed record ParameterForm(string Before, string AfterName, string After);
+
+/// <summary>Arguments in a notation like JSON's, with keys that have no quotes.</summary>
+/// <param name="Quote">The mark on both sides of a text without escapes, as in <c>{a:MARKxMARK}</c>. Null for Python's <c>(a="x")</c>.</param>
+/// <param name="IsSorted">Keys come in alphabetical order.</param>
+public sealed record LiteralForm(string? Quote, bool IsSorted = false);

@@ -22,14 +22,17 @@ internal sealed partial class ToolCallProbe(Func<JsonArray, string?> render, Fun
         var (head, end) = (plain[..at].TrimEnd(), plain[(at + Answer.Length)..].Trim());
         while (ThoughtMark(head.EndsWith) is { } mark)
             head = head[..^mark.Length].TrimEnd();
-        return Written(1, head, end) is { } one ? Read(one, Written(2, head, end)) : null;
+        if (Written(1, head, end) is not { } one)
+            return null;
+        var form = Read(one, Written(2, head, end));
+        return form?.Literals is { } literals && Written(1, head, end, isReversed: true) == one ? form with { Literals = literals with { IsSorted = true } } : form;
     }
 
     /// <summary>What the template writes for so many calls, and nothing else of the conversation.</summary>
-    private string? Written(int calls, string head, string end)
+    private string? Written(int calls, string head, string end, bool isReversed = false)
     {
         foreach (var said in new[] { "", null })
-            if (render([User(), Called(calls, said)]) is { } text && text.Contains(Functions[calls - 1]) && text.StartsWith(head, StringComparison.Ordinal))
+            if (render([User(), Called(calls, said, isReversed)]) is { } text && text.Contains(Functions[calls - 1]) && text.StartsWith(head, StringComparison.Ordinal))
             {
                 var written = text[head.Length..].Trim();
                 while (ThoughtMark(written.StartsWith) is { } mark)
@@ -51,10 +54,13 @@ internal sealed partial class ToolCallProbe(Func<JsonArray, string?> render, Fun
             return null;
         if (one[..first.Name].EndsWith(" to=functions.", StringComparison.Ordinal) || one.StartsWith("to=functions.", StringComparison.Ordinal))
             return ToolCallForm.Channels;   // the template writes the same head in another order than the model
+        if (one.AsSpan().Count(Functions[0]) > 1)
+            return null;   // a form has one place for the name
         var between = two is not null && Parts(two, 0) is { } begin && Parts(two, 1) is { } next ? two[begin.End..next.Name] : null;
         var form = new ToolCallForm(one[..first.Name], one[(first.Name + Functions[0].Length)..first.Arguments], between, one[first.End..])
         {
             Parameters = first.Parameters,
+            Literals = first.Literals,
         };
         return form with { Other = Habit(form) };
     }
@@ -69,14 +75,16 @@ internal sealed partial class ToolCallProbe(Func<JsonArray, string?> render, Fun
     }
 
     /// <summary>Where a call's name begins, and where its arguments begin and end.</summary>
-    private static (int Name, int Arguments, int End, ParameterForm? Parameters)? Parts(string text, int call)
+    private static (int Name, int Arguments, int End, ParameterForm? Parameters, LiteralForm? Literals)? Parts(string text, int call)
     {
         var name = text.IndexOf(Functions[call], StringComparison.Ordinal);
         if (name < 0 || Places(text, name) is not [var key, var value, var otherKey, var otherValue])
             return null;
         var arguments = name + Functions[call].Length;
         if (Json().Match(text, arguments) is { Success: true } json)
-            return (name, json.Groups["object"].Index, json.Index + json.Length, null);
+            return (name, json.Groups["object"].Index, json.Index + json.Length, null, null);
+        if (Literals().Match(text, arguments) is { Success: true } literals)
+            return (name, arguments, arguments + literals.Length, null, new(literals.Groups["mark"] is { Success: true } mark ? mark.Value : null));
         // Each argument by itself, in marks: what is between the first's value and the second's name ends the one and begins the other.
         var (middle, between) = (text[(key + Keys[0].Length)..value], text[(value + Values[0].Length)..otherKey]);
         var start = text.LastIndexOf('<', key);
@@ -85,7 +93,7 @@ internal sealed partial class ToolCallProbe(Func<JsonArray, string?> render, Fun
         var parameters = new ParameterForm(text[start..key], middle, between[..^(key - start)]);
         var end = otherValue + Values[1].Length;
         var isAlike = text[(otherKey + Keys[1].Length)..otherValue] == middle && text.AsSpan(end).StartsWith(parameters.After);
-        return isAlike ? (name, start, end + parameters.After.Length, parameters) : null;
+        return isAlike ? (name, start, end + parameters.After.Length, parameters, null) : null;
     }
 
     private static int[] Places(string text, int from) =>
@@ -93,7 +101,7 @@ internal sealed partial class ToolCallProbe(Func<JsonArray, string?> render, Fun
 
     private JsonObject User() => new() { ["role"] = "user", ["content"] = content("Hi") };
 
-    private JsonObject Called(int count, string? said) => new()
+    private JsonObject Called(int count, string? said, bool isReversed) => new()
     {
         ["role"] = "assistant",
         ["content"] = said,
@@ -101,13 +109,14 @@ internal sealed partial class ToolCallProbe(Func<JsonArray, string?> render, Fun
         {
             ["id"] = Id,
             ["type"] = "function",
-            ["function"] = new JsonObject { ["name"] = name, ["arguments"] = Arguments() },
+            ["function"] = new JsonObject { ["name"] = name, ["arguments"] = Arguments(isReversed) },
         })]),
     };
 
-    private JsonNode Arguments()
+    private JsonNode Arguments(bool isReversed)
     {
-        var arguments = new JsonObject { [Keys[0]] = Values[0], [Keys[1]] = Values[1] };
+        var (first, second) = isReversed ? (1, 0) : (0, 1);
+        var arguments = new JsonObject { [Keys[first]] = Values[first], [Keys[second]] = Values[second] };
         return takesObjects ? arguments : arguments.ToJsonString();
     }
 
@@ -115,7 +124,14 @@ internal sealed partial class ToolCallProbe(Func<JsonArray, string?> render, Fun
     [GeneratedRegex("""\G[^{]*?(?<object>\{\s*"alpha4711":\s*"one4711",\s*"beta4711":\s*"two4711"\s*\})""")]
     private static partial Regex Json();
 
-    /// <summary>Ids of calls, which models need not make up: the answer gets others. And marks around the text before the calls, where there is none.</summary>
-    [GeneratedRegex("""(,\s*"id":\s*"call04711")|("id":\s*"call04711",\s*)|(\[CALL_ID\]call04711)|(^<\|python_start\|><\|python_end\|>)""")]
+    /// <summary>The arguments right behind the name: as in Python, or as an object whose texts stand between marks.</summary>
+    [GeneratedRegex("""\G(\(alpha4711=['"]one4711['"], ?beta4711=['"]two4711['"]\)|\{alpha4711:(?<mark><[^<>\s]+>)one4711\k<mark>,beta4711:\k<mark>two4711\k<mark>\})""")]
+    private static partial Regex Literals();
+
+    /// <summary>
+    /// Ids of calls, which models need not make up: the answer gets others. Marks around the text before the calls, where there is none. And the mark that opens
+    /// the result, which is an end token.
+    /// </summary>
+    [GeneratedRegex("""(,\s*"id":\s*"call04711")|("id":\s*"call04711",\s*)|(\[CALL_ID\]call04711)|(^<\|python_start\|><\|python_end\|>)|(<\|tool_response>$)""")]
     private static partial Regex Ignored();
 }

@@ -35,9 +35,13 @@ public sealed class ExpressionTests
     [InlineData("{% include 'x' %}", "needs other templates")]
     [InlineData("\n\n{{ [1].append(2) }}", "line 3: 'append' would change a list")]
     [InlineData("{{ x|shout }}", "line 1: There is no filter 'shout'")]
+    [InlineData("{{ '{'|from_json }}", "line 1: The text is not valid JSON")]
     [InlineData("{{ 'a }}", "string is not closed")]
     [InlineData("\n{{ nobody.name }}", "line 2: 'nobody' is undefined")]
     public void A_fault_names_its_line_and_reason(string template, string said) => Assert.Contains(said, Assert.Throws<TemplateException>(() => Render(template)).Message);
+
+    [Fact]
+    public void JSON_in_a_text_can_be_read() => Assert.Equal("{'a': [1, True, None]}", Render("""{{ '{"a": [1, true, null]}' | from_json }}"""));
 
     [Fact]
     public void What_the_template_refuses_it_refuses_in_its_own_words() =>

@@ -14,6 +14,8 @@ public sealed class ToolCallFormTests
         ["nemotron-nano2"] = "<TOOLCALL>[" + Json,
         ["gpt-oss"] = "<|channel|>commentary to=functions.",
         ["glm4.6"] = "<tool_call>",
+        ["gemma4"] = "<|tool_call>call:",
+        ["lfm2.5"] = "<|tool_call_start|>[",
         ["qwen3-coder"] = "<tool_call>\n<function=",
         ["qwen3.5"] = "<tool_call>\n<function=",
         ["llama3.1"] = Json,
@@ -51,6 +53,45 @@ public sealed class ToolCallFormTests
             Parameters = new("<parameter=", ">\n", "\n</parameter>\n"),
         },
         Of("templates/qwen3-coder")! with { Other = null });
+
+    [SkippableFact]
+    public void Arguments_may_have_a_notation_of_their_own()
+    {
+        Assert.Equal(new("<|tool_call>call:", "", "<tool_call|><|tool_call>call:", "<tool_call|>") { Literals = new("<|\"|>", IsSorted: true) }, Of("templates/gemma4"));
+        Assert.Equal(ToolCallForm.Python, Of("templates-without-cases/lfm2.5"));
+    }
+
+    [Fact]
+    public void A_form_that_names_the_function_twice_is_not_taken() => Assert.Null(ChatTemplate.Parse(
+        "{{ tools }}{% for m in messages %}{{ m.content or '' }}{% for c in m.tool_calls or [] %}to={{ c.function.name }}<call {{ c.function.name }}>"
+        + "{{ c.function.arguments | tojson }}{% endfor %}</s>{% endfor %}", "", "").Calls);
+
+    [Fact]
+    public void Calls_that_a_template_of_LFM2_leaves_out_follow_the_text()
+    {
+        var template = ChatTemplate.Parse("{% if tools %}List of tools: {{ tools }}{% endif %}{% for m in messages %}{{ m.content }}|{% endfor %}", "", "");
+        Assert.Equal(ToolCallForm.Python, template.Calls);
+        Assert.Equal("""Hi|Wait.<|tool_call_start|>[look(city="Rome", far=True)]<|tool_call_end|>|Rain.|""", template.Render(Answered(), default));
+    }
+
+    [Fact]
+    public void Results_join_their_calls_where_the_template_reads_them_there()
+    {
+        var template = ChatTemplate.Parse(
+            "{{ tools or '' }}{% for m in messages %}{{ m.role }}\n{% for r in m.tool_responses or [] %}{{ r.name }}={{ r.response }}{% endfor %}"
+            + "{{ m.content or '' }}|{% endfor %}", "", "");
+        var request = Answered();
+        request["messages"]!.AsArray().Add(new JsonObject { ["role"] = "assistant", ["content"] = "Wet." });
+        Assert.Equal("user\nHi|assistant\nlook=Rain.Wet.|", template.Render(request, default));
+    }
+
+    [SkippableFact]
+    public void Gemma_4_gets_a_new_turn_after_a_call_with_text()
+    {
+        var request = Answered();
+        request["add_generation_prompt"] = true;
+        Assert.EndsWith("Wait.<turn|>\n<|turn>model\n", Parse("templates/gemma4").Render(request, default));
+    }
 
     [SkippableFact]
     public void Some_models_have_a_second_form()
@@ -112,9 +153,17 @@ public sealed class ToolCallFormTests
         }
     }
 
-    private static ToolCallForm? Of(string name, string before = "")
+    private static JsonObject Answered() => JsonNode.Parse("""
+        {"messages":[{"role":"user","content":"Hi"},
+          {"role":"assistant","content":"Wait.","tool_calls":[{"id":"1","type":"function","function":{"name":"look","arguments":"{\"city\":\"Rome\",\"far\":true}"}}]},
+          {"role":"tool","tool_call_id":"1","name":"look","content":"Rain."}]}
+        """)!.AsObject();
+
+    private static ToolCallForm? Of(string name, string before = "") => Parse(name, before).Calls;
+
+    private static ChatTemplate Parse(string name, string before = "")
     {
         Skip.If(SharedCasesTests.Folder is null, "There are no shared templates.");
-        return ChatTemplate.Parse(before + File.ReadAllText(Path.Combine(SharedCasesTests.Folder!, $"{name}.jinja")), "<s>", "</s>").Calls;
+        return ChatTemplate.Parse(before + File.ReadAllText(Path.Combine(SharedCasesTests.Folder!, $"{name}.jinja")), "<s>", "</s>");
     }
 }

@@ -29,6 +29,14 @@ public static class TemplateVariables
 
     public static JsonObject Think(bool enabled) => new() { [Thinking] = enabled };
 
+    /// <summary>The same, with thinking on unless they say otherwise.</summary>
+    public static JsonObject ThinkingByDefault(JsonObject? variables)
+    {
+        var all = variables?.DeepClone().AsObject() ?? [];
+        all[Thinking] ??= true;
+        return all;
+    }
+
     /// <summary>The same, but without a thought.</summary>
     public static JsonObject WithoutThinking(JsonObject? variables)
     {

@@ -1,4 +1,5 @@
 using Mesh.Grammar.Machine;
+using Mesh.Grammar.Notations;
 using Mesh.Grammar.Rules;
 
 namespace Mesh.Chat.Tools;
@@ -12,17 +13,17 @@ internal static class CallGrammar
         var parts = new List<Rule>();
         var call = new UnionRule();
         Rule? end = markup.After.Length > 0 ? Text(markup.After) : null;
-        if (tools.Parallel && markup.Between is { } between && end is not null)
+        if (tools.Parallel && markup.Between is { Length: > 0 } between)
         {
-            var either = new UnionRule();
-            either.Alternatives.AddRange([end, Keep(new SequenceRule { Parts = [Text(between), call] })]);
-            end = Keep(either);
+            var more = Keep(new SequenceRule { Parts = [Text(between), call] });
+            end = end is null ? new OptionalRule(more) : Keep(new UnionRule { Alternatives = { end, more } });
         }
         var parameters = markup.Form.Parameters is { } form && end is not null ? new ParameterGrammar(form, markup.Spelling, Keep, end) : null;
         foreach (var tool in tools.Tools)
         {
             var name = Text([.. markup.Spelling.Spell(tool.Name), .. markup.AfterName]);
-            Rule[] rest = parameters is not null ? [parameters.Of(tool.Arguments)] : end is not null ? [tool.Arguments, end] : [tool.Arguments];
+            var arguments = markup.Notation is { } notation ? NotationCompiler.CompileArguments(tool.Arguments, notation) : tool.Arguments;
+            Rule[] rest = parameters is not null ? [parameters.Of(arguments)] : end is not null ? [arguments, end] : [arguments];
             call.Alternatives.Add(Keep(new SequenceRule { Parts = [name, .. rest] }));
         }
         Keep(call);

@@ -1,4 +1,5 @@
 using Mesh.Chat.Text;
+using Mesh.Grammar.Notations;
 using Mesh.Templates;
 
 namespace Mesh.Chat.Tools;
@@ -13,6 +14,7 @@ public sealed class CallMarkup
         (Between, After) = (form.Between is null ? null : spelling.Spell(form.Between), spelling.Spell(form.After));
         var same = Between is null ? Before.Length : Before.Reverse().Zip(Between.Reverse()).TakeWhile(pair => pair.First == pair.Second).Count();
         NameStart = Before[^same..];
+        Notation = form.Literals is { } literals ? new(literals.Quote is null ? null : spelling.Spell(literals.Quote), literals.IsSorted) : null;
         Other = form.Other is null ? null : new(form.Other, spelling);
     }
 
@@ -24,8 +26,14 @@ public sealed class CallMarkup
     public byte[]? Between { get; }
     public byte[] After { get; }
 
-    /// <summary>What stands before every call's name, the first's too.</summary>
+    /// <summary>What stands before every call's name, the first's too; empty where they have nothing in common.</summary>
     public byte[] NameStart { get; }
+
+    /// <summary>Of the arguments; null where they are JSON or written one by one.</summary>
+    public Notation? Notation { get; }
+
+    /// <summary>What follows a name at once; empty where that depends on the arguments.</summary>
+    public byte[] NameEnd => AfterName.Length > 0 ? AfterName[..1] : Form.Parameters is not null ? [] : [Notation?.Brackets.Opening ?? (byte)'{'];
 
     /// <summary>See <see cref="ToolCallForm.Other"/>.</summary>
     public CallMarkup? Other { get; }

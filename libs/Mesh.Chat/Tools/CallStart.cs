@@ -27,7 +27,7 @@ internal sealed class CallStart
                 Add(new(form.Opening, form));
             else
                 foreach (var tool in tools.Tools)   // JSON that names no tool is an answer
-                    Add(new([.. form.Before, .. form.Spelling.Spell(tool.Name), form.AfterName[0]], form));
+                    Add(new([.. form.Before, .. form.Spelling.Spell(tool.Name), .. form.NameEnd], form));
     }
 
     public int Next(int state, byte next)

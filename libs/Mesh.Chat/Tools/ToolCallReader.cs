@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
+using Mesh.Grammar.Notations;
 
 namespace Mesh.Chat.Tools;
 
@@ -13,6 +14,7 @@ internal sealed class ToolCallReader(ToolSet tools, CallMarkup markup)
     private readonly List<byte> _held = [];   // markup before the arguments
     private readonly List<byte> _character = [];
     private ParameterReader? _parameters;
+    private NotationReader? _notation;
     private int _depth;
     private bool _inArguments, _inString, _escaped;
 
@@ -21,27 +23,53 @@ internal sealed class ToolCallReader(ToolSet tools, CallMarkup markup)
     public void Append(ReadOnlySpan<byte> bytes)
     {
         foreach (var next in bytes)
-            if (_parameters is not null)
-                ReadParameters(next);
-            else if (_inArguments)
-                ReadArguments(next);
-            else
-                ReadMarkup(next);
+            Read(next);
+    }
+
+    private void Read(byte next)
+    {
+        if (_parameters is not null)
+            ReadParameters(next);
+        else if (_notation is not null)
+            _notation = _notation.Append(next) ? _notation : null;
+        else if (_inArguments)
+            ReadArguments(next);
+        else
+            ReadMarkup(next);
     }
 
     private void ReadMarkup(byte next)
     {
         _held.Add(next);
         var held = CollectionsMarshal.AsSpan(_held);
-        var start = held.IndexOf(markup.NameStart);
-        if (start < 0 || !held[(start + markup.NameStart.Length)..].EndsWith(markup.AfterName))
+        var before = markup.NameStart.Length > 0 ? markup.NameStart : Calls.Count == 0 ? markup.Before : markup.Between ?? markup.Before;
+        var start = held.IndexOf(before);
+        if (start < 0)
             return;
-        var name = Encoding.UTF8.GetString(held[(start + markup.NameStart.Length)..^markup.AfterName.Length]);
+        var rest = held[(start + before.Length)..];
+        if (markup.AfterName.Length > 0)
+        {
+            if (rest.EndsWith(markup.AfterName))
+                Begin(rest[..^markup.AfterName.Length]);
+        }
+        else if (rest.Length > 1 && !Tool.IsInName((char)next))
+        {
+            // Nothing marks the name's end, so this byte already belongs to what follows.
+            Begin(rest[..^1]);
+            Read(next);
+        }
+    }
+
+    private void Begin(ReadOnlySpan<byte> written)
+    {
+        var name = Encoding.UTF8.GetString(written);
         var tool = tools.Tools.FirstOrDefault(t => t.Name == name);
         Calls.Add(new(Calls.Count, name, tool));
         _held.Clear();
         if (markup.Form.Parameters is { } form)
             _parameters = new(form, markup.Spelling, tool?.Arguments, Calls[^1]);
+        else if (markup.Notation is { } notation)
+            _notation = new(notation, Pass);
         else
             (_inArguments, _depth, _inString, _escaped) = (true, 0, false, false);
     }

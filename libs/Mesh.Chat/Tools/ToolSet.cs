@@ -28,10 +28,12 @@ public sealed record Tool(string Name, string Definition, Rule Arguments)
     public static string ReadName(in JsonFields tool)
     {
         var name = tool.RequiredText("name", MaxName);
-        return name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.')
+        return name.Length > 0 && name.All(IsInName)
             ? name
             : throw ApiErrors.Invalid(tool.Path("name"), $"Invalid '{tool.Path("name")}': use letters, digits, '_', '-' and '.'.");
     }
+
+    internal static bool IsInName(char character) => char.IsAsciiLetterOrDigit(character) || character is '_' or '-' or '.';
 }
 
 /// <summary>The tools of a request and what the client wants done with them.</summary>

@@ -37,6 +37,7 @@ internal static class Filters
         ["tojson"] = a => Texts.Json(
             a.Values[0], a.Runtime.Budget, a[1, "indent"] is null ? null : (int)Math.Clamp(a.Integer(1, "indent"), 0, 16),
             Separator(a, 0), Separator(a, 1), a.Flag(int.MaxValue, "ensure_ascii"), a.Flag(int.MaxValue, "sort_keys")),
+        ["from_json"] = a => JsonValues.Parse(Text(a), a.Runtime.Budget),
         ["attr"] = a => (a.Values[0] is DictionaryValue ? null : (object?)Methods.Find(a.Values[0], a.Text(1, "name"))) ?? new Undefined("There is no such attribute."),
     };
 

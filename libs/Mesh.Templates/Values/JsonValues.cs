@@ -5,6 +5,20 @@ namespace Mesh.Templates.Values;
 
 internal static class JsonValues
 {
+    /// <exception cref="TemplateException">It is no JSON.</exception>
+    public static object? Parse(string json, Budget budget)
+    {
+        budget.Make(json.Length);
+        try
+        {
+            return Read(JsonElement.Parse(json), budget);
+        }
+        catch (Exception fault) when (fault is JsonException or InvalidOperationException or ArgumentException)   // or half a surrogate pair in it
+        {
+            throw new TemplateException("The text is not valid JSON.");
+        }
+    }
+
     public static object? Read(JsonElement json, Budget budget)
     {
         budget.Make(1);

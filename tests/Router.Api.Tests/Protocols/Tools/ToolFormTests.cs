@@ -14,6 +14,10 @@ public sealed class ToolFormTests
     private const string Path = "/v1/chat/completions", Forced = """{"tool_choice":"required","max_tokens":250}""";
     private const string Arguments = """{"city": "Köln </tool_call> \"x\"", "days": 3, "exact": true, "note": "two\nlines"}""";
 
+    /// <summary>The form of Ministral 3: nothing follows the arguments.</summary>
+    private const string Ministral = "{{ tools or '' }}{% for m in messages %}{{ m.content or '' }}{% for c in m.tool_calls or [] %}"
+        + "[TOOL_CALLS]{{ c.function.name }}[ARGS]{{ c.function.arguments | tojson }}{% endfor %}.{% endfor %}";
+
     private const string Tools = """
         [{"type":"function","function":{"name":"get_weather","description":"The weather.","parameters":{"type":"object",
           "properties":{"city":{"type":"string"},"days":{"type":"integer"},"exact":{"type":["boolean","null"]},"note":{"type":"string","maxLength":12}},
@@ -49,6 +53,20 @@ public sealed class ToolFormTests
             + "<arg_key>days</arg_key>\n<arg_value>3</arg_value>\n<arg_key>exact</arg_key>\n<arg_value>true</arg_value>\n"
             + "<arg_key>note</arg_key>\n<arg_value>two\nlines</arg_value>\n</tool_call>\n<tool_call>get_time\n</tool_call>"
         },
+        {
+            "glm4.7-flash",
+            "<tool_call>get_weather<arg_key>city</arg_key><arg_value>Köln </tool_call> \"x\"</arg_value><arg_key>days</arg_key><arg_value>3</arg_value>"
+            + "<arg_key>exact</arg_key><arg_value>true</arg_value><arg_key>note</arg_key><arg_value>two\nlines</arg_value></tool_call><tool_call>get_time</tool_call>"
+        },
+        {
+            "gemma4",
+            "<|tool_call>call:get_weather{city:<|\"|>Köln </tool_call> \"x\"<|\"|>,days:3,exact:true,note:<|\"|>two\nlines<|\"|>}<tool_call|>"
+            + "<|tool_call>call:get_time{}<tool_call|>"
+        },
+        { "lfm2.5-8b", "<|tool_call_start|>[get_weather(city='Köln </tool_call> \"x\"', days=3, exact=True, note='two\nlines'), get_time()]<|tool_call_end|>" },
+        { "lfm2.5", """<|tool_call_start|>[get_weather(city="Köln </tool_call> \"x\"", days=3, exact=true, note="two\nlines"), get_time()]<|tool_call_end|>""" },
+        { "nemotron3-nano", $"<tool_call>\n<function=get_weather>\n{CoderArguments}</function>\n</tool_call>" },
+        { Ministral, $"[TOOL_CALLS]get_weather[ARGS]{Arguments}[TOOL_CALLS]get_time[ARGS]{{}}" },
         { "gpt-oss", $"<|channel|>commentary to=functions.get_weather <|constrain|>json<|message|>{Arguments}" },
         { "gpt-oss", $" to=functions.get_weather<|channel|>commentary json<|message|>{Arguments}" },
         { "llama3.1", $"{{\"name\": \"get_weather\", \"parameters\": {Arguments}}}" },
@@ -78,6 +96,11 @@ public sealed class ToolFormTests
 
     [SkippableTheory]
     [InlineData("qwen3", "<think>\nHm.\n</think>\n\n", "<tool_call>\n{\"name\": \"get_time\", \"arguments\": {}}\n</tool_call>")]
+    [InlineData("gemma4", "<|channel>thought\nHm.\n<channel|>", "<|tool_call>call:get_time{}<tool_call|>")]
+    [InlineData("glm4.7-flash", "Hm.</think>", "<tool_call>get_time</tool_call>")]
+    [InlineData("lfm2.5-8b", "<think>Hm.</think>", "<|tool_call_start|>[get_time()]<|tool_call_end|>")]
+    [InlineData("nemotron3-nano", "Hm.\n</think>\n", "<tool_call>\n<function=get_time>\n</function>\n</tool_call>")]
+    [InlineData("qwen3.5", "Hm.\n</think>\n\n", "<tool_call>\n<function=get_time>\n</function>\n</tool_call>")]
     [InlineData("nemotron-nano2", "Hm.\n</think>\n\n", "<TOOLCALL>[{\"name\": \"get_time\", \"arguments\": {}}]</TOOLCALL>")]
     [InlineData("deepseek-v3.1", "<think>Hm.</think>", "<｜tool▁calls▁begin｜><｜tool▁call▁begin｜>get_time<｜tool▁sep｜>{}<｜tool▁call▁end｜><｜tool▁calls▁end｜>")]
     [InlineData(
@@ -143,6 +166,22 @@ public sealed class ToolFormTests
         }
     }
 
+    [SkippableTheory, MemberData(nameof(Calls))]
+    public async Task A_second_call_is_refused_where_the_client_takes_one(string template, string written)
+    {
+        using var model = Model(template);
+        await using var router = await RouterHost.StartAsync(model.Experts);
+        await router.AskAsync(Path, Ask("""{"parallel_tool_calls":false}"""));
+        var constraint = router.Loop.Requests.Single().Constraint!;
+        var isAllowed = Pieces(model.Tokenizer, written).All(token =>
+        {
+            var allows = constraint.Allows(token);
+            constraint.Accept(token);
+            return allows;
+        });
+        Assert.Equal(!written.Contains("get_time"), isAllowed);
+    }
+
     /// <param name="pieces">Of each call.</param>
     private static void Check(string written, IEnumerable<IEnumerable<JsonElement>> pieces)
     {
@@ -158,12 +197,12 @@ public sealed class ToolFormTests
     private static readonly string[] Controls =
     [
         "[TOOL_CALLS]", "<｜tool▁calls▁begin｜>", "<｜tool▁call▁begin｜>", "<｜tool▁sep｜>", "<｜tool▁call▁end｜>", "<｜tool▁calls▁end｜>",
-        "<|start|>", "<|end|>", "<|channel|>", "<|constrain|>", "<|message|>", "<|call|>", "<|return|>",
+        "<|start|>", "<|end|>", "<|channel|>", "<|constrain|>", "<|message|>", "<|call|>", "<|return|>", "<|tool_call_start|>", "<|tool_call_end|>", "[ARGS]",
     ];
 
     /// <summary>DeepSeek's own template tells nothing of tools; others for the same model do.</summary>
     private static TemplateModel Model(string template) =>
-        new((template == "deepseek-v3.1" ? "{% if tools %}{{ tools | tojson }}{% endif %}" : "") + SharedTemplates.Read(template), Controls);
+        new((template == "deepseek-v3.1" ? "{% if tools %}{{ tools | tojson }}{% endif %}" : "") + (template == Ministral ? template : SharedTemplates.Read(template)), Controls);
 
     /// <summary>A letter a token, control tokens aside.</summary>
     private static int[] Pieces(ModelTokenizer tokenizer, string text) =>
@@ -174,7 +213,7 @@ public sealed class ToolFormTests
 
     private static JsonObject Ask(string fields = "{}")
     {
-        var request = JsonNode.Parse("""{"model":"mesh","messages":[{"role":"user","content":"Weather?"}]}""")!.AsObject();
+        var request = JsonNode.Parse("""{"model":"mesh","enable_thinking":false,"messages":[{"role":"user","content":"Weather?"}]}""")!.AsObject();
         request["tools"] = JsonNode.Parse(Tools);
         foreach (var (name, value) in JsonNode.Parse(fields)!.AsObject())
             request[name] = value?.DeepClone();
