@@ -4,6 +4,7 @@ using Mesh.Inference.Tokenizer;
 using Mesh.Testing.Models;
 using Mesh.Testing.Npm;
 using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Workers;
 
 namespace Router.Api.Tests.Clients;
 
@@ -28,7 +29,7 @@ public sealed class CodingAgentTests
         var experts = new FakeExperts { ModelPath = model.Experts.ModelPath, Fingerprint = model.Tokenizer.Fingerprint, ContextLength = 131_072 };
         experts.Put("alpha", ExpertState.Ready);
         var reader = new FileReader(model.Tokenizer, $"<tool_call>\n{call}\n</tool_call>");
-        await using var router = await RouterHost.StartToysAsync(experts, builder => builder.Services.AddSingleton<ITokenLoop>(reader));
+        await using var router = await RouterHost.StartToysAsync(experts, builder => builder.Services.AddSingleton<TokenLoopFactory>((_, _) => reader));
 
         var (results, output) = await NpmScript.RunAsync(packages!, "agents.mjs", ("MESH_URL", router.Address.ToString()), ("MESH_AGENT", agent));
 
