@@ -42,7 +42,7 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
         add(Known, 1000 * await MedianAsync(5, n => server.AskAsync($"Write about night {n}.", 1, Rules)));
         if (isTrained)
             await RewriteAsync();
-        await TalkAsync();
+        await TalkAsync(drafts: isTrained);
         var clock = Stopwatch.StartNew();
         await Task.WhenAll(Enumerable.Range(0, 8).Select(n => server.AskAsync($"Write about town {n}.", _tokens)));
         add(Eight, 8 * _tokens / clock.Elapsed.TotalSeconds);
@@ -66,7 +66,8 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
     public static string CodePrompt(int n) => $"Repeat this code, with the name {Names[n % Names.Length]} in place of total.\n\n{Functions}";
 
     /// <summary>Both servers get the same history of about 900 tokens. So it has given answers instead of their own, and each turn computes the last answer again.</summary>
-    private async Task TalkAsync()
+    /// <param name="drafts">Random weights often repeat one token, which drafts would predict.</param>
+    private async Task TalkAsync(bool drafts)
     {
         const int Conversations = 3, Turns = 10, EarlyTokens = 4;
         var (sentences, last) = (Text.Split(". "), new List<(double Seconds, int Computed)>());
@@ -76,7 +77,7 @@ internal sealed class UserRound(Server server, long modelBytes, Action<string, d
             for (var turn = 1; turn <= Turns; turn++)
             {
                 messages.Add(("user", $"This is question {turn} of visitor {n}. What else should one know about the mill, the river and the village before going there?"));
-                var answer = await server.AskAsync(messages, turn == Turns ? _tokens : EarlyTokens);
+                var answer = await server.AskAsync(messages, turn == Turns ? _tokens : EarlyTokens, drafts);
                 messages.Add(("assistant", $"{sentences[turn % sentences.Length]}. {sentences[(turn + 1) % sentences.Length]}."));
                 if (turn == Turns)
                     last.Add(answer);

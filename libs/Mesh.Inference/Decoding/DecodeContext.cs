@@ -43,7 +43,7 @@ internal sealed class DecodeContext : IDisposable
         (_parameters, Budget, Memory) = (Parameters(plan, options, abort), new(plan, options), MemoryKind.Of(model, plan.Facts.Architecture));
         _copyFolder = string.IsNullOrEmpty(options.PromptCacheFolder) ? Path.GetTempPath() : options.PromptCacheFolder;
         _choice = new(plan.Threads, !plan.SharesCores, Place = place ?? CoreTable.Open(options.CoresFile, logger).Join());
-        Size = new(plan, Budget, options.GpuCache, logger);
+        Growth = new(plan, Budget, options.GpuCache, logger);
         // Adapters are freed last, and they are part of the model.
         model.DangerousAddRef(ref _holdsModel);
         try
@@ -54,7 +54,7 @@ internal sealed class DecodeContext : IDisposable
                 _pollingPool = ThreadPoolHandle.TryCreate(model, plan.Threads, polls: true);
             _adapters = [.. spec.Adapters.Select(a => Adapter.Load(model, a.Path))];
             _scales = [.. spec.Adapters.Select(a => a.Scale)];
-            Size.Claim(Cells, Sequences);
+            Growth.Claim(Cells, Sequences);
             _contexts.Add(_last = Create(Cells, Sequences));
         }
         catch
@@ -67,12 +67,12 @@ internal sealed class DecodeContext : IDisposable
     /// <summary>Most tokens of a batch.</summary>
     public int BatchTokens => _last.BatchTokens;
 
-    /// <inheritdoc cref="CacheSize.Sequences"/>
-    public int Sequences => Size.Sequences;
+    /// <inheritdoc cref="CacheGrowth.Sequences"/>
+    public int Sequences => Growth.Sequences;
 
-    public int Cells => Size.Cells;
+    public int Cells => Growth.Cells;
 
-    public CacheSize Size { get; }
+    public CacheGrowth Growth { get; }
 
     public CacheBudget Budget { get; }
 
@@ -165,7 +165,7 @@ internal sealed class DecodeContext : IDisposable
         return _last.Decode(batch.Native);
     }
 
-    /// <summary>Makes room for more cells or more sequences, as <see cref="Size"/> allows them, and keeps all that it holds.</summary>
+    /// <summary>Makes room for more cells or more sequences, as <see cref="Growth"/> allows them, and keeps all that it holds.</summary>
     /// <param name="besideBytes">What else takes the lane's memory meanwhile.</param>
     /// <returns>False: there is no more to be had.</returns>
     public bool Grow(int cells, int sequences, long besideBytes = 0)
@@ -174,7 +174,7 @@ internal sealed class DecodeContext : IDisposable
             return false;
         if (_plan.IsExact)
             cells = sequences * _plan.ContextLength;
-        Size.Claim(cells, sequences);
+        Growth.Claim(cells, sequences);
         return TryResize(cells, sequences, () =>
         {
             if (_plan.IsExact)
@@ -187,7 +187,7 @@ internal sealed class DecodeContext : IDisposable
     /// <summary>Drops all that it holds, and begins again with room for so many tokens.</summary>
     public void Reset(int tokens)
     {
-        var (cells, sequences) = Size.ClaimFirst(tokens);
+        var (cells, sequences) = Growth.ClaimFirst(tokens);
         TryResize(cells, sequences, () => Replace(cells, sequences, saved: null));
     }
 
@@ -214,10 +214,10 @@ internal sealed class DecodeContext : IDisposable
         }
         catch (Exception fault) when (fault is ModelLoadException or InvalidOperationException or OutOfMemoryException or IOException or UnauthorizedAccessException)
         {
-            Size.OnFailed(fault.Message);
+            Growth.OnFailed(fault.Message);
             return false;
         }
-        Size.OnMade(cells, sequences);
+        Growth.OnMade(cells, sequences);
         return true;
     }
 
@@ -250,9 +250,9 @@ internal sealed class DecodeContext : IDisposable
         {
             _contexts[0] = _last = Create(cells, sequences);
         }
-        catch (ModelLoadException) when (Size.IsOnGpu)
+        catch (ModelLoadException) when (Growth.IsOnGpu)
         {
-            Size.OnFailedOnGpu(cells, sequences);
+            Growth.OnFailedOnGpu(cells, sequences);
             _contexts[0] = _last = Create(cells, sequences);
         }
         if (saved is not null && !_last.Restore(ContextHandle.AllSequences, saved))
@@ -261,7 +261,7 @@ internal sealed class DecodeContext : IDisposable
 
     private ContextHandle Create(int cells, int sequences)
     {
-        var parameters = _model.IsOnGpu && !Size.IsOnGpu ? _parameters.WithCacheInMainMemory() : _parameters;
+        var parameters = _model.IsOnGpu && !Growth.IsOnGpu ? _parameters.WithCacheInMainMemory() : _parameters;
         (parameters.Cells, parameters.MaxSequences) = ((uint)cells, (uint)sequences);
         var context = ContextHandle.Create(_model, parameters);
         try

@@ -41,7 +41,7 @@ internal sealed class DecodeLane : IDisposable
     public DecodeLoop Loop => _loop!;
 
     /// <summary>What its KV cache has grown by, its checkpoints, and what finished sessions left. May be read by any thread.</summary>
-    public long GrownBytes => _context.Size.GrownBytes + (_sequences?.SavedBytes ?? 0);
+    public long GrownBytes => _context.Growth.GrownBytes + (_sequences?.SavedBytes ?? 0);
 
     /// <summary>Null where nobody turns the phases, or one session is computed at a time.</summary>
     public IPhase? Phase { get; private set; }

@@ -69,7 +69,7 @@ internal sealed class DraftModel : IDisposable
     private bool Read(int sequence)
     {
         while (sequence >= _context.Sequences)
-            if (!_context.Grow(_context.Cells, _context.Size.MoreSequences()))
+            if (!_context.Grow(_context.Cells, _context.Growth.MoreSequences()))
                 return false;
         var held = _held[sequence];
         var from = Math.Min(CollectionsMarshal.AsSpan(held).CommonPrefixLength(CollectionsMarshal.AsSpan(_text)), _text.Count - 1);
@@ -87,7 +87,7 @@ internal sealed class DraftModel : IDisposable
             return to == _text.Count;
         }
         Cut(sequence, from);
-        if (result == DecodeResult.NoRoom && !_context.Grow(_context.Size.CellsFor(_context.Cells + _batch.Count), _context.Sequences))
+        if (result == DecodeResult.NoRoom && !_context.Grow(_context.Growth.CellsFor(_context.Cells + _batch.Count), _context.Sequences))
             for (var other = 0; other < _context.Sequences; other++)
                 if (other != sequence)
                     Cut(other, 0);

@@ -71,9 +71,9 @@ internal sealed class SequenceTable : IDisposable
     /// </summary>
     public Sequence? Allocate(StepRequest prompt)
     {
-        if (_sessions.Count == _context.Sequences && _context.Size.MoreSequences() == _context.Sequences)
+        if (_sessions.Count == _context.Sequences && _context.Growth.MoreSequences() == _context.Sequences)
             DropAbandoned();
-        if (_kept is not null && _sessions.Count == 0 && _context.Size.IsInTheWayOf(prompt.TokenCount))
+        if (_kept is not null && _sessions.Count == 0 && _context.Growth.IsInTheWayOf(prompt.TokenCount))
             Reset(prompt.TokenCount);
         var common = 0;
         var sequence = _kept is null ? Free() : Begin(prompt, _kept, out common);
@@ -105,7 +105,7 @@ internal sealed class SequenceTable : IDisposable
         foreach (var sequence in _sequences)
             tokens += sequence.Length;
         if (tokens > _context.Cells)
-            Grow(_context.Size.CellsFor(tokens), _context.Sequences);
+            Grow(_context.Growth.CellsFor(tokens), _context.Sequences);
     }
 
     /// <summary>How many tokens a prompt begins with are known here.</summary>
@@ -188,7 +188,7 @@ internal sealed class SequenceTable : IDisposable
     private void Reset(int tokens)
     {
         PutAside(except: null, least: 0);
-        LimitSaved(_context.Size.CellsFor(tokens), sequences: 1);
+        LimitSaved(_context.Growth.CellsFor(tokens), sequences: 1);
         _context.Reset(tokens);
         LimitSaved(_context.Cells, _context.Sequences);
     }
@@ -257,7 +257,7 @@ internal sealed class SequenceTable : IDisposable
             if (IsFinished(sequence) && (oldest is null || Key(sequence) < Key(oldest)))
                 oldest = sequence;
         if (oldest is null)
-            return Grow(_context.Cells, _context.Size.MoreSequences()) ? Free() : null;
+            return Grow(_context.Cells, _context.Growth.MoreSequences()) ? Free() : null;
         Empty(oldest);
         oldest.PromptLength = 0;
         return oldest;

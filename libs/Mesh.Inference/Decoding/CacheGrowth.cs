@@ -9,7 +9,7 @@ namespace Mesh.Inference.Decoding;
 /// instead of being refused. For one thread.
 /// </summary>
 /// <param name="gpu">Null where the model has no layers on a GPU.</param>
-internal sealed partial class CacheSize(ModelPlan plan, CacheBudget budget, GpuCache? gpu, ILogger logger)
+internal sealed partial class CacheGrowth(ModelPlan plan, CacheBudget budget, GpuCache? gpu, ILogger logger)
 {
     private const int CellStep = 1024;
     private bool _isLargest, _lackedSequences, _hasLeftGpu;
