@@ -53,18 +53,21 @@ internal sealed class TemplateFit(ITokenizer tokenizer, ChatEnd end, JsonObject?
     /// <summary>Tries the same turns with marks for texts, which costs little and cannot be mistaken for what somebody else wrote.</summary>
     private bool ShowsSystems(IReadOnlyList<ChatTurn> turns, Func<IReadOnlyList<ChatTurn>, IReadOnlyList<ChatTurn>> arrange)
     {
-        var count = turns.Count(t => t is { Role: System, Content.Length: > 0 });
+        var count = Enumerable.Range(0, turns.Count).Count(IsAtRisk);
         if (count == 0)
             return true;
         ChatTurn[] marked = [.. turns.Select((turn, i) => turn with
         {
-            Content = turn.Content.Length == 0 ? "" : turn.Role == System ? $"{Mark}{i}{Mark}" : "x",
+            Content = turn.Content.Length == 0 ? "" : IsAtRisk(i) ? $"{Mark}{i}{Mark}" : "x",
             Thoughts = turn.Thoughts is null ? null : "x",
             Calls = [.. turn.Calls.Select(call => new ChatCall(call.Id.Replace(Mark, 'x'), "x", "{}"))],
             CallId = turn.CallId?.Replace(Mark, 'x'),
         })];
         var written = tokenizer.WriteChat(arrange(marked), end, variables, definitions is null ? null : [ToolDefinition.Described("""{"function":{"name":"x"}}""")]);
         return string.Concat(written.Select(piece => piece.Text)).Split(Mark).Where((_, i) => i % 2 == 1).Distinct().Count() >= count;
+
+        // Gemma 4 shows a system message between a call and its result, and then leaves out the result.
+        bool IsAtRisk(int i) => turns[i].Content.Length > 0 && (turns[i].Role == System || (turns[i].Role == Tool && i > 0 && turns[i - 1].Role == System));
     }
 
     /// <summary>Templates that turn schemas into another notation fail on keywords that they did not expect.</summary>
