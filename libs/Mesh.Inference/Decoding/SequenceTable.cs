@@ -73,7 +73,8 @@ internal sealed class SequenceTable : IDisposable
     {
         if (_sessions.Count == _context.Sequences && _context.Growth.MoreSequences() == _context.Sequences)
             DropAbandoned();
-        if (_kept is not null && _sessions.Count == 0 && _context.Growth.IsInTheWayOf(prompt.TokenCount))
+        // The step of a session that has ended may still be under way.
+        if (_kept is not null && Array.TrueForAll(_sequences, IsFinished) && _context.Growth.IsInTheWayOf(prompt.TokenCount))
             Reset(prompt.TokenCount);
         var common = 0;
         var sequence = _kept is null ? Free() : Begin(prompt, _kept, out common);
@@ -184,7 +185,7 @@ internal sealed class SequenceTable : IDisposable
         _kept?.Limit(_context.Budget.ForKept(cells, sequences, Rewinder.Bytes));
     }
 
-    /// <summary>While no session is open: a new context for a prompt of so many tokens.</summary>
+    /// <summary>While nobody uses a sequence: a new context for a prompt of so many tokens.</summary>
     private void Reset(int tokens)
     {
         PutAside(except: null, least: 0);

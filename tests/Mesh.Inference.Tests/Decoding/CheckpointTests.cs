@@ -1,9 +1,12 @@
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Anchors;
 using Mesh.Inference.Decoding;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Testing;
 using Mesh.Testing.Models;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Inference.Tests.Decoding;
 
@@ -132,6 +135,32 @@ public sealed class CheckpointTests
 
         await AskAsync(expert, fresh, fresh.Message(random, 4500), answer: 8192 - 4500);
         Assert.InRange(expert.UsedBytes, expert.Card.MemoryBytes, budget);
+    }
+
+    [SkippableTheory, InlineData(false), InlineData(true)]
+    public void A_cache_that_is_in_the_way_begins_again_unless_a_step_is_under_way(bool isBusy)
+    {
+        var spec = new ExpertSpec { Id = ExpertId.Parse("test"), ModelPath = TodayModels.Path("gemma3") };
+        var options = Options with { MaxContext = 8192, MemoryBudget = ModelPlan.Make(spec, Options).BytesWith(8192, 4) + (64 << 10) };
+        using var model = LlamaModel.Load(spec, options, NullLogger.Instance, null, default);
+        using var context = new DecodeContext(model.Weights, model.Spec, model.Plan, options, new(), NullLogger.Instance);
+        using var table = new SequenceTable(context, model.Plan.Sequences, 8192, 16, options, share: true, CheckpointPlaces.Of(model.Weights));
+        var sequences = Enumerable.Range(0, 5).Select(_ => Begin(10)).ToArray();
+        var grown = context.Sequences;
+        sequences[^1].IsBusy = isBusy;
+        Array.ForEach(sequences, sequence => table.Release(sequence.Session));
+
+        Begin(8000);
+
+        Assert.Equal(isBusy ? grown : model.Plan.FirstSequences, context.Sequences);
+        Assert.NotEqual(grown, model.Plan.FirstSequences);
+
+        Sequence Begin(int tokens)
+        {
+            var request = new StepRequest { Session = SessionId.New() };
+            request.Append(new int[tokens]);
+            return table.Allocate(request)!;
+        }
     }
 
     private static int[] SystemPrompt(string family, FreshReader fresh, Random random) =>
