@@ -33,6 +33,8 @@ internal sealed record CacheShape(IReadOnlyList<CacheLayer> Layers, int Window, 
     /// <summary>Of one sequence, in the recurrent layers.</summary>
     public long RecurrentBytes { get; } = Layers.Sum(layer => layer.RecurrentBytes);
 
+    private int FullMasks { get; init; } = 1;
+
     /// <param name="kvType">It gets <see cref="F16"/> instead where llama.cpp cannot quantize its heads.</param>
     public static CacheShape Of(GgufFile file, ModelFacts facts, int kvType)
     {
@@ -69,7 +71,7 @@ internal sealed record CacheShape(IReadOnlyList<CacheLayer> Layers, int Window, 
     }
 
     /// <summary>With <c>swa_full</c> on, where sliding layers keep all positions too.</summary>
-    public CacheShape WithoutWindows() => new([.. Layers.Select(layer => layer with { Slides = false })], 0, KvType);
+    public CacheShape WithoutWindows() => Window == 0 ? this : new([.. Layers.Select(layer => layer with { Slides = false })], 0, KvType) { FullMasks = 2 };
 
     /// <summary>Of one sequence of at most so many tokens: its recurrent states and one window.</summary>
     public long StateBytes(int tokens) => RecurrentBytes + Math.Min(Window, tokens) * SlidingBytes;
@@ -83,6 +85,9 @@ internal sealed record CacheShape(IReadOnlyList<CacheLayer> Layers, int Window, 
         (layer.Slides ? SlidingCells(cells, sequences, batchTokens) : Padded(cells)) * layer.PositionBytes + sequences * layer.RecurrentBytes;
 
     public long SlidingCells(int cells, int sequences, int batchTokens) => Window == 0 ? 0 : Padded(Math.Min(cells, (long)Window * sequences + batchTokens));
+
+    /// <summary>The columns of a batch's masks. Sliding layers have a mask of their own, also where they keep all positions.</summary>
+    public long MaskCells(int cells, int sequences, int batchTokens) => (long)FullMasks * cells + SlidingCells(cells, sequences, batchTokens);
 
     private static long Padded(long cells) => (cells + CellPadding - 1) / CellPadding * CellPadding;
 }

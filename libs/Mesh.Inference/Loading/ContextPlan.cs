@@ -28,7 +28,7 @@ internal readonly record struct ContextPlan(int Length, int UsualLength, Context
 
     /// <summary>What one session of so many tokens takes.</summary>
     public static long SessionBytes(CacheShape cache, int tokens, int batchTokens) =>
-        cache.Layers.Count == 0 ? 0 : cache.Bytes(tokens, 1, batchTokens) + MaskBytes(tokens + cache.SlidingCells(tokens, 1, batchTokens), batchTokens);
+        cache.Layers.Count == 0 ? 0 : cache.Bytes(tokens, 1, batchTokens) + MaskBytes(cache.MaskCells(tokens, 1, batchTokens), batchTokens);
 
     /// <param name="free">Bytes of the budget beside what the expert takes whatever its context is.</param>
     /// <param name="grows">Its memory is taken as sessions need it, and no text is computed in one piece.</param>

@@ -144,7 +144,7 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
     public long MaskBytes(int cells, int sequences)
     {
         (cells, sequences) = IsExact ? (cells / Math.Max(sequences, 1), 1) : (cells, sequences);
-        return ContextPlan.MaskBytes(cells + Cache.SlidingCells(cells, sequences, BatchTokens), BatchTokens);
+        return ContextPlan.MaskBytes(Cache.MaskCells(cells, sequences, BatchTokens), BatchTokens);
     }
 
     /// <summary>As <see cref="MemoryBytes"/>, where each lane has a context of this size.</summary>
