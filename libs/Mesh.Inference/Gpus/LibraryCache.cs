@@ -8,6 +8,8 @@ internal sealed class LibraryCache(GpuSettings settings, string platform, TimePr
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250), LongestWait = TimeSpan.FromHours(2);
 
+    public Func<string?, string, TimeProvider, CancellationToken, Task<Uri?>> FindRegistry { get; init; } = NpmRegistry.FindAsync;
+
     public bool CanFetch(GpuBackend backend) => NpmPackage.Of(backend, platform).Length > 0;
 
     /// <returns>Null: it has not been downloaded.</returns>
@@ -32,7 +34,8 @@ internal sealed class LibraryCache(GpuSettings settings, string platform, TimePr
             try
             {
                 var libraries = Path.Combine(Directory.CreateDirectory(work).FullName, "libraries");
-                var registry = await NpmRegistry.FindAsync(settings.Registry, work, time, cancellationToken);
+                if (await FindRegistry(settings.Registry, work, time, cancellationToken) is not { } registry)
+                    return await FetchFromNuGetAsync(backend, work, libraries, progress, cancellationToken);
                 foreach (var part in NpmPackage.Of(backend, platform))
                     await part.FetchAsync(registry, work, libraries, progress, time, cancellationToken);
                 Directory.Move(libraries, FolderOf(backend));
@@ -47,6 +50,26 @@ internal sealed class LibraryCache(GpuSettings settings, string platform, TimePr
         {
             throw new IOException(fault.Message, fault);
         }
+    }
+
+    private async Task<string> FetchFromNuGetAsync(GpuBackend backend, string work, string libraries, IProgress<GpuDownload>? progress, CancellationToken cancellationToken)
+    {
+        const string Lack = "No npm registry is known. Set npm_config_registry, or install npm.";
+        var folder = Path.Combine(settings.CacheFolder, $"{platform}-{backend.Name}-nuget-{NuGetBuild.Version}");
+        if (Directory.Exists(folder))
+            return folder;
+        var package = NuGetBuild.PackageOf(backend, platform) ?? throw new IOException(Lack);
+        progress?.Report(new(package, 0, 0));
+        try
+        {
+            await NuGetBuild.DownloadAsync(backend, platform, work, libraries, time, cancellationToken);
+        }
+        catch (IOException fault)
+        {
+            throw new IOException($"{fault.Message} {Lack}", fault);
+        }
+        Directory.Move(libraries, folder);
+        return folder;
     }
 
     /// <summary>While another process downloads, its progress is reported.</summary>

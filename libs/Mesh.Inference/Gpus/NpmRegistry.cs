@@ -7,23 +7,22 @@ namespace Mesh.Inference.Gpus;
 /// <summary>The registry that npm would use. npm need not be installed.</summary>
 internal static partial class NpmRegistry
 {
-    public static readonly Uri Default = new("https://npm.invalid/");
-
     private const int MaxFileBytes = 1 << 20;
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(30), PackTimeout = TimeSpan.FromMinutes(30);
 
     /// <param name="named">The value of npm_config_registry.</param>
     /// <param name="work">Where npm runs.</param>
+    /// <returns>Null: npm is not installed, and nothing names a registry.</returns>
     /// <exception cref="IOException">The variable holds no address.</exception>
-    public static async Task<Uri> FindAsync(string? named, string work, TimeProvider time, CancellationToken cancellationToken) => named is not null
+    public static async Task<Uri?> FindAsync(string? named, string work, TimeProvider time, CancellationToken cancellationToken) => named is not null
         ? AddressOf(named) ?? throw new IOException("npm_config_registry is no http or https address.")
         : AddressOf(await RunAsync(Npm(work, "config", "get", "registry"), AskTimeout, time, cancellationToken))
             ?? In(Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify), ".npmrc"));
 
-    /// <summary>The one that an .npmrc names, or else the default.</summary>
-    public static Uri In(string npmrc) => new FileInfo(npmrc) is { Exists: true, Length: <= MaxFileBytes }
-        ? AddressOf(RegistryLine().Matches(File.ReadAllText(npmrc)).LastOrDefault()?.Groups["address"].Value) ?? Default
-        : Default;
+    /// <summary>The one that an .npmrc names; null where it names none.</summary>
+    public static Uri? In(string npmrc) => new FileInfo(npmrc) is { Exists: true, Length: <= MaxFileBytes }
+        ? AddressOf(RegistryLine().Matches(File.ReadAllText(npmrc)).LastOrDefault()?.Groups["address"].Value)
+        : null;
 
     /// <summary>Has npm download a package to its <see cref="NpmPackage.Archive"/> in <paramref name="work"/>. It may know a login for the registry.</summary>
     /// <returns>False: npm is not installed, or failed.</returns>

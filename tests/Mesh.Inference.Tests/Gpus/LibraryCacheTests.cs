@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.IO.Compression;
 using System.Net;
 using Mesh.Inference.Gpus;
 using Mesh.Inference.Native;
@@ -69,6 +70,25 @@ public sealed class LibraryCacheTests : IProgress<GpuDownload>, IDisposable
         Assert.Equal((null, earlier, null), (cache.Find(GpuBackend.Vulkan), cache.FindEarlier(GpuBackend.Vulkan), cache.FindEarlier(GpuBackend.Cuda12)));
     }
 
+    [Fact, Trait("Tier", "CI")]
+    public async Task Where_no_npm_registry_is_known_the_libraries_come_from_nuget()
+    {
+        File.WriteAllText(
+            Path.Combine(_folder.Path, "nuget.config"),
+            """<configuration><packageSources><clear /><add key="own" value="." /></packageSources></configuration>""");
+        Pack("LLamaSharp.Backend.Vulkan.Windows", "vulkan/ggml-vulkan.dll", "vulkan/llama.dll");
+        Pack("LLamaSharp.Backend.Cpu", "avx2/ggml-cpu.dll", "avx2/llama.dll");
+
+        var cache = new LibraryCache(new() { Mode = GpuSettings.Auto, Probe = "", CacheFolder = Path.Combine(_folder.Path, "cache") }, "win-x64", TimeProvider.System)
+        {
+            FindRegistry = (_, _, _, _) => Task.FromResult<Uri?>(null),
+        };
+
+        var folder = await cache.FetchAsync(GpuBackend.Vulkan, this, CancellationToken.None);
+
+        Assert.Equal(["avx2/ggml-cpu.dll", "vulkan/ggml-vulkan.dll", "vulkan/llama.dll"], Directory.GetFiles(folder).Order().Select(File.ReadAllText));
+    }
+
     /// <summary>From npm's own registry.</summary>
     [Fact, Trait("Tier", "CI")]
     public async Task Two_workers_download_once_and_the_libraries_for_windows_export_what_is_called()
@@ -101,5 +121,20 @@ public sealed class LibraryCacheTests : IProgress<GpuDownload>, IDisposable
             }
         });
         return address;
+    }
+
+    /// <summary>Each file holds its own name.</summary>
+    private void Pack(string id, params string[] files)
+    {
+        using var zip = ZipFile.Open(Path.Combine(_folder.Path, $"{id}.{NuGetBuild.Version}.nupkg"), ZipArchiveMode.Create);
+        Add($"{id}.nuspec", $"<package><metadata><id>{id}</id><version>{NuGetBuild.Version}</version><authors>test</authors><description>test</description></metadata></package>");
+        foreach (var file in files)
+            Add($"LLamaSharpRuntimes/win-x64/native/{file}", file);
+
+        void Add(string name, string text)
+        {
+            using var writer = new StreamWriter(zip.CreateEntry(name).Open());
+            writer.Write(text);
+        }
     }
 }
