@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 
@@ -40,10 +41,23 @@ public sealed class LlamaTargetsTests : IDisposable
         Assert.Contains(error, await _checkout.FailAsync(options));
 
     [Fact]
-    public async Task Without_npm_the_build_downloads_the_same_libraries()
+    public async Task Without_npm_the_build_downloads_the_same_libraries_from_a_named_registry()
     {
+        using var npm = Process.Start(new ProcessStartInfo("npm", "config get registry") { RedirectStandardOutput = true })!;
+        _checkout.Variables["npm_config_registry"] = (await npm.StandardOutput.ReadToEndAsync()).Trim();
         _checkout.HideNpm();
         Assert.Contains("libggml-metal.so", await _checkout.PublishAsync("-r", "osx-arm64"));
+    }
+
+    [Fact]
+    public async Task Without_npm_and_a_registry_the_build_takes_nuget_and_says_what_to_set()
+    {
+        _checkout.HideNpm();
+        _checkout.Variables["npm_config_registry"] = _checkout.Variables["NPM_CONFIG_REGISTRY"] = null;
+        _checkout.Variables["USERPROFILE"] = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():N}");
+
+        Assert.Contains("Set npm_config_registry", await _checkout.SucceedAsync("-o", "published", "-r", "win-x64", "-v:n"));
+        Assert.Contains("avx2/llama.dll", _checkout.FilesIn("published/llama"));
     }
 
     [Fact]

@@ -77,7 +77,7 @@ public sealed class NpmPlatformTests(NpmPlatformTests.Downloads downloads) : ICl
             if (Directory.Exists(folder))
                 return folder;
             var registry = await NpmRegistry.FindAsync(null, _work.Path, TimeProvider.System, CancellationToken.None);
-            await NpmPackage.All.Single(pin => pin.Name == package).FetchAsync(registry, _work.Path, folder, null, TimeProvider.System, CancellationToken.None);
+            await NpmPackage.All.Single(pin => pin.Name == package).FetchAsync(registry ?? throw new IOException("No npm registry is known."), _work.Path, folder, null, TimeProvider.System, CancellationToken.None);
             return folder;
         }
     }
