@@ -122,6 +122,9 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <summary>Bytes of managed memory that the decode threads ever took.</summary>
     internal long AllocatedBytes => _lanes.Sum(lane => lane.Loop.AllocatedBytes);
 
+    /// <inheritdoc cref="AbortFlag.Pulse"/>
+    internal long Pulse => _lanes.Sum(lane => lane.Loop.Pulse);
+
     /// <summary>Tokens of a text that are embedded at once; 0 until one was.</summary>
     internal int EmbeddingBatch => _embedder.BatchTokens;
 

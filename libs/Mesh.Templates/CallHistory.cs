@@ -10,7 +10,8 @@ internal static class CallHistory
 
     private static readonly JinjaTemplate PythonCalls = JinjaTemplate.Parse(
         "{% for call in calls %}{{ call.function.name }}({% for key, value in (call.function.arguments.items() if call.function.arguments is mapping else []) %}"
-        + "{{ key }}={{ value | tojson if value is string or value is mapping else value }}{{ '' if loop.last else ', ' }}{% endfor %}){{ '' if loop.last else ', ' }}{% endfor %}");
+        + "{{ key }}={{ value | tojson if value is string or value is mapping else value }}{{ '' if loop.last else ', ' }}{% endfor %})"
+        + "{{ '' if loop.last else ', ' }}{% endfor %}");
 
     /// <summary>For a template that leaves calls out: they follow the message's text in <see cref="ToolCallForm.Python"/>.</summary>
     public static void WriteCallsInContent(JsonObject message)

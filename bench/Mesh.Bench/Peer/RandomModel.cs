@@ -27,7 +27,8 @@ internal sealed class RandomModel
         (_architecture, _width, _tokenizer) = (architecture, width, GgufFile.Read(Shared("models", $"{tokenizer}.gguf")));
         _values["general.architecture"] = architecture;
         Set(("block_count", layers), ("embedding_length", width), ("feed_forward_length", feedForward), ("context_length", context), ("attention.head_count", heads),
-            ("attention.head_count_kv", kvHeads), ("attention.key_length", Head), ("attention.value_length", Head), ("attention.layer_norm_rms_epsilon", 1e-6f), ("rope.freq_base", 1e6f));
+            ("attention.head_count_kv", kvHeads), ("attention.key_length", Head), ("attention.value_length", Head),
+            ("attention.layer_norm_rms_epsilon", 1e-6f), ("rope.freq_base", 1e6f));
         Matrix("token_embd", width, _tokenizer.Strings("tokenizer.ggml.tokens")!.Count);
         Norm("output_norm", width);
         for (var layer = 0; layer < layers; layer++)
@@ -89,7 +90,8 @@ internal sealed class RandomModel
         ? path
         : throw new BenchException($"This model needs '{path}', which is not in the repository. Name a GGUF file instead.");
 
-    private static long BytesOf(long[] shape, float? constant) => shape.Aggregate((a, b) => a * b) is var count && constant is null ? count / BlockWeights * BlockBytes : count * sizeof(float);
+    private static long BytesOf(long[] shape, float? constant) =>
+        shape.Aggregate((a, b) => a * b) is var count && constant is null ? count / BlockWeights * BlockBytes : count * sizeof(float);
 
     private static long Aligned(long bytes) => (bytes + Alignment - 1) / Alignment * Alignment;
 

@@ -109,7 +109,9 @@ internal sealed class Server : IAsyncDisposable
         var (seconds, usage) = (clock.Elapsed.TotalSeconds, answer.GetProperty("usage"));
         var made = usage.GetProperty("completion_tokens").GetInt32();
         var cached = usage.TryGetProperty("prompt_tokens_details", out var details) ? details.GetProperty("cached_tokens").GetInt32() : 0;
-        return made == tokens ? (seconds, usage.GetProperty("prompt_tokens").GetInt32() - cached) : throw new BenchException($"{_client.BaseAddress} made {made} tokens instead of {tokens}.");
+        return made == tokens
+            ? (seconds, usage.GetProperty("prompt_tokens").GetInt32() - cached)
+            : throw new BenchException($"{_client.BaseAddress} made {made} tokens instead of {tokens}.");
     }
 
     /// <summary>Private megabytes (Pss_Anon) and processor seconds of all its processes. Only Linux tells; elsewhere they are NaN.</summary>

@@ -48,5 +48,6 @@ public sealed record WorkerProfile(string Key, string Name, Hardware? Hardware, 
 /// <param name="GpuShare">Of its layers, 0 to 1.</param>
 public sealed record LoadedExpert(ExpertId Id, double GpuShare)
 {
-    public static LoadedExpert Of(ExpertId id, ModelCard? card) => new(id, card?.Offload is { Layers: > 0 } offload ? (double)(offload.GpuLayers - offload.CpuExpertLayers) / offload.Layers : 0);
+    public static LoadedExpert Of(ExpertId id, ModelCard? card) =>
+        new(id, card?.Offload is { Layers: > 0 } offload ? (double)(offload.GpuLayers - offload.CpuExpertLayers) / offload.Layers : 0);
 }

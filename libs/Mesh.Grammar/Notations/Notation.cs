@@ -33,7 +33,8 @@ public sealed record Notation(byte[]? Quote, bool IsSorted)
     internal IEnumerable<byte[]> Values(byte[] json, bool isRoot = false)
     {
         var value = JsonElement.Parse(json);
-        return new[] { Value(value, isRoot, false, false), Value(value, isRoot, false, true), Value(value, isRoot, true, false), Value(value, isRoot, true, true) }.OfType<byte[]>();
+        return new[] { Value(value, isRoot, false, false), Value(value, isRoot, false, true), Value(value, isRoot, true, false), Value(value, isRoot, true, true) }
+            .OfType<byte[]>();
     }
 
     /// <summary>The ways to write a key with its colon.</summary>

@@ -8,7 +8,7 @@ namespace Mesh.Inference.Decoding;
 /// </summary>
 internal sealed class CacheBudget(ModelPlan plan, InferenceOptions options)
 {
-    /// <summary>Checkpoints that a model with large states may keep: two conversations need about so many. Smaller states may take <see cref="CheckpointShare"/> times the cache's budget.</summary>
+    /// <summary>Two conversations need about eight checkpoints. Small ones may be more, up to a multiple of the cache's budget.</summary>
     private const int FewCheckpoints = 8, CheckpointShare = 4;
 
     public bool Fits(int cells, int sequences) => Spare(cells, sequences) >= 0;

@@ -52,7 +52,7 @@ internal sealed partial class CacheGrowth(ModelPlan plan, CacheBudget budget, Gp
         return sequences;
     }
 
-    /// <summary>Whether a conversation of so many tokens, and those after it, would do better in a new cache: this one is what earlier ones needed, and that is in the way now.</summary>
+    /// <summary>Whether a conversation of so many tokens would do better in a new cache. Earlier ones gave this cache its size and place.</summary>
     public bool IsInTheWayOf(int tokens)
     {
         if (plan.IsExact)

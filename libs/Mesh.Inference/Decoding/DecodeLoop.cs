@@ -58,6 +58,9 @@ internal sealed partial class DecodeLoop : IDisposable
 
     public long AllocatedBytes => Volatile.Read(ref _allocatedBytes);
 
+    /// <inheritdoc cref="AbortFlag.Pulse"/>
+    public long Pulse => _abort.Pulse;
+
     /// <summary>True while no step is under way.</summary>
     public bool IsIdle => Volatile.Read(ref _pending) == 0;
 

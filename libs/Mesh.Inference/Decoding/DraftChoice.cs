@@ -3,7 +3,7 @@ using Mesh.Inference.Sparse;
 
 namespace Mesh.Inference.Decoding;
 
-/// <summary>The token that the router is likely to draw: the most probable one after the step's biases, or the winner under the noise that the step shares. For one thread.</summary>
+/// <summary>The token that the router is likely to draw: the most probable one after biases, or the winner under the step's shared noise. For one thread.</summary>
 internal sealed class DraftChoice
 {
     private readonly TopTokens _top = new();

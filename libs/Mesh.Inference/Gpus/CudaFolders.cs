@@ -34,7 +34,8 @@ internal static class CudaFolders
         string[] system = isWindows ? [] : ["/usr/local", "/usr"];
         string[] toolkits = [.. named, .. isWindows ? [] : new[] { $"/usr/local/cuda-{major}", "/usr/local/cuda" }, .. conda];
         var ollamas = system.Concat(programs.Select(folder => Path.Combine(folder, "Ollama"))).Select(prefix => Path.Combine(prefix, "lib", "ollama", $"cuda_v{major}"));
-        string[] pythons = [.. In("VIRTUAL_ENV"), .. conda, .. home, .. system, .. programs.Concat(In("APPDATA")).SelectMany(folder => Subfolders(Path.Combine(folder, "Python"), "Python3*"))];
+        string[] pythons =
+            [.. In("VIRTUAL_ENV"), .. conda, .. home, .. system, .. programs.Concat(In("APPDATA")).SelectMany(folder => Subfolders(Path.Combine(folder, "Python"), "Python3*"))];
         // pip's packages for CUDA 12 have a folder each; later ones share one.
         string[] parts = ["cuda_runtime", "cublas", $"cu{major}"];
         return toolkits.Concat(ollamas).Select(root => new[] { root })

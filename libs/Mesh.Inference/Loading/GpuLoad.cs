@@ -65,7 +65,8 @@ internal sealed class GpuLoad(ExpertPlan plan, LayerWish wish, string? reason) :
             throw new ModelLoadException($"It needs {left >> 20} MiB of main memory, and the machine has {machine >> 20} MiB. {reason ?? "Too little of it fits on the GPU."}");
         Take(placement);
         Cache?.Hold(cache.Cells, cache.Sequences);
-        var split = new WeightsSplit([.. runs.Select(run => (_memory.Devices[run.Gpu], run.Layers))], placement.CpuExpertBlocks, Layers == sizes.Count && placement.CpuExpertBlocks == 0);
+        var split = new WeightsSplit(
+            [.. runs.Select(run => (_memory.Devices[run.Gpu], run.Layers))], placement.CpuExpertBlocks, Layers == sizes.Count && placement.CpuExpertBlocks == 0);
         return new(placement, split, _memory.Claim(runs, run => sizes.WeightsOf(run.First, run.Layers)));
     }
 

@@ -20,7 +20,7 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
 
     private const int MostLanes = 4, UsualOutputs = 128;
 
-    /// <summary>Sequences that are allowed even where the cache's budget is too small for their states, if there is memory: with fewer, sessions soon wait for each other.</summary>
+    /// <summary>So many sequences may exceed the cache's budget, if there is memory. With fewer, sessions soon wait for each other.</summary>
     private const int FewStates = 4, FewWindows = 16;
 
     /// <summary>Sequences of a first context. Without states they take no memory, but every decode checks all pairs of them.</summary>

@@ -26,7 +26,8 @@ internal sealed record LayerSizes(IReadOnlyList<long> Weights, IReadOnlyList<lon
         // Without a matrix of its own, the output uses a copy of the input's.
         var isTied = file.Tensors.All(tensor => tensor.Name != "output.weight");
         foreach (var tensor in file.Tensors)
-            if (tensor.Name.Split('.') is ["blk", var number, var kind, ..] && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var block) && block < loaded)
+            if (tensor.Name.Split('.') is ["blk", var number, var kind, ..]
+                && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var block) && block < loaded)
             {
                 weights[block] += tensor.Bytes;
                 if (WeightsSplit.ExpertTensors.Contains(kind))

@@ -16,5 +16,6 @@ internal readonly record struct LayerWish(int Max, bool IsExact, int Failures = 
     /// <summary>Three quarters, then half of those, then none: every attempt reads the whole file.</summary>
     /// <param name="placed">Layers that the failed attempt had on GPUs.</param>
     /// <param name="leftExperts">It had expert tensors in main memory. They must not fill the room that fewer layers leave.</param>
-    public LayerWish After(int placed, bool leftExperts = false) => new(Failures switch { 0 => placed * 3 / 4, 1 => placed / 2, _ => 0 }, IsExact: false, Failures + 1, leftExperts);
+    public LayerWish After(int placed, bool leftExperts = false) =>
+        new(Failures switch { 0 => placed * 3 / 4, 1 => placed / 2, _ => 0 }, IsExact: false, Failures + 1, leftExperts);
 }

@@ -23,7 +23,8 @@ internal static partial class FastCores
         const string Allowed = "Cpus_allowed_list:";
         try
         {
-            var processors = ListOf(File.ReadLines(Path.Combine(root, "proc/self/status")).FirstOrDefault(line => line.StartsWith(Allowed, StringComparison.Ordinal))?[Allowed.Length..] ?? "");
+            var processors = ListOf(File.ReadLines(Path.Combine(root, "proc/self/status"))
+                .FirstOrDefault(line => line.StartsWith(Allowed, StringComparison.Ordinal))?[Allowed.Length..] ?? "");
             if (Read("cpu_core/cpus") is { } performance)
                 processors = processors.Intersect(ListOf(performance));
             return processors.Select(number => Read($"system/cpu/cpu{number}/topology/thread_siblings_list")).OfType<string>().Distinct().Count();
@@ -71,5 +72,6 @@ internal static partial class FastCores
     }
 
     [LibraryImport("kernel32")] private static partial int GetLogicalProcessorInformationEx(int relationship, [Out] byte[] records, ref int length);
-    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)] private static partial int sysctlbyname(string name, out int value, ref nuint length, nint newValue, nuint newLength);
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int sysctlbyname(string name, out int value, ref nuint length, nint newValue, nuint newLength);
 }

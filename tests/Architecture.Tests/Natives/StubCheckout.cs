@@ -11,7 +11,8 @@ public sealed class StubCheckout : IDisposable
 
     public StubCheckout()
     {
-        foreach (var file in (string[])[$"{Llama}/Llama.targets", $"{Llama}/Npm.targets", $"{Llama}/Pins.props", "deploy/Images.targets", "Directory.Packages.props", "global.json"])
+        foreach (var file in (string[])
+            [$"{Llama}/Llama.targets", $"{Llama}/Npm.targets", $"{Llama}/Pins.props", "deploy/Images.targets", "Directory.Packages.props", "global.json"])
             Write(file, File.ReadAllText(Path.Combine(Repository.Root, file)));
         Write("Directory.Build.props", """
             <Project>

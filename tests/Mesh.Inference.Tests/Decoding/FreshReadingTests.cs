@@ -148,7 +148,7 @@ public sealed class FreshReadingTests
             }
         }
 
-        /// <summary>Once the expert has begun to compute, so that it mostly hits a batch.</summary>
+        /// <summary>Once the expert is within its second batch, unless the step ends before that.</summary>
         private async Task CancelAsync(Chat chat, int from)
         {
             using var cancellation = new CancellationTokenSource();
@@ -156,7 +156,8 @@ public sealed class FreshReadingTests
             Task asking = chat.Session.StepAsync(from, [.. chat.Text[from..]], cancellationToken: cancellation.Token);
             while (!asking.IsCompleted && _expert.DecodedTokens == before)
                 await Task.Yield();
-            await Task.Delay(1, CancellationToken.None);
+            for (var pulse = _expert.Pulse; !asking.IsCompleted && _expert.Pulse == pulse;)
+                await Task.Yield();
             await cancellation.CancelAsync();
             await asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             Assert.True(asking.IsCanceled || chat.Session.Reply.Status != StepStatus.Failed);

@@ -131,7 +131,8 @@ public sealed partial class CacheShapeTests
     }
 
     private static double Sum(Lines log, string buffer) =>
-        log.Select(line => BufferSize().Match(line)).Where(match => match.Groups[1].Value == buffer).Sum(match => double.Parse(match.Groups[2].Value, CultureInfo.InvariantCulture));
+        log.Select(line => BufferSize().Match(line)).Where(match => match.Groups[1].Value == buffer)
+            .Sum(match => double.Parse(match.Groups[2].Value, CultureInfo.InvariantCulture));
 
     private static ModelPlan Plan(string path, InferenceOptions options) => ModelPlan.Make(new() { Id = ExpertId.Parse("test"), ModelPath = path }, options);
 
@@ -144,6 +145,7 @@ public sealed partial class CacheShapeTests
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) => Enqueue(formatter(state, exception));
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            Enqueue(formatter(state, exception));
     }
 }

@@ -76,8 +76,9 @@ public sealed class NpmPlatformTests(NpmPlatformTests.Downloads downloads) : ICl
             var folder = Path.Combine(_work.Path, package);
             if (Directory.Exists(folder))
                 return folder;
-            var registry = await NpmRegistry.FindAsync(null, _work.Path, TimeProvider.System, CancellationToken.None);
-            await NpmPackage.All.Single(pin => pin.Name == package).FetchAsync(registry ?? throw new IOException("No npm registry is known."), _work.Path, folder, null, TimeProvider.System, CancellationToken.None);
+            var registry = await NpmRegistry.FindAsync(null, _work.Path, TimeProvider.System, CancellationToken.None)
+                ?? throw new IOException("No npm registry is known.");
+            await NpmPackage.All.Single(pin => pin.Name == package).FetchAsync(registry, _work.Path, folder, null, TimeProvider.System, CancellationToken.None);
             return folder;
         }
     }

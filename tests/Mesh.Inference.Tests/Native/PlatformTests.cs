@@ -44,5 +44,6 @@ public sealed class PlatformTests
     /// <summary>What LibraryImport made of the declarations.</summary>
     internal static (string Library, string Function)[] Calls() =>
         [.. typeof(LlamaLibrary).Assembly.GetTypes().SelectMany(type => type.GetMethods(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly))
-            .Select(method => method.GetCustomAttribute<DllImportAttribute>()).OfType<DllImportAttribute>().Where(import => import.Value is not ("libc" or "kernel32")).Select(import => (import.Value, import.EntryPoint!))];
+            .Select(method => method.GetCustomAttribute<DllImportAttribute>()).OfType<DllImportAttribute>()
+            .Where(import => import.Value is not ("libc" or "kernel32")).Select(import => (import.Value, import.EntryPoint!))];
 }

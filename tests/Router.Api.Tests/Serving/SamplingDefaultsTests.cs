@@ -103,7 +103,8 @@ public sealed class SamplingDefaultsTests
         return router.Loop.Requests[^1].Sampling;
     }
 
-    private static (float, int, float, float, float, int?) Values(SamplingOptions used) => (used.Temperature, used.TopK, used.TopP, used.MinP, used.RepetitionPenalty, used.PenaltyWindow);
+    private static (float, int, float, float, float, int?) Values(SamplingOptions used) =>
+        (used.Temperature, used.TopK, used.TopP, used.MinP, used.RepetitionPenalty, used.PenaltyWindow);
 
     private sealed class OneFile(string path) : ITokenizerFiles
     {

@@ -55,7 +55,8 @@ internal sealed partial record ServicePlan(string Program, string[] Arguments, s
     public ServicePlan WithoutSecrets() => this with { Secrets = new(Secrets.ToDictionary(secret => secret.Key, _ => Hidden), StringComparer.Ordinal) };
 
     [GeneratedRegex(@"^((Mesh|Logging)__|(MESH_LLAMA|HF|HUGGING_?FACE|GGML|CUDA|VK|OMP|OTEL|ASPIRE|SSL_CERT)_|DOTNET_ROOT)|^((HTTPS?|ALL|NO)_PROXY"
-        + @"|MeshGpu|PATH|HOME|LD_LIBRARY_PATH|CONDA_PREFIX|VIRTUAL_ENV|XDG_CACHE_HOME|OLLAMA_MODELS|DAPRD|ASPNETCORE_URLS|AllowedHosts|npm_config_registry)\z", RegexOptions.IgnoreCase)]
+        + @"|MeshGpu|PATH|HOME|LD_LIBRARY_PATH|CONDA_PREFIX|VIRTUAL_ENV|XDG_CACHE_HOME|OLLAMA_MODELS|DAPRD|ASPNETCORE_URLS|AllowedHosts|npm_config_registry)\z",
+        RegexOptions.IgnoreCase)]
     private static partial Regex Kept();
 
     [GeneratedRegex(@"(key|token|secret|password|connectionstring|headers)\z", RegexOptions.IgnoreCase)]
