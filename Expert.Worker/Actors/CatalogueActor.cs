@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Dapr.Actors;
 using Dapr.Actors.Runtime;
 using Expert.Worker.Experts;
@@ -20,16 +21,24 @@ public interface ICatalogueActor : IActor
 
 /// <summary>Sends what this worker's own settings name. A caller names no file.</summary>
 [Actor(TypeName = CatalogueActorContract.ActorType)]
-internal sealed class CatalogueActor(ActorHost host, IConfiguration configuration, IHostEnvironment environment, IOptions<WorkerOptions> options, TimeProvider time)
-    : Actor(host), ICatalogueActor
+internal sealed partial class CatalogueActor(ActorHost host, IConfiguration configuration, IHostEnvironment environment, IOptions<WorkerOptions> options, TimeProvider time)
+    : Actor(host), ICatalogueActor, IDisposable
 {
     private readonly string _models = configuration["Mesh:Models"] ?? "", _gate = configuration["Mesh:GateFile"] ?? "";
     private Task<byte[]>? _reading;
     private byte[]? _read;
+    private readonly CancellationTokenSource _stop = new();
+    private volatile Catalogue? _current;
 
     private string Settings => $"{_models}\n{_gate}";
 
-    public Task<string> SettingsAsync() => Task.FromResult(Settings);
+    public Task<string> SettingsAsync() => Task.FromResult(_current is { } catalogue ? Stamped(catalogue).Settings : Settings);
+
+    public void Dispose()
+    {
+        _stop.Cancel();
+        _stop.Dispose();
+    }
 
     public async Task<byte[]> ReadAsync(int offset)
     {
@@ -50,14 +59,34 @@ internal sealed class CatalogueActor(ActorHost host, IConfiguration configuratio
     {
         try
         {
-            var catalogue = _models.Length > 0 ? ModelCatalog.ReadAll(_models, environment.ContentRootPath) : Catalogue.Empty;
-            return SentCatalogue.Of(Settings, catalogue) with { GateFile = _gate, Gate = ReadGate() };
+            if (_current is null && _models.Length > 0)
+                _ = FollowAsync(_current = ModelCatalog.ReadAll(_models, environment.ContentRootPath));
+            return (_current is { } catalogue ? Stamped(catalogue) : SentCatalogue.Of(Settings, Catalogue.Empty)) with { GateFile = _gate, Gate = ReadGate() };
         }
         catch (CatalogException fault)
         {
             return SentCatalogue.Of(Settings, Catalogue.Empty) with { Fault = fault.Message };
         }
     }
+
+    private Task FollowAsync(Catalogue first) => Task.Run(async () =>
+    {
+        await foreach (var (catalogue, news) in new LiveCatalogue(_models, environment.ContentRootPath, time).ChangesAsync(first, _stop.Token))
+        {
+            _current = catalogue;
+            foreach (var line in news)
+                LogNews(Logger, line);
+        }
+    });
+
+    private SentCatalogue Stamped(Catalogue catalogue)
+    {
+        var sent = SentCatalogue.Of(Settings, catalogue with { Stamps = catalogue.Experts.ToDictionary(spec => spec.Id.Value, spec => FileStamp.Of(spec).Id) });
+        return sent with { Settings = $"{Settings}\n{Convert.ToHexStringLower(SHA256.HashData(sent.ToJson()))}" };
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Mesh__Models: {Line}")]
+    private static partial void LogNews(ILogger logger, string line);
 
     private string? ReadGate()
     {

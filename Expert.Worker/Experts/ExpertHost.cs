@@ -1,6 +1,6 @@
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
-using Mesh.Inference.Loading;
+using Mesh.Platform.Catalog;
 using Microsoft.Extensions.Options;
 
 namespace Expert.Worker.Experts;

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Inference;
-using Mesh.Inference.Loading;
 using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;

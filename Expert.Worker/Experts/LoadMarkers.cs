@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Mesh.Contracts.Experts;
-using Mesh.Inference.Loading;
+using Mesh.Platform.Catalog;
 using static Mesh.Platform.Files.BestEffort;
 
 namespace Expert.Worker.Experts;

@@ -13,8 +13,12 @@ namespace Expert.Worker.Experts;
 /// <param name="files">May be loaded wherever they lead.</param>
 internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<string>? files = null)
 {
+    private readonly Lock _gate = new();
     private readonly HashSet<string> _files = [.. (files ?? []).Select(RealPath)];
-    private readonly string[] _roots = [.. roots.Select(r => Path.TrimEndingDirectorySeparator(RealPath(r)) + Path.DirectorySeparatorChar)];
+    private readonly HashSet<string> _roots = [.. roots.Select(r => Path.TrimEndingDirectorySeparator(RealPath(r)) + Path.DirectorySeparatorChar)];
+
+    /// <summary>What <c>Mesh:Models</c> names now: its folders may have got models since the start.</summary>
+    private Func<IReadOnlyList<ExpertSpec>>? Named { get; init; }
 
     public static ModelRoots From(IConfiguration configuration, string baseDirectory)
     {
@@ -22,11 +26,10 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
             return new([.. named.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(r => Path.GetFullPath(r, baseDirectory))]);
         if (configuration["Mesh:Models"] is not { Length: > 0 } models)
             return new([]);
-        var specs = ModelCatalog.Read(models, baseDirectory);
+        var specs = ModelCatalog.ReadAgain(models, baseDirectory).Experts;
         // People's own files need a place that an update of the mesh leaves alone.
         string[] own = configuration[PathSettings.Data] is { Length: > 0 } data ? [Path.GetFullPath(Path.Combine(data, "models"), baseDirectory)] : [];
-        var files = specs.SelectMany(s => s.Adapters.Select(a => a.Path).Append(s.ModelPath).Append(s.DraftModelPath)).OfType<string>().Where(p => !ModelName.IsOfHub(p));
-        return new([.. ModelCatalog.Roots(specs), .. own], [.. files.SelectMany(p => SplitFile.All(p))]);
+        return new([.. ModelCatalog.Roots(specs), .. own], [.. specs.SelectMany(FileStamp.FilesOf)]) { Named = () => ModelCatalog.ReadAgain(models, baseDirectory).Experts };
     }
 
     /// <summary>The specification with every path resolved, and the size of its files in bytes.</summary>
@@ -68,10 +71,37 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
             throw new ExpertRefusedException($"'{path}' is not an absolute path.");
         var real = RealPath(path);
         // Judged before it is looked at: outside the roots nobody learns what exists.
-        if (!_files.Contains(real) && !_roots.Any(root => real.StartsWith(root, StringComparison.Ordinal)))
+        if (!Allows(real) && !(ReadAgain() && Allows(real)))
             throw new ExpertRefusedException(
                 $"'{path}' is outside the worker's model roots (Mesh:ModelRoots; by default the folders of Mesh:Models, and 'models' in the data folder).");
         return File.Exists(real) ? real : throw new ExpertRefusedException($"The file '{path}' does not exist.");
+    }
+
+    private bool Allows(string real)
+    {
+        lock (_gate)
+            return _files.Contains(real) || _roots.Any(root => real.StartsWith(root, StringComparison.Ordinal));
+    }
+
+    /// <returns>False: there is nothing to read, or it is malformed. The router tells people of that.</returns>
+    private bool ReadAgain()
+    {
+        try
+        {
+            if (Named?.Invoke() is not { } specs)
+                return false;
+            var now = new ModelRoots(ModelCatalog.Roots(specs), [.. specs.SelectMany(FileStamp.FilesOf)]);
+            lock (_gate)
+            {
+                _files.UnionWith(now._files);
+                _roots.UnionWith(now._roots);
+            }
+            return true;
+        }
+        catch (CatalogException)
+        {
+            return false;
+        }
     }
 
     /// <summary>The path with every link in it followed; what does not exist is taken as written.</summary>

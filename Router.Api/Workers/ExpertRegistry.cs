@@ -14,12 +14,17 @@ internal sealed partial class ExpertRegistry(
     ExpertSet experts, ISpecStore store, IOptions<RegistryOptions> options, IHostEnvironment environment, TimeProvider time, ILogger<ExpertRegistry> logger)
     : BackgroundService, IExpertDirectory
 {
-    private static readonly TimeSpan StoreGrace = TimeSpan.FromMinutes(1), PollInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StoreGrace = TimeSpan.FromMinutes(1), PollInterval = TimeSpan.FromSeconds(5), SettleTime = TimeSpan.FromMilliseconds(400);
     private readonly SemaphoreSlim _changes = new(1);
     private volatile ExpertLayers _layers = new();
     private Dictionary<ExpertId, ExpertSpec> _entries = [];
     private volatile OrderedDictionary<ExpertId, ExpertSpec> _own = [];
     private volatile Dictionary<ExpertId, ExampleQuestions> _examples = [];
+    private volatile ExpertFiles _files = new();
+    private bool _isStarted;
+
+    /// <inheritdoc cref="ExpertLayers.Catalogue"/>
+    public Catalogue? Catalogue => _layers.Catalogue;
 
     public IReadOnlyList<EnsembleSpec> Ensembles => _layers.Catalogue?.Ensembles ?? [];
 
@@ -121,11 +126,21 @@ internal sealed partial class ExpertRegistry(
             await ApplyAsync(_layers with { VotedExamples = examples }, cancellationToken);
     }
 
-    /// <summary>For a router that has its catalogue from the workers.</summary>
     public async Task SetCatalogueAsync(Catalogue catalogue, CancellationToken cancellationToken)
     {
         using var turn = await TakeTurnAsync(cancellationToken);
-        await ApplyAsync(_layers with { Catalogue = catalogue }, cancellationToken);
+        // The catalogue's experts wait for the store, which knows those that were removed.
+        await ApplyAsync(_layers with { Catalogue = catalogue }, cancellationToken, starts: _isStarted);
+        await RestartAsync(_files.Changed(_files.All, IsSettled));
+    }
+
+    public async ValueTask<bool> FollowFilesAsync(IEnumerable<ExpertId> ids, CancellationToken cancellationToken)
+    {
+        if (_files.Changed(ids) is not { Count: > 0 } changed)
+            return false;
+        using var turn = await TakeTurnAsync(cancellationToken);
+        await RestartAsync(_files.Changed(changed));
+        return true;
     }
 
     /// <exception cref="CatalogException">The catalogue cannot be read: the router does not start.</exception>
@@ -166,13 +181,18 @@ internal sealed partial class ExpertRegistry(
                 // Router and sidecar start side by side: for a while that is nothing to tell.
                 if (!isSaid && (isSaid = time.GetElapsedTime(started) > StoreGrace))
                     LogNoStore(fault.Message);
+                _isStarted = true;
                 experts.Start();
                 return false;
             }
         }, options.Value.MaxRetryDelay, time, stoppingToken);
         using var timer = new PeriodicTimer(PollInterval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
+        {
+            // Experts that were added at run time have no watcher, and a network share tells none of a write.
+            await FollowFilesAsync(_files.Changed(_files.All, IsSettled), stoppingToken);
             await FollowStoreAsync(stoppingToken);
+        }
     }
 
     /// <summary>It reads without the turn, so a store that hangs holds up no vote.</summary>
@@ -193,6 +213,12 @@ internal sealed partial class ExpertRegistry(
             // The experts stay as they are until the next poll.
         }
     }
+
+    /// <summary>A file that is still being written is read when that has ended. Another computer's clock may have dated it.</summary>
+    private bool IsSettled(DateTimeOffset modified) => (time.GetUtcNow() - modified).Duration() >= SettleTime;
+
+    /// <summary>It takes no token: a client that leaves must not leave the change half done.</summary>
+    private Task RestartAsync(HashSet<ExpertId> changed) => changed.Count == 0 ? Task.CompletedTask : ApplyAsync(_layers, CancellationToken.None, _isStarted, changed: changed);
 
     private static ModelCard CardOfTokenizer(string path)
     {
@@ -236,11 +262,15 @@ internal sealed partial class ExpertRegistry(
         await ApplyAsync(_layers with { Stored = change(_layers.Stored) }, cancellationToken, again: again);
     }
 
-    private Task ApplyAsync(ExpertLayers layers, CancellationToken cancellationToken, bool starts = true, ExpertId? again = null)
+    private async Task ApplyAsync(ExpertLayers layers, CancellationToken cancellationToken, bool starts = true, ExpertId? again = null, HashSet<ExpertId>? changed = null)
     {
+        _isStarted |= starts;
         (_layers, _entries, _own) = (layers, layers.Catalogue?.Experts.ToDictionary(spec => spec.Id) ?? [], layers.Own);
         _examples = layers.Examples(_examples);
-        return experts.ReconcileAsync(layers, starts, cancellationToken, again);
+        // Stamped before a worker reads them, but shown only afterwards: until then requests wait for the turn.
+        var files = new ExpertFiles(_files, _own.Values, layers.Catalogue, changed ?? []);
+        await experts.ReconcileAsync(layers, starts, cancellationToken, again, changed);
+        _files = files;
     }
 
     private async Task<Turn> TakeTurnAsync(CancellationToken cancellationToken)

@@ -28,8 +28,11 @@ internal static class ExpertServices
         services.AddSingleton<IExpertFamilies>(provider => provider.GetRequiredService<ExpertSet>().Families);
         services.AddSingleton<WorkerList>(provider => provider.GetRequiredService<ExpertSet>().Workers);
         services.AddHostedService(provider => provider.GetRequiredService<ExpertRegistry>());
+        services.AddSingleton<CatalogueRules>();
         if (ModelName.IsOfWorkers(builder.Configuration["Mesh:Models"]))
             services.AddHostedService(provider => ActivatorUtilities.CreateInstance<WorkerCatalogue>(
-                provider, new Func<Catalogue, CancellationToken, Task>(provider.GetRequiredService<ExpertRegistry>().SetCatalogueAsync)));
+                provider, new Func<Catalogue, bool, CancellationToken, Task>(provider.GetRequiredService<CatalogueRules>().ApplyAsync)));
+        else
+            services.AddHostedService<FolderCatalogue>();
     }
 }

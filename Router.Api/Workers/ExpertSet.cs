@@ -93,7 +93,8 @@ internal sealed partial class ExpertSet
     /// <summary>Makes the experts those that the layers want, in that order; the ones that are there already run on. For one caller at a time.</summary>
     /// <param name="starts">False: new ones wait for <see cref="Start"/>.</param>
     /// <param name="again">An expert that begins anew even if it is the same.</param>
-    public async Task ReconcileAsync(ExpertLayers layers, bool starts, CancellationToken cancellationToken, ExpertId? again = null)
+    /// <param name="changed">Experts whose files have changed. Their workers forget them, and they begin anew.</param>
+    public async Task ReconcileAsync(ExpertLayers layers, bool starts, CancellationToken cancellationToken, ExpertId? again = null, IReadOnlySet<ExpertId>? changed = null)
     {
         var (wanted, isFirst) = (layers.Wanted, _layers.Catalogue is null);
         _offline = [.. layers.Stored.Offline];
@@ -103,14 +104,16 @@ internal sealed partial class ExpertSet
             Put(All.Except(gone), _layers);
         foreach (var expert in gone)
             await RetireAsync(expert, cancellationToken);
-        var replaced = All.Where(e => (e.Spec.ReplicaOf ?? e.Spec.Id) == again || specs[e.Spec.Id] != e.Spec
+        var outdated = All.Where(e => changed?.Contains(e.Spec.ReplicaOf ?? e.Spec.Id) == true).ToHashSet();
+        var replaced = All.Where(e => outdated.Contains(e) || (e.Spec.ReplicaOf ?? e.Spec.Id) == again || specs[e.Spec.Id] != e.Spec || specs[e.Spec.Id].KeepAlive != e.Spec.KeepAlive
             || (e.IsJoined && untrusted.Contains(e.Spec.Id) != IsUntrusted(e.Spec.Id))).ToHashSet();
-        await Task.WhenAll(replaced.Select(e => e.StopAsync()));
+        await Task.WhenAll(replaced.Select(e => outdated.Contains(e) ? RetireAsync(e, cancellationToken) : e.StopAsync()));
         lock (_gate)
         {
             if (_stopping)
                 return;
-            var experts = wanted.ConvertAll(spec => Find(spec.Id) is { } known && !replaced.Contains(known) ? known : Supervise(spec, layers, untrusted, isFirst));
+            var experts = wanted.ConvertAll(spec => Find(spec.Id) is { } known && !replaced.Contains(known) ? known
+                : Supervise(spec, layers, untrusted, isFirst || (Find(spec.Id) is not null && layers.Catalogue != _layers.Catalogue) || changed?.Contains(spec.Id) == true));
             Put(experts, layers);
         }
         if (starts)
@@ -136,6 +139,7 @@ internal sealed partial class ExpertSet
         await (_with.Gateways?.StopAsync() ?? Task.CompletedTask);
     }
 
+    /// <param name="isFirst">The default ensemble waits for its header, if the catalogue names it.</param>
     private ExpertSupervisor Supervise(ExpertSpec spec, ExpertLayers layers, HashSet<ExpertId> untrusted, bool isFirst)
     {
         var isOwn = MachineModel.MachineOf(spec.ModelPath) is null ? _with.Options.OwnWorkers : !untrusted.Contains(spec.Id);

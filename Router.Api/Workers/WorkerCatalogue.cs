@@ -9,11 +9,11 @@ namespace Router.Api.Workers;
 
 /// <summary>
 /// For <c>Mesh:Models=workers:</c>. Asks a worker for the catalogue until one answers, and again when the workers have been started with other settings: in a
-/// rolling update, the first answer may be an old worker's.
+/// rolling update, the first answer may be an old worker's. It also asks again when their files have changed.
 /// </summary>
-/// <param name="use">Gets each catalogue.</param>
+/// <param name="use">Gets each catalogue, and whether it is the first of a deployment.</param>
 internal sealed partial class WorkerCatalogue(
-    Func<Catalogue, CancellationToken, Task> use, GateSource gate, IConfiguration configuration, IOptions<RegistryOptions> options, TimeProvider time,
+    Func<Catalogue, bool, CancellationToken, Task> use, GateSource gate, IConfiguration configuration, IOptions<RegistryOptions> options, TimeProvider time,
     ILogger<WorkerCatalogue> log) : BackgroundService
 {
     /// <summary>Router, workers and sidecars start side by side: for this long, silence is no news.</summary>
@@ -24,8 +24,7 @@ internal sealed partial class WorkerCatalogue(
     private readonly long _started = time.GetTimestamp();
     private string? _settings, _logged;
 
-    /// <summary>The workers' settings change only with a deployment.</summary>
-    private TimeSpan Interval => options.Value.WatchInterval * 10;
+    private TimeSpan Interval => options.Value.WatchInterval * 5;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -61,7 +60,7 @@ internal sealed partial class WorkerCatalogue(
             // Once there is a catalogue, the experts' own states tell of missing workers.
             return _settings is null && time.GetElapsedTime(_started) > StartGrace && Failed("No worker answers.");
         }
-        await use(sent.ToCatalogue(), cancellationToken);
+        await use(sent.ToCatalogue(), _settings is null || !SentCatalogue.IsSameDeployment(_settings, sent.Settings), cancellationToken);
         (_settings, _logged) = (sent.Settings, null);
         return true;
     }

@@ -2,6 +2,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.Offloading;
+using Mesh.Platform.Catalog;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Inference;

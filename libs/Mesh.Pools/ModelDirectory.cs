@@ -93,6 +93,9 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
     {
         var chooser = needs.OwnMachines ? _atHome : _chooser;
         var choice = await ChooseAsync(chooser, model ?? Mixture, needs, cancellationToken);
+        // A file that has just been replaced may have another tokenizer and template.
+        if (await experts.FollowFilesAsync(choice.Members.Select(member => member.Id), cancellationToken))
+            choice = await ChooseAsync(chooser, model ?? Mixture, needs, cancellationToken);
         var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading);
         try
         {

@@ -8,7 +8,7 @@ public sealed class SmolMesh() : MeshFixture("--Mesh:Sidecar=embedded", $"--Mesh
 {
     private static readonly string Model = Path.GetFullPath(Path.Combine(Checkout.Shared, "models", "smollm2-135m-instruct.Q4_1.gguf"));
 
-    private static readonly Lazy<string> Catalogue = new(() =>
+    public static readonly Lazy<string> Catalogue = new(() =>
     {
         var folder = Directory.CreateTempSubdirectory("mesh-catalogue-").FullName;
         File.WriteAllText(Path.Combine(folder, "broken.gguf"), "this is no model");
@@ -54,5 +54,31 @@ public sealed class OtherModelsTests(SmolMesh mesh) : IClassFixture<SmolMesh>
 
         Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?", model: "arithmetic"));
         Assert.Contains("GGUF", (await mesh.Router.ExpertsAsync()).Single(e => e.Id == "broken").Reason);
+    }
+
+    [SkippableFact]
+    public async Task A_model_that_is_added_completed_replaced_by_another_family_and_removed_needs_no_restart()
+    {
+        Skip.If(mesh.Missing is not null, mesh.Missing);
+        var (catalogue, whole) = (SmolMesh.Catalogue.Value, await File.ReadAllBytesAsync(Checkout.Model("arithmetic")));
+        var (before, file) = (await File.ReadAllTextAsync(catalogue), Path.Combine(Path.GetDirectoryName(catalogue)!, "today.gguf"));
+        await File.WriteAllBytesAsync(file, whole[..(whole.Length / 2)]);
+        await File.WriteAllTextAsync(catalogue, before.Replace("}]", """},{"path":"today.gguf"}]""", StringComparison.Ordinal));
+        await IsAsync("refused");
+        Assert.Contains("cut short", (await mesh.Router.ExpertsAsync()).Single(e => e.Id == "today").Reason);
+
+        await File.WriteAllBytesAsync(file, whole);
+        await IsAsync("unloaded");
+        Assert.Contains("42", await mesh.Router.AskAsync("What is 17 + 25?", model: "today"));
+
+        File.Copy(Path.Combine(Checkout.Shared, "models", "smollm2-135m-instruct.Q4_1.gguf"), file + ".part");
+        File.Move(file + ".part", file, overwrite: true);
+        Assert.Contains("Paris", await mesh.Router.AskAsync("What is the capital of France?", model: "today", system: "You are a helpful assistant."));
+
+        await File.WriteAllTextAsync(catalogue, before);
+        await IsAsync(null);
+
+        Task IsAsync(string? state) =>
+            Eventually.AnswersAsync(async () => (await mesh.Router.ExpertsAsync()).Where(e => e.Id == "today").Select(e => e.State).FirstOrDefault() == state, $"it is {state}");
     }
 }

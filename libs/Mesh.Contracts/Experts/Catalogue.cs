@@ -4,6 +4,9 @@ namespace Mesh.Contracts.Experts;
 public sealed record Catalogue(IReadOnlyList<ExpertSpec> Experts, IReadOnlyList<EnsembleSpec> Ensembles)
 {
     public static Catalogue Empty { get; } = new([], []);
+
+    /// <summary>By expert's id, a text that changes with its files. Only a catalogue from the workers has them.</summary>
+    public IReadOnlyDictionary<string, string>? Stamps { get; init; }
 }
 
 /// <summary>Experts of one family that answer together under a name.</summary>

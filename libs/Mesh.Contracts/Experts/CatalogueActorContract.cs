@@ -10,12 +10,12 @@ public static class CatalogueActorContract
     /// <summary><c>() -> string</c>: its worker's <see cref="SentCatalogue.Settings"/>.</summary>
     public const string Settings = "SettingsAsync";
 
-    /// <summary><c>int offset -> byte[]</c>: a <see cref="FilePiece"/> of a <see cref="SentCatalogue"/>. Offset 0 reads the folders again.</summary>
+    /// <summary><c>int offset -> byte[]</c>: a <see cref="FilePiece"/> of a <see cref="SentCatalogue"/>. Offset 0 takes the catalogue of now.</summary>
     public const string Read = "ReadAsync";
 }
 
 /// <summary>A <see cref="Catalogue"/> on its way to a router, with the gate that lies beside its models.</summary>
-/// <param name="Settings">Changes when the worker is started with other models or another gate.</param>
+/// <param name="Settings">A line for the worker's models and one for its gate, which change with a deployment. A third line changes with the models' files.</param>
 public sealed record SentCatalogue(string Settings, IReadOnlyList<SentExpert> Experts, IReadOnlyList<EnsembleSpec> Ensembles)
 {
     /// <summary>Why the worker cannot read its catalogue.</summary>
@@ -27,15 +27,22 @@ public sealed record SentCatalogue(string Settings, IReadOnlyList<SentExpert> Ex
     /// <summary>The text of that file; null where the worker cannot read it.</summary>
     public string? Gate { get; init; }
 
+    /// <inheritdoc cref="Catalogue.Stamps"/>
+    public IReadOnlyDictionary<string, string>? Stamps { get; init; }
+
+    /// <summary>Whether only files have changed between two values of <see cref="Settings"/>.</summary>
+    public static bool IsSameDeployment(string settings, string other) => settings.Split('\n').Take(2).SequenceEqual(other.Split('\n').Take(2));
+
     public static SentCatalogue Of(string settings, Catalogue catalogue) =>
-        new(settings, [.. catalogue.Experts.Select(spec => new SentExpert(spec, spec.GivenName, spec.Aliases, spec.KeepAlive))], catalogue.Ensembles);
+        new(settings, [.. catalogue.Experts.Select(spec => new SentExpert(spec, spec.GivenName, spec.Aliases, spec.KeepAlive))], catalogue.Ensembles) { Stamps = catalogue.Stamps };
 
     /// <exception cref="JsonException">It is something else.</exception>
     public static SentCatalogue Parse(byte[] json) => JsonSerializer.Deserialize<SentCatalogue>(json, JsonSerializerOptions.Web) ?? throw new JsonException("It is empty.");
 
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, JsonSerializerOptions.Web);
 
-    public Catalogue ToCatalogue() => new([.. Experts.Select(e => e.Spec with { GivenName = e.GivenName, Aliases = e.Aliases, KeepAlive = e.KeepAlive })], Ensembles);
+    public Catalogue ToCatalogue() =>
+        new([.. Experts.Select(e => e.Spec with { GivenName = e.GivenName, Aliases = e.Aliases, KeepAlive = e.KeepAlive })], Ensembles) { Stamps = Stamps };
 }
 
 /// <summary>A specification with what its own JSON leaves out.</summary>

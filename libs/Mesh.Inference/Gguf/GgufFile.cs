@@ -69,6 +69,8 @@ internal sealed class GgufFile
     {
         (Path, Length) = (path, stream.Length);
         var reader = new GgufReader(stream, Length);
+        if (Length == 0)
+            throw new ModelLoadException($"'{System.IO.Path.GetFileName(path)}' is not a GGUF file: it is empty or cut short.");
         if (Length < 24 || reader.UInt32() != 0x46554747)
             throw new ModelLoadException($"'{System.IO.Path.GetFileName(path)}' is not a GGUF file.");
         if (reader.UInt32() is var version and not (2 or 3))

@@ -24,6 +24,7 @@ internal sealed class GgufReader(Stream stream, long length)
         var count = UInt64();
         return count <= (ulong)Math.Min(most, Remaining / eachBytes)
             ? (long)count
+            : count <= (ulong)most ? throw Truncated()
             : throw new ModelLoadException($"The GGUF header claims {count} {what}, more than the file holds or any model has.");
     }
 
@@ -87,7 +88,8 @@ internal sealed class GgufReader(Stream stream, long length)
             var size = BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(end));
             end += sizeof(long);
             if (size > (ulong)Math.Min(MostStringBytes, most - end))
-                throw new ModelLoadException($"The GGUF header claims {size} bytes of a string, more than the file holds or any model has.");
+                throw size <= MostStringBytes && most < MostArrayBytes ? Truncated()
+                    : new ModelLoadException($"The GGUF header claims {size} bytes of a string, more than the file holds or any model has.");
             Have(ends[i] = end += (int)size);
         }
         Skip(end - bytes.Length);

@@ -3,6 +3,7 @@ using System.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Tokenizer;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Inference.Loading;
 

@@ -17,9 +17,16 @@ public static class ModelCatalog
 
     /// <param name="variable">Of the environment; null: of this process.</param>
     /// <exception cref="CatalogException">A path does not exist or a catalogue file is malformed: all faults, one a line.</exception>
-    public static Catalogue ReadAll(string models, string baseDirectory, Func<string, string?>? variable = null)
+    public static Catalogue ReadAll(string models, string baseDirectory, Func<string, string?>? variable = null) =>
+        ReadEntries(models, baseDirectory, variable ?? Environment.GetEnvironmentVariable, isStart: true);
+
+    /// <summary>For a mesh that runs: a folder may be empty or gone by now, and then it has no experts.</summary>
+    /// <inheritdoc cref="ReadAll"/>
+    public static Catalogue ReadAgain(string models, string baseDirectory, Func<string, string?>? variable = null) =>
+        ReadEntries(models, baseDirectory, variable ?? Environment.GetEnvironmentVariable, isStart: false);
+
+    private static Catalogue ReadEntries(string models, string baseDirectory, Func<string, string?> variable, bool isStart)
     {
-        variable ??= Environment.GetEnvironmentVariable;
         var endpoint = variable(HubAddress.EndpointVariable);
         var specs = new List<ListedExpert>();
         var ensembles = new List<ListedEnsemble>();
@@ -50,22 +57,26 @@ public static class ModelCatalog
                     specs.Add(new(FromFile(SplitFile.First(path))));
                 else if (Directory.Exists(path))
                     specs.AddRange(ModelFolder.Read(path).Select(spec => new ListedExpert(spec)));
+                else if (!File.Exists(path) && ModelFiles.IsGguf(path))
+                    missing.Add(path);
+                // An editor may remove a catalogue file while it saves it.
                 else if (!File.Exists(path))
-                    (ModelFiles.IsGguf(path) ? missing : faults).Add(ModelFiles.IsGguf(path) ? path : $"'{path}' does not exist.");
-                else if (string.Equals(Path.GetExtension(path), ".json", StringComparison.OrdinalIgnoreCase))
+                    throw new CatalogException($"'{path}' does not exist.") { IsEmpty = !IsJson(path) };
+                else if (IsJson(path))
                     new CatalogueFile(path, endpoint).AddTo(specs, ensembles);
                 else
                     specs.Add(new(FromFile(SplitFile.First(path))));
             }
             catch (CatalogException fault)
             {
-                faults.Add(fault.Message);
+                if (isStart || !fault.IsEmpty)
+                    faults.Add(fault.Message);
             }
         }
-        if (specs.Count == 0)
+        if (isStart && specs.Count == 0)
             faults.AddRange(missing.Select(path => $"'{path}' does not exist.").Concat(leftOut));
         specs.AddRange(missing.Select(path => new ListedExpert(FromFile(path))));
-        if (specs.Count == 0 && faults.Count == 0)
+        if (isStart && specs.Count == 0 && faults.Count == 0)
             faults.Add("Mesh:Models names no model: give a .gguf file, a folder of them or a catalogue file, several separated by ';'.");
         if (faults.Count > 0)
             throw new CatalogException(string.Join(Environment.NewLine, faults));
@@ -101,7 +112,13 @@ public static class ModelCatalog
 
     /// <summary>The name of a split model keeps its first part's number: clients and votes may know it by that.</summary>
     internal static ExpertSpec FromFile(string path) => new() { Id = ExpertId.FromText(ModelName.ExpertOf(path)), ModelPath = path };
+
+    private static bool IsJson(string path) => string.Equals(Path.GetExtension(path), ".json", StringComparison.OrdinalIgnoreCase);
 }
 
 /// <summary>The catalogue cannot be read; the message lists every fault, one a line.</summary>
-public sealed class CatalogException(string message) : SettingException(message);
+public sealed class CatalogException(string message) : SettingException(message)
+{
+    /// <summary>Nothing is malformed: an entry only has no model.</summary>
+    internal bool IsEmpty { get; init; }
+}

@@ -29,7 +29,8 @@ internal sealed class ModelFolder
             ExpertSpec[] own = [.. search.ModelsOf(files).OrderBy(f => !f.EndsWith(".gguf", StringComparison.Ordinal)).Select(ModelCatalog.FromFile)];
             return own.Length > 0 ? own : search.Named(search.Below()) is { Length: > 0 } below ? below : throw new CatalogException(
                 $"The folder '{folder}' holds no .gguf file that is a model, and neither do the folders up to {MaxDepth} levels below it. " +
-                "Projectors, draft heads, importance matrices, adapters, hidden files and partial downloads do not count.");
+                "Projectors, draft heads, importance matrices, adapters, hidden files and partial downloads do not count.")
+            { IsEmpty = true };
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {

@@ -27,22 +27,33 @@ public static class ModelStores
     internal static IReadOnlyList<string> AddTo(List<ListedExpert> experts, string entry, string baseDirectory, Func<string, string?> variable)
     {
         var (prefix, rest) = Split(entry);
-        ModelStore store = prefix == ModelName.Ollama ? new OllamaStore(variable) : new LmStudioStore(variable);
-        var isFolder = rest is ['.' or '~', ..] || Path.IsPathRooted(rest);
-        var folders = store.Folders(isFolder ? Path.GetFullPath(store.WithHome(rest), baseDirectory) : null);
+        var (store, folders, isFolder) = Open(entry, baseDirectory, variable);
         var where = string.Join(" or ", folders.Select(folder => Directory.Exists(folder) ? $"'{folder}'" : $"'{folder}' (no such folder)"));
         var models = Read(store, folders);
         if (models.Length > 0 && !isFolder && rest.Length > 0)
             models = [Array.Find(models, model => model.Names.Contains(rest)) ?? Array.Find(models, model => model.Names.Contains(rest, StringComparer.OrdinalIgnoreCase))
                 ?? throw new CatalogException($"{store.Title} has no model '{rest}' in {where}. It has {string.Join(", ", models.Take(Shown).Select(model => model.Names[0]))}"
-                    + $"{(models.Length > Shown ? ", ..." : ".")} To name a folder, write {prefix}./FOLDER.")];
+                    + $"{(models.Length > Shown ? ", ..." : ".")} To name a folder, write {prefix}./FOLDER.")
+                { IsEmpty = true }];
         else if (!Array.Exists(models, model => model.Fault is null))
-            throw new CatalogException(string.Join(Environment.NewLine, [$"{store.Title} has no model that can be served in {where}. {store.Advice}", .. LeftOut().Take(Shown)]));
+            throw new CatalogException(string.Join(Environment.NewLine, [$"{store.Title} has no model that can be served in {where}. {store.Advice}", .. LeftOut().Take(Shown)]))
+            { IsEmpty = true };
         foreach (var model in models.Where(model => model.Fault is null))
             Add(experts, model);
         return [.. LeftOut()];
 
         IEnumerable<string> LeftOut() => models.Where(model => model.Fault is not null).Select(model => $"{store.Title}'s model '{model.Names[0]}' is left out: {model.Fault}");
+    }
+
+    /// <summary>Where the entry's models may be, whether those folders exist or not.</summary>
+    internal static IReadOnlyList<string> FoldersOf(string entry, string baseDirectory, Func<string, string?> variable) => Open(entry, baseDirectory, variable).Folders;
+
+    private static (ModelStore Store, IReadOnlyList<string> Folders, bool IsFolder) Open(string entry, string baseDirectory, Func<string, string?> variable)
+    {
+        var (prefix, rest) = Split(entry);
+        ModelStore store = prefix == ModelName.Ollama ? new OllamaStore(variable) : new LmStudioStore(variable);
+        var isFolder = rest is ['.' or '~', ..] || Path.IsPathRooted(rest);
+        return (store, store.Folders(isFolder ? Path.GetFullPath(store.WithHome(rest), baseDirectory) : null), isFolder);
     }
 
     private static StoredModel[] Read(ModelStore store, IReadOnlyList<string> folders)

@@ -20,6 +20,10 @@ internal sealed partial class OllamaStore(Func<string, string?> variable) : Mode
 
     private readonly string? _configured = ModelStores.OllamaFolder(variable);
 
+    /// <summary>Whether it is a manifest or a whole blob. The parts of a running download have longer names.</summary>
+    public static bool Matters(string path) =>
+        path.Contains($"{Path.DirectorySeparatorChar}{Manifests}{Path.DirectorySeparatorChar}", StringComparison.Ordinal) || Digest().IsMatch(Path.GetFileName(path));
+
     public override string Title => "Ollama";
 
     public override string Advice => $"Download one with `ollama pull`, or name the folder: {ModelName.Ollama}/path/to/models, or the variable {ModelStores.OllamaVariable}."

@@ -71,6 +71,9 @@ public interface IExpertDirectory
     /// </summary>
     Task<ExpertStatus> RegisterAsync(ExpertSpec spec, CancellationToken cancellationToken);
 
+    /// <summary>Has those experts read anew whose files have changed. False when none has.</summary>
+    ValueTask<bool> FollowFilesAsync(IEnumerable<ExpertId> ids, CancellationToken cancellationToken) => new(false);
+
     /// <summary>Replaces an expert's examples, whatever their source was. False when no such expert is known.</summary>
     Task<bool> SetExamplesAsync(ExpertId id, ExampleQuestions examples, CancellationToken cancellationToken) => Task.FromResult(false);
 

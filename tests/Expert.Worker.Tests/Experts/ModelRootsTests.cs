@@ -86,6 +86,20 @@ public sealed class ModelRootsTests : IDisposable
     }
 
     [Fact]
+    public void A_model_that_comes_into_a_new_folder_below_a_named_one_may_be_loaded()
+    {
+        var named = Path.Combine(_folder.Path, "tree");
+        string[] models = [Path.Combine(named, "early", "a.gguf"), Path.Combine(named, "later", "b.gguf")];
+        Add(models[0]);
+        var roots = ModelRoots.From(new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Models", named)]).Build(), _folder.Path);
+        Add(models[1]);
+        Assert.All(models, model => Assert.Equal(model, roots.Resolve(model)));
+        Assert.Throws<ExpertRefusedException>(() => roots.Resolve(Path.Combine(_outside, "secret.gguf")));
+
+        static void Add(string path) => File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.GetDirectoryName(path)!).FullName, Path.GetFileName(path)), "x");
+    }
+
+    [Fact]
     public void The_folder_models_in_the_data_folder_is_a_root_unless_roots_are_named()
     {
         var own = Path.Combine(Directory.CreateDirectory(Path.Combine(_outside, "models")).FullName, "my.gguf");

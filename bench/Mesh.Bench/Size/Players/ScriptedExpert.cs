@@ -41,7 +41,7 @@ internal sealed class ScriptedExpert(ModelCard card, TimeSpan step, Action<ulong
     {
         Name = spec.Id.Value,
         ModelPath = spec.ModelPath,
-        Weights = Card.Weights! with { Id = Mesh.Inference.Loading.FileStamp.Of(spec.ModelPath).Id },
+        Weights = Card.Weights! with { Id = Mesh.Platform.Catalog.FileStamp.Of(spec.ModelPath).Id },
         TokensPerSecond = Speed.TokensPerSecond,
         PromptTokensPerSecond = Speed.PromptTokensPerSecond,
         KeepsContinuation = false,

@@ -1,0 +1,44 @@
+using System.Security.Cryptography;
+using System.Text;
+using Mesh.Contracts.Experts;
+
+namespace Mesh.Platform.Catalog;
+
+/// <summary>Tells a model's file from one that has taken its place.</summary>
+/// <param name="Id">Hex digits that change with the path, size or date of any part.</param>
+public readonly record struct FileStamp(string Id, DateTimeOffset Modified)
+{
+    /// <summary>A missing file has a stamp too.</summary>
+    public static FileStamp Of(string path) => Of(path, SplitFile.All(path));
+
+    /// <summary>Of its model, its draft model and its adapters.</summary>
+    public static FileStamp Of(ExpertSpec spec) => FilesOf(spec).ToArray() is { Length: > 0 } files ? Of(spec.ModelPath, files) : new("", default);
+
+    /// <summary>All that it names by a path. Names of the hub are left out.</summary>
+    public static IEnumerable<string> FilesOf(ExpertSpec spec) => spec.Adapters.Select(adapter => adapter.Path).Prepend(spec.ModelPath).Append(spec.DraftModelPath).OfType<string>()
+        .Where(path => Path.IsPathFullyQualified(path) && !path.Contains('\0')).SelectMany(SplitFile.All);
+
+    private static FileStamp Of(string path, IEnumerable<string> files)
+    {
+        FileInfo[] parts = [.. files.Select(Target)];
+        var facts = string.Join('\n', parts.Select(part => $"{part.FullName} {(part.Exists ? part.Length : -1)} {DateOf(part).Ticks}").Prepend(path));
+        return new(Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts)).AsSpan(0, 16)), parts.Max(DateOf));
+    }
+
+    /// <summary>Asking for the date of a file that may not be read throws.</summary>
+    private static DateTime DateOf(FileInfo file) => file.Exists ? file.LastWriteTimeUtc : DateTime.FromFileTimeUtc(0);
+
+    /// <summary>The hub's cache is made of links.</summary>
+    private static FileInfo Target(string path)
+    {
+        var file = new FileInfo(path);
+        try
+        {
+            return file.LinkTarget is null ? file : file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file;
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            return file;
+        }
+    }
+}
