@@ -3,6 +3,7 @@ using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Tokens;
 using Mesh.Grammar.Machine;
+using Mesh.Grammar.Rules;
 using Mesh.Grammar.Tokens;
 using Mesh.Templates;
 
@@ -13,14 +14,18 @@ namespace Mesh.Chat;
 /// <param name="Template">What the request hands to the model's chat template.</param>
 public readonly record struct AnswerForm(Rule? Grammar = null, ToolSet? Tools = null, JsonObject? Template = null)
 {
-    /// <summary>An answer that must have a form has it from its first token on.</summary>
-    public bool MayThink => Grammar is null && Tools?.IsForced != true;
+    private bool IsFree => Grammar is null && Tools?.IsForced != true;
+
+    /// <summary>An answer that must have a form has it from its first token on, unless the request asks for reasoning.</summary>
+    public bool MayThink(ITokenizer tokenizer, ChatEnd end) => IsFree || (end == ChatEnd.NewAnswer && tokenizer.Thoughts is not null && TemplateVariables.AsksToThink(Template));
 
     /// <summary>Holds one answer to this form from its beginning; null for free text.</summary>
     /// <param name="thoughts">Null where no thoughts can come.</param>
     /// <param name="maxTokens">The answer ends within so many.</param>
     public ITokenConstraint? Constrain(ITokenizer tokenizer, ThoughtStart? thoughts, int maxTokens)
     {
+        if (!IsFree && thoughts is not null)
+            return new ThoughtBeforeForm(tokenizer, thoughts, BehindThought(tokenizer), maxTokens);
         if (Tools is not { } tools)
             return Grammar is { } grammar ? new JsonTokenConstraint(tokenizer, grammar, maxTokens) : null;
         var markup = CallMarkup.Of(tokenizer);
@@ -38,5 +43,25 @@ public readonly record struct AnswerForm(Rule? Grammar = null, ToolSet? Tools = 
 
         ToolTokenConstraint MayCall(int most) => new(markup.Spelling, start, left => Hold(calls, left), most);
         JsonTokenConstraint Hold(Rule rule, int most) => new(tokenizer, rule, most, markup.Spelling);
+    }
+
+    /// <summary>The whole form, with the marks that the prompt has where there is no reasoning.</summary>
+    private Rule BehindThought(ITokenizer tokenizer)
+    {
+        var markup = CallMarkup.Of(tokenizer);
+        // A call in a channel has a head of its own.
+        var hasOwnHead = markup.Form == ToolCallForm.Channels;
+        return Tools is not { } tools ? Headed(Grammar!)
+            : tools.IsForced ? hasOwnHead ? CallGrammar.Of(tools, markup) : Headed(CallGrammar.Of(tools, markup))
+            : hasOwnHead ? CallGrammar.Beside(Headed(Grammar!), tools, markup) : Headed(CallGrammar.Beside(Grammar!, tools, markup));
+
+        Rule Headed(Rule rule)
+        {
+            if (tokenizer.Thoughts!.Answer is not { Length: > 0 } head)
+                return rule;
+            var both = new SequenceRule { Parts = [new LiteralRule([markup.Spelling.Spell(head)]), rule] };
+            JsonRules.Complete([both]);
+            return both;
+        }
     }
 }

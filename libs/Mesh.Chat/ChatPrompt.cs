@@ -12,7 +12,7 @@ public static class ChatPrompt
 {
     public static int[] Encode(ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, AnswerForm form, ChatEnd end = ChatEnd.NewAnswer)
     {
-        if (form.MayThink)
+        if (form.MayThink(tokenizer, end))
             return Render(tokenizer, turns, end, form.Template, form.Tools);
         var prompt = Render(tokenizer, turns, end, TemplateVariables.WithoutThinking(form.Template), form.Tools);
         var isCall = form.Tools?.IsForced == true;
@@ -20,36 +20,6 @@ public static class ChatPrompt
         if (MarkTokens.Of(tokenizer) is { } marks && end == ChatEnd.NewAnswer)
             prompt = [.. prompt, .. tokenizer.Encode(BeforeAnswer(tokenizer.Thoughts!, marks.IsOpenBehind(prompt), hasOwnHead), parseSpecial: true)];
         return isCall ? [.. prompt, .. tokenizer.Encode(CallMarkup.Of(tokenizer).Form.Opening, parseSpecial: true)] : prompt;
-    }
-
-    /// <summary>The prompt, without the oldest turns where it would not fit: system turns at the start and the last turn stay.</summary>
-    /// <param name="room">Most tokens.</param>
-    public static int[] EncodeWithin(int room, ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, AnswerForm form, ChatEnd end = ChatEnd.NewAnswer)
-    {
-        var prompt = Encode(tokenizer, turns, form, end);
-        if (prompt.Length <= room)
-            return prompt;
-        var head = turns.TakeWhile(t => t.Role == "system").Count();
-        // The fewest to leave out, by halving: what is left grows shorter with each.
-        var (least, most) = (1, turns.Count - head - 1);
-        while (least <= most)
-        {
-            var middle = (least + most) / 2;
-            var left = turns.Skip(head + middle);
-            // Templates refuse results whose calls are gone, and some want the user to speak first.
-            if (left.Any(t => t.Role == "user"))
-                left = left.SkipWhile(t => t.Role is "tool" or "assistant");
-            else if (turns[^1].Role != "tool")
-                left = left.SkipWhile(t => t.Role == "tool");
-            var shorter = Encode(tokenizer, [.. turns.Take(head), .. left], form, end);
-            if (shorter.Length > room)
-            {
-                least = middle + 1;
-                continue;
-            }
-            (prompt, most) = (shorter, middle - 1);
-        }
-        return prompt;   // if even the last turn alone does not fit, the refusal names the whole
     }
 
     /// <summary>The conversation alone. Tools and calls are told by the model's template if it can, else as text.</summary>
@@ -78,7 +48,7 @@ public static class ChatPrompt
     /// <summary>Where the thoughts of an answer to <paramref name="prompt"/> begin; null where it can have none.</summary>
     public static ThoughtStart? ThoughtsBehind(int[] prompt, ITokenizer tokenizer, AnswerForm form, ChatEnd end)
     {
-        if (!form.MayThink || MarkTokens.Of(tokenizer) is not { } marks)
+        if (!form.MayThink(tokenizer, end) || MarkTokens.Of(tokenizer) is not { } marks)
             return null;
         var isOpen = marks.IsOpenBehind(prompt);
         // What goes on from a message is more of its text.

@@ -29,6 +29,10 @@ public static class TemplateVariables
 
     public static JsonObject Think(bool enabled) => new() { [Thinking] = enabled };
 
+    /// <summary>Whether they turn reasoning on in so many words, or name an effort.</summary>
+    public static bool AsksToThink(JsonObject? variables) =>
+        variables?[Thinking] is { } said ? said.GetValueKind() == JsonValueKind.True : variables?[Effort] is { } effort && effort.ToString() != "none";
+
     /// <summary>The same, with thinking on unless they say otherwise.</summary>
     public static JsonObject ThinkingByDefault(JsonObject? variables)
     {

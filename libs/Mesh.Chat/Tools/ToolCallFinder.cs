@@ -15,11 +15,12 @@ public sealed class ToolCallFinder
     private int _state;
 
     /// <param name="isFirst">See <see cref="CallStart"/>.</param>
-    public ToolCallFinder(ToolSet tools, CallMarkup markup, bool isFirst)
+    /// <param name="mayThink">Then the model opens a forced call itself.</param>
+    public ToolCallFinder(ToolSet tools, CallMarkup markup, bool isFirst, bool mayThink = false)
     {
         (_tools, _start) = (tools, new(tools, markup, isFirst));
         _heads = markup.Form == ToolCallForm.Channels && !tools.IsForced ? new(markup) : null;
-        if (tools.IsForced && markup.Opening.Length > 0)
+        if (tools.IsForced && !mayThink && markup.Opening.Length > 0)
             Begin(new(markup.Opening, markup));   // the prompt has it
     }
 

@@ -16,7 +16,7 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     private ThoughtReader? _firstThoughts;   // set once a second part has begun
     private PartLog? _parts;
     private readonly TokenSpelling? _spelling = settings.Form.Tools is null ? null : TokenSpelling.Of(tokenizer);
-    private ToolCallFinder? _calls = CallsOf(settings, tokenizer);
+    private ToolCallFinder? _calls = CallsOf(settings, tokenizer, thoughts);
     private readonly bool _list = settings.LogProbabilities is not null || settings.Trace;
     private readonly List<TokenEvent>? _added = settings.TakesBack ? [] : null;   // the text is made anew from them
     private (int[] Prompt, float[]? Scores)? _echo;
@@ -138,7 +138,7 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     /// <summary>Reads all tokens again. Gives the characters of its text, thought and calls.</summary>
     private (int Text, int Thought, int[] Calls) Restart()
     {
-        (_text, _thoughts, _calls, _offset) = (new(settings.Stops, settings.KeepsStop), ThoughtsOf(settings, thoughts), CallsOf(settings, tokenizer), 0);
+        (_text, _thoughts, _calls, _offset) = (new(settings.Stops, settings.KeepsStop), ThoughtsOf(settings, thoughts), CallsOf(settings, tokenizer, thoughts), 0);
         (TokenCount, Drawn, MeanLogProbability, Finish) = (0, 0, 0, FinishReason.None);
         Tokens.Clear();
         if (_echo is var (prompt, scores))
@@ -241,8 +241,8 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     private static ThoughtReader? ThoughtsOf(CompletionSettings settings, ThoughtStart? start) => start is null ? null : new(start, keepsMarks: settings.Form.Tools is not null);
 
     /// <summary>Beside a schema the answer is a call from its first byte on, or never: its strings may hold the mark.</summary>
-    private static ToolCallFinder? CallsOf(CompletionSettings settings, ITokenizer tokenizer) =>
-        settings.Form.Tools is { } tools ? new(tools, CallMarkup.Of(tokenizer), isFirst: settings.Form.Grammar is not null) : null;
+    private static ToolCallFinder? CallsOf(CompletionSettings settings, ITokenizer tokenizer, ThoughtStart? start) =>
+        settings.Form.Tools is { } tools ? new(tools, CallMarkup.Of(tokenizer), isFirst: settings.Form.Grammar is not null, mayThink: start is not null) : null;
 
     /// <summary>Marks the newest token as one of the thought where it gave the answer nothing. If the answer begins without a thought, all were the answer's.</summary>
     private ReadOnlySpan<byte> BehindThought(ReadOnlySpan<byte> piece)

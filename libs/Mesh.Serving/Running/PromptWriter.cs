@@ -49,12 +49,12 @@ internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSett
         // The answer gets the room that was asked for, up to half the window, or a quarter of it.
         var window = ContextWindow.Of(model.Cards) is > 0 and var length ? length : int.MaxValue;
         var room = window - Math.Min(settings.MaxTokens ?? window / 4, window / 2);
-        var prompt = ChatPrompt.EncodeWithin(room, tokenizer, chat.Turns, settings.Form, chat.End);
+        var prompt = Truncation.Encode(room, tokenizer, chat.Turns, settings.Form, chat.End);
         // A long last turn leaves the answer what is left.
-        return Behind(chat.Before, prompt.Length < window ? prompt : ChatPrompt.EncodeWithin(window - 1, tokenizer, chat.Turns, settings.Form, chat.End), room, tokenizer);
+        return Behind(chat.Before, prompt.Length < window ? prompt : Truncation.Encode(window - 1, tokenizer, chat.Turns, settings.Form, chat.End), room, tokenizer);
     }
 
-    /// <summary>The prompt behind as many of the newest earlier tokens as there is room for.</summary>
+    /// <summary>The prompt behind the newest of the earlier tokens, as far as there is room.</summary>
     private static int[] Behind(RawText? before, int[] prompt, int room, ITokenizer tokenizer)
     {
         if (before?.Encode(tokenizer) is not [var first, ..] earlier)
@@ -62,7 +62,7 @@ internal sealed partial class PromptWriter(AnswerInput.Chat chat, CompletionSett
         // Only the whole text has a begin token, and the earlier answer needs its end.
         var begin = prompt is [var own, ..] && own == tokenizer.Begin && first == own ? 1 : 0;
         int[] ended = tokenizer.End < 0 || earlier[^1] == tokenizer.End ? earlier[begin..] : [.. earlier[begin..], tokenizer.End];
-        return [.. prompt[..begin], .. ended.TakeLast(room - prompt.Length), .. prompt[begin..]];
+        return [.. prompt[..begin], .. Truncation.Newest(room - prompt.Length, ended), .. prompt[begin..]];
     }
 
     [LoggerMessage(LogLevel.Information, "Expert {Expert} uses the mesh's chat template instead of its own: {Reason}")]

@@ -94,7 +94,9 @@ public sealed class ChatThoughtTests(ThinkingModel model) : IClassFixture<Thinki
 
     [Theory]
     [InlineData("""{"response_format":{"type":"json_object"}}""", "assistant:\n<think></think>")]
-    [InlineData("""{"response_format":{"type":"json_object"},"enable_thinking":true}""", "assistant:\n<think></think>")]
+    [InlineData("""{"response_format":{"type":"json_object"},"enable_thinking":true}""", "assistant:\n")]
+    [InlineData("""{"response_format":{"type":"json_object"},"reasoning_effort":"low"}""", "assistant (low):\n")]
+    [InlineData("""{"response_format":{"type":"json_object"},"reasoning_effort":"none"}""", "assistant (none):\n<think></think>")]
     [InlineData("""{"response_format":{"type":"json_object"},"chat_template_kwargs":{"opens":true}}""", "assistant:\n<think>\n\n</think>\n\n")]
     [InlineData("""{"tools":[{"type":"function","function":{"name":"look"}}],"tool_choice":"required"}""", "assistant:\n<think></think><tool_call>")]
     [InlineData("""{"enable_thinking":false}""", "assistant:\n<think></think>")]

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Mesh.Grammar.Tests;
 using Mesh.Testing.Models;
 
 namespace Router.Api.Tests.Protocols.Thoughts;
@@ -27,6 +28,8 @@ public sealed class FamilyThoughtTests
         { Muse, " to=self<|message|>Hm.<|eom|><|start|>assistant to=user<|message|>", "assistant to=user<|message|>" },
     };
 
+    public static IEnumerable<object[]> Thoughts => Families.Select(family => family[..2]);
+
     [SkippableTheory, MemberData(nameof(Families))]
     public async Task Reasoning_is_apart_from_the_answer_and_closed_before_a_schema(string template, string thought, string closed)
     {
@@ -43,6 +46,36 @@ public sealed class FamilyThoughtTests
         message = (await router.AskAsync(Path, Ask("json_schema", new JsonObject { ["type"] = "object" }))).GetProperty("choices")[0].GetProperty("message");
         Assert.Equal((null, "{}"), (Text(message, "reasoning_content"), Text(message, "content")));
         Assert.EndsWith(closed, model.Tokenizer.DecodeWhole(router.Loop.Requests[^1].Prompt.Span));
+    }
+
+    [SkippableTheory, MemberData(nameof(Thoughts))]
+    public async Task Reasoning_that_is_asked_for_comes_before_a_schema_or_a_forced_call_and_leaves_room_for_them(string template, string thought)
+    {
+        const int MaxTokens = 200;
+        const string Schema = """{"type":"object","properties":{"sum":{"type":"integer"}},"required":["sum"],"additionalProperties":false}""";
+        using var model = Model(template);
+        await using var router = await RouterHost.StartAsync(model.Experts);
+        var (tokenizer, tools) = (model.Tokenizer, $$"""[{"type":"function","function":{"name":"add","parameters":{{Schema}} } }]""");
+        foreach (var form in new[] { $"\"json_schema\":{Schema}", $"\"tools\":{tools},\"tool_choice\":\"required\"", $"\"tools\":{tools},\"json_schema\":{Schema}" })
+            // The model ends its reasoning itself, or never does, or writes what it likes from the start.
+            foreach (var (seed, begun) in new[] { thought, thought[..(thought.IndexOf("Hm.", StringComparison.Ordinal) + 3)], "" }.Index())
+            {
+                var request = JsonNode.Parse($$"""{"messages":[{"role":"user","content":"Well?"}],"enable_thinking":true,"max_tokens":{{MaxTokens}},{{form}}}""")!;
+                var opening = form.Contains("tools") && begun.EndsWith("<|channel|>final<|message|>", StringComparison.Ordinal) ? begun[..begun.LastIndexOf("<|channel|>")] : begun;
+                router.Loop.Tokens = null;
+                await router.AskAsync(Path, request);
+                var (constraint, first) = (router.Loop.Requests[^1].Constraint!, tokenizer.Encode(opening, parseSpecial: true));
+                foreach (var token in first)
+                {
+                    Assert.True(constraint.Allows(token), $"{tokenizer.DecodeWhole([token])} in {opening}");
+                    constraint.Accept(token);
+                }
+                router.Loop.Tokens = [.. first, .. RandomWalk.Tokens(constraint, MaxTokens - first.Length, new(seed), tokenizer, form)];
+                var message = (await router.AskAsync(Path, request)).GetProperty("choices")[0].GetProperty("message");
+                var json = message.TryGetProperty("tool_calls", out var calls) ? Text(calls[0].GetProperty("function"), "arguments") : Text(message, "content");
+                Assert.True(JsonNode.Parse(json!)!["sum"] is JsonValue, message.GetRawText());
+                Assert.StartsWith(begun.Length > 0 ? "Hm." : "", Text(message, "reasoning_content") ?? "");
+            }
     }
 
     [SkippableFact]

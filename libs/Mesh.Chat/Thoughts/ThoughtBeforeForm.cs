@@ -1,0 +1,124 @@
+using Mesh.Chat.Text;
+using Mesh.Contracts.Tokens;
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Tokens;
+using Mesh.Templates;
+
+namespace Mesh.Chat.Thoughts;
+
+/// <summary>
+/// Lets a model reason before an answer that has a grammar from its first token on. The model may also answer at once.
+/// The reasoning is closed while there are still tokens for the answer, so the answer is whole, as it is without reasoning.
+/// </summary>
+internal sealed class ThoughtBeforeForm : ITokenConstraint
+{
+    /// <summary>The answer keeps half of the tokens up to this many, and a quarter of more.</summary>
+    private const int UsualAnswer = 256;
+
+    /// <summary>Tokens of white space between the closing mark and the answer.</summary>
+    private const int MaxBlanks = 2;
+
+    private readonly ITokenizer _tokenizer;
+    private readonly TokenSpelling _spelling;
+    private readonly Rule _form;
+    private readonly byte[] _closing;
+    private readonly int _reserve;
+
+    /// <summary>The end of the reasoning so far, in which the closing mark may have begun, and room for one more token.</summary>
+    private byte[] _tail = new byte[256];
+
+    private int _tailLength, _left, _blanks;
+    private bool _isInside;
+
+    /// <summary>Both are set at the start, as long as the text may become either.</summary>
+    private JsonTokenConstraint? _mark, _answer;
+
+    /// <summary>Bytes of the opening mark that are still to come.</summary>
+    private int _toOpen;
+
+    /// <param name="form">Of the answer, with the mark that the model writes before one.</param>
+    public ThoughtBeforeForm(ITokenizer tokenizer, ThoughtStart start, Rule form, int maxTokens)
+    {
+        (_tokenizer, _spelling, _form, _closing, _left) = (tokenizer, TokenSpelling.Of(tokenizer), form, start.Marks.Closing, maxTokens);
+        _reserve = Math.Max(Math.Max(Math.Min(maxTokens / 2, UsualAnswer), maxTokens / 4), form.MinBytes + _closing.Length + MaxBlanks + 2);
+        var opening = _spelling.Spell(tokenizer.Thoughts!.Opening);
+        if (start.IsOpen)
+            Enter();
+        else
+            (_answer, _mark, _toOpen) = (Hold(form), maxTokens - opening.Length > _reserve ? Mark(opening) : null, opening.Length);
+    }
+
+    public bool Allows(int token)
+    {
+        if (!_isInside)
+            return _answer?.Allows(token) == true || IsBlank(token) || Continues(token);
+        // What a token has behind the closing mark would pass the grammar by.
+        return _mark is not null ? Continues(token) : !_tokenizer.EndTokens.Contains(token) && !(Closes(token, out var rest) && !rest.Trim(MarkTokens.WhiteSpace).IsEmpty);
+    }
+
+    public ReadOnlySpan<int> Propose() => (_answer ?? _mark ?? Mark(_closing)).Propose();
+
+    public void Accept(int token)
+    {
+        _left--;
+        if (_isInside)
+            AcceptInside(token);
+        else if (_mark is not null)
+            AcceptAtStart(token);
+        else if (IsBlank(token) && !_answer!.Allows(token))
+            (_blanks, _answer) = (_blanks - 1, Hold(_form));
+        else
+        {
+            _blanks = 0;
+            _answer!.Accept(token);
+        }
+    }
+
+    private void AcceptAtStart(int token)
+    {
+        (_mark, _answer) = (Continues(token) ? _mark : null, _answer?.Allows(token) == true ? _answer : null);
+        _mark?.Accept(token);
+        _answer?.Accept(token);
+        if (_mark is not null && (_toOpen -= _spelling.Spell(token).Length) == 0)
+            Enter();
+    }
+
+    private void AcceptInside(int token)
+    {
+        if (Closes(token, out _))
+        {
+            (_isInside, _mark, _answer, _blanks) = (false, null, Hold(_form), MaxBlanks);
+            return;
+        }
+        var length = _tailLength + _spelling.Spell(token).Length;
+        _tailLength = Math.Min(length, _closing.Length - 1);
+        _tail.AsSpan(length - _tailLength, _tailLength).CopyTo(_tail);
+        if (_mark is not null)
+            _mark.Accept(token);
+        else
+            Enter();
+    }
+
+    private void Enter() => (_isInside, _answer, _mark) = (true, null, _left <= _reserve ? Mark(_closing) : null);
+
+    /// <summary>Leaves the token's bytes behind the tail.</summary>
+    private bool Closes(int token, out ReadOnlySpan<byte> rest)
+    {
+        var piece = _spelling.Spell(token);
+        if (_tailLength + piece.Length > _tail.Length)
+            Array.Resize(ref _tail, _tailLength + piece.Length);
+        piece.CopyTo(_tail.AsSpan(_tailLength));
+        var text = _tail.AsSpan(0, _tailLength + piece.Length);
+        var at = text.IndexOf(_closing);
+        rest = at < 0 ? [] : text[(at + _closing.Length)..];
+        return at >= 0;
+    }
+
+    private bool Continues(int token) => _mark is not null && !_tokenizer.EndTokens.Contains(token) && _mark.Allows(token);
+
+    private bool IsBlank(int token) => _blanks > 0 && _left > _form.MinBytes + 2 && _spelling.Spell(token) is { IsEmpty: false } piece && piece.Trim(MarkTokens.WhiteSpace).IsEmpty;
+
+    private JsonTokenConstraint Hold(Rule rule) => new(_tokenizer, rule, _left, _spelling);
+
+    private JsonTokenConstraint Mark(byte[] text) => new(_tokenizer, new LiteralRule([text]), int.MaxValue, _spelling);
+}

@@ -1,0 +1,91 @@
+using Mesh.Templates;
+
+namespace Mesh.Chat;
+
+/// <summary>
+/// Shortens a conversation that does not fit. The oldest turns go, but system messages stay, and so does the task that a loop of calls works on.
+/// Turns go in large steps, at places that depend only on what came before. So the next requests begin with the same tokens, and find them in the cache.
+/// </summary>
+public static class Truncation
+{
+    /// <summary>A step is this share of the room that system messages and tools leave.</summary>
+    private const int StepsPerRoom = 3;
+
+    /// <summary>About what a template adds to a turn, in tokens.</summary>
+    private const int TurnMarkup = 4;
+
+    /// <summary>The longest prompt of at most <paramref name="room"/> tokens. If there is none, the whole one, so that a refusal names its length.</summary>
+    public static int[] Encode(int room, ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, AnswerForm form, ChatEnd end = ChatEnd.NewAnswer)
+    {
+        var prompt = ChatPrompt.Encode(tokenizer, turns, form, end);
+        if (prompt.Length <= room)
+            return prompt;
+        int[] sizes = [.. turns.Select(turn => TurnMarkup + Count(turn.Content) + turn.Calls.Sum(call => Count(call.Arguments)))];
+        var free = room - sizes.TakeWhile((_, i) => turns[i].Role == "system").Sum() - (form.Tools?.Tools.Sum(tool => Count(tool.Definition)) ?? 0);
+        var cuts = Cuts(turns, sizes, StepOf(free));
+        // A later cut leaves a shorter prompt, so halving finds the first one that fits.
+        for (var (low, high) = (0, cuts.Count - 1); low <= high;)
+        {
+            var middle = (low + high) / 2;
+            var shorter = ChatPrompt.Encode(tokenizer, From(cuts[middle], turns, sizes, free), form, end);
+            if (shorter.Length > room)
+                low = middle + 1;
+            else
+                (prompt, high) = (shorter, middle - 1);
+        }
+        return prompt;
+
+        int Count(string text) => tokenizer.Encode(text).Length;
+    }
+
+    /// <summary>The end of a text that has no turns, at most <paramref name="room"/> tokens of it.</summary>
+    public static int[] Newest(int room, int[] tokens)
+    {
+        if (tokens.Length <= room)
+            return tokens;
+        var step = StepOf(room);
+        return room <= 0 ? [] : tokens[((tokens.Length - room + step - 1) / step * step)..];
+    }
+
+    private static int StepOf(int room) => Math.Max(1, room / StepsPerRoom);
+
+    /// <summary>The first turn after each step with which a conversation can begin. Behind the last step every such turn counts, for a long end.</summary>
+    private static List<int> Cuts(IReadOnlyList<ChatTurn> turns, int[] sizes, int step)
+    {
+        var (cuts, finer, dropped, next) = (new List<int>(), new List<int>(), 0L, (long)step);
+        var (before, hasUser) = (default(string), false);
+        foreach (var (i, turn) in turns.Index().Where(turn => turn.Item.Role != "system"))
+        {
+            // Templates refuse a result whose call is gone, and an answer needs its question.
+            var mayBegin = turn.Role == "user" ? turns.ElementAtOrDefault(i + 1)?.Role != "tool" : turn.Role != "tool" && (before == "tool" || !hasUser);
+            if (mayBegin && dropped >= next)
+            {
+                cuts.Add(i);
+                finer.Clear();
+                next = dropped + step;
+            }
+            else if (mayBegin && dropped > 0)
+                finer.Add(i);
+            (dropped, before, hasUser) = (dropped + sizes[i], turn.Role, hasUser || turn.Role == "user");
+        }
+        return [.. cuts, .. finer];
+    }
+
+    private static List<ChatTurn> From(int cut, IReadOnlyList<ChatTurn> turns, int[] sizes, int free)
+    {
+        var task = turns[cut].Role == "user" ? [] : TaskBefore(cut, turns, sizes, free / 2);
+        return [.. turns.Where((turn, i) => i >= cut || turn.Role == "system" || task.Contains(i))];
+    }
+
+    /// <summary>The user's last message. Agents send a task as several in a row, so those before it stay too, within <paramref name="room"/> tokens.</summary>
+    private static HashSet<int> TaskBefore(int cut, IReadOnlyList<ChatTurn> turns, int[] sizes, int room)
+    {
+        var task = new HashSet<int>();
+        for (var i = cut - 1; i >= 0; i--)
+            if (turns[i].Role == "user" && ((room -= sizes[i]) >= 0 || task.Count == 0))
+                task.Add(i);
+            else if (task.Count > 0 && turns[i].Role != "system")
+                break;
+        return task;
+    }
+}
