@@ -1,6 +1,7 @@
 using Mesh.Chat.Text;
 using Mesh.Contracts.Tokens;
 using Mesh.Grammar.Machine;
+using Mesh.Grammar.Rules;
 using Mesh.Grammar.Tokens;
 using Mesh.Templates;
 

@@ -22,6 +22,9 @@ public sealed class GateModel
     /// <summary>That of a gate whose question map has a <see cref="ReaderProfile"/>.</summary>
     public const int ProfileVersion = 6;
 
+    /// <summary>That of a gate whose profile has <see cref="MessageMap.Tasks"/>.</summary>
+    public const int TaskVersion = 8;
+
     /// <summary>Bound of one weight, in nats: a file cannot make one token decide a whole text.</summary>
     public const float MostWeight = 16;
 
@@ -108,8 +111,8 @@ public sealed class GateModel
         {
             text = read(path, MostBytes);
             var file = JsonFile.Parse<GateFile>(text, Json) ?? throw new InvalidDataException("it is empty");
-            Check(file.Version is Version or QuestionVersion or ProfileVersion,
-                $"it has format version {file.Version}; this build reads versions {Version}, {QuestionVersion} and {ProfileVersion}");
+            Check(file.Version is Version or QuestionVersion or ProfileVersion or TaskVersion,
+                $"it has format version {file.Version}; this build reads versions {Version}, {QuestionVersion}, {ProfileVersion} and {TaskVersion}");
             Check(file.Version >= VersionFor(file.Question), $"it has a question map, which requires version {VersionFor(file.Question)}");
             Check(file.Weights.Length % 2 == 0, "its weights are truncated");
             var halves = MemoryMarshal.Cast<byte, Half>(file.Weights);
@@ -149,7 +152,8 @@ public sealed class GateModel
         JsonSerializer.Serialize(stream, new GateFile(version, Tokenizer, Experts, Biases, TokenDecay, EvidenceDecay, EvidenceWeight, trainedOn, bytes, Question), Json);
     }
 
-    private static int VersionFor(QuestionMap? question) => question is null ? Version : question.Profile is null ? QuestionVersion : ProfileVersion;
+    private static int VersionFor(QuestionMap? question) =>
+        question is null ? Version : question.Profile is null ? QuestionVersion : question.Profile.Messages?.Tasks is null ? ProfileVersion : TaskVersion;
 
     private static void Check(bool holds, string fault)
     {

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Mesh.Contracts.Tokens;
 
 namespace Mesh.Ensemble.Gating;
@@ -22,7 +23,7 @@ public readonly record struct Piece(string Text, float[] Kinds, string? Expert)
 /// Finds the parts of a message in two steps. The states along the message propose cuts, generously. Then each piece is read alone, and a cut stays only between two
 /// pieces that both ask for something. So context stays with its question.
 /// </summary>
-public static class MessageCuts
+public static partial class MessageCuts
 {
     /// <summary>A message with more cuts is a text or a list, and stays whole.</summary>
     private const int MaxCuts = 7;
@@ -82,6 +83,9 @@ public static class MessageCuts
         return texts;
     }
 
+    /// <summary>The sentences and lines of a piece, and what stands before a colon. A list's marks are left out.</summary>
+    public static string[] Clauses(string piece) => [.. ClauseEnd().Split(piece).Select(clause => clause.Trim().TrimEnd(':', ',')).Where(clause => clause.Count(char.IsLetter) > 2)];
+
     /// <summary><see cref="Piece.Kinds"/> where there is no <see cref="MessageMap"/>.</summary>
     public static float[] KindsByMark(string text) => EndsQuestion(text) ? [1, 0, 0] : [0, 0, 1];
 
@@ -127,6 +131,9 @@ public static class MessageCuts
             : piece is { Expert: null, HasMark: false } && asks < SureIfGeneral && asks * borders.Max() < General ? MessageKind.Statement
             : MessageKind.Question;
     }
+
+    [GeneratedRegex(@"(?<=[.!:])\s|(?<=[。：\n])")]
+    private static partial Regex ClauseEnd();
 
     private static bool EndsQuestion(string text) => text is [.., var mark] && Word.QuestionMarks.Contains(mark, StringComparison.Ordinal);
 }

@@ -23,16 +23,23 @@ public enum WordRole
     First,
 }
 
-/// <summary>Reads the structure of a message from the reader's states, whatever its field is: two linear probes.</summary>
+/// <summary>Reads the structure of a message from the reader's states, whatever its field is, with linear probes.</summary>
 /// <param name="Words">From <see cref="Around"/> to <see cref="WordRole"/>.</param>
 /// <param name="Kinds">From <see cref="TextStates.Summary"/> to <see cref="MessageKind"/>.</param>
 public sealed record MessageMap([property: JsonRequired] LinearMap Words, [property: JsonRequired] LinearMap Kinds)
 {
-    /// <summary>Classes of each of its probes.</summary>
+    /// <summary>Classes of <see cref="Words"/> and of <see cref="Kinds"/>.</summary>
     public const int Classes = 3;
 
     /// <summary>A state knows only the tokens before it, so later ones are looked at too.</summary>
     private static readonly int[] Window = [-1, 0, 1, 3];
+
+    /// <summary>
+    /// From <see cref="TextStates.Summary"/> to two classes. The second: the text is a task whose material is the rest of the message, such as "Translate these".
+    /// Null in gates of format 6.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LinearMap? Tasks { get; init; }
 
     /// <summary>The states near a token of the text, side by side.</summary>
     public static float[] Around(TextStates states, int token)
@@ -50,5 +57,6 @@ public sealed record MessageMap([property: JsonRequired] LinearMap Words, [prope
     public float[] KindsOf(TextStates states) => Kinds.Chances(states.Summary());
 
     internal bool Fits(int width) =>
-        Words?.HasShape(Classes, Window.Length * width) == true && Kinds?.HasShape(Classes, 2 * width) == true && Words.IsInRange() && Kinds.IsInRange();
+        Words?.HasShape(Classes, Window.Length * width) == true && Kinds?.HasShape(Classes, 2 * width) == true && Words.IsInRange() && Kinds.IsInRange()
+        && (Tasks is null || (Tasks.HasShape(2, 2 * width) && Tasks.IsInRange()));
 }

@@ -10,7 +10,7 @@ namespace Mesh.Pools.Questions;
 /// <param name="folder">Null: nothing is kept.</param>
 public sealed class ProfileFolder(string? folder)
 {
-    private const int Version = 6, MaxBytes = 16 << 20;
+    private const int Version = 8, MaxBytes = 16 << 20;
 
     /// <param name="identity">See <see cref="ExampleRoll.IdentityOf"/>.</param>
     internal ReaderProfile? Find(ExpertId reader, string identity)

@@ -6,7 +6,9 @@ namespace Mesh.Training.Conversations;
 
 /// <summary>A message whose structure is known, because it was put together from its parts.</summary>
 /// <param name="Roles">One for each character of <paramref name="Text"/>.</param>
-public sealed record MadeMessage(string Text, MessageKind Kind, IReadOnlyList<WordRole> Roles);
+/// <param name="Kind">Null: it only teaches <paramref name="IsTask"/>.</param>
+/// <param name="IsTask">See <see cref="MessageMap.Tasks"/>. Null: it teaches nothing of that.</param>
+public sealed record MadeMessage(string Text, MessageKind? Kind, IReadOnlyList<WordRole> Roles, bool? IsTask = null);
 
 /// <summary>Puts messages together from a mesh's own questions and the <see cref="Wordings"/>. The same questions give the same messages.</summary>
 /// <param name="questions">Single questions of any fields; may be empty.</param>
@@ -20,12 +22,14 @@ public sealed partial class MessageMaker(IEnumerable<string> questions)
     private readonly StringBuilder _text = new();
     private readonly List<WordRole> _roles = [];
 
-    /// <summary>Each follow-up, statement and single question of the wordings once, and up to so many messages made of questions.</summary>
+    /// <summary>Each follow-up, statement, single question and task of the wordings once, and up to so many messages made of questions.</summary>
     public List<MadeMessage> Make(int count) =>
     [
-        .. Wordings.FollowUps.Select(text => Plain(Typed(text), MessageKind.FollowUp)),
-        .. Wordings.Before.Concat(Wordings.After).Select(text => Plain(Typed(text), MessageKind.Statement)),
+        .. Wordings.FollowUps.Select(text => Plain(Typed(text), MessageKind.FollowUp) with { IsTask = text.EndsWith('?') ? false : null }),
+        .. Wordings.Before.Concat(Wordings.After).Select(text => Plain(Typed(text), MessageKind.Statement) with { IsTask = false }),
         .. Wordings.Single.Select(text => Plain(text, MessageKind.Question)),
+        .. Wordings.Tasks.Select(text => Clause(text, isTask: true)),
+        .. Wordings.NoTasks.Select(text => Clause(text, isTask: false)),
         .. Enumerable.Range(0, count).Select(i => (i % 10) switch
         {
             0 => Plain(Typed(Question()), MessageKind.Question),
@@ -52,6 +56,13 @@ public sealed partial class MessageMaker(IEnumerable<string> questions)
     private static partial Regex Pieces { get; }
 
     private static MadeMessage Plain(string text, MessageKind kind) => new(text, kind, new WordRole[text.Length]);
+
+    /// <summary>As <see cref="MessageCuts.Clauses"/> gives it.</summary>
+    private static MadeMessage Clause(string text, bool isTask)
+    {
+        var open = text.TrimEnd(':', ',');
+        return new(open, null, new WordRole[open.Length], isTask);
+    }
 
     private static string Lower(string text) => text is ['I', ' ' or '\'', ..] ? text : char.ToLowerInvariant(text[0]) + text[1..];
 

@@ -7,7 +7,7 @@ namespace Mesh.Training.Conversations;
 /// <summary>Fits a <see cref="MessageMap"/> to the reader's states over <see cref="MadeMessage"/>s. The same messages give the same map.</summary>
 public sealed class MessageTrainer
 {
-    private const double WordPenalty = 0.01, KindPenalty = 0.03;
+    private const double WordPenalty = 0.01, KindPenalty = 0.03, TaskPenalty = 0.03;
     private const int Steps = 60, Folds = 5;
 
     /// <summary>Most words stand in the middle of a sentence, and one in so many of those teaches enough.</summary>
@@ -19,7 +19,7 @@ public sealed class MessageTrainer
     /// <summary>A reader must give so many of the held-out messages their kind, and so many of the questions. Otherwise it would do more harm than good.</summary>
     private const double MinRight = 0.65, MinQuestionsRight = 0.9;
 
-    private readonly List<(float[] Features, int Class)> _words = [], _kinds = [];
+    private readonly List<(float[] Features, int Class)> _words = [], _kinds = [], _tasks = [];
     private int _seen;
 
     /// <summary>Of the messages that the last <see cref="Fit"/> held out, the share that got their kind. Each kind counts the same.</summary>
@@ -28,7 +28,11 @@ public sealed class MessageTrainer
     /// <param name="text">The tokens of the message, one for each of <see cref="TextStates.Tokens"/>.</param>
     public void Add(MadeMessage message, TextStates states, ReadOnlySpan<int> text, IVocabulary vocabulary)
     {
-        _kinds.Add((states.Summary(), (int)message.Kind));
+        if (message.IsTask is { } isTask)
+            _tasks.Add((states.Summary(), isTask ? 1 : 0));
+        if (message.Kind is not { } kind)
+            return;
+        _kinds.Add((states.Summary(), (int)kind));
         // Tokenizers add and drop spaces, so places are counted without them.
         var roles = message.Roles.Where((_, i) => !char.IsWhiteSpace(message.Text[i])).ToList();
         foreach (var word in Word.In(text, vocabulary))
@@ -51,7 +55,7 @@ public sealed class MessageTrainer
         Right = right.Values.Sum() / MessageMap.Classes;
         return Right < MinRight || right.GetValueOrDefault(MessageKind.Question) < MinQuestionsRight
             ? null
-            : new(Fitted(_words, 0, WordPenalty), Fitted(_kinds, 0.5, KindPenalty));
+            : new(Fitted(_words, 0, WordPenalty), Fitted(_kinds, 0.5, KindPenalty)) { Tasks = FitTasks(cancellationToken) };
 
         LinearMap Fitted(List<(float[], int)> rows, double balance, double penalty)
         {
@@ -59,5 +63,16 @@ public sealed class MessageTrainer
             regression.Fit(penalty, cancellationToken, Steps);
             return regression.ToMap();
         }
+    }
+
+    /// <summary>It is fitted to the wordings alone, so it is the same for every mesh with this reader.</summary>
+    /// <returns>Null where no task was added.</returns>
+    public LinearMap? FitTasks(CancellationToken cancellationToken)
+    {
+        if (!_tasks.Exists(row => row.Class == 1))
+            return null;
+        var regression = new LogisticRegression(_tasks, 2, 1);
+        regression.Fit(TaskPenalty, cancellationToken, Steps);
+        return regression.ToMap();
     }
 }

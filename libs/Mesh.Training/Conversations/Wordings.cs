@@ -36,6 +36,12 @@ public static class Wordings
     /// <summary>What people say before several questions.</summary>
     internal static IReadOnlyList<string> Openings => Sections["openings"];
 
+    /// <summary>Tasks whose material is another text of the message.</summary>
+    internal static IReadOnlyList<string> Tasks => Sections["tasks"];
+
+    /// <summary>What looks like one of <see cref="Tasks"/>, but only introduces questions, or asks for something that needs no material.</summary>
+    internal static IEnumerable<string> NoTasks => Openings.Concat(Sections["introductions"]).Concat(Sections["orders"]).Concat(Questions);
+
     private static Dictionary<string, List<string>> Read()
     {
         using var reader = new StreamReader(typeof(Wordings).Assembly.GetManifestResourceStream("wordings.txt")!);

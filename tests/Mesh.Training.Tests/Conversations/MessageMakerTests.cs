@@ -11,7 +11,7 @@ public sealed class MessageMakerTests
         var messages = new MessageMaker(questions).Make(2000);
         Assert.All(messages, message => Assert.Equal(message.Text.Length, message.Roles.Count));
         Assert.Equal([0, 1, 2], messages.Select(message => message.Roles.Count(role => role == WordRole.First)).Distinct().Order());
-        Assert.Equal(Enum.GetValues<MessageKind>(), messages.Select(message => message.Kind).Distinct().Order());
+        Assert.Equal(Enum.GetValues<MessageKind>(), messages.Select(message => message.Kind).OfType<MessageKind>().Distinct().Order());
     }
 
     [Fact]
