@@ -4,7 +4,7 @@ namespace AppHost;
 
 internal static class Help
 {
-    private static readonly string Command = Installation.Folder is null ? "dotnet run --project AppHost [-- [settings] [--verbose]]" : "mesh up [settings] [--verbose]";
+    private static readonly string Command = Installation.Folder is null ? "dotnet run --project AppHost [-- [models] [settings] [--verbose]]" : "mesh up [models] [settings] [--verbose]";
     private static readonly string Keys = Installation.Folder is { } folder ? $"dotnet {Path.Combine(folder, "Router.Api.dll")} keys" : "dotnet run --project Router.Api -- keys";
 
     public static string Text { get; } = $"""
@@ -13,6 +13,7 @@ internal static class Help
           {Command}
 
         Options:
+          --models X   Run these models, as Mesh__Models does. A path or name alone means the same: model.gguf, hf:OWNER/REPO.
           --verbose    Show the logs of all services. The dashboard always has them.
           -h, --help   Show this help.
 

@@ -34,6 +34,7 @@ internal static class MeshApplication
 
     public static IDistributedApplicationBuilder CreateBuilder(string[] args)
     {
+        var settings = Arguments.Read(args);
         // The services and the sidecar are started as "dotnet", which need not be in PATH where the tool is installed.
         if (Installation.Folder is not null && Path.GetDirectoryName(ChildRun.Dotnet) is { Length: > 0 } runtime)
             Environment.SetEnvironmentVariable("PATH", $"{runtime}{Path.PathSeparator}{Environment.GetEnvironmentVariable("PATH")}".TrimEnd(Path.PathSeparator));
@@ -41,7 +42,7 @@ internal static class MeshApplication
         OrphanGuard.Start();
         var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions
         {
-            Args = [.. Defaults, OwnFolder, .. Installed, .. args.Select(Verbosity.AsSetting)],
+            Args = [.. Defaults, OwnFolder, .. Installed, .. settings],
             AssemblyName = typeof(MeshApplication).Assembly.GetName().Name,
         });
         // The end of AppHost is the end of everything it started.
@@ -82,7 +83,7 @@ internal static class MeshApplication
             foreach (var spec in ModelCatalog.Read(mesh.Models, Environment.CurrentDirectory).Where(s => ModelName.IsOfHub(s.ModelPath)))
                 HubName.Parse(spec.ModelPath);
             foreach (var notice in ModelCatalog.Notices(mesh.Models, Environment.CurrentDirectory))
-                Console.WriteLine(notice);
+                Console.WriteLine(PlainText.Of(notice));
         }
         catch (Exception fault) when (fault is CatalogException or HubException)
         {

@@ -30,7 +30,7 @@ internal sealed class LogLines(TimeProvider time) : ConsoleFormatter(FormatterNa
         output.Write(Environment.NewLine);
     }
 
-    private static string OneLine(string text) => text.ReplaceLineEndings(" ");
+    private static string OneLine(string text) => PlainText.OfLines(text.ReplaceLineEndings(" "));
 
     private static string Level(LogLevel level) => level switch
     {

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Settings;
 using Mesh.Platform.Network;
 using Mesh.Platform.Paths;
+using Mesh.Platform.Status;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -56,14 +57,14 @@ public static class Service
     private static int Fail(IReadOnlyList<string> lines)
     {
         foreach (var line in lines)
-            Console.Error.WriteLine(line);
+            Console.Error.WriteLine(PlainText.OfLines(line));
         return 1;
     }
 
     private static int Refuse(IReadOnlyList<string> lines)
     {
         foreach (var line in lines)
-            Console.Error.WriteLine(SettingException.LinePrefix + line);
+            Console.Error.WriteLine(SettingException.LinePrefix + PlainText.OfLines(line));
         return SettingException.ExitCode;
     }
 }

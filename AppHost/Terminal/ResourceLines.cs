@@ -113,6 +113,6 @@ internal sealed class ResourceLines(
         if (screen.IsStopping || Array.IndexOf(_resources, resource) is not (>= 0 and var index))
             return;
         var name = resource.Name.PadRight(_resources.Max(r => r.Name.Length));
-        screen.Write(_colour ? $"\e[{Colours[index % Colours.Length]}m{name} |\e[0m {line}" : $"{name} | {line}");
+        screen.Write(_colour ? $"\e[{Colours[index % Colours.Length]}m{name} |\e[0m " : $"{name} | ", line);
     }
 }

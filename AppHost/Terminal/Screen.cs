@@ -1,3 +1,5 @@
+using Mesh.Platform.Status;
+
 namespace AppHost.Terminal;
 
 /// <summary>The one console that everything writes to, a line at a time.</summary>
@@ -18,12 +20,15 @@ internal sealed class Screen(TimeProvider time)
 
     public bool IsStopping => Volatile.Read(ref _stopping) != 0;
 
-    public void Write(string line)
+    public void Write(string line) => Write("", line);
+
+    /// <param name="prefix">AppHost's own, which may have a colour.</param>
+    public void Write(string prefix, string line)
     {
         lock (_gate)
         {
             ShowStatus("");
-            Console.WriteLine(line);
+            Console.WriteLine(prefix + PlainText.OfLines(line));
             _newest = time.GetTimestamp();
         }
     }
@@ -33,7 +38,8 @@ internal sealed class Screen(TimeProvider time)
     {
         lock (_gate)
         {
-            text = IsStopping ? "" : text.Length <= StatusWidth ? text : $"{text[..(StatusWidth - 3)]}...";
+            text = IsStopping ? "" : PlainText.Of(text);
+            text = text.Length <= StatusWidth ? text : $"{text[..(StatusWidth - 3)]}...";
             if (IsTerminal && text != _status)
                 Console.Write($"\r{text.PadRight(_status.Length)}\r");
             _status = text;

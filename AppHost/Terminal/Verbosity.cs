@@ -9,9 +9,6 @@ internal sealed record Verbosity(bool IsVerbose, bool ShowsLogs)
 {
     private const string Setting = "Mesh:Verbose";
 
-    /// <summary>.NET's configuration would take the next argument as the value of a bare <c>--verbose</c>.</summary>
-    public static string AsSetting(string argument) => argument == "--verbose" ? $"--{Setting}=true" : argument;
-
     /// <exception cref="DistributedApplicationException">The setting is not a Boolean.</exception>
     public static Verbosity Read(IConfiguration configuration)
     {

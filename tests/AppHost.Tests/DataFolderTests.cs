@@ -35,6 +35,15 @@ public sealed class DataFolderTests : IDisposable
         Assert.Equal(All, File.GetUnixFileMode(_folder));
     }
 
+    [SkippableFact]
+    public void A_full_disk_is_named_and_the_folder_stays_free()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "Only Linux has a device that is always full.");
+        File.CreateSymbolicLink(Path.Combine(_folder, "space-check"), "/dev/full");
+        Assert.Contains("No space left", Assert.Throws<DistributedApplicationException>(() => DataFolder.Hold(_folder)).Message);
+        DataFolder.Hold(_folder).Dispose();
+    }
+
     [Fact]
     public void A_file_in_its_place_is_named()
     {

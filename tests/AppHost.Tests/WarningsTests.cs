@@ -32,5 +32,5 @@ public sealed class WarningsTests
     [Theory]
     [InlineData("--Mesh:Port=1", false, false), InlineData("--verbose", true, true), InlineData("--Logging:LogLevel:Default=Debug", false, true)]
     public void Logs_are_shown_with_verbose_and_to_a_user_who_sets_a_level(string argument, bool isVerbose, bool showsLogs) => Assert.Equal(
-        new Verbosity(isVerbose, showsLogs), Verbosity.Read(new ConfigurationBuilder().AddCommandLine([Verbosity.AsSetting(argument), "--Mesh:Data=a"]).Build()));
+        new Verbosity(isVerbose, showsLogs), Verbosity.Read(new ConfigurationBuilder().AddCommandLine(Starting.Arguments.Read([argument, "--Mesh:Data=a"])).Build()));
 }

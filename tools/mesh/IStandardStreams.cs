@@ -14,6 +14,9 @@ internal interface IStandardStreams
     /// <summary>The next key, without an echo.</summary>
     Task<ConsoleKeyInfo> ReadKeyAsync(CancellationToken cancellationToken);
 
+    /// <summary>Asks the terminal to put marks around pasted text (bracketed paste), or to stop that.</summary>
+    void MarkPastes(bool isOn);
+
     /// <summary>Until the result is disposed, Ctrl+C calls this and does nothing else.</summary>
     IDisposable OnInterrupt(Action interrupt);
 }

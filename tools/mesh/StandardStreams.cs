@@ -31,6 +31,13 @@ internal sealed partial class StandardStreams : IStandardStreams
         return key;
     }
 
+    public void MarkPastes(bool isOn)
+    {
+        // Windows hands keys to a console program, and no marks.
+        if (!OperatingSystem.IsWindows() && Environment.GetEnvironmentVariable("TERM") != "dumb" && (IsOutputTerminal || !Console.IsErrorRedirected))
+            (IsOutputTerminal ? Console.Out : Console.Error).Write(isOn ? "\e[?2004h" : "\e[?2004l");
+    }
+
     public IDisposable OnInterrupt(Action interrupt) => PosixSignalRegistration.Create(PosixSignal.SIGINT, signal =>
     {
         signal.Cancel = true;

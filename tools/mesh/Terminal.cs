@@ -1,3 +1,4 @@
+using Mesh.Platform.Status;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Verbs;
 using Spectre.Console;
@@ -19,7 +20,7 @@ internal sealed record Terminal(IAnsiConsole Out, IAnsiConsole Error, bool IsInt
     public long Now => Clock.GetUtcNow().ToUnixTimeSeconds();
 
     /// <summary>A line of the result as it is: JSON, notes and hashes are not wrapped.</summary>
-    public void Print(string line) => Out.Profile.Out.Writer.WriteLine(line);
+    public void Print(string line) => Out.Profile.Out.Writer.WriteLine(PlainText.OfLines(line));
 
     /// <summary>A line for people, beside the result. Text of others comes through <see cref="Plain"/>.</summary>
     public void Say(FormattableString line) => Error.MarkupLine(Plain.Markup(line));

@@ -4,7 +4,9 @@ using Mesh.Platform.Files;
 
 namespace Mesh.Platform.Catalog;
 
-/// <summary>The file of <c>--examples</c>: a question per line, a JSON array, or JSON Lines. In JSON a question is a string, or an object with a <c>question</c>.</summary>
+/// <summary>
+/// The file of <c>--examples</c>: <see cref="QuestionLines"/>, a JSON array, or JSON Lines. In JSON a question is a string, or an object with a <c>question</c>.
+/// </summary>
 public static class ExamplesFile
 {
     /// <exception cref="CatalogException">It cannot be read or breaks a rule; the message names the file and the cause.</exception>
@@ -26,17 +28,32 @@ public static class ExamplesFile
     /// <summary>A plain question may begin with a bracket too, so only the file's name makes it an error that something is not JSON.</summary>
     private static string?[] QuestionsOf(string text, string path)
     {
-        var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        JsonElement[] values = Parse(text) is { ValueKind: JsonValueKind.Array } array ? [.. array.EnumerateArray()] : [.. lines.Select(Parse)];
-        if (Array.FindIndex(values, value => value.ValueKind == JsonValueKind.Undefined) is not (>= 0 and var plain))
+        var lines = QuestionLines.Content(text);
+        JsonElement[] values = Parse(string.Join('\n', lines)) is { ValueKind: JsonValueKind.Array } array ? [.. array.EnumerateArray()] : [.. lines.Select(Parse)];
+        // A table of one column may have quotes around each line, and around its heading.
+        var isTable = Path.GetExtension(path).ToLowerInvariant() is ".csv" or ".tsv";
+        var plain = isTable ? 0 : Array.FindIndex(values, value => value.ValueKind == JsonValueKind.Undefined);
+        if (plain < 0)
             return [.. values.Select((value, i) => QuestionOf(value)
                 ?? throw Wrong(path, $"has an entry that is neither a string nor an object with a 'question' (number {i + 1})."))];
         return Path.GetExtension(path).ToLowerInvariant() switch
         {
             ".json" => throw Wrong(path, "is not a valid JSON array."),
             ".jsonl" => throw Wrong(path, $"has a line that is not valid JSON (number {plain + 1})."),
-            _ => lines,
+            _ => LinesOf(lines, path, isTable),
         };
+    }
+
+    private static string[] LinesOf(string[] lines, string path, bool isTable)
+    {
+        try
+        {
+            return QuestionLines.Questions(lines, isTable);
+        }
+        catch (InvalidDataException fault)
+        {
+            throw Wrong(path, fault.Message);
+        }
     }
 
     private static string? QuestionOf(JsonElement value)

@@ -107,6 +107,16 @@ public sealed class ChatCommandTests(ThinkingModel thinking) : IClassFixture<Thi
     }
 
     [Fact]
+    public async Task A_paste_of_several_lines_is_one_question_and_no_command()
+    {
+        var streams = new ScriptedStreams("See \e[200~a\r\nb\r/bye\b\e[201~!\r\e[200~/usr\r\"\"\"\e[201~\r\e[200~\"\"\"Doc\"\"\"\rx\r\e[201~\r\e[2 keys\r");
+        await ChatAsync(streams);
+        Assert.Equal(4, Prompts.Length);
+        Assert.Matches("(?s)\nSee a\nb\n/bye!<.*\n/usr\n\"\"\"<.*\n\"\"\"Doc\"\"\"\nx<.*\n\\[2 keys<", Prompts[3]);
+        Assert.Equal([true, false], streams.PasteMarks);
+    }
+
+    [Fact]
     public async Task A_line_can_be_edited_recalled_and_given_up()
     {
         await ChatAsync(new("wrong\x03" + "tree😀\b←←←h\r/clear\r↑↑ more junk\x17words\r"));

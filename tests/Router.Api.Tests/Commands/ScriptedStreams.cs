@@ -26,6 +26,10 @@ internal sealed class ScriptedStreams(string keys = "") : IStandardStreams, IDis
         return Task.FromResult(new ConsoleKeyInfo(key == ConsoleKey.None ? typed : '\0', key, false, false, false));
     }
 
+    public List<bool> PasteMarks { get; } = [];
+
+    public void MarkPastes(bool isOn) => PasteMarks.Add(isOn);
+
     public IDisposable OnInterrupt(Action interrupt)
     {
         _interrupt = interrupt;

@@ -26,6 +26,19 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
     /// <returns>The exit code of the last question.</returns>
     public async Task<int> RunAsync(string model, CancellationToken cancellationToken)
     {
+        terminal.Streams.MarkPastes(true);
+        try
+        {
+            return await TalkAsync(model, cancellationToken);
+        }
+        finally
+        {
+            terminal.Streams.MarkPastes(false);
+        }
+    }
+
+    private async Task<int> TalkAsync(string model, CancellationToken cancellationToken)
+    {
         using var interrupts = terminal.Streams.OnInterrupt(() => _step?.Cancel());
         Screen.WriteLine($"Chatting with {Plain.Of(model)}. Type /help for help, /bye to exit.");
         var code = ExitCode.Ok;
@@ -74,11 +87,13 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
                     Screen.WriteLine(Help);
                     break;
                 // A path, as in "/etc/hosts is what?", is no command.
-                case ['/', .. var rest] when rest.Split(' ')[0].All(char.IsAsciiLetter):
+                case ['/', .. var rest] when !rest.Contains('\n') && rest.Split(' ')[0].All(char.IsAsciiLetter):
                     Screen.WriteLine($"Unknown command '/{Plain.Of(rest)}'. Type /help for the commands.");
                     break;
                 case var text:
-                    var question = text.StartsWith(Quotes, StringComparison.Ordinal) ? await ReadLinesAsync(text[Quotes.Length..], cancellationToken) : line;
+                    // Pasted code may begin with a docstring.
+                    var isOpened = text.StartsWith(Quotes, StringComparison.Ordinal) && (!text.Contains('\n') || text.AsSpan(..^1).Count(Quotes) == 1);
+                    var question = isOpened ? await ReadLinesAsync(text[Quotes.Length..], cancellationToken) : line.TrimEnd('\n');
                     if (question?.Length >= TextFile.MostBytes)
                         throw ToolException.Usage($"The message is too long: it must have fewer than {TextFile.MostBytes} characters.");
                     if (question is null || !string.IsNullOrWhiteSpace(question))

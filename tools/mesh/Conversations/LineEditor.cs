@@ -10,6 +10,12 @@ internal sealed class LineEditor(IStandardStreams streams, IAnsiConsole screen, 
 {
     private const int MaxHistory = 100;
 
+    /// <summary>What a terminal sends around pasted text.</summary>
+    private const string PasteStart = "\e[200~", PasteEnd = "\e[201~";
+
+    /// <summary>Keys that were read to see whether they are a mark, and are none.</summary>
+    private readonly Queue<ConsoleKeyInfo> _readAhead = [];
+
     private readonly List<string> _history = [];
     private readonly StringBuilder _line = new();
     private int _cursor;
@@ -26,7 +32,12 @@ internal sealed class LineEditor(IStandardStreams streams, IAnsiConsole screen, 
         {
             for (var recalled = _history.Count; ;)
             {
-                var key = await streams.ReadKeyAsync(cancellationToken);
+                var key = await NextKeyAsync(cancellationToken);
+                if (await BeginsAsync(key, PasteStart, cancellationToken))
+                {
+                    Insert(prompt, await ReadPasteAsync(cancellationToken));
+                    continue;
+                }
                 if (key.KeyChar is '\r' or '\n')
                     return Remember(_line.ToString());
                 if (key.KeyChar == '\x04' && _line.Length == 0)
@@ -38,7 +49,7 @@ internal sealed class LineEditor(IStandardStreams streams, IAnsiConsole screen, 
                     Draw(prompt);
                 }
                 else if (key.KeyChar == '\t' || !char.IsControl(key.KeyChar))
-                    Insert(prompt, char.IsHighSurrogate(key.KeyChar) ? $"{key.KeyChar}{(await streams.ReadKeyAsync(cancellationToken)).KeyChar}" : $"{key.KeyChar}");
+                    Insert(prompt, char.IsHighSurrogate(key.KeyChar) ? $"{key.KeyChar}{(await NextKeyAsync(cancellationToken)).KeyChar}" : $"{key.KeyChar}");
                 else if (Edit(key))
                     Draw(prompt);
             }
@@ -48,6 +59,38 @@ internal sealed class LineEditor(IStandardStreams streams, IAnsiConsole screen, 
             Echo(_line.ToString(_cursor, _line.Length - _cursor));
             Writer.WriteLine();
         }
+    }
+
+    private Task<ConsoleKeyInfo> NextKeyAsync(CancellationToken cancellationToken) =>
+        _readAhead.TryDequeue(out var key) ? Task.FromResult(key) : streams.ReadKeyAsync(cancellationToken);
+
+    /// <summary>Reads the rest of the mark, if this key begins it.</summary>
+    private async Task<bool> BeginsAsync(ConsoleKeyInfo first, string mark, CancellationToken cancellationToken)
+    {
+        // .NET takes an escape and one more character at the end of what it has read for a key with Alt.
+        var at = first.KeyChar == mark[0] ? 1 : first is { KeyChar: '[', Modifiers: ConsoleModifiers.Alt } ? 2 : 0;
+        if (at == 0)
+            return false;
+        var read = new List<ConsoleKeyInfo>();
+        for (; at < mark.Length; at++)
+        {
+            read.Add(await NextKeyAsync(cancellationToken));
+            if (read[^1].KeyChar == mark[at])
+                continue;
+            read.ForEach(_readAhead.Enqueue);
+            return false;
+        }
+        return true;
+    }
+
+    /// <summary>Its line breaks are text, and no key in it edits.</summary>
+    private async Task<string> ReadPasteAsync(CancellationToken cancellationToken)
+    {
+        var text = new StringBuilder();
+        for (var key = await NextKeyAsync(cancellationToken); !await BeginsAsync(key, PasteEnd, cancellationToken); key = await NextKeyAsync(cancellationToken))
+            if (text.Length < maxLength && (key.KeyChar is '\r' or '\n' or '\t' || !char.IsControl(key.KeyChar)))
+                text.Append(key.KeyChar);
+        return text.Replace("\r\n", "\n").Replace('\r', '\n').ToString();
     }
 
     private string Remember(string line)
@@ -115,6 +158,19 @@ internal sealed class LineEditor(IStandardStreams streams, IAnsiConsole screen, 
     }
 
     private void Echo(string text)
+    {
+        foreach (var (i, line) in text.Split('\n').Index())
+        {
+            if (i > 0)
+            {
+                Writer.WriteLine();
+                _place = (_place.Row + 1, 0);
+            }
+            EchoInRow(line);
+        }
+    }
+
+    private void EchoInRow(string text)
     {
         var (shown, width) = (text.Replace('\t', ' '), screen.Profile.Width);
         foreach (var rune in shown.EnumerateRunes())

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text;
+using Mesh.Platform.Status;
 using Spectre.Console;
 
 namespace Mesh.Tool.Governance;
@@ -12,16 +12,7 @@ internal static class Plain
 {
     private const int MaxNamed = 8;
 
-    public static string Of(string? text)
-    {
-        var plain = new StringBuilder();
-        foreach (var rune in (text ?? "").EnumerateRunes())
-            if (Rune.GetUnicodeCategory(rune) is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator)
-                plain.Append(CultureInfo.InvariantCulture, $"\\u{rune.Value:x4}");
-            else
-                plain.Append(rune);
-        return plain.ToString();
-    }
+    public static string Of(string? text) => PlainText.Of(text);
 
     /// <summary>Short enough for one line, however many there are.</summary>
     public static string Some(string[] names) => string.Join(", ", names.Take(MaxNamed)) + (names.Length > MaxNamed ? $" and {names.Length - MaxNamed} more" : "");

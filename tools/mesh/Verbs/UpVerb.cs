@@ -14,9 +14,9 @@ internal static class UpVerb
 
     public static Command Create(Terminal terminal)
     {
-        var command = new Verb("up", "Start the mesh on this machine.", "mesh up")
+        var command = new Verb("up", "Start the mesh on this machine.", "mesh up model.gguf")
         {
-            TreatUnmatchedTokensAsErrors = false, // settings, which AppHost knows
+            TreatUnmatchedTokensAsErrors = false, // models and settings, which AppHost knows
             HandlesInterrupt = true,
         };
         command.Options.Add(new HelpOption { Action = new AppHostHelp() });

@@ -40,6 +40,8 @@ public sealed class ExpertFilesTests : ServedTests
             (Entry, "absent.gguf", "does not exist"), (Entry, Checkout.Model("unix"), "is not an adapter"), (Entry, Path.Combine(Checkout.Root, "README.md"), "GGUF"),
             ("preset:qwen2.5", "/a.gguf", "a single file"), ("hf:ada/tiny", "/a.gguf", "a single file"), ("hf:tiny", "/a.gguf", "not a valid model name"),
             ("hf.co/ada/tiny", "/a.gguf", "a single file"), ("https://other.example/a.gguf", "/a.gguf", "not an address of the hub"),
+            ("absent.gguf", "/a.gguf", "does not exist"), (Checkout.Root, "/a.gguf", "is a folder"), (Path.Combine(Checkout.Root, "README.md"), "/a.gguf", "GGUF"),
+            (Path.Combine(Checkout.Root, "models", "smollm2", "unix.gguf"), "/a.gguf", "adapter"),
         ];
         foreach (var (model, adapter, said) in wrong)
         {

@@ -1,8 +1,10 @@
+using System.Security.Cryptography;
 using Mesh.Ensemble;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Operations;
 using Mesh.Ledger.Signing;
+using Mesh.Testing;
 using Mesh.Tool.Tests.Governance;
 
 namespace Mesh.Tool.Tests.Verbs.Governance;
@@ -82,18 +84,31 @@ public sealed class ProposeVerbTests : ServedTests
     public async Task A_gate_file_is_uploaded_first_and_named_by_its_hash()
     {
         var file = Path.Combine(Mesh.Data, "gate.json");
-        await File.WriteAllTextAsync(file, "{}");
+        File.Copy(Path.Combine(Checkout.Root, "models", "gate.json"), file);
         var hash = await ProposeAsync("gate", file);
-        Assert.Equal("44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a", Assert.IsType<SetGate>(Mesh.State.Proposals[hash].Act.Operation).Hash);
+        Assert.Equal(Convert.ToHexStringLower(SHA256.HashData(await File.ReadAllBytesAsync(file))), Assert.IsType<SetGate>(Mesh.State.Proposals[hash].Act.Operation).Hash);
         Assert.Equal(ExitCode.Usage, (await Cli.RunAsync("propose", "gate", "--as", "eve", "--reason", "x")).Code);
         Assert.Equal(ExitCode.Usage, (await Cli.RunAsync("propose", "gate", file + ".absent", "--as", "eve", "--reason", "x")).Code);
+    }
+
+    [Theory, InlineData(""), InlineData("{}"), InlineData("null"), InlineData("a gate")]
+    public async Task A_file_that_is_no_gate_is_neither_proposed_nor_signed(string text)
+    {
+        var file = Path.Combine(Mesh.Data, "gate.json");
+        await File.WriteAllTextAsync(file, text);
+        foreach (var ran in new[] { await Cli.RunAsync("propose", "gate", file, "--as", "eve", "--reason", "x"), await Cli.RunAsync("sign", file, "--as", "sam") })
+        {
+            Assert.Equal(ExitCode.Usage, ran.Code);
+            Assert.Contains("is not a valid gate file", ran.Error.ReplaceLineEndings(" "));
+        }
+        Assert.Empty(Mesh.State.Proposals);
     }
 
     [Fact]
     public async Task A_signers_note_over_a_gate_file_goes_with_it()
     {
         var file = Path.Combine(Mesh.Data, "gate.json");
-        await File.WriteAllTextAsync(file, "{}");
+        File.Copy(Path.Combine(Checkout.Root, "models", "gate.json"), file);
         var signed = await Cli.RunAsync("sign", file, "--as", "sam");
         var note = Path.Combine(Mesh.Data, "gate.note");
         await File.WriteAllTextAsync(note, signed.Output);

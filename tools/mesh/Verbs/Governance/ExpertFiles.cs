@@ -11,11 +11,11 @@ namespace Mesh.Tool.Verbs.Governance;
 /// <summary>The files of a proposed expert, as people vote on them. What is wrong is said before anybody is asked.</summary>
 internal static class ExpertFiles
 {
-    public static string ModelOf(string given)
+    public static string ModelOf(string given, Terminal terminal)
     {
         var endpoint = Environment.GetEnvironmentVariable(HubAddress.EndpointVariable);
         if (!ModelName.Is(given) && !HubAddress.Is(given, endpoint))
-            return given;
+            return Checked(given, terminal);
         try
         {
             return Preset.ModelsOf(HubAddress.ToName(given, endpoint)) is [{ File: not null } name]
@@ -33,7 +33,7 @@ internal static class ExpertFiles
     {
         if (!File.Exists(adapter.Path))
         {
-            if (!Path.IsPathRooted(adapter.Path) && adapter.Path is not (['\\', ..] or [_, ':', ..]))
+            if (!IsAbsolute(adapter.Path))
                 throw ToolException.Usage($"The adapter '{adapter.Path}' does not exist.");
             terminal.Say($"The adapter '{adapter.Path}' is not on this machine. It is proposed without a hash: workers load whatever they have at that path.");
             return adapter;
@@ -49,4 +49,34 @@ internal static class ExpertFiles
             throw ToolException.Usage(fault.Message);
         }
     }
+
+    /// <summary>A file on this machine is read as a worker reads it.</summary>
+    private static string Checked(string path, Terminal terminal)
+    {
+        if (Directory.Exists(path))
+            throw ToolException.Usage($"'{path}' is a folder. Name a GGUF file.");
+        if (!File.Exists(path))
+        {
+            if (!IsAbsolute(path))
+                throw ToolException.Usage($"The model '{path}' does not exist. For a file that only the workers have, give its absolute path there.");
+            terminal.Say($"The model '{path}' is not on this machine, so it was not checked.");
+            return path;
+        }
+        try
+        {
+            LlamaModel.Inspect(new() { Id = ExpertId.FromText("proposed"), ModelPath = Path.GetFullPath(path), GpuLayers = 0 }, new());
+        }
+        catch (ModelLoadException fault) when (fault.NeededBytes > 0)
+        {
+            // The workers may have more memory than this machine.
+        }
+        catch (ModelLoadException fault)
+        {
+            throw ToolException.Usage(fault.Message);
+        }
+        return Path.GetFullPath(path);
+    }
+
+    /// <summary>On any system, since the workers' may be another.</summary>
+    private static bool IsAbsolute(string path) => Path.IsPathRooted(path) || path is ['\\', ..] or [_, ':', ..];
 }

@@ -62,7 +62,7 @@ internal static class ProposeExperts
         ProposalFlow.Attach(command, terminal, arguments => new AdmitExpert(new()
         {
             Id = arguments.GetValue(name),
-            ModelPath = ExpertFiles.ModelOf(arguments.GetValue(model)!),
+            ModelPath = ExpertFiles.ModelOf(arguments.GetValue(model)!, terminal),
             Adapters = [.. (arguments.GetValue(adapters) ?? []).Select(adapter => ExpertFiles.Pin(adapter, terminal))],
             Threads = arguments.GetValue(threads),
             GpuLayers = arguments.GetValue(layers) ?? ExpertSpec.FittingLayers,

@@ -9,8 +9,6 @@ namespace Mesh.Tool.Verbs.Governance;
 /// <summary>Changes of how answers are mixed.</summary>
 internal static class ProposeRouting
 {
-    private const int MostArtifactBytes = 1 << 20;
-
     public static Command Ensemble(Terminal terminal)
     {
         var command = new Verb("ensemble", "Change how experts are mixed.", "mesh propose ensemble --k 3 --evidence-decay 0.9 --reason 'faster, and as good'");
@@ -52,7 +50,7 @@ internal static class ProposeRouting
     /// <returns>The file's name among the artifacts, its SHA-256.</returns>
     private static async Task<string> UploadAsync(string path, ProposalContext context)
     {
-        var bytes = Files.ReadBytes(path, MostArtifactBytes);
+        var bytes = GateFiles.Read(path);
         var hash = Convert.ToHexStringLower(SHA256.HashData(bytes));
         if (context.IsDryRun)
             return hash;

@@ -17,7 +17,7 @@ internal static class SignVerb
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
-            var bytes = Files.ReadBytes(arguments.GetValue(file)!, 1 << 20);
+            var bytes = GateFiles.Read(arguments.GetValue(file)!);
             using var key = keys.Load(arguments);
             var of = await MeshNames.FindAsync(arguments.GetValue(name), mesh, arguments, cancellationToken);
             terminal.Out.Profile.Out.Writer.Write(SignedAct.Sign(new ArtifactStatement(of, Convert.ToHexStringLower(SHA256.HashData(bytes))), key).Note.ToString());

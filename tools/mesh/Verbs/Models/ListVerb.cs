@@ -4,6 +4,7 @@ using Mesh.Hub.Presets;
 using Mesh.Hub.Progress;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
+using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Verbs.Models;
 
@@ -34,6 +35,6 @@ internal static class ListVerb
             terminal.Say($"No models have been downloaded. `mesh models pull hf:OWNER/REPO` downloads one.");
         var width = models.Select(m => m.Name.Length).DefaultIfEmpty().Max();
         foreach (var model in models)
-            terminal.Print($"{model.Name.PadRight(width)}  {Sizes.Of(model.Bytes),7}  {model.Path}");
+            terminal.Print(Plain.Of($"{model.Name.PadRight(width)}  {Sizes.Of(model.Bytes),7}  {model.Path}"));
     }
 }
