@@ -52,9 +52,8 @@ internal static partial class CliPage
 
 
             """);
-        var described = new HashSet<string>();
         foreach (var (name, command) in Commands("", MeshCommand.Create(Terminal.System)))
-            Append(page, name.Trim(), command, described);
+            Append(page, name.Trim(), command);
         page.Append("\n## Shared options\n\n");
         foreach (var (name, options) in Groups)
         {
@@ -74,8 +73,7 @@ internal static partial class CliPage
         return page.ToString().ReplaceLineEndings("\n");
     }
 
-    /// <param name="described">The lines of the options so far. One that repeats is only named.</param>
-    private static void Append(StringBuilder page, string name, Command command, HashSet<string> described)
+    private static void Append(StringBuilder page, string name, Command command)
     {
         var options = command.Options.Where(option => option is not HelpOption && !option.Hidden).ToArray();
         var groups = GroupsIn(options);
@@ -88,7 +86,7 @@ internal static partial class CliPage
         // These are described with the settings.
         var settings = own.Where(option => EnsembleSetting.Governed.Any(setting => setting.Help == option.Description)).ToArray();
         foreach (var option in own.Except(settings).Where(option => option.Name != Yes))
-            page.Append(described.Add(Line(option)) || option.Required ? Line(option) : $"  - `{Usage(option)}` As above.\n");
+            page.Append(Line(option));
         if (settings.Length > 0)
             page.Append($"  - {string.Join(", ", settings.Select(option => $"`{Usage(option)}`"))}: see [settings](settings.md).\n");
         // AppHost reads these itself.
