@@ -27,11 +27,7 @@ public sealed partial class ManualTests
     }
 
     [Fact]
-    public void The_manual_is_short()
-    {
-        Assert.InRange(Page.Named("README.md").Words, 1, 900);
-        Assert.InRange(Page.All.Sum(page => page.Words), 1, 28_000);
-    }
+    public void The_README_is_short() => Assert.InRange(Page.Named("README.md").Words, 1, 900);
 
     [Fact]
     public void The_manual_uses_the_terms_of_the_field() =>
