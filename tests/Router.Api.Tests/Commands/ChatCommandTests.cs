@@ -137,6 +137,14 @@ public sealed class ChatCommandTests(ThinkingModel thinking) : IClassFixture<Thi
     }
 
     [Fact]
+    public async Task A_full_conversation_is_shortened_once_for_several_turns()
+    {
+        var ran = await ChatAsync(new(string.Concat(Enumerable.Range(0, 24).Select(i => $"note {i}\r"))));
+        Assert.Matches(@"Dropped the oldest \d+ turns", ran.Error);
+        Assert.DoesNotContain("Dropped the oldest turn", ran.Error);
+    }
+
+    [Fact]
     public async Task The_oldest_turns_make_room_but_not_for_a_question_that_cannot_fit()
     {
         var filler = string.Concat(Enumerable.Repeat(" the", 150));

@@ -46,7 +46,8 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
             conversation.DropOldest();
             dropped++;
         }
-        while (!conversation.IsEmpty && await model.CountAsync(conversation.With(question), cancellationToken) > limit);
+        // More than is needed, so that the next prompts begin alike and come from the cache. The last turn stays if it fits.
+        while (!conversation.IsEmpty && await model.CountAsync(conversation.With(question), cancellationToken) > (conversation.Count > 1 ? limit * 2 / 3 : limit));
         Note($"The conversation is too long for the context window of {context} tokens. Dropped the oldest {(dropped == 1 ? "turn" : $"{dropped} turns")}.");
     }
 

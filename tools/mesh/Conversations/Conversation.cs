@@ -9,6 +9,8 @@ internal sealed class Conversation(string? system)
 
     public bool IsEmpty => _turns.Count == 0;
 
+    public int Count => _turns.Count;
+
     public void Add(string question, string answer) => _turns.Enqueue((question, answer));
 
     public void DropOldest() => _turns.Dequeue();
