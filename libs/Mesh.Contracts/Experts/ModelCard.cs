@@ -38,6 +38,10 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public WeightsFile? Weights { get; init; }
 
+    /// <summary>Null from a worker of an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ModelDetails? Details { get; init; }
+
     /// <summary>
     /// SHA-256 over its chat template and tokenizer: models that agree in it read a conversation as the same tokens. Null where the model brings no template.
     /// </summary>
@@ -90,7 +94,7 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ExampleQuestions? Examples { get; init; }
 
-    /// <summary>An encoder: it embeds texts and refuses every step, so it is no part of the mixture. Left out where it is not so, as by those who do not know it.</summary>
+    /// <summary>An encoder, or a decoder whose header names a pooling. It only embeds, and has no vote in any ensemble.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool EmbeddingsOnly { get; init; }
 

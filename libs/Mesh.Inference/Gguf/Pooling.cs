@@ -18,6 +18,9 @@ internal enum Pooling
 /// <param name="IsEncoder">Every token sees those after it: there is no next one to ask for, only embeddings.</param>
 internal sealed record EmbeddingFacts(Pooling Pooling, bool IsEncoder)
 {
+    /// <summary>A decoder with a pooling still computes a next token, but was not trained for it.</summary>
+    public bool OnlyEmbeds => IsEncoder || Pooling != Pooling.None;
+
     /// <exception cref="ModelLoadException">The pooling is none that llama.cpp has, or the file lacks what it needs.</exception>
     public static EmbeddingFacts Read(GgufFile file, string architecture)
     {

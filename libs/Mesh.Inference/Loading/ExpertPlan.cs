@@ -36,6 +36,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         Family = Model.Header.Hashes.Family,
         TokenizerFile = Model.Header.TokenizerFile,
         Weights = Model.Header.Weights,
+        Details = DetailsReader.Read(Model.Header, Spec.ChatTemplate),
         PromptFormat = TokenizerFingerprint.OfPrompts(Model.File, Model.Header.Hashes.Fingerprint, Spec.ChatTemplate),
         ChatTemplate = Spec.ChatTemplate,
         VocabularySize = Model.Facts.Vocabulary,
@@ -53,7 +54,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         Examples = ExampleQuestions.OrNull(Model.File.Strings("mesh.examples")),
         Sampling = Model.Header.Sampling,
         TakesBiases = true,
-        EmbeddingsOnly = Model.Embeddings.IsEncoder,
+        EmbeddingsOnly = Model.Embeddings.OnlyEmbeds,
         Ranks = Model.Embeddings.Pooling == Pooling.Rank,
         KeepsContinuation = Draft is null,
         IsRecurrent = Model.IsRecurrent,
@@ -107,6 +108,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         var fault = plan.Header.Hashes.OrdinaryTokens != target.Header.Hashes.OrdinaryTokens ? "it has a different vocabulary; name a model of the same family"
             : plan.File.Length >= target.File.Length ? "it is no smaller than the model"
             : plan.Embeddings.IsEncoder || target.Embeddings.IsEncoder ? "an encoder writes no text"
+            : plan.Embeddings.OnlyEmbeds ? "it only embeds"
             : plan.IsRecurrent || target.IsRecurrent ? "a model with recurrent layers cannot take back a draft"
             : null;
         return fault is null

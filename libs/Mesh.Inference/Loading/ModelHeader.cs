@@ -16,8 +16,12 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
     private static readonly Memo<ModelHeader> Headers = new();
     private static readonly Memo<VocabularyHashes> Vocabularies = new();
     private static readonly Memo<string> TokenizerFiles = new();
+    private static readonly Memo<bool> Infilling = new();
 
     public ModelSampling? Sampling { get; private init; }
+
+    /// <inheritdoc cref="ModelDetails.Infills"/>
+    public bool Infills { get; private init; }
 
     public long Parameters => File.Tensors.Sum(tensor => tensor.Shape.Aggregate((elements, size) => elements * size));
 
@@ -31,6 +35,7 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
     private static ModelHeader Read(string path, FileStamp stamp)
     {
         var file = GgufFile.Read(path);
+        OllamaForm.Check(file);
         Native.Architectures.Check(file.Text("general.architecture"));
         var facts = ModelFacts.Read(file);
         if (facts.Architecture is "t5" or "t5encoder")
@@ -42,7 +47,11 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
         var tokenizer = VocabularyFile.Of(file);
         var tokenizerHash = TokenizerFiles.Get(DigestOf(file, "tokenizer.") + Convert.ToHexString(tokenizer.Head), tokenizer.ComputeHash);
         var weights = new WeightsFile(stamp.Id, file.Length, stamp.Modified, facts.Architecture, Quantization.Of(file), EmbeddingFacts.LengthOf(file, facts));
-        return new(file.WithoutVocabulary(), facts, embeddings, hashes, tokenizerHash, weights) { Sampling = SamplingKeys.Read(file, facts.Vocabulary) };
+        return new(file.WithoutVocabulary(), facts, embeddings, hashes, tokenizerHash, weights)
+        {
+            Sampling = SamplingKeys.Read(file, facts.Vocabulary),
+            Infills = Infilling.Get(tokenizerHash, () => DetailsReader.Infills(file)),
+        };
     }
 
     /// <summary>Equal for files that agree in all entries whose keys begin so.</summary>

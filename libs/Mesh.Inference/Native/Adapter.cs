@@ -17,12 +17,13 @@ internal static partial class Adapter
     {
         using var use = CpuKernels.Enter(model.Kernels);
         nint adapter;
+        LlamaLog.TakeErrors();
         // A model that several experts share keeps a list of its adapters, and no lock.
         lock (model)
             adapter = llama_adapter_lora_init(model, path);
         return adapter != 0
             ? adapter
-            : throw new ModelLoadException($"'{Path.GetFileName(path)}' is not an adapter for this model: {LlamaLog.TakeLastError() ?? "no reason given"}.");
+            : throw new ModelLoadException($"'{Path.GetFileName(path)}' is not an adapter for this model: {LlamaLog.TakeErrors() ?? "no reason given"}.");
     }
 
     [LibraryImport(LlamaLibrary.Name, StringMarshalling = StringMarshalling.Utf8)]

@@ -10,9 +10,6 @@ internal static unsafe class Architectures
 
     private const int MaxCount = 4096, MaxShown = 64;
 
-    /// <summary>Ollama translates these while it loads them.</summary>
-    private static readonly string[] OfOllama = ["gptoss", "glm4moelite", "olmo3", "qwen25vl"];
-
     private static HashSet<string>? s_known;
 
     /// <summary>Empty where the build does not tell, as NuGet's for Windows.</summary>
@@ -31,8 +28,7 @@ internal static unsafe class Architectures
     internal static string Refusal(string architecture, LlamaLayout build, bool isNamed)
     {
         var name = string.Concat(architecture.Take(MaxShown).Select(letter => char.IsControl(letter) ? '?' : letter));
-        var remedy = OfOllama.Contains(architecture) ? "Only Ollama reads such a file. Take the model from Hugging Face, with an hf: name."
-            : isNamed && build != LlamaLayout.Known[0] ? "It needs a newer llama.cpp in MESH_LLAMA_DIR, or a newer version of the mesh."
+        var remedy = isNamed && build != LlamaLayout.Known[0] ? "It needs a newer llama.cpp in MESH_LLAMA_DIR, or a newer version of the mesh."
             : build == LlamaLayout.Ggml018 ? "It needs a build of the mesh with npm's llama.cpp (MeshNatives=npm), or a newer version of the mesh."
             : "It needs a newer version of the mesh.";
         return $"The model's architecture '{name}' is unknown to llama.cpp {build.LlamaVersion?.Split('-')[0] ?? $"with ggml {build.GgmlVersion}"}, which this mesh uses. {remedy}";

@@ -20,7 +20,7 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
         model.DangerousAddRef(ref held);
         using var use = CpuKernels.Enter(model.Kernels);
         using var work = model.Crashes?.Enter() ?? default;
-        LlamaLog.TakeLastError();
+        LlamaLog.TakeErrors();
         var context = llama_init_from_model(model, LlamaLibrary.Layout.Write(parameters));
         if (!context.IsInvalid)
         {
@@ -29,7 +29,7 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
         }
         context.Dispose();
         model.DangerousRelease();
-        throw new ModelLoadException($"llama.cpp cannot make a context: {LlamaLog.TakeLastError() ?? "no reason given"}.");
+        throw new ModelLoadException($"llama.cpp cannot make a context: {LlamaLog.TakeErrors() ?? "no reason given"}.");
     }
 
     public int Cells => (int)llama_n_ctx(this);

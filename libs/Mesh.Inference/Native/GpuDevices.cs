@@ -62,13 +62,13 @@ internal static unsafe partial class GpuDevices
         try
         {
             using var use = CpuKernels.Enter(null);
-            LlamaLog.TakeLastError();
+            LlamaLog.TakeErrors();
             if (build.HasPlugins)
                 LlamaLibrary.Register(library);
             var devices = Enumerable.Range(0, (int)ggml_backend_dev_count()).Select(index => ggml_backend_dev_get((nuint)index)).ToLookup(ggml_backend_dev_type);
             return devices[devices.Contains(Discrete) ? Discrete : Integrated].Take(Max).Select(device => Describe(device, build)).ToArray() is { Length: > 0 } found
                 ? found
-                : None($"llama.cpp finds no GPU{(LlamaLog.TakeLastError() is { } said ? $" ({said})" : "")}. Check the GPU and its driver.");
+                : None($"llama.cpp finds no GPU{(LlamaLog.TakeErrors() is { } said ? $" ({said})" : "")}. Check the GPU and its driver.");
         }
         catch (ModelLoadException fault)
         {

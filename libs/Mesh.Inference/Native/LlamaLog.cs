@@ -11,16 +11,24 @@ internal static unsafe partial class LlamaLog
     private const int Warning = 3;
     private const int Error = 4;
     private const int Continuation = 5;
+    private const int MaxErrors = 3, MaxErrorLength = 400;
     private static readonly Lock Gate = new();
     private static readonly StringBuilder Line = new();
     private static int s_level;
     private static volatile ILogger? s_logger;
-    private static volatile string? s_lastError;
+
+    /// <summary>Of this thread: other threads load and decode at the same time.</summary>
+    [ThreadStatic]
+    private static List<string>? t_errors;
 
     public static ILogger? Logger { get => s_logger; set => s_logger = value; }
 
-    /// <summary>The newest error line, to explain a call that only says it failed.</summary>
-    public static string? TakeLastError() => Interlocked.Exchange(ref s_lastError, null);
+    /// <summary>This thread's first errors since it last asked, to explain a call that only says it failed. The first names the cause, and later ones what it broke.</summary>
+    public static string? TakeErrors()
+    {
+        (var errors, t_errors) = (t_errors, null);
+        return errors is null ? null : string.Join("; ", errors.Where((line, i) => i == 0 || !line.EndsWith("failed to load model", StringComparison.Ordinal)));
+    }
 
     public static void Install() => llama_log_set(&Receive, 0);
 
@@ -50,8 +58,8 @@ internal static unsafe partial class LlamaLog
                     return;
                 var line = Line.ToString().TrimEnd();
                 Line.Clear();
-                if (s_level == Error)
-                    s_lastError = line;
+                if (s_level == Error && line.Length > 0 && (t_errors ??= []).Count < MaxErrors)
+                    t_errors.Add(string.Concat(line.TrimEnd('.').Take(MaxErrorLength).Select(letter => char.IsControl(letter) ? ' ' : letter)));
                 if (s_logger is { } logger && line.Length > 0)
                     Write(logger, IsAbort(line) ? LogLevel.Debug : severity, line);
             }

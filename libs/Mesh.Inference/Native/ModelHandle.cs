@@ -27,8 +27,9 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
 
     /// <param name="progress">Gets 0 to 1; answering false cancels.</param>
     /// <param name="split">Null: all stays with the CPU.</param>
+    /// <param name="preTokenizer">In place of the one that the file names.</param>
     /// <exception cref="ModelLoadException">llama.cpp refused the file, or loading was cancelled.</exception>
-    public static ModelHandle Load(string path, bool vocabularyOnly, Func<float, bool>? progress, WeightsSplit? split = null)
+    public static ModelHandle Load(string path, bool vocabularyOnly, Func<float, bool>? progress, WeightsSplit? split = null, string? preTokenizer = null)
     {
         LlamaLibrary.EnsureLoaded();
         var gpus = (split ??= WeightsSplit.Cpu).Gpus;
@@ -46,6 +47,10 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
         }
         if (!split.MayMap(LlamaLibrary.Build?.Backend))
             parameters.LoadMode = Unmapped;
+        // An empty one ends the list.
+        var overrides = stackalloc TextOverride[] { preTokenizer is null ? default : new("tokenizer.ggml.pre", preTokenizer), default };
+        if (preTokenizer is not null)
+            parameters.KvOverrides = (nint)overrides;
         var user = progress is null ? default : GCHandle.Alloc(progress);
         try
         {
@@ -57,7 +62,7 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
             var kernels = vocabularyOnly ? null : CpuKernels.For(path);
             using var use = CpuKernels.Enter(kernels);
             using var change = ResidentMemory.BeginChange();
-            LlamaLog.TakeLastError();
+            LlamaLog.TakeErrors();
             var model = llama_model_load_from_file(path, LlamaLibrary.Layout.Write(parameters));
             (model.Kernels, model.IsOnGpu) = (kernels, gpus.Count > 0);
             if (!model.IsInvalid)
@@ -67,7 +72,8 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
                 return model;
             }
             model.Dispose();
-            throw new ModelLoadException($"llama.cpp cannot load '{Path.GetFileName(path)}': {LlamaLog.TakeLastError() ?? "no reason given"}.");
+            var name = Path.GetFileName(path);
+            throw new ModelLoadException($"llama.cpp cannot load '{name}': {LlamaLog.TakeErrors()?.Replace(path, name) ?? "no reason given"}.");
         }
         finally
         {

@@ -81,8 +81,14 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
         else
             ModelFacts.Read(file);
         name ??= isVocabulary ? "this model" : Path.GetFileName(modelPath);
-        return new(file, ModelHandle.Load(modelPath, vocabularyOnly: true, progress: null), chatTemplate, time ?? TimeProvider.System, name);
+        var model = ModelHandle.Load(modelPath, vocabularyOnly: true, progress: null, preTokenizer: IsLlama3WithoutPreTokenizer(file) ? "llama-bpe" : null);
+        return new(file, model, chatTemplate, time ?? TimeProvider.System, name);
     }
+
+    /// <summary>Early files of Llama 3 name none, some of Ollama's among them. llama.cpp would split their texts wrongly.</summary>
+    private static bool IsLlama3WithoutPreTokenizer(GgufFile file) =>
+        file.Text("tokenizer.ggml.model") == "gpt2" && file.Text("tokenizer.ggml.pre") is null or "" or "default"
+        && file.Strings("tokenizer.ggml.tokens") is { } tokens && tokens.Contains("<|start_header_id|>") && tokens.Contains("<|eot_id|>");
 
     public int[]? EncodeInfill(string before, string behind, IReadOnlyList<(string Name, string Text)> others) => _infill.Encode(before, behind, others);
 

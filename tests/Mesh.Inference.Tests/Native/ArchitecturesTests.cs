@@ -29,7 +29,7 @@ public sealed class ArchitecturesTests
     [Theory]
     [InlineData("okapi", "0.29.0", false, "llama.cpp 0.9.0, which this mesh uses. It needs a newer version of the mesh.")]
     [InlineData("okapi", "0.25.1", true, "llama.cpp 0.5.0, which this mesh uses. It needs a newer llama.cpp in MESH_LLAMA_DIR")]
-    [InlineData("okapi", "0.18.0", false, "MeshNatives=npm"), InlineData("gptoss", "0.29.0", false, "Only Ollama"), InlineData("a\nb", "0.29.0", false, "'a?b'")]
+    [InlineData("okapi", "0.18.0", false, "MeshNatives=npm"), InlineData("a\nb", "0.29.0", false, "'a?b'")]
     public void The_refusal_names_the_version_and_what_helps(string architecture, string ggml, bool isNamed, string words) =>
         Assert.Contains(words, Architectures.Refusal(architecture, LlamaLayout.Of(ggml)!, isNamed));
 }
