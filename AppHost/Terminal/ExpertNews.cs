@@ -25,7 +25,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
     private sealed class Expert(StatusLine status)
     {
         public StatusLine Status = status;
-        public string? Said;
+        public string? Said, SaidNote;
         public long? DownSince;
         public bool WasReady;
     }
@@ -63,6 +63,17 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
         _hasDeviceNews = false;
     }
 
+    /// <summary>Each note once, with all the experts that it is new for.</summary>
+    private void SayNotes()
+    {
+        foreach (var alike in _experts.Where(one => one.Value.Status.Note is { } note && note != one.Value.SaidNote).GroupBy(one => one.Value.Status.Note))
+        {
+            write($"Note on {Names.Some([.. alike.Select(one => one.Key)])}: {alike.Key}");
+            foreach (var (_, expert) in alike)
+                expert.SaidNote = alike.Key;
+        }
+    }
+
     public void SayProgress()
     {
         if (!_isCounted && (_isCounted = Count > 0))
@@ -86,6 +97,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
             if (IsNew(expert, text) && (isListed || _listed++ < MaxListed))
                 write($"  {name}: {text}");
         }
+        SayNotes();
         var ready = _experts.Values.Count(expert => expert.Status.State == "ready");
         var quarters = isListed ? 0 : 4 * (Count - Pending.Length) / Count;
         if (quarters > _quarters && ready > 0)
@@ -99,6 +111,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
         if ((!_hasNews && maySpeak == _maySpeak) || (Count > MaxToldAtOnce && _summedUp is { } last && time.GetElapsedTime(last) < SummaryInterval))
             return;
         (_hasNews, _maySpeak) = (false, maySpeak);
+        SayNotes();
         var news = new List<(string Name, string What, string? Reason)>();
         foreach (var (name, expert) in _experts)
         {

@@ -19,6 +19,10 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
 
     public string? SourceOf(ExpertId id) => experts.ModelPathOf(id) is { } path ? ModelSource.Of(path, experts.NameOf(id)) : null;
 
+    /// <summary>For the terminal, which has the notes of the Modelfiles from the folder itself.</summary>
+    public string? NoteOf(ExpertStatus status) =>
+        experts.ExpertOf(status.Id) == status.Id && string.Join(' ', ModelNotes.OfHeader(status.Model, experts.TagsOf(status.Id))) is { Length: > 0 } note ? note : null;
+
     /// <summary>Cheap enough to be asked of all replicas.</summary>
     public (string State, string? Reason) StateOf(ExpertStatus status)
     {
@@ -48,6 +52,7 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
         {
             Name = name,
             Aliases = experts.AliasesOf(status.Id),
+            Notes = [.. ModelNotes.All(status.Model, experts.TagsOf(status.Id))],
             ExampleCount = experts.ExamplesOf(status.Id).Count,
             Machine = MachineOf(status.Id),
             ReplicaOf = expert == status.Id ? null : expert.Value,

@@ -29,6 +29,9 @@ public sealed record ExpertView(
     /// <summary>Its further names in <c>GET /v1/models</c>.</summary>
     public IReadOnlyList<string> Aliases { get; init; } = [];
 
+    [Description("Where its model does not answer as one may expect: it has no chat template, or a part of its Modelfile does not apply.")]
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
     [Description("How many example questions its expert has. GET /mesh/experts/{id}/examples shows them.")]
     public int ExampleCount { get; init; }
 

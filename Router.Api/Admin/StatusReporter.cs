@@ -69,6 +69,7 @@ internal sealed class StatusReporter(
         {
             Percent = state == "loading" ? (int)(status.Progress * 100) : 0,
             IsRemote = views.MachineOf(status.Id) is not null,
+            Note = views.NoteOf(status),
             Gpu = offload?.GpuLayers > 0 ? offload.Device : null,
             DeviceReason = offload?.Reason, // with its paths
         };

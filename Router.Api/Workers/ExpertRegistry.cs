@@ -53,6 +53,8 @@ internal sealed partial class ExpertRegistry(
 
     public IReadOnlyList<string> AliasesOf(ExpertId id) => _entries.GetValueOrDefault(id)?.Aliases ?? [];
 
+    public IReadOnlyList<ModelTag> TagsOf(ExpertId id) => _entries.GetValueOrDefault(ExpertOf(id))?.Tags ?? [];
+
     /// <summary>Only the first replica's card counts, so a machine that brings a copy of an expert cannot change its field.</summary>
     public IReadOnlyList<string> ExamplesOf(ExpertId id)
     {

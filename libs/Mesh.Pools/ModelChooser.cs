@@ -14,6 +14,9 @@ internal sealed record ModelChoice(ModelPool Pool, IReadOnlyList<ExpertStatus> M
 {
     /// <summary>The ensemble is too large to be considered whole. These are its first members, until <see cref="ModelChooser.Draw"/> has drawn others.</summary>
     public bool IsPartial { get; init; }
+
+    /// <inheritdoc cref="ModelLease.Tag"/>
+    public ModelTag? Tag { get; init; }
 }
 
 /// <summary>Turns a model's name into a pool and its experts, by their headers and by what people have decided. It loads nothing and waits for nothing.</summary>
@@ -35,7 +38,7 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
     /// <exception cref="ApiException">As <see cref="ModelDirectory.LeaseAsync"/>.</exception>
     public ModelChoice Choose(string model, ModelNeeds needs)
     {
-        var (expert, ensemble) = Find(model);
+        var (expert, ensemble, tag) = Find(model);
         if (expert is not null)
             expert = Checked(expert);
         else if (IsPending(null))
@@ -44,7 +47,7 @@ internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, 
         if (expert is not null)
             return needs.Use == ModelUse.Write && expert.Model!.EmbeddingsOnly
                 ? throw ApiErrors.Invalid("model", $"The model '{expert.Id}' is for embeddings only. Use /v1/embeddings, or choose another model.", "model_not_supported")
-                : new(PoolOf(expert.Id), [expert], IsAlone: true);
+                : new(PoolOf(expert.Id), [expert], IsAlone: true) { Tag = tag };
         if (needs.Use is ModelUse.Embed or ModelUse.Rank)
             return Embedder(ensemble, ranks: needs.Use == ModelUse.Rank);
         if (named is not null)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
@@ -35,6 +36,7 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
 
     private readonly ModelChooser _chooser = new(experts, pools, rules, ownMachines: false), _atHome = new(experts, pools, rules, ownMachines: true);
     private readonly LoadingWait _loading = new(rules, loadTimeout, time);
+    private readonly ConcurrentDictionary<ExpertId, string> _lastTags = [];
 
     /// <inheritdoc cref="IPoolSource.Changed"/>
     public event Action? Changed
@@ -73,10 +75,20 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
     public ServedModel Describe(ModelTarget target)
     {
         if (target.Expert is { } named && (_chooser.Replicas.Member(named.Id) ?? named) is var expert)
-            return new(experts.NameOf(expert.Id), [expert]) { Expert = expert, Aliases = experts.AliasesOf(expert.Id), Description = expert.Model?.Description };
+            return new(experts.NameOf(expert.Id), [expert])
+            {
+                Expert = expert,
+                Aliases = experts.AliasesOf(expert.Id),
+                Tags = experts.TagsOf(expert.Id),
+                Description = expert.Model?.Description,
+            };
         var entry = target.Ensemble ?? experts.Ensembles.FirstOrDefault(e => e.Name == Mixture);
         return new(entry?.Name ?? Mixture, Residency.Fitting(_chooser.MembersOf(target.Ensemble), 0)) { Aliases = entry?.Aliases ?? [], Description = entry?.Description };
     }
+
+    /// <summary>The name of the tag that it last worked for, or else its own.</summary>
+    public string LastNameOf(ServedModel model) =>
+        model.Expert is { } expert && _lastTags.TryGetValue(expert.Id, out var name) && model.Aliases.Contains(name) ? name : model.Name;
 
     /// <summary>Frees the model's memory as soon as it answers nothing.</summary>
     /// <exception cref="ApiException">Not found: no model has that name.</exception>
@@ -93,6 +105,8 @@ public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, 
     {
         var chooser = needs.OwnMachines ? _atHome : _chooser;
         var choice = await ChooseAsync(chooser, model ?? Mixture, needs, cancellationToken);
+        if (choice.Tag is { } tag && needs.Use != ModelUse.Inspect)
+            _lastTags[choice.Members[0].Id] = tag.Names[0];
         var claim = new ModelClaim(choice, chooser, needs.KeepAlive, experts, rules, residency, _loading);
         try
         {

@@ -38,6 +38,9 @@ public sealed class ModelLease : IDisposable
     /// <summary>Of the expert that works alone.</summary>
     public ModelCard? Card => _claim.Choice.IsAlone ? _claim.Members[0].Model : null;
 
+    /// <summary>Set where the request names a model of Ollama's folder.</summary>
+    public ModelTag? Tag => _claim.Choice.Tag;
+
     /// <summary>Of the experts that would answer, loaded or not.</summary>
     public IEnumerable<ModelCard> Cards => _claim.Members.Select(e => e.Model!);
 

@@ -11,6 +11,9 @@ public sealed record ServedModel(string Name, IReadOnlyList<ExpertStatus> Member
 
     public IReadOnlyList<string> Aliases { get; init; } = [];
 
+    /// <summary>Empty unless it is an expert from Ollama's folder.</summary>
+    public IReadOnlyList<ModelTag> Tags { get; init; } = [];
+
     public string? Description { get; init; }
 
     /// <summary>In tokens; null until a header is read.</summary>

@@ -44,11 +44,12 @@ internal sealed class AnswerPlanner(ModelDirectory models, IAnswerFilter[] filte
         var model = await AwaitModelAsync(models.LeaseAsync(settings.Model, needs, cancellationToken).AsTask(), sink, cancellationToken);
         try
         {
+            request = TagDefaults.Apply(request, model, defaultTokens);
             var prompts = PromptWriter.Write(request, model);
             Check(request, model, prompts);
             if (model.NeedsDraw)
                 model.Draw(prompts.MaxBy(prompt => prompt.Length)!, settings.Sampling.Seed, Options(request, model), await FavouritesAsync(request, model.Pool, cancellationToken));
-            var maxTokens = settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens);
+            var maxTokens = request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens);
             var overflow = await AwaitModelAsync(LoadAsync(request, model, prompts, maxTokens, cancellationToken), sink, cancellationToken);
             return new(request, model, prompts, maxTokens, handedOver?.Id) { Overflow = overflow };
         }

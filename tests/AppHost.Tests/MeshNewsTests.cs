@@ -26,6 +26,14 @@ public sealed class MeshNewsTests
     }
 
     [Fact]
+    public void A_note_is_said_once_for_all_experts_that_have_it()
+    {
+        Report("ready", new("a", "loading") { Note = "No template." }, new("b", "loading") { Note = "No template." });
+        Report("ready", new StatusLine("a", "ready") { Note = "No template." });
+        Assert.Equal("Note on a, b: No template.", Assert.Single(_lines, line => line.Contains("template")));
+    }
+
+    [Fact]
     public void Hundreds_of_machines_that_come_and_go_are_summed_up()
     {
         StatusLine[] far = [.. Enumerable.Range(1, 300).Select(i => new StatusLine($"m{i}", "away", "Its machine is not connected.") { IsRemote = true })];

@@ -83,14 +83,18 @@ public sealed record OllamaEmbedResponse(string Model, IReadOnlyList<float[]> Em
 public sealed record OllamaEmbeddingResponse(IReadOnlyList<float> Embedding);
 
 public sealed record OllamaDetails(
-    string ParentModel, string Format, string Family, IReadOnlyList<string> Families, string ParameterSize, string QuantizationLevel, int? ContextLength = null);
+    string ParentModel, string Format, string Family, IReadOnlyList<string> Families, string ParameterSize, string QuantizationLevel, int? ContextLength = null,
+    int? EmbeddingLength = null);
 
 public sealed record OllamaModel(
-    string Name, string Model, long Size, string Digest, DateTime ModifiedAt, OllamaDetails Details, DateTime? ExpiresAt = null, long? SizeVram = null, int? ContextLength = null);
+    string Name, string Model, long Size, string Digest, DateTime ModifiedAt, OllamaDetails Details, DateTime? ExpiresAt = null, long? SizeVram = null, int? ContextLength = null,
+    IReadOnlyList<string>? Capabilities = null);
 
 public sealed record OllamaModelList(IReadOnlyList<OllamaModel> Models);
 
-public sealed record OllamaShowResponse(string Template, DateTime ModifiedAt, OllamaDetails Details, JsonElement ModelInfo, IReadOnlyList<string> Capabilities);
+public sealed record OllamaShowResponse(
+    string Template, DateTime ModifiedAt, OllamaDetails Details, JsonElement ModelInfo, IReadOnlyList<string> Capabilities, string? Parameters = null, string? License = null,
+    string? Modelfile = null, string? System = null, IReadOnlyList<OllamaMessage>? Messages = null);
 
 public sealed record OllamaProgress(string Status, string? Digest = null, long? Total = null, long? Completed = null);
 

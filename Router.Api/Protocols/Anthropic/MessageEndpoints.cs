@@ -28,7 +28,7 @@ internal static class MessageEndpoints
         var request = await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader, isAnswered: false));
         using var model = await models.LeaseAsync(request.Settings.Model, new(ModelUse.Inspect, request.Settings.Ensemble?.Experts), context.RequestAborted);
         var chat = (AnswerInput.Chat)request.Input;
-        var prompt = ChatPrompt.Encode(model.Tokenizer, chat.Turns, request.Settings.Form, chat.End);
+        var prompt = ChatPrompt.Encode(model.Tokenizer, TagDefaults.Turns(chat.Turns, model), request.Settings.Form, chat.End);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();

@@ -75,7 +75,7 @@ internal static class LlamaProps
             using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
             var tokenizer = model.Tokenizer;
             var turns = ChatMessages.Read(body);
-            prompt = ChatPrompt.Write(tokenizer, turns, ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
+            prompt = ChatPrompt.Write(tokenizer, TagDefaults.Turns(turns, model), ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
         }
         await context.SendJsonAsync(json =>
         {

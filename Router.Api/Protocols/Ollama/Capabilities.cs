@@ -8,13 +8,27 @@ namespace Router.Api.Protocols.Ollama;
 internal static class Capabilities
 {
     public const string Thinking = "thinking", Insert = "insert";
+    private const string Embedding = "embedding";
 
     public static List<string> Of(ModelLease model)
     {
         if (model.Card?.EmbeddingsOnly == true)
-            return ["embedding"];
+            return [Embedding];
         var (hasTools, thinks) = OfTemplate(model.Tokenizer);
-        (string Name, bool IsThere)[] all = [("completion", true), ("tools", hasTools), (Insert, model.Tokenizer.EncodeInfill("", "", []) is not null), (Thinking, thinks)];
+        return OfWriter(hasTools, model.Tokenizer.EncodeInfill("", "", []) is not null, thinks);
+    }
+
+    /// <summary>The same from its header alone, so that a list loads no tokenizer. Empty while no header is read.</summary>
+    public static List<string> Of(ServedModel model) => model.Members.Select(member => member.Model).FirstOrDefault(card => card is not null) switch
+    {
+        null => [],
+        { EmbeddingsOnly: true } => [Embedding],
+        { Details: var details } => OfWriter(details?.CallsTools == true, details?.Infills == true, details?.Reasons == true),
+    };
+
+    private static List<string> OfWriter(bool hasTools, bool infills, bool thinks)
+    {
+        (string Name, bool IsThere)[] all = [("completion", true), ("tools", hasTools), (Insert, infills), (Thinking, thinks)];
         return [.. all.Where(one => one.IsThere).Select(one => one.Name)];
     }
 

@@ -58,6 +58,7 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
             Stream = body.Flag("stream", otherwise: true),
             MaxTokens = options.MaxTokens,
             Stops = options.Stops,
+            Overrides = options.Overrides,
             LogProbabilities = OllamaFields.ReadLogProbabilities(body),
             Form = new(OllamaFields.ReadFormat(body), Template: variables),
         };

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Pools;
+using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
 using Mesh.Serving.Requests;
 using Router.Api.Http;
@@ -22,7 +23,9 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
         foreach (var model in models.List())
             foreach (var name in model.Aliases.Prepend(model.Name).Select(Tagged).Distinct())
             {
-                WriteStart(json, name, model, FilesOf(model).Sum(card => card.Weights?.Bytes ?? card.MemoryBytes));
+                var tag = ModelLookup.TagOf(model.Tags, name);
+                WriteStart(json, name, model, tag, tag?.Bytes ?? FilesOf(model).Sum(card => card.Weights?.Bytes ?? card.MemoryBytes));
+                WriteTexts(json, "capabilities"u8, Capabilities.Of(model));
                 json.WriteEndObject();
             }
     });
@@ -33,8 +36,8 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
         foreach (var model in models.List())
             if (model.Expert is { State: ExpertState.Ready, Model: { } card } expert)
             {
-                var bytes = Math.Max(expert.UsedBytes, card.MemoryBytes);
-                WriteStart(json, Tagged(model.Name), model, bytes);
+                var (name, bytes) = (models.LastNameOf(model), Math.Max(expert.UsedBytes, card.MemoryBytes));
+                WriteStart(json, Tagged(name), model, ModelLookup.TagOf(model.Tags, name), bytes);
                 json.WriteString("expires_at"u8, (residency.ExpiryOf(expert.Id) ?? time.GetUtcNow() + Forever).UtcDateTime);
                 json.WriteNumber("size_vram"u8, VramOf(card.Offload, bytes));
                 json.WriteNumber("context_length"u8, card.ContextLength);
@@ -48,25 +51,15 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
         using var lease = await models.LeaseAsync(name, new(ModelUse.Inspect), context.RequestAborted);
         // By now the headers are read.
         var model = models.Describe(models.Find(name));
-        var (architecture, capabilities) = (ArchitecturesOf(model)[0], Capabilities.Of(lease));
+        var (tag, capabilities) = (lease.Tag, Capabilities.Of(lease));
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();
-            json.WriteString("template"u8, lease.Card?.EmbeddingsOnly == true ? "" : lease.Tokenizer.ChatTemplate);
-            // The mesh has none of these, and some clients need them to be strings.
-            foreach (var absent in (string[])["license", "modelfile"])
-                json.WriteString(absent, "");
-            json.WriteString("parameters"u8, OllamaOptions.Describe(SamplingDefaults.Of(lease)));
-            WriteDetails(json, model);
-            json.WriteStartObject("model_info"u8);
-            json.WriteString("general.architecture"u8, architecture);
-            json.WriteString("general.basename"u8, model.Name);
-            json.WriteNumber("general.parameter_count"u8, ParametersOf(model));
-            json.WriteNumber($"{architecture}.context_length", model.ContextLength ?? 0);
-            if (FilesOf(model) is [{ Weights.Width: > 0 and var width }, ..])
-                json.WriteNumber($"{architecture}.embedding_length", width);
-            json.WriteNumber($"{architecture}.vocab_size", lease.Tokenizer.VocabularySize);
-            json.WriteEndObject();
+            json.WriteString("template"u8, lease.Card?.EmbeddingsOnly == true ? "" : tag is { UsesTemplate: true } ? tag.Template : lease.Tokenizer.ChatTemplate);
+            json.WriteString("parameters"u8, Modelfile.Parameters(tag, SamplingDefaults.OfFile(lease)));
+            WriteTag(json, tag);
+            WriteDetails(json, model, tag);
+            WriteInfo(json, model, lease.Tokenizer.VocabularySize);
             WriteTexts(json, "capabilities"u8, capabilities);
             json.WriteEndObject();
         });
@@ -90,23 +83,24 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
         json.WriteEndObject();
     });
 
-    private void WriteStart(Utf8JsonWriter json, string name, ServedModel model, long bytes)
+    private void WriteStart(Utf8JsonWriter json, string name, ServedModel model, ModelTag? tag, long bytes)
     {
         json.WriteStartObject();
         json.WriteString("name"u8, name);
         json.WriteString(Names.Model, name);
         json.WriteNumber("size"u8, bytes);
         // It changes with the experts and their files. Hashing the files themselves would take minutes.
-        json.WriteString("digest"u8, Digest(string.Join('|', model.Members.Select(e => $"{e.Id}={e.Model?.Weights?.Id}").Prepend(model.Name))));
-        WriteDetails(json, model);
+        json.WriteString("digest"u8, tag?.Digest ?? Digest(string.Join('|', model.Members.Select(e => $"{e.Id}={e.Model?.Weights?.Id}").Prepend(model.Name))));
+        WriteDetails(json, model, tag);
     }
 
-    private void WriteDetails(Utf8JsonWriter json, ServedModel model)
+    private void WriteDetails(Utf8JsonWriter json, ServedModel model, ModelTag? tag)
     {
         var (files, architectures) = (FilesOf(model), ArchitecturesOf(model));
-        json.WriteString("modified_at"u8, (files.Max(card => card.Weights?.Modified) ?? DateTimeOffset.FromUnixTimeSeconds(clock.StartedUnixSeconds)).UtcDateTime);
+        var modified = tag?.Modified ?? files.Max(card => card.Weights?.Modified) ?? DateTimeOffset.FromUnixTimeSeconds(clock.StartedUnixSeconds);
+        json.WriteString("modified_at"u8, modified.UtcDateTime);
         json.WriteStartObject("details"u8);
-        json.WriteString("parent_model"u8, "");
+        json.WriteString("parent_model"u8, tag?.Parent ?? "");
         json.WriteString("format"u8, "gguf");
         json.WriteString("family"u8, architectures[0]);
         WriteTexts(json, "families"u8, architectures);
@@ -114,6 +108,50 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
         json.WriteString("quantization_level"u8, files.FirstOrDefault()?.Weights?.Quantization is { Length: > 0 } level ? level : "unknown");
         if (model.ContextLength is { } length)
             json.WriteNumber("context_length"u8, length);
+        if (files is [{ Weights.Width: > 0 and var width }, ..])
+            json.WriteNumber("embedding_length"u8, width);
+        json.WriteEndObject();
+    }
+
+    private static void WriteTag(Utf8JsonWriter json, ModelTag? tag)
+    {
+        // Some clients need these to be strings.
+        json.WriteString("license"u8, tag?.License ?? "");
+        json.WriteString("modelfile"u8, tag is null ? "" : Modelfile.Of(tag));
+        if (tag?.System is { } system)
+            json.WriteString("system"u8, system);
+        if (tag is not { Messages.Count: > 0 })
+            return;
+        json.WriteStartArray("messages"u8);
+        foreach (var message in tag.Messages)
+        {
+            json.WriteStartObject();
+            json.WriteString("role"u8, message.Role);
+            json.WriteString("content"u8, message.Content);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
+
+    /// <summary>Under the keys of a GGUF header. The context is the one that is served, since clients fill it.</summary>
+    private static void WriteInfo(Utf8JsonWriter json, ServedModel model, int vocabularySize)
+    {
+        var (architecture, first) = (ArchitecturesOf(model)[0], FilesOf(model).FirstOrDefault());
+        json.WriteStartObject("model_info"u8);
+        json.WriteString("general.architecture"u8, architecture);
+        json.WriteString("general.basename"u8, model.Name);
+        json.WriteNumber("general.parameter_count"u8, ParametersOf(model));
+        if (first?.Details?.FileType is { } type)
+            json.WriteNumber("general.file_type"u8, type);
+        json.WriteNumber($"{architecture}.context_length", model.ContextLength ?? 0);
+        (string Key, long? Value)[] sizes =
+        [
+            ("embedding_length", first?.Weights?.Width), ("vocab_size", vocabularySize), ("block_count", first?.Details?.Layers),
+            ("feed_forward_length", first?.Details?.FeedForward), ("attention.head_count", first?.Details?.Heads), ("attention.head_count_kv", first?.Details?.KvHeads),
+        ];
+        foreach (var (key, value) in sizes)
+            if (value is > 0 and var size)
+                json.WriteNumber($"{architecture}.{key}", size);
         json.WriteEndObject();
     }
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Sampling;
+using Mesh.Serving.Requests;
 using Router.Api.Protocols.Reading;
 using Router.Api.Settings;
 
@@ -18,7 +18,9 @@ internal readonly struct OllamaOptions(JsonFields? options, RouterOptions limits
     public SamplingOptions Sampling => new()
     {
         Unset = Unset("temperature", SamplingFields.Temperature) | Unset("top_k", SamplingFields.TopK) | Unset("top_p", SamplingFields.TopP) | Unset("min_p", SamplingFields.MinP)
-            | Unset("repeat_penalty", SamplingFields.RepetitionPenalty) | Unset("repeat_last_n", SamplingFields.PenaltyWindow),
+            | Unset("repeat_penalty", SamplingFields.RepetitionPenalty) | Unset("repeat_last_n", SamplingFields.PenaltyWindow) | Unset("seed", SamplingFields.Seed)
+            | Unset("typical_p", SamplingFields.TypicalP) | Unset("presence_penalty", SamplingFields.PresencePenalty)
+            | Unset("frequency_penalty", SamplingFields.FrequencyPenalty),
         Temperature = Within("temperature", 0, 2) ?? 0.8f,
         TopK = (int)(Within("top_k", 0, MaxCount) ?? 40),
         TopP = Within("top_p", 1e-6, 1) ?? 0.9f,
@@ -41,16 +43,9 @@ internal readonly struct OllamaOptions(JsonFields? options, RouterOptions limits
             .Select(one => SettingsReader.ReadStop(one.Item, $"options.stop[{one.Index}]"))]
         : [];
 
-    /// <summary>A model's defaults as <c>/api/show</c> lists them: a name and a value on each line.</summary>
-    public static string Describe(ModelSampling? file)
-    {
-        (string Name, IFormattable? Value)[] all =
-        [
-            ("min_p", file?.MinP), ("repeat_last_n", file?.PenaltyWindow), ("repeat_penalty", file?.RepetitionPenalty),
-            ("temperature", file?.Temperature), ("top_k", file?.TopK), ("top_p", file?.TopP),
-        ];
-        return string.Join('\n', all.Where(one => one.Value is not null).Select(one => FormattableString.Invariant($"{one.Name,-30} {one.Value}")));
-    }
+    public TagLimits Overrides => Given("num_predict", TagLimits.MaxTokens) | Given("stop", TagLimits.Stops) | Given("num_ctx", TagLimits.ContextLength);
+
+    private TagLimits Given(string name, TagLimits limit) => options?.Has(name) == true ? limit : TagLimits.None;
 
     private SamplingFields Unset(string name, SamplingFields field) => Number(name) is null ? field : SamplingFields.None;
 

@@ -4,6 +4,7 @@ using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
+using Mesh.Serving.Requests;
 using Mesh.Templates;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -37,7 +38,7 @@ internal static class TokenEndpoints
             tokenizer = model.Tokenizer;
             pieces = body.Flag("with_pieces");
             tokens = body.Has("messages")
-                ? EncodeChat(tokenizer, body)
+                ? EncodeChat(model, body)
                 : tokenizer.Encode(body.RequiredText("text"), addSpecial: body.Flag("add_special"));
         }
         await context.SendJsonAsync(json =>
@@ -54,10 +55,10 @@ internal static class TokenEndpoints
         });
     }
 
-    private static int[] EncodeChat(ITokenizer tokenizer, in JsonFields body)
+    private static int[] EncodeChat(ModelLease model, in JsonFields body)
     {
         var turns = ChatMessages.Read(body);
-        return ChatPrompt.Render(tokenizer, turns, ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
+        return ChatPrompt.Render(model.Tokenizer, TagDefaults.Turns(turns, model), ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
     }
 
     private static void WritePieces(Utf8JsonWriter json, ITokenizer tokenizer, int[] tokens)

@@ -21,7 +21,9 @@ internal static class SamplingReader
         return new()
         {
             Unset = Unset(temperature, SamplingFields.Temperature) | Unset(topK, SamplingFields.TopK) | Unset(topP, SamplingFields.TopP) | Unset(minP, SamplingFields.MinP)
-                | Unset(penalty, SamplingFields.RepetitionPenalty) | Unset(window, SamplingFields.PenaltyWindow),
+                | Unset(penalty, SamplingFields.RepetitionPenalty) | Unset(window, SamplingFields.PenaltyWindow) | Unset(seed, SamplingFields.Seed)
+                | Unset(Field.In(body, "typical_p", "typ_p", "typical"), SamplingFields.TypicalP)
+                | Unset(Field.In(body, "presence_penalty"), SamplingFields.PresencePenalty) | Unset(Field.In(body, "frequency_penalty"), SamplingFields.FrequencyPenalty),
             Temperature = (float)(temperature.Number(0, 2) ?? 1),
             TopP = (float)Math.Max(topP.Number(0, 1) ?? 1, LeastTopP),
             TopK = topK.IsNoBound ? 0 : (int)(topK.Integer(0, 1 << 20) ?? 0),

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Mesh.Contracts.Experts;
 
@@ -28,15 +29,22 @@ public sealed record SentCatalogue(string Settings, IReadOnlyList<SentExpert> Ex
     public string? Gate { get; init; }
 
     public static SentCatalogue Of(string settings, Catalogue catalogue) =>
-        new(settings, [.. catalogue.Experts.Select(spec => new SentExpert(spec, spec.GivenName, spec.Aliases, spec.KeepAlive))], catalogue.Ensembles);
+        new(settings, [.. catalogue.Experts.Select(SentExpert.Of)], catalogue.Ensembles);
 
     /// <exception cref="JsonException">It is something else.</exception>
     public static SentCatalogue Parse(byte[] json) => JsonSerializer.Deserialize<SentCatalogue>(json, JsonSerializerOptions.Web) ?? throw new JsonException("It is empty.");
 
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, JsonSerializerOptions.Web);
 
-    public Catalogue ToCatalogue() => new([.. Experts.Select(e => e.Spec with { GivenName = e.GivenName, Aliases = e.Aliases, KeepAlive = e.KeepAlive })], Ensembles);
+    public Catalogue ToCatalogue() =>
+        new([.. Experts.Select(e => e.Spec with { GivenName = e.GivenName, Aliases = e.Aliases, KeepAlive = e.KeepAlive, Tags = e.Tags ?? [] })], Ensembles);
 }
 
 /// <summary>A specification with what its own JSON leaves out.</summary>
-public sealed record SentExpert(ExpertSpec Spec, string? GivenName, IReadOnlyList<string> Aliases, TimeSpan? KeepAlive);
+public sealed record SentExpert(ExpertSpec Spec, string? GivenName, IReadOnlyList<string> Aliases, TimeSpan? KeepAlive)
+{
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ModelTag>? Tags { get; init; }
+
+    public static SentExpert Of(ExpertSpec spec) => new(spec, spec.GivenName, spec.Aliases, spec.KeepAlive) { Tags = spec.Tags.Count > 0 ? spec.Tags : null };
+}

@@ -20,6 +20,10 @@ public sealed record ExpertSpec
     [JsonIgnore]
     public IReadOnlyList<string> Aliases { get; init; } = [];
 
+    /// <summary>What its names in Ollama's folder add to requests. As <see cref="Aliases"/>, so another Modelfile reloads nothing.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<ModelTag> Tags { get; init; } = [];
+
     /// <summary>How long it stays loaded without a request; negative: until memory is short; null: as its machine says. Neither sent, stored nor compared.</summary>
     [JsonIgnore]
     public TimeSpan? KeepAlive { get; init; }

@@ -52,7 +52,7 @@ public sealed record SamplingOptions
     internal bool Penalizes => PresencePenalty != 0f || FrequencyPenalty != 0f || RepetitionPenalty != 1f;
 }
 
-/// <summary>The <see cref="SamplingOptions"/> that a model's file can have defaults for.</summary>
+/// <summary>The <see cref="SamplingOptions"/> that a model's file or Modelfile can have defaults for.</summary>
 [Flags]
 public enum SamplingFields
 {
@@ -63,5 +63,9 @@ public enum SamplingFields
     MinP = 8,
     RepetitionPenalty = 16,
     PenaltyWindow = 32,
-    All = Temperature | TopK | TopP | MinP | RepetitionPenalty | PenaltyWindow,
+    TypicalP = 64,
+    PresencePenalty = 128,
+    FrequencyPenalty = 256,
+    Seed = 512,
+    All = Temperature | TopK | TopP | MinP | RepetitionPenalty | PenaltyWindow | TypicalP | PresencePenalty | FrequencyPenalty | Seed,
 }

@@ -23,7 +23,7 @@ internal sealed class CatalogueNames
     private readonly IReadOnlyList<ListedExpert> _listed;
     private readonly ExpertSpec[] _experts;
 
-    private CatalogueNames(IReadOnlyList<ListedExpert> listed) => (_listed, _experts) = (listed, Unique([.. listed.Select(e => e.Spec)]));
+    private CatalogueNames(IReadOnlyList<ListedExpert> listed) => (_listed, _experts) = (listed, Unique([.. listed.Select(e => TagTemplates.Choose(e.Spec))]));
 
     /// <exception cref="CatalogException">Names collide, or an ensemble names an expert that is not listed: all faults, one a line.</exception>
     public static Catalogue Resolve(IReadOnlyList<ListedExpert> experts, IReadOnlyList<ListedEnsemble> ensembles) => new CatalogueNames(experts).With(ensembles);

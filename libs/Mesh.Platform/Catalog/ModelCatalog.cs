@@ -75,14 +75,16 @@ public static class ModelCatalog
 
     /// <summary>
     /// A line for each folder of the list that has models of its own, and more in sub-folders, which are then no experts; and one for each
-    /// model of another program that cannot be served.
+    /// model of another program that cannot be served, or not as its Modelfile says.
     /// </summary>
     /// <inheritdoc cref="ReadAll"/>
     public static IEnumerable<string> Notices(string models, string baseDirectory, Func<string, string?>? variable = null)
     {
         const int Shown = 5;
         var entries = models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        foreach (var line in entries.Where(ModelName.IsOfStore).SelectMany(e => ModelStores.AddTo([], e, baseDirectory, variable ?? Environment.GetEnvironmentVariable)).Distinct())
+        var stored = new List<ListedExpert>();
+        string[] leftOut = [.. entries.Where(ModelName.IsOfStore).SelectMany(e => ModelStores.AddTo(stored, e, baseDirectory, variable ?? Environment.GetEnvironmentVariable))];
+        foreach (var line in leftOut.Distinct().Concat(ModelStores.Notes(stored)))
             yield return line;
         var folders = entries.Where(entry => !ModelName.IsOfStore(entry))
             .Select(entry => Path.TrimEndingDirectorySeparator(Path.GetFullPath(entry, baseDirectory))).Where(Directory.Exists).ToArray();

@@ -12,6 +12,9 @@ internal sealed record StoredModel(IReadOnlyList<string> Names, string Path, IRe
     /// <summary>Why it cannot be served, as the end of a sentence; null: it can.</summary>
     public string? Fault { get; private init; }
 
+    /// <summary>Null outside of Ollama's folder.</summary>
+    public ModelTag? Tag { get; init; }
+
     public static StoredModel Unusable(IReadOnlyList<string> names, string fault) => new(names, "", [], "") { Fault = fault };
 }
 

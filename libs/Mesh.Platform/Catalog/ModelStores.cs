@@ -45,6 +45,14 @@ public static class ModelStores
         IEnumerable<string> LeftOut() => models.Where(model => model.Fault is not null).Select(model => $"{store.Title}'s model '{model.Names[0]}' is left out: {model.Fault}");
     }
 
+    /// <summary>A line for each of the tags' notes, with all the names that it is true of.</summary>
+    internal static IEnumerable<string> Notes(IEnumerable<ListedExpert> experts) =>
+        from tag in experts.SelectMany(expert => TagTemplates.Choose(expert.Spec).Tags)
+        from note in tag.Notes
+        group $"'{tag.Names[0]}'" by note into names
+        let count = names.Count()
+        select $"Ollama's {(count == 1 ? "model" : "models")} {string.Join(", ", names.Take(Shown))}{(count > Shown ? $" and {count - Shown} more" : "")}: {names.Key}";
+
     private static StoredModel[] Read(ModelStore store, IReadOnlyList<string> folders)
     {
         try
@@ -59,9 +67,11 @@ public static class ModelStores
 
     private static void Add(List<ListedExpert> experts, StoredModel model)
     {
+        ModelTag[] tags = model.Tag is { } own ? [own] : [];
         if (experts.FindIndex(expert => expert.Weights == model.Weights) is >= 0 and var at)
         {
-            experts[at] = experts[at] with { Spec = experts[at].Spec with { Aliases = [.. experts[at].Spec.Aliases, .. model.Names] } };
+            var known = experts[at].Spec;
+            experts[at] = experts[at] with { Spec = known with { Aliases = [.. known.Aliases, .. model.Names], Tags = [.. known.Tags.UnionBy(tags, tag => tag.Names[0])] } };
             return;
         }
         var isId = ExpertId.TryParse(model.Names[0], out var id);
@@ -70,6 +80,7 @@ public static class ModelStores
             Id = isId ? id : ExpertId.FromText(model.Names[0]),
             GivenName = isId ? null : model.Names[0],
             Aliases = [.. model.Names.Skip(1)],
+            Tags = tags,
             ModelPath = model.Path,
             Adapters = model.Adapters,
         };

@@ -5,11 +5,11 @@ namespace Mesh.Platform.Catalog;
 
 /// <summary>
 /// Ollama's folder: <c>manifests/HOST/NAMESPACE/MODEL/TAG</c> lists a model's layers, and <c>blobs/sha256-HASH</c> holds each. A pull writes the manifest last.
-/// Only weights and adapters are taken: the template is in Go's syntax, and projector, system prompt and parameters are no part of an expert.
+/// Weights and adapters make the expert, and the other layers its <see cref="ModelTag"/>. A projector is not used.
 /// </summary>
 internal sealed partial class OllamaStore(Func<string, string?> variable) : ModelStore(variable)
 {
-    private const string Manifests = "manifests", LayerType = "application/vnd.ollama.image.";
+    private const string Manifests = "manifests";
     private const string DefaultHost = "registry.ollama.ai", DefaultNamespace = "library", DefaultTag = "latest";
     private const int MaxEntries = 10_000;
 
@@ -45,22 +45,19 @@ internal sealed partial class OllamaStore(Func<string, string?> variable) : Mode
             .OrderBy(model => model.Names[0], StringComparer.OrdinalIgnoreCase).ThenBy(model => model.Names[0], StringComparer.Ordinal);
     }
 
-    private static StoredModel ModelOf(string folder, string manifest, string[] parts)
+    private static StoredModel ModelOf(string folder, string path, string[] parts)
     {
         var names = NamesOf(parts[0], parts[1], parts[2], parts[3]);
-        if (JsonOf<Manifest>(manifest) is not { } content)
-            return StoredModel.Unusable(names, "its manifest is damaged or cannot be read. Pull it again.");
-        if (Layers("model") is not [.., var weights])
-            return StoredModel.Unusable(names, Layers("tensor").Length > 0 ? "it is not in the GGUF format." : "it has no weights on this machine, as is usual for a cloud model.");
-        string[] digests = [weights, .. Layers("adapter")];
-        if (!Array.TrueForAll(digests, Digest().IsMatch))
-            return StoredModel.Unusable(names, "its manifest has an invalid digest. Pull it again.");
-        string[] files = [.. digests.Select(digest => Path.Combine(folder, "blobs", digest.Replace(':', '-')))];
-        return Array.Find(files, file => !File.Exists(ModelFolder.RealPath(file))) is { } missing
-            ? StoredModel.Unusable(names, $"its file '{missing}' is missing. Pull it again.")
-            : new(names, files[0], [.. files[1..].Select(file => new AdapterSpec(file))], string.Join('+', files.Select(Path.GetFileName)));
-
-        string[] Layers(string type) => [.. (content.Layers ?? []).Where(layer => layer?.MediaType == LayerType + type).Select(layer => layer!.Digest ?? "")];
+        try
+        {
+            var manifest = new OllamaManifest(folder, path);
+            var files = manifest.Files();
+            return new(names, files[0], [.. files[1..].Select(file => new AdapterSpec(file))], string.Join('+', files.Select(Path.GetFileName))) { Tag = manifest.Tag(names) };
+        }
+        catch (InvalidDataException fault)
+        {
+            return StoredModel.Unusable(names, fault.Message);
+        }
     }
 
     /// <summary>As <c>ollama list</c> shows it, without the default host and namespace. The default tag may be left out.</summary>
@@ -72,9 +69,5 @@ internal sealed partial class OllamaStore(Func<string, string?> variable) : Mode
     }
 
     [GeneratedRegex(@"\Asha256[:-][0-9a-fA-F]{64}\z")]
-    private static partial Regex Digest();
-
-    private sealed record Manifest(IReadOnlyList<Layer?>? Layers);
-
-    private sealed record Layer(string? MediaType, string? Digest);
+    internal static partial Regex Digest();
 }

@@ -30,6 +30,9 @@ public sealed record StatusLine(string? Expert, string State, string? Reason = n
     /// <summary>Why it has fewer layers on a GPU than expected.</summary>
     public string? DeviceReason { get; init; }
 
+    /// <summary>Where its model does not answer as its owner may expect.</summary>
+    public string? Note { get; init; }
+
     /// <summary>The mesh has no lease from governance and accepts no changes.</summary>
     public bool IsReadOnly { get; init; }
 

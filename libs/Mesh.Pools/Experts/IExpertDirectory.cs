@@ -41,6 +41,9 @@ public interface IExpertDirectory
     /// <summary>Further names that the catalogue gives it.</summary>
     IReadOnlyList<string> AliasesOf(ExpertId id) => [];
 
+    /// <summary>Empty unless it is from Ollama's folder.</summary>
+    IReadOnlyList<ModelTag> TagsOf(ExpertId id) => [];
+
     /// <summary>Questions of the expert's field; empty where it has none. It is the same list until they change.</summary>
     IReadOnlyList<string> ExamplesOf(ExpertId id) => [];
 

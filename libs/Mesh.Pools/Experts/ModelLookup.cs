@@ -3,7 +3,8 @@ using Mesh.Contracts.Experts;
 namespace Mesh.Pools.Experts;
 
 /// <summary>What a model's name means: one expert, or an ensemble of the catalogue. With neither it is the default ensemble.</summary>
-public readonly record struct ModelTarget(ExpertStatus? Expert, EnsembleSpec? Ensemble);
+/// <param name="Tag">Which of the expert's tags the name means.</param>
+public readonly record struct ModelTarget(ExpertStatus? Expert, EnsembleSpec? Ensemble, ModelTag? Tag = null);
 
 /// <summary>Finds what a client means by <c>model</c>.</summary>
 public static class ModelLookup
@@ -30,7 +31,9 @@ public static class ModelLookup
         return FindTagged(model)
             ?? (model.IndexOf(Library, StringComparison.Ordinal) is >= 0 and var at && (at == 0 || model[at - 1] == '/') ? FindTagged(model[(at + Library.Length)..]) : null);
 
-        ModelTarget? ById(string name) => ExpertId.TryParse(name, out var id) && experts.Find(id) is { } expert ? new(expert, null) : null;
+        ModelTarget? ById(string name) => ExpertId.TryParse(name, out var id) && experts.Find(id) is { } expert ? Tagged(expert, name) : null;
+
+        ModelTarget Tagged(ExpertStatus expert, string name) => new(expert, null, TagOf(experts.TagsOf(expert.Id), name));
 
         ModelTarget? FindTagged(string name) => Find(name) ?? Find(name.EndsWith(Latest, StringComparison.OrdinalIgnoreCase) ? name[..^Latest.Length] : name + Latest);
 
@@ -40,9 +43,14 @@ public static class ModelLookup
 
         ModelTarget? Given(string name, StringComparer comparer) =>
             all.FirstOrDefault(e => experts.AliasesOf(e.Id).Append(experts.NameOf(e.Id)).Any(given => given != e.Id.Value && comparer.Equals(given, name))) is { } expert
-                ? new(expert, null)
+                ? Tagged(expert, name)
                 : experts.Ensembles.FirstOrDefault(e => e.Aliases.Append(e.Name).Any(given => given != Mixture && comparer.Equals(given, name))) is { } ensemble
                     ? new(null, ensemble.Name == Mixture ? null : ensemble)
                     : null;
     }
+
+    /// <summary>An expert's id is made of the name of its first tag, and means that one.</summary>
+    public static ModelTag? TagOf(IReadOnlyList<ModelTag> tags, string name) =>
+        tags.FirstOrDefault(tag => tag.Names.Contains(name)) ?? tags.FirstOrDefault(tag => tag.Names.Contains(name, StringComparer.OrdinalIgnoreCase))
+        ?? tags.ElementAtOrDefault(0);
 }

@@ -13,6 +13,16 @@ public enum RequestKind
     Preview,
 }
 
+/// <summary>The limits that a Modelfile can set.</summary>
+[Flags]
+public enum TagLimits
+{
+    None = 0,
+    MaxTokens = 1,
+    Stops = 2,
+    ContextLength = 4,
+}
+
 /// <summary>How a request wants to be answered, read and checked.</summary>
 public sealed record CompletionSettings
 {
@@ -41,6 +51,9 @@ public sealed record CompletionSettings
 
     /// <summary>UTF-8.</summary>
     public IReadOnlyList<byte[]> Stops { get; init; } = [];
+
+    /// <summary>The request names these itself, if only to turn them off, so those of a Modelfile do not apply.</summary>
+    public TagLimits Overrides { get; init; }
 
     /// <summary>The stop string that ends the answer is a part of its text.</summary>
     public bool KeepsStop { get; init; }

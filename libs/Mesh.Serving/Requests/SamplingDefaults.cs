@@ -13,21 +13,26 @@ public static class SamplingDefaults
     /// <summary>llama.cpp's, which a file's repetition penalty is meant for.</summary>
     private const int UsualPenaltyWindow = 64;
 
-    public static ModelSampling? Of(ModelLease model) => CardsOf(model).FirstOrDefault()?.Sampling;
+    public static ModelSampling? OfFile(ModelLease model) => CardsOf(model).FirstOrDefault()?.Sampling;
 
-    /// <summary>The request's options with the model's values where it gave none, and with the model's suppressed tokens.</summary>
+    /// <summary>The request's options with the values of the Modelfile, or else of the file, where it gave none, and with the model's suppressed tokens.</summary>
     public static SamplingOptions Apply(SamplingOptions asked, ModelLease model)
     {
-        var file = Of(model) ?? new();
-        var penalty = Unless(SamplingFields.RepetitionPenalty, file.RepetitionPenalty);
-        var window = Unless(SamplingFields.PenaltyWindow, file.PenaltyWindow ?? (penalty is null or 1 ? null : UsualPenaltyWindow));
+        var (file, tag) = (OfFile(model) ?? new(), model.Tag?.Parameters);
+        var own = tag?.Sampling;
+        var penalty = Unless(SamplingFields.RepetitionPenalty, own?.RepetitionPenalty ?? file.RepetitionPenalty);
+        var window = Unless(SamplingFields.PenaltyWindow, own?.PenaltyWindow ?? file.PenaltyWindow ?? (penalty is null or 1 ? null : UsualPenaltyWindow));
         return asked with
         {
             Unset = SamplingFields.None,
-            Temperature = Unless(SamplingFields.Temperature, file.Temperature) ?? asked.Temperature,
-            TopK = Unless(SamplingFields.TopK, file.TopK) ?? asked.TopK,
-            TopP = Unless(SamplingFields.TopP, file.TopP) ?? asked.TopP,
-            MinP = Unless(SamplingFields.MinP, file.MinP) ?? asked.MinP,
+            Temperature = Unless(SamplingFields.Temperature, own?.Temperature ?? file.Temperature) ?? asked.Temperature,
+            TopK = Unless(SamplingFields.TopK, own?.TopK ?? file.TopK) ?? asked.TopK,
+            TopP = Unless(SamplingFields.TopP, own?.TopP ?? file.TopP) ?? asked.TopP,
+            MinP = Unless(SamplingFields.MinP, own?.MinP ?? file.MinP) ?? asked.MinP,
+            TypicalP = Unless(SamplingFields.TypicalP, tag?.TypicalP) ?? asked.TypicalP,
+            PresencePenalty = Unless(SamplingFields.PresencePenalty, tag?.PresencePenalty) ?? asked.PresencePenalty,
+            FrequencyPenalty = Unless(SamplingFields.FrequencyPenalty, tag?.FrequencyPenalty) ?? asked.FrequencyPenalty,
+            Seed = Unless(SamplingFields.Seed, tag?.Seed) ?? asked.Seed,
             RepetitionPenalty = penalty ?? asked.RepetitionPenalty,
             PenaltyWindow = window is ModelSampling.WholeText ? null : window ?? asked.PenaltyWindow,
             LogitBias = WithSuppressed(asked.LogitBias, model),

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts.Experts;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
 using Mesh.Testing;
@@ -30,6 +31,50 @@ public sealed class ModelStoresTests : IDisposable
         var tuned = ModelCatalog.Read("ollama:", _home.Path, Variable)[2];
         Assert.Equal((Blob('a'), Blob('c')), (tuned.ModelPath, Assert.Single(tuned.Adapters).Path));
         Assert.Equal(before, Directory.GetFileSystemEntries(_home.Path, "*", SearchOption.AllDirectories));
+    }
+
+    [Fact]
+    public void Each_tag_has_its_own_layers_and_what_does_not_apply_is_named()
+    {
+        Pull($"{Library}/heron/latest", ("model", 'a'), ("template", 'f'));
+        Pull($"{Library}/wren/latest", ("model", 'a'), ("system", 'b'), ("params", 'c'));
+        Write(Blob('c'), """{ "num_predict": 3, "top_k": 1, "seed": 7, "stop": ["a", ""], "mirostat": 2, "temperature": 9 }""");
+
+        var catalogue = ModelCatalog.ReadAll("ollama:", _home.Path, Variable);
+
+        var tags = Assert.Single(SentCatalogue.Parse(SentCatalogue.Of("", catalogue).ToJson()).ToCatalogue().Experts).Tags;
+        Assert.Equal([null, "x"], tags.Select(tag => tag.System));
+        var given = tags[1].Parameters;
+        Assert.Equal((3, 7, new() { TopK = 1 }, "a"), (given.MaxTokens, given.Seed, given.Sampling, Assert.Single(given.Stops)));
+        Assert.Collection(
+            ModelCatalog.Notices("ollama:", _home.Path, Variable),
+            line => Assert.Matches("'heron:latest'.* TEMPLATE", line), line => Assert.Matches("'wren:latest'.*: mirostat, temperature.$", line));
+        Assert.DoesNotContain("tags", JsonSerializer.Serialize(catalogue.Experts), StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Theory]
+    [InlineData("params", "[1]"), InlineData("params", """{"stop":["\ud800"]}"""), InlineData("messages", """[{"role":"<x>","content":""}]"""), InlineData("system", null)]
+    public void A_tag_is_not_served_without_a_layer_that_changes_its_answers(string type, string? text)
+    {
+        Pull($"{Library}/heron/latest", ("model", 'a'), (type, 'b'));
+        File.Delete(Blob('b'));
+        if (text is not null)
+            Write(Blob('b'), text);
+
+        Assert.Contains("Pull it again", Refusal("ollama:"));
+    }
+
+    [Theory]
+    [InlineData("{{ template \"x\" }}{{ .Prompt }}", "it uses 'template'"), InlineData("{{ if .Prompt }}", "lacks an 'end'"), InlineData("{{ .Prompt }}{{ end }}", "too many")]
+    [InlineData("{{ .Prompt ", "cannot be read"), InlineData("{{ $x }}{{ .Prompt }}", "does not declare"), InlineData("Hello", "no place for the prompt")]
+    public void A_template_that_cannot_be_translated_is_named(string template, string why)
+    {
+        Pull($"{Library}/heron/latest", ("model", 'a'), ("template", 'b'));
+        File.WriteAllBytes(Blob('a'), [.. "GGUF"u8, 3, .. new byte[19]]);
+        Write(Blob('b'), template);
+
+        Assert.Null(Assert.Single(ModelCatalog.Read("ollama:", _home.Path, Variable)).ChatTemplate);
+        Assert.Contains(why, Assert.Single(ModelCatalog.Notices("ollama:", _home.Path, Variable)));
     }
 
     [Fact]
