@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Mesh.Contracts.Experts;
 
@@ -34,7 +35,7 @@ public sealed record SentCatalogue(string Settings, IReadOnlyList<SentExpert> Ex
     public static bool IsSameDeployment(string settings, string other) => settings.Split('\n').Take(2).SequenceEqual(other.Split('\n').Take(2));
 
     public static SentCatalogue Of(string settings, Catalogue catalogue) =>
-        new(settings, [.. catalogue.Experts.Select(spec => new SentExpert(spec, spec.GivenName, spec.Aliases, spec.KeepAlive))], catalogue.Ensembles) { Stamps = catalogue.Stamps };
+        new(settings, [.. catalogue.Experts.Select(SentExpert.Of)], catalogue.Ensembles) { Stamps = catalogue.Stamps };
 
     /// <exception cref="JsonException">It is something else.</exception>
     public static SentCatalogue Parse(byte[] json) => JsonSerializer.Deserialize<SentCatalogue>(json, JsonSerializerOptions.Web) ?? throw new JsonException("It is empty.");
@@ -42,8 +43,14 @@ public sealed record SentCatalogue(string Settings, IReadOnlyList<SentExpert> Ex
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, JsonSerializerOptions.Web);
 
     public Catalogue ToCatalogue() =>
-        new([.. Experts.Select(e => e.Spec with { GivenName = e.GivenName, Aliases = e.Aliases, KeepAlive = e.KeepAlive })], Ensembles) { Stamps = Stamps };
+        new([.. Experts.Select(e => e.Spec with { GivenName = e.GivenName, Aliases = e.Aliases, KeepAlive = e.KeepAlive, Tags = e.Tags ?? [] })], Ensembles) { Stamps = Stamps };
 }
 
 /// <summary>A specification with what its own JSON leaves out.</summary>
-public sealed record SentExpert(ExpertSpec Spec, string? GivenName, IReadOnlyList<string> Aliases, TimeSpan? KeepAlive);
+public sealed record SentExpert(ExpertSpec Spec, string? GivenName, IReadOnlyList<string> Aliases, TimeSpan? KeepAlive)
+{
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ModelTag>? Tags { get; init; }
+
+    public static SentExpert Of(ExpertSpec spec) => new(spec, spec.GivenName, spec.Aliases, spec.KeepAlive) { Tags = spec.Tags.Count > 0 ? spec.Tags : null };
+}

@@ -73,8 +73,17 @@ public sealed class LiveCatalogue(string models, string baseDirectory, TimeProvi
     private static Catalogue Continued(Catalogue known, Catalogue found, FolderWatch watch)
     {
         var places = known.Experts.Index().ToDictionary(expert => expert.Item.Id, expert => expert.Index);
-        var whole = found.Experts.Where(spec => places.ContainsKey(spec.Id) || !FileStamp.FilesOf(spec).Any(watch.IsBeingWritten));
-        return found with { Experts = [.. whole.OrderBy(spec => places.GetValueOrDefault(spec.Id, int.MaxValue))] };
+        var renamed = known.Experts.ExceptBy(found.Experts.Select(spec => spec.Id), spec => spec.Id).ToLookup(spec => spec.ModelPath);
+        var ids = new Dictionary<ExpertId, ExpertId>();
+        var whole = found.Experts.Select(UnderItsId).Where(spec => places.ContainsKey(spec.Id) || !FileStamp.FilesOf(spec).Any(watch.IsBeingWritten));
+        ExpertSpec[] experts = [.. whole.OrderBy(spec => places.GetValueOrDefault(spec.Id, int.MaxValue))];
+        return new(experts, [.. found.Ensembles.Select(ensemble => ensemble with { Experts = [.. ensemble.Experts.Select(id => ids.GetValueOrDefault(id, id))] })]);
+
+        // An expert is called after the first of its tags. A new tag before that must not unload it, nor take it out of the votes on its id.
+        ExpertSpec UnderItsId(ExpertSpec spec) =>
+            renamed[spec.ModelPath].FirstOrDefault(old => old.GivenName is { } name && spec.Aliases.Contains(name)) is { } same && !places.ContainsKey(spec.Id)
+                ? spec with { Id = ids[spec.Id] = same.Id, GivenName = same.GivenName, Aliases = [.. spec.Aliases.Prepend(spec.GivenName ?? spec.Id.Value).Except([same.GivenName!])] }
+                : spec;
     }
 
     private string[] Notices()

@@ -80,6 +80,18 @@ public sealed class LiveCatalogueTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_new_tag_of_a_running_model_leaves_it_its_id()
+    {
+        Pull("model", 'a');
+        await FollowAsync("ollama:./store");
+
+        Pull("copy", 'a');
+        await UntilAsync(() => Changes[^1].Catalogue.Experts[0].Aliases.Contains("copy:latest"), FolderWatch.QuietTime / 4);
+        Assert.Equal(Changes[0].Catalogue.Experts, Changes[^1].Catalogue.Experts);
+        Assert.Equal(["model:latest"], Names());
+    }
+
+    [Fact]
     public async Task A_catalogue_file_is_followed_and_a_malformed_or_missing_one_changes_nothing()
     {
         Write("list.json", """{ "experts": [{ "path": "a.gguf" }] }""");
