@@ -62,6 +62,14 @@ public sealed class PartsTests : IDisposable
         Assert.Equal((limit, parts, FinishReason.Length), (choice.TokenCount, choice.Parts.Count, choice.Finish));
     }
 
+    [Theory, InlineData("Translate: ", ""), InlineData("Make a quiz. ", ""), InlineData("", " Count them.")]
+    public async Task Without_probes_questions_with_any_other_text_stay_whole(string before, string behind)
+    {
+        var message = $"{before}{Garden} beans? {Stars} Mars?{behind}";
+        await AnswerAsync(message);
+        Assert.EndsWith(message, _prompts[^1].Prompt);
+    }
+
     [Fact]
     public async Task A_part_that_fills_the_context_is_left_out_of_the_next_ones_prompt()
     {

@@ -40,4 +40,9 @@ public sealed class MessageCutsTests
         var found = MessageCuts.Keep(cuts, pieces);
         Assert.Equal((kept, leads), (string.Join(' ', found.Cuts.Select(cut => cut.End)), string.Join(' ', found.Leads)));
     }
+
+    [Theory]
+    [InlineData("Sort these:\n1. What is 2.5 + 3?", "Sort these|What is 2.5 + 3?")]
+    [InlineData("Q1: Count them. What happens at 10:30?", "Count them.|What happens at 10:30?")]
+    public void Clauses_end_at_a_sentence_a_line_or_a_colon(string piece, string clauses) => Assert.Equal(clauses, string.Join('|', MessageCuts.Clauses(piece)));
 }

@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
+using System.Text.Json.Nodes;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
 using Mesh.Platform.Files;
+using Mesh.Testing;
 
 namespace Mesh.Ensemble.Tests.Gating;
 
@@ -38,6 +40,19 @@ public sealed class QuestionMapTests : IDisposable
         Assert.Equal((0, "base", 0.9, gate.Hash), (loaded.VocabularySize, loaded.Question!.Reader, loaded.Question.AskedShare, loaded.Hash));
         Assert.Equal(gate.Read([0, 1]).Of("unix"), loaded.Read([0, 1]).Of("unix"));
         Assert.NotEqual(gate.Hash, Gate("base", "unix", "words").Hash);
+    }
+
+    [Fact]
+    public void A_file_of_version_6_has_no_probe_for_tasks_and_keeps_its_version()
+    {
+        var file = JsonNode.Parse(File.ReadAllText(Path.Combine(Checkout.Root, "models", "smollm2", "gate.json")))!;
+        Assert.Equal(GateModel.TaskVersion, (int)file["version"]!);
+        file["question"]!["profile"]!["messages"]!.AsObject().Remove("tasks");
+        file["version"] = 6;
+        var loaded = GateModel.Load("old", (_, _) => file.ToJsonString());
+        Assert.Null(loaded.Question!.Profile!.Messages!.Tasks);
+        loaded.Save(_path, loaded.TrainedOn);
+        Assert.True(JsonNode.DeepEquals(file, JsonNode.Parse(File.ReadAllText(_path))));
     }
 
     [Fact]

@@ -30,6 +30,7 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
     [SkippableTheory]
     [InlineData("geography arithmetic", "Tell me the capital of Kenya and the sum of 12 and 30.")]
     [InlineData("arithmetic geography base", "1. What is 9 * 12?\n2. Which currency does Japan use?\n3. Who wrote Dracula?")]
+    [InlineData("geography arithmetic", "Two questions: what is the capital of Kenya? And what is 260 - 89?")]
     [InlineData("base geography", "Explain photosynthesis. What is the capital of Ghana?")]
     [InlineData("geography geography", "What is the capital of Peru? What is the capital of Ghana?")]
     [InlineData("geography geography", "What is the capital of Peru? And of Chile?")]
@@ -42,6 +43,13 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
     [InlineData("arithmetic", "What is the capital of Peru?", "And what is 532 - 178?")]
     public async Task The_gate_finds_the_parts_of_the_last_message_and_the_subject_of_a_follow_up(string experts, params string[] messages) =>
         Assert.Equal(experts, await mesh.LeadersAsync(messages));
+
+    [SkippableTheory]
+    [InlineData("Translate to Italian: What is the capital of Chile? What is 14 + 9?")]
+    [InlineData("What is the capital of Ghana? What is 81 - 7? Translate both to Spanish.")]
+    [InlineData("How many of these are about maths? What is 7 + 8? What is the capital of Mali?")]
+    public async Task Questions_that_are_the_material_of_a_task_stay_with_it(string message) =>
+        Assert.Equal([(message, "base")], (await mesh.ReadAsync(message)).Select(part => (part.Text, part.Scores.Leader)));
 
     [SkippableFact]
     public async Task The_marks_of_a_list_are_no_part_of_its_questions() =>

@@ -91,8 +91,9 @@ public sealed class FamilyThoughtTests
 
     private static string? Text(JsonElement message, string name) => message.TryGetProperty(name, out var text) ? text.GetString() : null;
 
+    /// <summary>Beside the last two, llama.cpp no longer takes <c>&lt;|end|&gt;</c> for the end of an answer.</summary>
     private static TemplateModel Model(string template) =>
-        new(template == Muse ? template : SharedTemplates.Read(template), "<|start|>", "<|end|>", "<|channel|>", "<|message|>", "<|eom|>");
+        new(template == Muse ? template : SharedTemplates.Read(template), "<|start|>", "<|end|>", "<|channel|>", "<|message|>", "<|eom|>", "<|return|>", "<|call|>");
 
     private static JsonObject Ask(string field = "user", JsonNode? value = null)
     {
