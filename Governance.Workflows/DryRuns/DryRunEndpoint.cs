@@ -21,9 +21,10 @@ public sealed record DryRun(Tier Tier, Domain Domain, bool HasCanary, MeshConfig
 internal static class DryRunEndpoint
 {
     public static void MapDryRun(this IEndpointRouteBuilder app) =>
-        app.MapPost("/governance/dry-run", RunAsync).WithTags("Proposals").WithSummary("Shows what an operation would change.").Refuses();
+        app.MapPost("/governance/dry-run", RunAsync).WithTags("Proposals")
+            .WithSummary("Shows what an operation would change, with the joined machines unless machines=false.").Refuses();
 
-    private static async Task<Ok<DryRun>> RunAsync(DryRunRequest request, GovernanceLedger ledger, CancellationToken cancellationToken)
+    private static async Task<Ok<DryRun>> RunAsync(DryRunRequest request, GovernanceLedger ledger, bool? machines, CancellationToken cancellationToken)
     {
         var operation = Read(request.Operation);
         var row = TierTable.Of(operation);
@@ -35,13 +36,15 @@ internal static class DryRunEndpoint
             if (state.Locked.TryGetValue(row.Domain, out var rejected))
                 throw new ActRefusedException(ActCode.DomainReadOnly, $"The domain is read-only because the proposal {rejected} was rejected.");
             var change = Change.Of(operation, state.Configuration!);
-            var (before, after) = (change.Before.WithoutMachines(), change.After.WithoutMachines());
+            var (before, after) = (Shown(change.Before), Shown(change.After));
             return TypedResults.Ok(new DryRun(row.Tier, row.Domain, TierTable.NeedsCanary(change.Operation), before, after, change.Diff, change.BlastRadius, null));
         }
         catch (ActRefusedException refused)
         {
-            return TypedResults.Ok(new DryRun(row.Tier, row.Domain, row.HasCanary, state.Configuration!.WithoutMachines(), null, [], null, refused.Message));
+            return TypedResults.Ok(new DryRun(row.Tier, row.Domain, row.HasCanary, Shown(state.Configuration!), null, [], null, refused.Message));
         }
+
+        MeshConfiguration Shown(MeshConfiguration configuration) => machines == false ? configuration.WithoutMachines() : configuration;
     }
 
     private static Operation Read(JsonElement json)

@@ -30,7 +30,7 @@ internal sealed record Recorded(long Index, bool IsNew);
 /// <summary>What the ledger's entries amount to, which nodes were witnesses from which entry on, and what is still to be reported.</summary>
 /// <param name="Witnesses">Oldest first: who commits what comes after an entry.</param>
 /// <param name="Versions">Of the configuration, with the entries that made them; the newest <see cref="MostVersions"/>.</param>
-internal sealed record LedgerView(GovernanceState State, ImmutableList<WitnessSet> Witnesses, ImmutableList<(long Version, long Index)> Versions, FollowUps FollowUps)
+internal sealed record LedgerView(GovernanceState State, ImmutableList<WitnessSet> Witnesses, ImmutableList<VersionPlace> Versions, FollowUps FollowUps)
 {
     public static LedgerView Empty { get; } = new(GovernanceState.Empty, [], [], FollowUps.None);
 
@@ -41,7 +41,7 @@ internal sealed record LedgerView(GovernanceState State, ImmutableList<WitnessSe
     {
         var next = view.State.Reduce(entry);
         var configuration = next.Configuration!;
-        var versions = configuration.Version == view.State.Configuration?.Version ? view.Versions : view.Versions.Add((configuration.Version, view.State.Size));
+        var versions = configuration.Version == view.State.Configuration?.Version ? view.Versions : view.Versions.Add(VersionPlace.Of(configuration, view.State.Size));
         return new(
             next, view.Witnesses is [.., var last] && last.IsOf(configuration) ? view.Witnesses : view.Witnesses.Add(new(view.State.Size, configuration.Nodes, configuration.Witnesses, configuration.Version)),
             versions.Count > MostVersions ? versions.RemoveAt(0) : versions, view.FollowUps.After(entry));
@@ -52,6 +52,17 @@ internal sealed record LedgerView(GovernanceState State, ImmutableList<WitnessSe
 
     /// <summary>The changes of witnesses from this entry on, oldest first.</summary>
     public IEnumerable<WitnessSet> ChangesFrom(long index) => Witnesses.Where(set => set.Index > 0 && set.Index >= index);
+}
+
+/// <param name="Index">The entry that made it.</param>
+/// <param name="Machines">Those of that moment, which the entry does not list. Null: none, or more than <see cref="MaxMachines"/>.</param>
+internal readonly record struct VersionPlace(long Version, long Index, IReadOnlyList<Machine>? Machines)
+{
+    /// <summary>As many as a mesh could have when versions listed them. A history repeats them for each of its versions.</summary>
+    private const int MaxMachines = 128;
+
+    public static VersionPlace Of(MeshConfiguration configuration, long index) =>
+        new(configuration.Version, index, configuration.Machines is { Count: <= MaxMachines } machines ? machines : null);
 }
 
 /// <param name="Index">The entry that made them witnesses.</param>

@@ -3,6 +3,7 @@ using Governance.Workflows.Ledger;
 using Governance.Workflows.Proposals;
 using Mesh.Governance;
 using Mesh.Governance.Configurations;
+using Mesh.Governance.Members;
 using Mesh.Governance.State;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -27,26 +28,27 @@ internal static class HistoryEndpoint
         var shown = ledger.View.Versions.TakeLast(Math.Clamp(limit ?? Usual, 1, Most) + 1).ToArray();
         var history = new List<VersionView>();
         MeshConfiguration? before = null;
-        foreach (var (_, index) in shown)
+        foreach (var (_, index, machines) in shown)
         {
             var entry = (await ledger.Log.ReadEntryAsync(index, cancellationToken))!;
             if (entry.Type == EntryTypes.Configuration && before is not null)
-                history.Add(View(state, entry, index, before));
-            before = StatusEndpoints.Read(entry);
+                history.Add(View(state, entry, index, before, machines));
+            before = StatusEndpoints.Read(entry) with { Machines = machines };
         }
         history.Reverse();
         return TypedResults.Ok(new HistoryView(history));
     }
 
-    private static VersionView View(GovernanceState state, Mesh.Ledger.Entries.LedgerEntry entry, long index, MeshConfiguration before)
+    private static VersionView View(GovernanceState state, Mesh.Ledger.Entries.LedgerEntry entry, long index, MeshConfiguration before, IReadOnlyList<Machine>? machines)
     {
         var body = entry.Body.Deserialize(GovernanceJson.Default.ConfigurationBody)!;
         var proposal = body.Proposal is { } hash ? state.Proposals.GetValueOrDefault(hash) : null;
-        // Only versions of earlier formats list machines. The first one that does not has removed none.
-        if (body.Configuration.Machines is null && body.Stage != Stage.Revoked)
-            before = before.WithoutMachines();
+        // Only versions of earlier formats change machines. Those that came and went since the version before are no part of this change.
+        if (body.Stage is not (Stage.Joined or Stage.Revoked))
+            before = before with { Machines = machines };
         return new(
             entry.Id, index, body.Configuration.Version, body.Stage, entry.Time, body.Proposal, body.Halt, proposal?.Act.Proposer, proposal?.Act.Reason,
-            proposal?.Votes.OrderBy(v => v.Key, StringComparer.Ordinal).Select(v => new VoteView(v.Key, v.Value.Choice, v.Value.Reason)).ToArray(), before, body.Configuration);
+            proposal?.Votes.OrderBy(v => v.Key, StringComparer.Ordinal).Select(v => new VoteView(v.Key, v.Value.Choice, v.Value.Reason)).ToArray(),
+            before, body.Configuration with { Machines = machines });
     }
 }

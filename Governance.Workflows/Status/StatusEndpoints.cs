@@ -106,7 +106,7 @@ internal static class StatusEndpoints
             return TypedResults.Ok(Read(await ledger.Log.ReadEntryAsync(0, cancellationToken)));
         var found = ledger.View.Versions.FirstOrDefault(v => v.Version == version);
         return found.Version == version
-            ? TypedResults.Ok(Read(await ledger.Log.ReadEntryAsync(found.Index, cancellationToken)))
+            ? TypedResults.Ok(Read(await ledger.Log.ReadEntryAsync(found.Index, cancellationToken)) with { Machines = found.Machines })
             : throw new ActRefusedException(ActCode.NotFound, $"There is no version {version}.");
     }
 

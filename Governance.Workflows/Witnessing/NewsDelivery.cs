@@ -84,7 +84,7 @@ internal sealed partial class NewsDelivery(
             return false;
         // One after the other: each version is verified by the witnesses of the one before. So those that changed witnesses are needed, and the newest.
         var changes = ledger.View.Witnesses.Where(w => w.Index > 0 && w.Index < head.Checkpoint.Size).Select(w => (w.Version, w.Index));
-        foreach (var (version, index) in changes.Union(versions.TakeLast(1)).Where(c => c.Version > Math.Max(1, status.Configuration)))
+        foreach (var (version, index) in changes.Union(versions.TakeLast(1).Select(v => (v.Version, v.Index))).Where(c => c.Version > Math.Max(1, status.Configuration)))
         {
             var entry = await ledger.Log.ReadEntryAsync(index, cancellationToken) ?? throw new LedgerAwayException($"The entry {index} is missing.");
             var proof = await ledger.Log.ProveAsync(index, await HeadForAsync(index, head, cancellationToken), cancellationToken);

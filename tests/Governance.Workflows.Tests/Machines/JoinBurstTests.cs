@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text.Json;
 using Governance.Workflows.Tests.Faults;
 using Mesh.Testing.Sidecars;
@@ -27,7 +28,18 @@ public sealed class JoinBurstTests
         Assert.Equal(Machines - 1, (await GetAsync("configuration")).GetProperty("machines").GetArrayLength());
         Assert.False((await GetAsync("configuration?machines=false")).TryGetProperty("machines", out _));
         Assert.Equal(1, (await GetAsync("machines?name=m7")).GetProperty("machines").GetArrayLength());
+        foreach (var side in (string[])["before", "after"])
+        {
+            Assert.Equal(Machines - 1, (await DryRunAsync("")).GetProperty(side).GetProperty("machines").GetArrayLength());
+            Assert.False((await DryRunAsync("?machines=false")).GetProperty(side).TryGetProperty("machines", out _));
+        }
         await mesh.VerifyAsync();
+
+        async Task<JsonElement> DryRunAsync(string query)
+        {
+            using var answer = await mesh.Http.PostAsJsonAsync($"/governance/dry-run{query}", new { operation = new { kind = "set_rate_limit", per_minute = 60 } });
+            return JsonElement.Parse(await answer.Content.ReadAsStringAsync());
+        }
 
         async Task PostAsync(string path, string note)
         {

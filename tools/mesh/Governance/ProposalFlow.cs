@@ -65,7 +65,9 @@ internal sealed class ProposalFlow
         using var client = Mesh.Open(arguments);
         var configuration = await client.ConfigurationAsync(cancellationToken);
         var operation = await make(new(arguments, client, configuration, isDryRun, cancellationToken));
-        var raw = await client.PostAsync("governance/dry-run", $$"""{"operation":{{JsonSerializer.Serialize(operation, GovernanceJson.Default.Operation)}}}""", cancellationToken);
+        // There may be thousands of machines, and only the JSON of a dry run shows them.
+        var path = isDryRun && Mesh.IsJson(arguments) ? "governance/dry-run" : "governance/dry-run?machines=false";
+        var raw = await client.PostAsync(path, $$"""{"operation":{{JsonSerializer.Serialize(operation, GovernanceJson.Default.Operation)}}}""", cancellationToken);
         var change = client.Read(raw, AnswerJson.Default.DryRunAnswer);
         _terminal.Say($"{(isDryRun ? "Would propose" : "Proposing")} {ProposalView.Text(operation)}");
         if (await RouterPools.DescribeAsync(client, (operation as PoolOperation)?.Pool, cancellationToken) is { } pool)

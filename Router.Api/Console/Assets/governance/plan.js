@@ -14,7 +14,7 @@ const known = new Map();   // operation and version -> promise of its dry run
 export function dryRun(operation) {
   const key = `${state.status?.version} ${canonical(operation)}`;
   if (!known.has(key)) {
-    const asked = post("/governance/dry-run", { operation });
+    const asked = post("/governance/dry-run?machines=false", { operation });
     known.set(key, asked);
     asked.catch(() => known.delete(key));
   }
