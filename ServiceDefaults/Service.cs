@@ -1,4 +1,5 @@
 using Mesh.Contracts.Settings;
+using Mesh.Contracts.Texts;
 using Mesh.Platform.Network;
 using Mesh.Platform.Paths;
 using Microsoft.AspNetCore.Builder;
@@ -15,7 +16,8 @@ public static class Service
 
     /// <summary>Builds it with <see cref="Defaults"/> and runs it until it is stopped.</summary>
     /// <returns>
-    /// The exit code: 0; <see cref="SettingException.ExitCode"/> when a setting or a file must be mended; 1 when another start may succeed. Each fault is a line on standard error.
+    /// The exit code: 0; <see cref="SettingException.ExitCode"/> when a setting or a file must be mended; <see cref="NewerFormatException.ExitCode"/>;
+    /// 1 when another start may succeed. Each fault is a line on standard error.
     /// </returns>
     public static async Task<int> RunAsync(string[] args, Action<WebApplicationBuilder> add, Action<WebApplication> map)
     {
@@ -41,14 +43,14 @@ public static class Service
         }
         catch (Exception fault) when (SettingFault.Lines(fault) is { } lines)
         {
-            return SettingFault.MayPass(fault) ? Fail(lines) : Refuse(lines);
+            return SettingFault.MayPass(fault) ? Fail(lines) : Refuse(fault);
         }
     }
 
-    /// <summary>Ends a service that found only after its start that a setting is wrong.</summary>
-    public static void End(IHostApplicationLifetime life, SettingException fault)
+    /// <summary>Ends a service that found only after its start that a setting is wrong, or that its data are newer than it is.</summary>
+    public static void End(IHostApplicationLifetime life, Exception fault)
     {
-        Environment.ExitCode = Refuse(SettingFault.Lines(fault)!);
+        Environment.ExitCode = Refuse(fault);
         life.StopApplication();
     }
 
@@ -60,10 +62,10 @@ public static class Service
         return 1;
     }
 
-    private static int Refuse(IReadOnlyList<string> lines)
+    private static int Refuse(Exception fault)
     {
-        foreach (var line in lines)
+        foreach (var line in SettingFault.Lines(fault)!)
             Console.Error.WriteLine(SettingException.LinePrefix + line);
-        return SettingException.ExitCode;
+        return fault.GetBaseException() is NewerFormatException ? NewerFormatException.ExitCode : SettingException.ExitCode;
     }
 }

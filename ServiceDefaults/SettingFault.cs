@@ -17,7 +17,7 @@ internal static partial class SettingFault
         InvalidOperationException when Unread().Match(fault.Message) is { Success: true } unread =>
             [$"{RenamedSettings.WithOldNames(unread.Groups["key"].Value.Replace(":", "__"))} is '{unread.Groups["value"].Value}'; "
                 + $"it must be {Expected.InPlaceOf(unread.Groups["value"].Value, unread.Groups["type"].Value)}."],
-        InvalidDataException or IOException or UnauthorizedAccessException => [fault.Message.ReplaceLineEndings(" ")],
+        InvalidDataException or IOException or UnauthorizedAccessException or NewerFormatException => [fault.Message.ReplaceLineEndings(" ")],
         AggregateException { InnerExceptions: [var one] } => Lines(one),
         _ => null,
     };

@@ -4,14 +4,16 @@
 //   node verify-ledger.mjs <folder> --log <vkey> [--witness <vkey>]... [--quorum <n>] [--proof <file> --entry <file>]
 //
 // The folder has what a log serves (C2SP tlog-tiles): checkpoint, tile/<level>/..., tile/entries/.... With '-' as folder only the receipt is checked.
-// Exit code: 0 all is right, 1 something is wrong (each on a line), 2 wrong use.
+// Exit code: 0 all is right, 1 something is wrong (each on a line), 2 wrong use, 6 all hashes and signatures hold, but an entry is newer than this script.
 import { createHash, createPublicKey, verify } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
 const WIDTH = 256, NOTE = 1, COSIGNATURE = 4;
+const FIELDS = ['body', 'id', 'lamport', 'node', 'time', 'type'];
 const wrong = [];
+let newer;   // said only if nothing is wrong
 const say = (message) => { if (wrong.length < 100) wrong.push(message); };
 
 // --- Hashes (RFC 6962) ---
@@ -110,12 +112,13 @@ const canonical = (value) => Array.isArray(value) ? `[${value.map(canonical).joi
   : value !== null && typeof value === 'object' ? `{${Object.keys(value).sort().map((key) => `${JSON.stringify(key)}:${canonical(value[key])}`).join(',')}}`
     : JSON.stringify(value);
 
-function parseEntry(bytes) {
+function parseEntry(bytes, index) {
   const entry = JSON.parse(bytes.toString('utf8'));
   if (!Buffer.from(canonical(entry)).equals(bytes)) throw new Error('it is not in canonical form');
-  const fields = Object.keys(entry).sort().join();
-  if (fields !== 'body,id,lamport,node,time,type' || typeof entry.id !== 'string' || !Number.isSafeInteger(entry.lamport) || !Number.isSafeInteger(entry.time))
+  if (!FIELDS.every((field) => Object.hasOwn(entry, field)) || typeof entry.id !== 'string' || !Number.isSafeInteger(entry.lamport) || !Number.isSafeInteger(entry.time))
     throw new Error('it is not a valid entry');
+  const unknown = Object.keys(entry).find((field) => !FIELDS.includes(field));
+  if (unknown !== undefined) newer ??= `entry ${index} is newer than this script, which does not know its field ${JSON.stringify(unknown)}`;
   return entry;
 }
 
@@ -170,7 +173,7 @@ function checkLog(folder, checkpoint) {
     if (!entries) return;
     entries.forEach((bytes, i) => {
       try {
-        const entry = parseEntry(bytes);
+        const entry = parseEntry(bytes, first + i);
         if (entry.lamport <= lamport) say(`entry ${first + i}: its Lamport time ${entry.lamport} does not come after ${lamport}`);
         if (entry.time < time) say(`entry ${first + i}: its time ${entry.time} is before ${time}, that of an entry before it`);
         if (ids.has(entry.id)) say(`entry ${first + i}: the id '${entry.id}' is a duplicate`);
@@ -200,6 +203,7 @@ function checkProof(text, entry, trust) {
   const index = number(lines[0].slice('index '.length));
   const root = rootOf(leafHash(entry), index, checkpoint.size, lines.slice(1).map((line) => base64(line, 32)));
   if (!root?.equals(checkpoint.root)) say(`the entry is not entry ${index} of the tree of ${checkpoint.size} entries`);
+  else parseEntry(entry, index);
 }
 
 function attempt(what, check) {
@@ -234,5 +238,9 @@ if (folder !== '-') attempt('checkpoint', () => {
 });
 if (options.proof !== undefined) attempt('receipt', () => checkProof(readFileSync(options.proof, 'utf8'), readFileSync(options.entry), trust));
 wrong.forEach((message) => console.log(message));
+if (wrong.length === 0 && newer) {
+  console.log(`All hashes and signatures hold, but ${newer}. Upgrade to the script of a newer release.`);
+  process.exit(6);
+}
 if (wrong.length === 0) console.log(folder === '-' ? 'The receipt is valid.' : `All ${size} entries are valid.`);
 process.exit(wrong.length === 0 ? 0 : 1);

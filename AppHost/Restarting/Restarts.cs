@@ -1,6 +1,7 @@
 using AppHost.Starting;
 using AppHost.Terminal;
 using Mesh.Contracts.Settings;
+using Mesh.Contracts.Texts;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -93,7 +94,7 @@ internal sealed class Restarts(
 
     private async Task OnCrashAsync(ResourceEvent ended, Life it)
     {
-        if (ended.Snapshot.ExitCode == SettingException.ExitCode)
+        if (ended.Snapshot.ExitCode is SettingException.ExitCode or NewerFormatException.ExitCode)
         {
             _ = wrong.EndAsync(ended.Resource.Name, ended.ResourceId);
             return;

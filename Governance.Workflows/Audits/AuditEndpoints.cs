@@ -13,7 +13,8 @@ public sealed record BreachView(string Expert, string Entry);
 /// <param name="Reports">The last one of each router.</param>
 /// <param name="Breaches">Until people release the expert.</param>
 /// <param name="Rulings">People's newest ones on disputes, newest first.</param>
-public sealed record AuditRecords(IReadOnlyList<AuditReport> Reports, IReadOnlyList<BreachView> Breaches, IReadOnlyList<RecordedRuling> Rulings);
+/// <param name="Seeds">Of each router: the seed that it is committed to, and how many it has lost.</param>
+public sealed record AuditRecords(IReadOnlyList<AuditReport> Reports, IReadOnlyList<BreachView> Breaches, IReadOnlyList<RecordedRuling> Rulings, IReadOnlyList<RouterSeeds> Seeds);
 
 /// <summary><c>/governance/audits</c>: what routers tell of experts' answers, and how people rule on disputes.</summary>
 internal static class AuditEndpoints
@@ -24,7 +25,7 @@ internal static class AuditEndpoints
     {
         var group = app.MapGroup("/governance/audits").WithTags("Audits");
         group.MapPost("", RecordAsync).AcceptsNote().WithSummary("Records an audit report signed by a router. Returns once it is committed.").Refuses();
-        group.MapGet("", ListAsync).WithSummary("Lists each router's last report, the experts that failed audits, and the latest rulings on disputes.").Refuses();
+        group.MapGet("", ListAsync).WithSummary("Lists each router's last report and lost seeds, the experts that failed audits, and the latest rulings on disputes.").Refuses();
         group.MapPost("rulings", RuleAsync).AcceptsNote().WithSummary("Records a ruling on a dispute. Requires the role approver, oncall or admin.").Refuses();
     }
 
@@ -40,6 +41,7 @@ internal static class AuditEndpoints
         return TypedResults.Ok(new AuditRecords(
             [.. state.Audits.Values.OrderBy(r => r.Router, StringComparer.Ordinal)],
             [.. state.Breaches.OrderBy(b => b.Key, StringComparer.Ordinal).Select(b => new BreachView(b.Key, b.Value))],
-            [.. state.Rulings.TakeLast(MostListed).Reverse()]));
+            [.. state.Rulings.TakeLast(MostListed).Reverse()],
+            [.. state.Seeds.Values.OrderBy(s => s.Router, StringComparer.Ordinal)]));
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Governance.Workflows.Ledger;
 using Mesh.Contracts.Settings;
+using Mesh.Contracts.Texts;
 using Mesh.Governance;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Http.Hosting;
@@ -33,7 +34,7 @@ internal sealed partial class Beginning(
             ledger.Open(await OpenAsync(genesis, key, stoppingToken));
             LogOpen(genesis.Mesh, ledger.Log.Size, ledger.State.Configuration!.Version);
         }
-        catch (SettingException fault)
+        catch (Exception fault) when (fault is SettingException or NewerFormatException)
         {
             Service.End(life, fault);
         }

@@ -49,7 +49,9 @@ public abstract class MeshContract<TFixture>(TFixture mesh) : MeshTests<TFixture
         var (code, said) = await MeshTool.RunAsync(Fixture.Data, "verify", file);
         Assert.True(code == 0, said);
         Assert.Matches(@"with this text(.|\n)*100\.0 %  arithmetic  model [0-9a-f]{16}", said);
-        Assert.Matches(@"given the text:\s+100\.0 %  \S.*  arithmetic", said);
+        // No machine has joined, so the statement has only the fields that every release reads.
+        var statement = JsonElement.Parse(answer).GetProperty("mesh").GetProperty("receipt").GetProperty("note").GetString()!.Split('\n')[1];
+        Assert.Equal(["answer", "created", "experts", "label", "mesh", "router", "texts"], JsonElement.Parse(statement).EnumerateObject().Select(field => field.Name));
         await File.WriteAllTextAsync(file, answer.Replace("\"name\":\"add\"", "\"name\":\"sub\""));
         (code, said) = await MeshTool.RunAsync(Fixture.Data, "verify", file);
         Assert.True(code == 5, said);

@@ -21,6 +21,9 @@ internal static class ExitCode
     /// <summary>Verification failed.</summary>
     public const int Unverified = 5;
 
+    /// <summary>A newer release wrote it: upgrade. It is neither verified nor known to be forged.</summary>
+    public const int Newer = 6;
+
     /// <summary>Interrupted.</summary>
     public const int Interrupted = 130;
 }

@@ -1,10 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Security.Cryptography;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Texts;
 using Mesh.Ensemble.Experts;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
@@ -26,15 +23,13 @@ public sealed record ExpertAudits(int Sessions, int Passed, AuditTest Test, [pro
 }
 
 /// <summary>
-/// The audits of all replicas, by their own names, and the secret seed that says which sessions come next. They are kept over restarts in the data folder:
-/// <c>nodes/ROUTER/audits.json</c>, version 1. A breach, its end and a seed are saved at once, all else within <see cref="SaveDelay"/>. Safe for concurrent use.
+/// The audits of all replicas, by their own names, and the secret seed that says which sessions come next. They are kept over restarts in an
+/// <see cref="AuditFile"/>. A breach, its end and a seed are saved at once, all else within <see cref="SaveDelay"/>. Safe for concurrent use.
 /// </summary>
 internal sealed partial class AuditBook : IReplicaStandings, IDisposable
 {
-    private const int Version = 1;
-    private const int MostExperts = 100_000, MostBytes = 64 << 20;
+    private const int MostExperts = 100_000;
     private static readonly TimeSpan SeedTime = TimeSpan.FromDays(1), SaveDelay = TimeSpan.FromSeconds(30);
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web);
     private readonly Lock _gate = new(), _saving = new();
     private readonly ConcurrentDictionary<ExpertId, ExpertStanding> _standings = new();
     private readonly ConcurrentDictionary<ExpertId, bool> _suspects = new();
@@ -53,10 +48,13 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
     {
         (_options, _log) = (options.Value, log);
         _path = Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", node.Name, "audits.json");
-        (_experts, _seed) = Read(_path, time);
+        var file = AuditFile.Read(_path, time.GetUtcNow(), out var fault);
+        (_experts, _seed, _next) = (file.Experts.ToImmutableSortedDictionary(), file.Seed, file.Next);
         (Draw, _isSeedSaved) = (_seed.Draw, Path.Exists(_path));
         _wrong = [.. _experts.Where(e => e.Value.Test.Verdict == AuditVerdict.Breach).Select(e => ExpertId.Parse(e.Key))];
         _save = time.CreateTimer(static book => ((AuditBook)book!).Save(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        if (fault is not null)
+            SetAside(fault);
     }
 
     /// <summary>Says which sessions are audited.</summary>
@@ -127,15 +125,30 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
     /// <summary>The seed's commitment, and once a day another one with the seed before it, which is no secret any more when <see cref="OnTold"/> says so.</summary>
     public (string Draw, string? Seed) Turn(DateTimeOffset now)
     {
-        // The ledger takes no further report from a router that has lost the seed which it committed to.
-        if (!Interlocked.Exchange(ref _isSeedSaved, true))
-            Save(always: true);
+        (string, string?) turn;
+        bool isSaved;
         lock (_gate)
         {
             if (_next is null && now - _seed.Made > SeedTime)
-                _next = DrawSeed.New(now);
-            return _next is { } next ? (next.Draw.Commitment, Convert.ToHexStringLower(_seed.Bytes)) : (_seed.Draw.Commitment, null);
+                (_next, _isSeedSaved) = (DrawSeed.New(now), false);
+            turn = _next is { } next ? (next.Draw.Commitment, Convert.ToHexStringLower(_seed.Bytes)) : (_seed.Draw.Commitment, null);
+            (isSaved, _isSeedSaved) = (_isSeedSaved, true);
         }
+        // A seed that the ledger has heard of must outlive a crash, or it counts as lost.
+        if (!isSaved)
+            Save(always: true);
+        return turn;
+    }
+
+    /// <summary>Takes a new seed at once, and saves it. The one before may be public: it can come from a backup.</summary>
+    /// <returns>Its commitment.</returns>
+    public string Renew(DateTimeOffset now)
+    {
+        var seed = DrawSeed.New(now);
+        lock (_gate)
+            (_seed, _next, Draw, _isSeedSaved) = (seed, null, seed.Draw, true);
+        Save(always: true);
+        return seed.Draw.Commitment;
     }
 
     /// <summary>The ledger has a commitment: if it is the next seed's, that one counts from now on.</summary>
@@ -183,14 +196,14 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
     {
         lock (_saving)
         {
-            BookFile file;
+            AuditFile file;
             lock (_gate)
             {
                 if (!_isChanged && !always)
                     return;
-                (file, _isChanged) = (new(Version, _seed, _experts), false);
+                (file, _isChanged) = (new(AuditFile.Format, _seed, _experts, _next), false);
             }
-            Write(_path, JsonSerializer.SerializeToUtf8Bytes(file, Json));
+            Write(_path, file.ToJson());
         }
     }
 
@@ -206,37 +219,23 @@ internal sealed partial class AuditBook : IReplicaStandings, IDisposable
         }
     }
 
-    /// <exception cref="InvalidDataException">The file is damaged: who was found wrong is not known.</exception>
-    private static (ImmutableSortedDictionary<string, ExpertAudits>, DrawSeed) Read(string path, TimeProvider time)
+    /// <summary>It is kept for whoever wants to repair it.</summary>
+    private void SetAside(string fault)
     {
-        if (!Path.Exists(path))
-            return (ImmutableSortedDictionary<string, ExpertAudits>.Empty, DrawSeed.New(time.GetUtcNow()));
-        string? text = null;
+        LogDamaged(_path, fault);
         try
         {
-            text = TextFile.Read(path, MostBytes);
-            var file = JsonFile.Parse<BookFile>(text, Json) ?? throw new JsonException("It is empty.");
-            return file.Version == Version
-                ? (file.Experts.ToImmutableSortedDictionary(), file.Seed)
-                : throw new InvalidDataException($"{path} has format version {file.Version}; this build reads version {Version}.");
+            File.Move(_path, _path + ".damaged", overwrite: true);
         }
-        catch (Exception fault) when (fault is JsonException or ArgumentException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new InvalidDataException(
-                $"{path} is damaged: {JsonFault.Of(fault, text)} Restore it from a backup, or delete it to reset the audit history of all experts.", fault);
+            LogNotKept(_path + ".damaged", failure.Message);
         }
+        Save(always: true);
     }
 
-    /// <param name="Bytes">32 random ones.</param>
-    private sealed record DrawSeed([property: JsonRequired] byte[] Bytes, [property: JsonRequired] DateTimeOffset Made)
-    {
-        [JsonIgnore]
-        public AuditDraw Draw { get; } = new(Bytes);
-
-        public static DrawSeed New(DateTimeOffset now) => new(RandomNumberGenerator.GetBytes(32), now);
-    }
-
-    private sealed record BookFile([property: JsonRequired] int Version, [property: JsonRequired] DrawSeed Seed, [property: JsonRequired] IReadOnlyDictionary<string, ExpertAudits> Experts);
+    [LoggerMessage(LogLevel.Warning, "{File} is damaged, so this router takes a new audit seed. The old file is kept with the ending .damaged. {Reason}")]
+    private partial void LogDamaged(string file, string reason);
 
     [LoggerMessage(LogLevel.Warning, "Failed to save audit results to {File}: {Reason}")]
     private partial void LogNotKept(string file, string reason);

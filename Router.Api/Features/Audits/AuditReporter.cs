@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.State;
@@ -25,12 +27,20 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
     /// <summary>Heads of one report; what comes before it goes out is left to the next.</summary>
     private const int MostHeads = 65_536;
 
+    private const int MaxRecordsBytes = 16 << 20;
+
+    /// <summary>Reports about seeds in a row: a reveal and the next commitment. More would mean that two processes are this router.</summary>
+    private const int MaxSeedReports = 2;
+
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private static readonly string Address = $"{MeshApp.Governance.Address}/governance/audits";
     private readonly Lock _gate = new();
     private readonly List<Hash> _heads = [];
     private readonly Dictionary<int, TaskCompletionSource<ReportedNote>> _waiting = [];   // by the index of the head
     private readonly UntoldFindings _findings = new();
     private readonly SemaphoreSlim _urgent = new(0, 1);
+    private readonly SeedTurns _turns = new(book);
+    private long _created;
 
     /// <param name="note">What a worker has signed.</param>
     public void Add(string note)
@@ -98,23 +108,48 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
 
     private async Task<bool> TryReportAsync(CancellationToken cancellationToken)
     {
-        Hash[] heads;
-        AuditFinding[] findings;
-        lock (_gate)
-            (heads, findings) = ([.. _heads], _findings.Next());
-        var (draw, seed) = book.Turn(time.GetUtcNow());
-        var act = new AuditReport(
-            node.Configuration!.Mesh, node.Name, time.GetUtcNow().ToUnixTimeMilliseconds(), heads.Length, MerkleTree.Root(heads).Hex, draw, findings, seed);
         try
         {
-            if (!await SendAsync(SignedAct.TextOf(act), cancellationToken))
-                return false;
+            for (var seedReports = 0; ; seedReports++)
+            {
+                var (draw, seed, first) = _turns.Next(await AskSeedsAsync(cancellationToken), time.GetUtcNow());
+                if (first is null)
+                    return await ReportAnswersAsync(draw, seed, cancellationToken);
+                if (seedReports == MaxSeedReports || !await SendAsync(first.ToReport(node.Configuration!.Mesh, node.Name, NextCreated(), draw), cancellationToken))
+                    return false;
+                if (first.Event == SeedEvent.Lost)
+                    LogSeedLost(node.Name);
+            }
         }
-        catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or OperationCanceledException)
+        catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or OperationCanceledException or JsonException)
         {
             LogNotTold(fault.Message);
             return false;
         }
+    }
+
+    private long NextCreated() => _created = Math.Max(_created + 1, time.GetUtcNow().ToUnixTimeMilliseconds());
+
+    /// <summary>Asked before every report: the router's file and the ledger can each be restored from a backup.</summary>
+    private async Task<RouterSeeds?> AskSeedsAsync(CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(Limit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var request = new HttpRequestMessage(HttpMethod.Get, Address);
+        using var response = await apps.Client.SendAsync(request, either.Token);
+        await response.EnsureSuccessStatusCode().Content.LoadIntoBufferAsync(MaxRecordsBytes, either.Token);
+        return (await response.Content.ReadFromJsonAsync(SeedListJson.Default.SeedList, either.Token))?.Seeds?.FirstOrDefault(seeds => seeds.Router == node.Name);
+    }
+
+    private async Task<bool> ReportAnswersAsync(string draw, string? seed, CancellationToken cancellationToken)
+    {
+        Hash[] heads;
+        AuditFinding[] findings;
+        lock (_gate)
+            (heads, findings) = ([.. _heads], _findings.Next());
+        var act = new AuditReport(node.Configuration!.Mesh, node.Name, NextCreated(), heads.Length, MerkleTree.Root(heads).Hex, draw, findings, seed);
+        if (!await SendAsync(act, cancellationToken))
+            return false;
         book.OnTold(draw);
         lock (_gate)
         {
@@ -140,13 +175,13 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
         }
     }
 
-    private async Task<bool> SendAsync(string text, CancellationToken cancellationToken)
+    private async Task<bool> SendAsync(AuditReport act, CancellationToken cancellationToken)
     {
-        if (node.Sign(text) is not { } note)
+        if (node.Sign(SignedAct.TextOf(act)) is not { } note)
             return false;
         using var deadline = new CancellationTokenSource(Limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"{MeshApp.Governance.Address}/governance/audits") { Content = new StringContent(note.ToString()) };
+        using var request = new HttpRequestMessage(HttpMethod.Post, Address) { Content = new StringContent(note.ToString()) };
         using var response = await apps.Client.SendAsync(request, either.Token);
         if (response.IsSuccessStatusCode)
             return true;
@@ -154,6 +189,16 @@ internal sealed partial class AuditReporter(AuditBook book, IMeshNode node, Mesh
         return false;
     }
 
+    [LoggerMessage(LogLevel.Warning, "{Router} does not have the audit seed that it committed to. The ledger has recorded the loss, and a new seed is in use.")]
+    private partial void LogSeedLost(string router);
+
     [LoggerMessage(LogLevel.Information, "Failed to send the audit report to governance, will retry: {Reason}")]
     private partial void LogNotTold(string reason);
 }
+
+/// <param name="Seeds">Null from governance of an earlier release.</param>
+internal sealed record SeedList(IReadOnlyList<RouterSeeds>? Seeds);
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
+[JsonSerializable(typeof(SeedList))]
+internal sealed partial class SeedListJson : JsonSerializerContext;

@@ -26,8 +26,10 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
         var parts = await answerParts.OfAsync(weights, cancellationToken);
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, label, texts, parts, Spans: SpansOf(completion))
-            .With(AnswerParts.MachinesOf(weights));
+        var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, label, texts, parts, Spans: SpansOf(completion));
+        // Without joined machines and replicas the list says nothing new, and earlier releases cannot read it.
+        if (AnswerParts.MachinesOf(weights) is var machines && (configuration.Machines is not null || machines.Any(one => one.Untrusted || one.Replica != one.Expert)))
+            act = act.With(machines);
         if (node.Sign(SignedAct.TextOf(act))?.ToString() is not { } note)
             return null;
         try

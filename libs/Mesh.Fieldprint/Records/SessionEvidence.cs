@@ -39,6 +39,8 @@ public sealed record SessionEvidence(ExpertId Expert, SessionId Session, string?
         try
         {
             var file = JsonFile.Parse<EvidenceFile>(text, Json) ?? throw new InvalidDataException($"{path} is empty.");
+            if (file.Version > Version)
+                throw new NewerFormatException(path, $"format {file.Version}");
             if (file.Version != Version)
                 throw new InvalidDataException($"{path} has format version {file.Version}; this build reads version {Version}.");
             return new(ExpertId.Parse(file.Expert), new(file.Session), file.Note, [.. file.Steps.Select(s => new Exchange(s.Request, s.Reply))]);

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Texts;
+using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.State;
@@ -18,6 +19,7 @@ namespace Mesh.Governance.Http.Configurations;
 public sealed record ConfigurationReceipt(JsonElement Entry, string Proof)
 {
     public const int MostBytes = 256 * 1024;
+    private const string Subject = "The mesh's configuration";
 
     public static ConfigurationReceipt Of(LedgerEntry entry, LedgerProof proof) => new(JsonElement.Parse(entry.Bytes.Span), proof.ToString());
 
@@ -42,7 +44,8 @@ public sealed record ConfigurationReceipt(JsonElement Entry, string Proof)
 
     /// <summary>The version that it proves.</summary>
     /// <param name="policy">Who commits by the version that runs now.</param>
-    /// <exception cref="FormatException">It is no entry of a configuration, or one that this node does not understand.</exception>
+    /// <exception cref="FormatException">It is no entry of a valid configuration.</exception>
+    /// <exception cref="NewerFormatException">It is committed, and a newer release wrote it.</exception>
     /// <exception cref="UnprovenException">It is not shown that the mesh committed it.</exception>
     internal Proven Verify(GenesisDocument genesis, WitnessPolicy policy)
     {
@@ -52,6 +55,8 @@ public sealed record ConfigurationReceipt(JsonElement Entry, string Proof)
         var proof = LedgerProof.Parse(Proof);
         if (!proof.Proves(entry, genesis.LogKey, policy, out var reason))
             throw new UnprovenException(reason);
+        if (entry.HasUnknownFields)
+            throw new NewerFormatException(Subject, "all fields of its entry");
         MeshConfiguration configuration;
         try
         {
@@ -59,7 +64,8 @@ public sealed record ConfigurationReceipt(JsonElement Entry, string Proof)
         }
         catch (JsonException fault)
         {
-            throw new FormatException($"This node does not understand the configuration; is it older than the mesh? {JsonFault.Of(fault)}", fault);
+            throw UnknownJson.In(entry.Body.GetRawText(), GovernanceJson.Default.ConfigurationBody) is { } unknown ? new NewerFormatException(Subject, unknown)
+                : new FormatException($"The configuration is not valid: {JsonFault.Of(fault)}", fault);
         }
         if (configuration.Mesh != genesis.Mesh)
             throw new FormatException($"The configuration belongs to the mesh '{configuration.Mesh}'.");

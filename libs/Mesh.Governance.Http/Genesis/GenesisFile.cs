@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Texts;
+using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Members;
 using Mesh.Governance.Tiers;
@@ -49,6 +50,7 @@ public static class GenesisFile
 
     /// <summary>Null where there is no such file yet.</summary>
     /// <exception cref="InvalidDataException">It is no genesis; the message says why.</exception>
+    /// <exception cref="NewerFormatException">It has a field or a value that this release does not know.</exception>
     /// <exception cref="IOException">It cannot be read.</exception>
     public static GenesisDocument? Read(string path)
     {
@@ -61,9 +63,16 @@ public static class GenesisFile
         }
         catch (Exception fault) when (fault is JsonException or NotSupportedException or FormatException)
         {
+            // It is the trust root, so there is no signature to check first.
+            if (fault is JsonException && UnknownJson.In(text, GenesisJson.Default.GenesisDocument) is { } unknown && IsGenesis(text))
+                throw new NewerFormatException($"The genesis in {path}, unless it was edited,", unknown);
             throw new InvalidDataException($"{path}: not a valid genesis: {(fault is FormatException ? fault.Message : JsonFault.Of(fault, text))}", fault);
         }
     }
+
+    /// <summary>Any other JSON file has unknown fields too.</summary>
+    private static bool IsGenesis(string json) => JsonElement.Parse(json, JsonFile.Syntax) is { ValueKind: JsonValueKind.Object } root
+        && ((string[])["mesh", "log", "configuration"]).All(name => root.TryGetProperty(name, out _));
 
     /// <summary>Durable, whole or not at all.</summary>
     /// <exception cref="FormatException">It contradicts itself.</exception>

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Http.Nodes;
 using Microsoft.Extensions.Configuration;
@@ -41,7 +42,7 @@ internal sealed partial class GenesisWatch(GovernedNode node, IOptions<Governanc
                 if (GenesisFile.Read(_path) is { } genesis)
                     node.Begin(genesis);
             }
-            catch (Exception fault) when (fault is InvalidDataException or IOException)
+            catch (Exception fault) when (fault is InvalidDataException or IOException or NewerFormatException)
             {
                 if (fault.Message != lastFault)
                     LogNoGenesis(fault.Message);

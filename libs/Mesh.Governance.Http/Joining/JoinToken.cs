@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Signing;
 
@@ -26,6 +27,7 @@ public sealed record JoinToken(string Mesh, string Machine, string Authority, st
     public SigningKey Key => SigningKey.FromSeed(Machine, Seed);
 
     /// <exception cref="FormatException">It is none, or a part of it is missing.</exception>
+    /// <exception cref="NewerFormatException">It is whole, and a newer release made it.</exception>
     public static JoinToken Parse(string text)
     {
         text = string.Concat(text.Where(c => !char.IsWhiteSpace(c)));   // terminals and mails break long lines
@@ -40,7 +42,7 @@ public sealed record JoinToken(string Mesh, string Machine, string Authority, st
                 throw new FormatException("This token is incomplete. Copy all of it.");
             using var reader = new BinaryReader(new MemoryStream(bytes, 0, bytes.Length - CheckBytes), Encoding.UTF8);
             if (reader.ReadByte() is var version && version != Version)
-                throw new FormatException($"This token has version {version}, which is not supported. Update this program.");
+                throw version > Version ? new NewerFormatException("This token", $"its version {version}") : new FormatException($"No token has version {version}.");
             var (mesh, machine) = (reader.ReadString(), reader.ReadString());
             var (authority, invitation, seed) = (reader.ReadBytes(HashBytes), reader.ReadBytes(HashBytes), reader.ReadBytes(HashBytes));
             var gateways = Enumerable.Range(0, Math.Min(reader.ReadByte(), (byte)MostGateways)).Select(_ => reader.ReadString()).ToArray();

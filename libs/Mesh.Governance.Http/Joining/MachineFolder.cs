@@ -54,6 +54,9 @@ public sealed class MachineFolder : IDisposable
         var text = TextFile.Read(PathIn(folder));
         try
         {
+            // Before the other fields, which a newer format need not have.
+            if (JsonFile.Parse<JoinedVersion>(text, JoinedJson.Default.Options)?.Version is > JoinedMesh.Format and var version)
+                throw new NewerFormatException(PathIn(folder), $"format {version}");
             var joined = JsonFile.Parse<JoinedMesh>(text, JoinedJson.Default.Options) ?? throw new JsonException("It is null.");
             return joined.Version == JoinedMesh.Format
                 ? new(folder, joined)
@@ -112,6 +115,9 @@ public sealed class MachineFolder : IDisposable
     private static string PathIn(string folder) => Path.Combine(folder, "joined.json");
 }
 
+internal sealed record JoinedVersion(int Version);
+
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, WriteIndented = true, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(JoinedMesh))]
+[JsonSerializable(typeof(JoinedVersion))]
 internal sealed partial class JoinedJson : JsonSerializerContext;

@@ -38,6 +38,9 @@ internal sealed partial class GovernedNode
     [LoggerMessage(LogLevel.Warning, "This node has only {Read} of {Committed} committed entries, so it may not know of a revoked machine. Check the log of governance.")]
     private partial void LogEntriesMissing(long read, long committed);
 
+    [LoggerMessage(LogLevel.Error, "{Fault} Until then this node keeps the settings and machines that it has.")]
+    private partial void LogOutdated(string fault);
+
     [LoggerMessage(LogLevel.Error, "A halt handler failed; all handlers were still notified.")]
     private partial void LogStreamFault(Exception fault);
 }

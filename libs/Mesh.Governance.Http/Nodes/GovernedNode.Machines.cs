@@ -63,7 +63,7 @@ internal sealed partial class GovernedNode
         }
     }
 
-    private static MachineChange[] ChangesIn(LedgerPage page)
+    private MachineChange[] ChangesIn(LedgerPage page)
     {
         try
         {
@@ -71,7 +71,7 @@ internal sealed partial class GovernedNode
         }
         catch (ActRefusedException fault)
         {
-            throw new NodeRefusedException(422, ActCode.Invalid, $"This node does not understand an entry; is it older than the mesh? {fault.Message}");
+            throw fault.Unknown is { } unknown ? Outdated(new("An entry of the ledger", unknown)) : new NodeRefusedException(422, ActCode.Invalid, fault.Message);
         }
     }
 

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Configurations;
@@ -38,6 +39,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     private GenesisDocument? _genesis;
     private HeadFollower? _follower;
     private volatile Witness? _witness;
+    private bool _isSaidOutdated;
 
     /// <exception cref="InvalidDataException">Whether the node is halted is not known.</exception>
     public GovernedNode(NodeKind kind, NodeFiles files, IOptions<GovernanceOptions> options, TimeProvider clock, ILogger<GovernedNode> log)
@@ -210,6 +212,18 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         {
             throw new NodeRefusedException(403, "unproven", fault.Message);
         }
+        catch (NewerFormatException newer)
+        {
+            throw Outdated(newer);
+        }
+    }
+
+    /// <summary>The node goes on with what it has. It says so once, however often governance tries again.</summary>
+    private NodeRefusedException Outdated(NewerFormatException newer)
+    {
+        if (!Interlocked.Exchange(ref _isSaidOutdated, true))
+            LogOutdated(newer.Message);
+        return new(422, NewerFormatException.Code, newer.Message);
     }
 
     /// <exception cref="NodeRefusedException">There is no genesis yet.</exception>

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Configurations;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Ledger.Checkpoints;
@@ -65,7 +66,7 @@ public sealed class StoppedNodes : IDisposable
         {
             return read();
         }
-        catch (Exception damaged) when (damaged is InvalidDataException or FormatException or UnprovenException)
+        catch (Exception damaged) when (damaged is InvalidDataException or FormatException or UnprovenException or NewerFormatException)
         {
             return null;
         }

@@ -4,11 +4,9 @@ using System.Text.Json.Serialization;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Genesis;
-using Mesh.Governance.Members;
 using Mesh.Governance.State;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Proofs;
-using Mesh.Ledger.Signing;
 using Mesh.Ledger.Tree;
 
 namespace Mesh.Governance.Http.Receipts;
@@ -22,13 +20,14 @@ public sealed record AnswerReceipt(int Version, string Note, LedgerPart? Ledger 
     public const int Newest = 1;
     public const int MostBytes = 1 << 20;
 
-    /// <exception cref="FormatException">It is no receipt that this build understands.</exception>
+    /// <summary>A later version is read too: nobody signs the number, so only <see cref="Verify"/> can tell it from a forgery.</summary>
+    /// <exception cref="FormatException">It is no receipt.</exception>
     public static AnswerReceipt Parse(JsonElement json)
     {
         try
         {
             var receipt = json.Deserialize(ReceiptsJson.Default.AnswerReceipt) ?? throw new FormatException("The receipt is null.");
-            return receipt.Version == Newest ? receipt : throw new FormatException($"The receipt has version {receipt.Version}; this build reads version {Newest}.");
+            return receipt.Version >= 1 ? receipt : throw new FormatException($"No receipt has version {receipt.Version}.");
         }
         catch (JsonException fault)
         {
@@ -39,27 +38,20 @@ public sealed record AnswerReceipt(int Version, string Note, LedgerPart? Ledger 
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, ReceiptsJson.Default.AnswerReceipt);
 
     /// <summary>What it proves.</summary>
+    /// <param name="texts">Hashes of the answer that it came with; null: it stands alone.</param>
     /// <exception cref="FormatException">A part of it is malformed.</exception>
     /// <exception cref="UnprovenReceiptException">It does not prove it; the message says why.</exception>
-    public AnswerStatement Verify(GenesisDocument genesis)
+    /// <exception cref="NewerFormatException">All its signatures and hashes hold, and a newer release made it.</exception>
+    public AnswerStatement Verify(GenesisDocument genesis, IReadOnlyList<string>? texts = null)
     {
-        SignedAct<AnswerStatement> signed;
-        try
-        {
-            signed = SignedAct.Parse<AnswerStatement>(Note);
-        }
-        catch (ActRefusedException fault)
-        {
-            throw new FormatException(fault.Message, fault);
-        }
-        if (!IsSigned(signed, signed.Act.Router, genesis))
-            throw new UnprovenReceiptException($"No router '{signed.Act.Router}' of the mesh '{genesis.Mesh}' signed it.");
-        Ledger?.Verify(Note, genesis);
-        return signed.Act;
+        var answer = RouterNote<AnswerStatement>.Read(Note, genesis);
+        var unknown = Ledger?.Verify(Note, genesis);
+        if (texts is not null && !texts.SequenceEqual(answer.Facts.Texts ?? []))
+            throw new UnprovenReceiptException("The receipt is valid, but it does not match the answer's text.");
+        return (answer.Unknown ?? unknown ?? (Version > Newest ? $"its version {Version}" : null)) is { } newer
+            ? throw new NewerFormatException("The receipt's signatures hold, but it", newer)
+            : answer.Act!;
     }
-
-    internal static bool IsSigned<T>(SignedAct<T> act, string router, GenesisDocument genesis) where T : IAct<T> =>
-        act.Act.Mesh == genesis.Mesh && genesis.Configuration.Nodes.Any(n => n.Name == router && n.Kind == NodeKind.Router && act.Note.IsSignedBy(n.Verifier.As(KeyKind.Note)));
 }
 
 /// <summary>Where the ledger has a note of a router's: in the tree whose root one of its reports names.</summary>
@@ -69,24 +61,19 @@ public sealed record AnswerReceipt(int Version, string Note, LedgerPart? Ledger 
 /// <param name="Proof">That the report is in the ledger: C2SP tlog-proof.</param>
 public sealed record LedgerPart(long Index, IReadOnlyList<string> Path, JsonElement Entry, string Proof)
 {
-    internal void Verify(string note, GenesisDocument genesis)
+    /// <returns>What in it this release does not know; null: nothing.</returns>
+    internal string? Verify(string note, GenesisDocument genesis)
     {
         var entry = LedgerEntry.Parse(Encoding.UTF8.GetBytes(CanonicalJson.Of(Entry)));
         if (!LedgerProof.Parse(Proof).Proves(entry, genesis.LogKey, genesis.Configuration.Witnesses, out var reason))
             throw new UnprovenReceiptException(reason);
-        SignedAct<AuditReport> report;
-        try
-        {
-            report = SignedAct.Parse<AuditReport>(entry.Body.TryGetProperty("note", out var text) && text.ValueKind == JsonValueKind.String ? text.GetString()! : "");
-        }
-        catch (ActRefusedException fault)
-        {
-            throw new FormatException(fault.Message, fault);
-        }
-        if (entry.Type != EntryTypes.Audits || !AnswerReceipt.IsSigned(report, report.Act.Router, genesis))
+        if (entry.Type != EntryTypes.Audits)
             throw new UnprovenReceiptException("The ledger entry is not a report from a router of this mesh.");
-        if (!MerkleProofs.IsIncluded(MerkleTree.Leaf(Encoding.UTF8.GetBytes(note)), Index, report.Act.Heads, [.. Path.Select(Hash.FromBase64)], Hash.FromHex(report.Act.Root)))
+        var report = RouterNote<AuditReport>.Read(SignedAct.NoteIn(entry) ?? "", genesis);
+        if (report.Facts is not { Heads: { } heads, Root: { } root }
+            || !MerkleProofs.IsIncluded(MerkleTree.Leaf(Encoding.UTF8.GetBytes(note)), Index, heads, [.. Path.Select(Hash.FromBase64)], Hash.FromHex(root)))
             throw new UnprovenReceiptException("The router's report in the ledger does not include this answer.");
+        return report.Unknown ?? (entry.HasUnknownFields ? "all fields of its ledger entry" : null);
     }
 }
 
@@ -97,4 +84,5 @@ public sealed class UnprovenReceiptException(string message) : Exception(message
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(AnswerReceipt))]
+[JsonSerializable(typeof(NoteFacts))]
 internal sealed partial class ReceiptsJson : JsonSerializerContext;

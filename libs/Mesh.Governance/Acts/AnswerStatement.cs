@@ -12,7 +12,8 @@ namespace Mesh.Governance.Acts;
 /// <param name="Label">Where the answer's text comes from.</param>
 /// <param name="Texts">Hashes, as <see cref="ValueHash"/> has them: of each of its answers the text, then of each of its calls the function's name and the arguments.</param>
 /// <param name="Experts">Those that had a part, most weight first, at most <see cref="MostExperts"/>.</param>
-/// <param name="Machines">Every replica that was given the text, those of untrusted machines first. Null in a receipt of an earlier release.</param>
+/// <param name="Machines">Every replica that was given the text, those of untrusted machines first.
+/// Null in a mesh without joined machines, unless a further replica read it.</param>
 /// <param name="MoreMachines">How many of them did not fit into the statement; null: none.</param>
 /// <param name="Spans">Who wrote what, where an answer was written in parts; at most <see cref="MaxSpans"/>. Null otherwise.</param>
 public sealed record AnswerStatement(

@@ -83,13 +83,16 @@ public static class SignedAct
     /// <exception cref="ActRefusedException">It is no such act, is not written in its one canonical form, or a field is out of bounds.</exception>
     public static SignedAct<T> Parse<T>(string note) where T : IAct<T>
     {
+        var json = "";
         try
         {
             if (note.Length > MostBytes)
                 throw TooLarge<T>();
             var signed = SignedNote.Parse(note);
-            if (signed.Text.Split('\n') is not [var header, var json, ""] || header != Header<T>())
-                throw Invalid<T>($"its text must be the line '{Header<T>()}' and one line of JSON.");
+            var lines = signed.Text.Split('\n');
+            if (lines.Length != 3 || lines[0] != Header<T>())
+                throw Invalid<T>($"its text must be the line '{Header<T>()}' and one line of JSON.", LaterVersion<T>(lines[0]));
+            json = lines[1];
             var act = JsonSerializer.Deserialize(json, T.Json) ?? throw Invalid<T>("its JSON is null.");
             act.Check();
             // What is signed is exactly what is understood: no field in two spellings, none that takes its default from the version of this code.
@@ -97,9 +100,16 @@ public static class SignedAct
         }
         catch (Exception e) when (e is FormatException or JsonException or NotSupportedException)
         {
-            throw Invalid<T>(e is FormatException ? e.Message : JsonFault.Of(e));
+            throw Invalid<T>(e is FormatException ? e.Message : JsonFault.Of(e), e is FormatException ? null : UnknownJson.In(json, T.Json));
         }
     }
+
+    /// <summary>The note in an entry's body; null if it has none.</summary>
+    public static string? NoteIn(LedgerEntry entry) =>
+        entry.Body.ValueKind == JsonValueKind.Object && entry.Body.TryGetProperty("note", out var note) && note.ValueKind == JsonValueKind.String ? note.GetString() : null;
+
+    /// <summary>The id of the act in a note, also of one that this release cannot read.</summary>
+    public static string HashOf(SignedNote note) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(note.Text)));
 
     /// <exception cref="ActRefusedException">It is of another mesh.</exception>
     public static SignedAct<T> Of<T>(this SignedAct<T> act, MeshConfiguration configuration) where T : IAct<T> =>
@@ -132,13 +142,17 @@ public static class SignedAct
 
     private static string Header<T>() where T : IAct<T> => $"mesh-{T.Kind}/v1";
 
+    private static string? LaterVersion<T>(string header) where T : IAct<T> =>
+        header.Split("/v") is [var kind, var number] && kind == $"mesh-{T.Kind}" && int.TryParse(number, out var version) && version > 1 ? $"version {version} of {kind}" : null;
+
     private static string Text<T>(T act) where T : IAct<T> => $"{Header<T>()}\n{CanonicalJson.Of(JsonSerializer.SerializeToElement(act, T.Json))}\n";
 
     private static SignedAct<T> Bounded<T>(T act, SignedNote note) where T : IAct<T> => Encoding.UTF8.GetByteCount(note.ToString()) <= MostBytes
-        ? new(act, note, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(note.Text))))
+        ? new(act, note, HashOf(note))
         : throw TooLarge<T>();
 
     private static ActRefusedException TooLarge<T>() where T : IAct<T> => new(ActCode.TooLarge, $"The {T.Kind} is too large. The limit is {MostBytes} bytes.");
 
-    private static ActRefusedException Invalid<T>(string why) where T : IAct<T> => new(ActCode.Invalid, $"Invalid {T.Kind}: {why}");
+    private static ActRefusedException Invalid<T>(string why, string? unknown = null) where T : IAct<T> =>
+        new(ActCode.Invalid, $"Invalid {T.Kind}: {why}{(unknown is null ? "" : " If a newer release made it, upgrade the program that reads it.")}") { Unknown = unknown };
 }

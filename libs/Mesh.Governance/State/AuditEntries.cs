@@ -7,9 +7,18 @@ using static Mesh.Governance.State.EntryReading;
 
 namespace Mesh.Governance.State;
 
+/// <summary>What the ledger holds of a router's secret seeds, which pick the sessions that are audited.</summary>
+/// <param name="Draw">Of its last report.</param>
+/// <param name="Commitment">SHA-256 of the seed that it has yet to reveal. It differs from <paramref name="Draw"/> after a loss. Null: it has to commit to the next one.</param>
+/// <param name="Lost">Seeds that it never revealed. Nobody can check whether it chose or spared sessions by hand while they held.</param>
+/// <param name="LastLoss">The id of the entry that records the last of them.</param>
+public sealed record RouterSeeds(string Router, string Draw, string? Commitment = null, int Lost = 0, string? LastLoss = null);
+
 /// <summary>What routers tell of experts' answers. They may tell it while halted too.</summary>
 internal static class AuditEntries
 {
+    private const string OtherSeed = "The seed is not the one that the router committed to.";
+
     public static GovernanceState Record(GovernanceState state, LedgerEntry entry)
     {
         var signed = SignedAct.Parse<AuditReport>(entry.Read(GovernanceJson.Default.NoteBody).Note).Of(state.Governed);
@@ -21,10 +30,10 @@ internal static class AuditEntries
         if (state.Audits.TryGetValue(act.Router, out var last))
         {
             Require(act.Created > last.Created, ActCode.Conflict, $"The router '{act.Router}' has already sent a newer report.");
-            Require(act.Seed is null || Convert.ToHexStringLower(SHA256.HashData(Convert.FromHexString(act.Seed))) == last.Draw, ActCode.Invalid,
-                "The seed is not the one that the router's last report committed to.");
+            Require(act.Seed is null || CommitmentOf(act.Seed) == last.Draw, ActCode.Invalid, OtherSeed);
             Require(act.Seed is not null || act.Draw == last.Draw, ActCode.Invalid, "A report that commits to a new seed must reveal the previous one.");
         }
+        state = state with { Seeds = state.Seeds.SetItem(act.Router, After(state.Seeds.GetValueOrDefault(act.Router), act, entry.Id)) };
         var breaches = act.Findings.Where(f => f.Breach && !state.Breaches.ContainsKey(f.Expert.Value)).Select(f => KeyValuePair.Create(f.Expert.Value, entry.Id));
         return state with { Audits = state.Audits.SetItem(act.Router, act), Breaches = state.Breaches.AddRange(breaches.Take(GovernanceState.MostBreaches - state.Breaches.Count)) };
     }
@@ -35,4 +44,27 @@ internal static class AuditEntries
     public static MeshNode? MayQuarantine(GovernanceState state, SignedAct<Proposal> signed) =>
         signed.Act.Operation is QuarantineExpert(var expert, _) && state.Breaches.ContainsKey(expert.Value)
             ? signed.SignedByNode(signed.Act.Proposer, NodeKind.Governance, state.Governed) : null;
+
+    private static RouterSeeds After(RouterSeeds? known, AuditReport act, string entry)
+    {
+        known ??= new(act.Router, act.Draw, act.Draw);
+        switch (SeedReport.In(act))
+        {
+            case (SeedEvent.Lost, var commitment):
+                // A report may be sent again when its answer got lost.
+                return commitment == known.Commitment ? known : known with { Commitment = commitment, Lost = known.Lost + 1, LastLoss = entry };
+            case (SeedEvent.Revealed, var seed):
+                Require(CommitmentOf(seed) == known.Commitment, ActCode.Invalid, OtherSeed);
+                return known with { Commitment = null };
+            case (SeedEvent.Next, var commitment):
+                Require(known.Commitment is null, ActCode.Invalid, "A router must reveal its seed, or record it as lost, before it commits to the next one.");
+                return known with { Commitment = commitment };
+            default:
+                Require(known.Commitment is not null, ActCode.Invalid, "The router has revealed its seed and must commit to the next one first.");
+                Require(act.Seed is null || known.Commitment == known.Draw, ActCode.Invalid, OtherSeed);
+                return act.Seed is null ? known : known with { Draw = act.Draw, Commitment = act.Draw };
+        }
+    }
+
+    private static string CommitmentOf(string seed) => Convert.ToHexStringLower(SHA256.HashData(Convert.FromHexString(seed)));
 }

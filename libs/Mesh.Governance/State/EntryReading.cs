@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Ledger.Entries;
+using Mesh.Ledger.Signing;
 
 namespace Mesh.Governance.State;
 
@@ -17,7 +18,38 @@ internal static class EntryReading
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
-            throw new ActRefusedException(ActCode.Invalid, $"The body of the '{entry.Type}' entry is invalid: {JsonFault.Of(e)}");
+            throw new ActRefusedException(ActCode.Invalid, $"The body of the '{entry.Type}' entry is invalid: {JsonFault.Of(e)}")
+            {
+                Unknown = UnknownJson.In(entry.Body.GetRawText(), type),
+            };
+        }
+    }
+
+    public static void RequireKnownFields(this LedgerEntry entry)
+    {
+        if (entry.HasUnknownFields)
+            throw new ActRefusedException(ActCode.Invalid, "The entry has unknown fields.") { Unknown = "all fields of the entry" };
+    }
+
+    /// <summary>
+    /// Whether it should hold a signed act, and nobody whom the mesh knows has signed one. That can be told of an entry that is not understood too.
+    /// A refused vote may be forged: that is what its entry records.
+    /// </summary>
+    public static bool IsUnsigned(this LedgerEntry entry, GovernanceState state)
+    {
+        if (entry.Type is not (EntryTypes.Proposal or EntryTypes.Vote or EntryTypes.Withdrawal or EntryTypes.Halt or EntryTypes.Resume or EntryTypes.Self
+            or EntryTypes.Audits or EntryTypes.Ruling or EntryTypes.Override or EntryTypes.Invitation or EntryTypes.Machine))
+            return false;
+        var known = state.Governed;
+        var keys = known.Members.Select(m => m.Verifier).Concat(known.Nodes.Select(n => n.Verifier.As(KeyKind.Note)))
+            .Concat((known.Machines ?? []).Select(m => m.Verifier)).Concat(state.Invitations.Values.Select(i => VerifierKey.Parse(i.Act.Key)));
+        try
+        {
+            return !keys.Any(SignedNote.Parse(SignedAct.NoteIn(entry) ?? "").IsSignedBy);
+        }
+        catch (FormatException)
+        {
+            return true;
         }
     }
 

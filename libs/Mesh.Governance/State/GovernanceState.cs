@@ -84,6 +84,9 @@ public sealed record GovernanceState
     /// <summary>The last report of audits of each router, by its name.</summary>
     public ImmutableDictionary<string, AuditReport> Audits { get; init; } = ImmutableDictionary<string, AuditReport>.Empty;
 
+    /// <summary>By the router's name.</summary>
+    public ImmutableDictionary<string, RouterSeeds> Seeds { get; init; } = ImmutableDictionary<string, RouterSeeds>.Empty;
+
     /// <summary>Experts that answered otherwise than the model that they declare, with the id of the entry that says so, until people release them.</summary>
     public ImmutableDictionary<string, string> Breaches { get; init; } = ImmutableDictionary<string, string>.Empty;
 
@@ -164,7 +167,20 @@ public sealed record GovernanceState
     public GovernanceState Reduce(LedgerEntry entry)
     {
         EntryReading.Require(entry.Time >= Time, ActCode.Invalid, $"The time of this entry, {entry.Time}, is earlier than that of the previous entry, {Time}.");
-        var next = entry.Type switch
+        try
+        {
+            return Apply(entry) with { Size = Size + 1, Time = entry.Time };
+        }
+        catch (ActRefusedException refused) when (refused.Unknown is not null && Configuration is not null && entry.IsUnsigned(this))
+        {
+            throw new ActRefusedException(ActCode.WrongSignature, $"No member, node or machine of this mesh has signed this '{entry.Type}' entry.");
+        }
+    }
+
+    private GovernanceState Apply(LedgerEntry entry)
+    {
+        entry.RequireKnownFields();
+        return entry.Type switch
         {
             EntryTypes.Genesis => ConfigurationEntries.Begin(this, entry),
             EntryTypes.Proposal => ProposalEntries.Propose(this, entry),
@@ -183,9 +199,8 @@ public sealed record GovernanceState
             EntryTypes.OverrideUsed => OverrideEntries.Use(this, entry),
             EntryTypes.Invitation => MachineEntries.Invite(this, entry),
             EntryTypes.Machine => MachineEntries.Change(this, entry),
-            _ => throw new ActRefusedException(ActCode.Invalid, $"Unknown entry type '{entry.Type}'."),
+            _ => throw new ActRefusedException(ActCode.Invalid, $"Unknown entry type '{entry.Type}'.") { Unknown = UnknownJson.Named("entry type", entry.Type) },
         };
-        return next with { Size = Size + 1, Time = entry.Time };
     }
 
     internal bool IsReadOnly(ProposalState proposal) => Locked.ContainsKey(TierTable.Of(proposal.Act.Operation).Domain);

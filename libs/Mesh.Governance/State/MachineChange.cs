@@ -12,6 +12,7 @@ public sealed record MachineChange(string Name, Machine? Machine = null)
     /// <exception cref="ActRefusedException">This version does not understand the entry.</exception>
     public static IReadOnlyList<MachineChange> In(LedgerEntry entry)
     {
+        entry.RequireKnownFields();
         switch (entry.Type)
         {
             case EntryTypes.Genesis:

@@ -8,4 +8,10 @@ namespace Mesh.Ledger.Entries;
 public sealed record EntryDraft(string Type, string Id, JsonElement Body, long Lamport = 0);
 
 /// <summary>The rules refuse an entry: a reducer throws it, nothing is appended, and who asked for the append gets it.</summary>
-public class EntryRefusedException(string reason) : Exception(reason);
+public class EntryRefusedException(string reason) : Exception(reason)
+{
+    /// <summary>
+    /// What in it this release does not know, as <c>the field 'x'</c>; null: it is understood, and wrong. It may be newer or forged: only signatures and hashes tell which.
+    /// </summary>
+    public string? Unknown { get; init; }
+}

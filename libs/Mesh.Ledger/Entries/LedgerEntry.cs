@@ -8,12 +8,14 @@ using Mesh.Ledger.Tree;
 
 namespace Mesh.Ledger.Entries;
 
-/// <summary>An entry of the ledger: one JSON object in canonical form with <c>type</c>, <c>lamport</c>, <c>node</c>, <c>time</c>, <c>id</c>, <c>body</c>, and nothing else.</summary>
+/// <summary>An entry of the ledger: one JSON object in canonical form with <c>type</c>, <c>lamport</c>, <c>node</c>, <c>time</c>, <c>id</c>, <c>body</c>.</summary>
 public sealed class LedgerEntry
 {
     public const int MostBytes = EntryBundle.MostEntryBytes, MostIdCharacters = 256, MostTypeCharacters = 64;
     /// <summary>What every JSON parser reads without loss.</summary>
     public const long MostNumber = (1L << 53) - 1;
+
+    private const int Fields = 6;
 
     private LedgerEntry(ReadOnlyMemory<byte> bytes, JsonElement json)
     {
@@ -24,6 +26,7 @@ public sealed class LedgerEntry
         Time = json.GetProperty("time").GetInt64();
         Id = json.GetProperty("id").GetString()!;
         Body = json.GetProperty("body");
+        HasUnknownFields = json.GetPropertyCount() > Fields;
     }
 
     /// <summary>What happened: lower-case letters, digits and '_'.</summary>
@@ -42,6 +45,9 @@ public sealed class LedgerEntry
     public string Id { get; }
 
     public JsonElement Body { get; }
+
+    /// <summary>Its hash can be checked all the same, but whoever acts on entries must refuse it.</summary>
+    public bool HasUnknownFields { get; }
 
     /// <summary>The canonical form in UTF-8: what is stored and hashed.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
@@ -91,7 +97,7 @@ public sealed class LedgerEntry
         {
             throw new FormatException($"The entry is not valid JSON: {JsonFault.Of(e)}");
         }
-        if (json.ValueKind != JsonValueKind.Object || json.GetPropertyCount() != 6 || !json.TryGetProperty("body", out _)
+        if (json.ValueKind != JsonValueKind.Object || !json.TryGetProperty("body", out _)
             || !IsText(json, "type", IsType) || !IsText(json, "node", VerifierKey.IsName) || !IsText(json, "id", IsId) || !IsNumber(json, "lamport", 1) || !IsNumber(json, "time", 0))
             throw new FormatException("An entry must be an object with valid 'type', 'lamport', 'node', 'time', 'id' and 'body'.");
         return new(bytes, json);

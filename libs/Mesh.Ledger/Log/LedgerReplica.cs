@@ -1,3 +1,4 @@
+using Mesh.Contracts.Texts;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Tiles;
 
@@ -14,6 +15,7 @@ internal sealed record LedgerReplica<TState>(LedgerHead Head, string? ETag, Tree
 
     /// <summary>Reads what others appended and reduces it.</summary>
     /// <exception cref="LedgerDamagedException">The entries are not those of the head, or the store went back behind what this one has seen.</exception>
+    /// <exception cref="NewerFormatException">They are those of the head, and a newer release wrote one.</exception>
     public async Task<LedgerReplica<TState>> CatchUpAsync(ILedgerStore store, Func<TState, LedgerEntry, TState> reduce, CancellationToken stop)
     {
         var stored = await store.ReadAsync(LedgerKeys.Head, stop);
@@ -25,6 +27,7 @@ internal sealed record LedgerReplica<TState>(LedgerHead Head, string? ETag, Tree
             throw new LedgerDamagedException($"{LedgerKeys.Head}: the store has a log of {head.Size} entries that does not extend the {Head.Size} entries seen before. "
                 + "It was restored from a backup or forked.");
         var (edge, state, lamport, time) = (Edge.Copy(), State, Head.Lamport, Time);
+        NewerFormatException? newer = null;
         while (edge.Size < head.Size)
         {
             var first = edge.Size;
@@ -37,19 +40,25 @@ internal sealed record LedgerReplica<TState>(LedgerHead Head, string? ETag, Tree
                 if (entry.Time < time)
                     throw new LedgerDamagedException($"{key}: its time {entry.Time} is before {time}, the time of the previous entry.");
                 edge.Append(entry.LeafHash);
-                (state, lamport, time) = (Reduce(reduce, state, entry, key), entry.Lamport, entry.Time);
+                (state, lamport, time) = (newer is null ? Reduce(reduce, state, entry, key, out newer) : state, entry.Lamport, entry.Time);
             }
         }
-        return edge.Root() == head.Root && lamport == head.Lamport
-            ? new(head, stored?.ETag, edge, state, time)
-            : throw new LedgerDamagedException($"{LedgerKeys.Head}: its root does not match the {head.Size} entries. Verify the ledger to find the damaged entry.");
+        if (edge.Root() != head.Root || lamport != head.Lamport)
+            throw new LedgerDamagedException($"{LedgerKeys.Head}: its root does not match the {head.Size} entries. Verify the ledger to find the damaged entry.");
+        return newer is null ? new(head, stored?.ETag, edge, state, time) : throw newer;
     }
 
-    private static TState Reduce(Func<TState, LedgerEntry, TState> reduce, TState state, LedgerEntry entry, string key)
+    private static TState Reduce(Func<TState, LedgerEntry, TState> reduce, TState state, LedgerEntry entry, string key, out NewerFormatException? newer)
     {
+        newer = null;
         try
         {
             return reduce(state, entry);
+        }
+        catch (EntryRefusedException e) when (e.Unknown is { } unknown)
+        {
+            newer = new($"The ledger's entry {key}", unknown);
+            return state;
         }
         catch (EntryRefusedException e)
         {

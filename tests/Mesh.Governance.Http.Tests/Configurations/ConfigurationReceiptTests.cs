@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Mesh.Contracts.Texts;
 using Mesh.Ensemble;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Configurations;
@@ -98,6 +99,23 @@ public sealed class ConfigurationReceiptTests : IDisposable
         _mesh.Append(Next(host, k: 2));
         Assert.Equal((403, "unproven"), await Refused(host, _mesh.Receipt(Now, _mesh.One, _mesh.Two)));
         Assert.Equal(3, (await host.Client.ConfigureAsync(host.Url, _mesh.Receipt(Now, _mesh.One, _mesh.Two, SigningKey.Load(Path.Combine(NodeHost.FolderOf(_data), "node.key"))), NodeHost.Soon)).Configuration);
+    }
+
+    [Fact]
+    public async Task A_newer_version_asks_for_an_upgrade_if_it_is_proven()
+    {
+        ConfigurationReceipt newer;
+        await using (var host = await NodeHost.StartGovernedAsync(_data, _mesh))
+        {
+            var known = _mesh.Append(Next(host, k: 2)).Receipt(Now, _mesh.One, _mesh.Two);
+            var entry = Edited(known.Entry, e => e["body"]!["configuration"]!["weather"] = 1);
+            Assert.Equal((403, "unproven"), await Refused(host, known with { Entry = entry }));
+            newer = _mesh.Append("configuration", entry.GetProperty("body")).Receipt(Now, _mesh.One, _mesh.Two);
+            Assert.Equal((422, "newer_format"), await Refused(host, newer));
+            Assert.Equal(1, host.Node.Configuration!.Version);
+        }
+        File.WriteAllBytes(Path.Combine(NodeHost.FolderOf(_data), "configuration.json"), newer.ToJson());
+        Assert.Contains("'weather'", (await Assert.ThrowsAsync<NewerFormatException>(() => NodeHost.StartGovernedAsync(_data, _mesh))).Message);
     }
 
     [Fact]

@@ -1,4 +1,6 @@
+using System.Buffers.Text;
 using System.Security.Cryptography;
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Http.Joining;
 using Mesh.Platform.Keys;
 
@@ -29,6 +31,16 @@ public sealed class JoinTokenTests
             Assert.Contains("incomplete", Assert.Throws<FormatException>(() => JoinToken.Parse(text[..length])).Message);
         Assert.Contains("incomplete", Assert.Throws<FormatException>(() => JoinToken.Parse(text[..30] + (text[30] == 'A' ? 'B' : 'A') + text[31..])).Message);
         Assert.Contains("mesh invite", Assert.Throws<FormatException>(() => JoinToken.Parse("sk-mesh-abc")).Message);
+    }
+
+    [Fact]
+    public void A_later_version_asks_for_an_upgrade_only_if_the_token_is_whole()
+    {
+        var bytes = Base64Url.DecodeFromChars(Token.ToString().AsSpan(JoinToken.Prefix.Length));
+        bytes[0]++;
+        Assert.Throws<FormatException>(() => JoinToken.Parse(JoinToken.Prefix + Base64Url.EncodeToString(bytes)));
+        SHA256.HashData(bytes.AsSpan(..^4)).AsSpan(0, 4).CopyTo(bytes.AsSpan(^4..));
+        Assert.Throws<NewerFormatException>(() => JoinToken.Parse(JoinToken.Prefix + Base64Url.EncodeToString(bytes)));
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Http.Receipts;
@@ -24,15 +25,17 @@ public sealed class AnswerReceiptTests
     private static MeshNode RouterNode => TestMesh.Node(Router) with { Kind = NodeKind.Router };
 
     /// <summary>In a report between other notes.</summary>
-    private AnswerReceipt Make(SigningKey? signer = null, SigningKey? reporter = null)
+    private AnswerReceipt Make(SigningKey? signer = null, SigningKey? reporter = null, string moreInAnswer = "", string moreInReport = "")
     {
-        var note = SignedAct.Sign(_answer, signer ?? Router).Note.ToString();
+        var note = Sign(SignedAct.TextOf(_answer), moreInAnswer, signer);
         Hash[] heads = [.. new[] { "one", "two", note, "three" }.Select(n => MerkleTree.Leaf(Encoding.UTF8.GetBytes(n)))];
         var report = new AuditReport(TestMesh.Name, "router", Now.ToUnixTimeMilliseconds(), heads.Length, MerkleTree.Root(heads).Hex, new('b', 64), []);
-        _mesh.Append("audits", JsonSerializer.SerializeToElement(new { note = SignedAct.Sign(report, reporter ?? Router).Note.ToString() }));
+        _mesh.Append("audits", JsonSerializer.SerializeToElement(new { note = Sign(SignedAct.TextOf(report), moreInReport, reporter) }));
         var proven = _mesh.Receipt(Now, _mesh.One, _mesh.Two);
         string[] path = [.. MerkleTree.InclusionPath(2, heads.Length).Select(p => MerkleTree.Root(heads.AsSpan((int)p.Start..(int)p.End)).Base64)];
         return new(AnswerReceipt.Newest, note, new(2, path, proven.Entry, proven.Proof));
+
+        static string Sign(string text, string more, SigningKey? key) => SignedNote.Sign($"{text[..^2]}{more}}}\n", key ?? Router).ToString();
     }
 
     [Fact]
@@ -61,6 +64,42 @@ public sealed class AnswerReceiptTests
         Assert.NotEmpty(act.Machines!);
         Assert.Equal(isCut, act.MoreMachines is not null);
         Assert.Equal(machines[..(count - (act.MoreMachines ?? 0))], act.Machines);
+    }
+
+    /// <summary>Earlier releases refuse any other field. A new one must be left out unless its feature is used.</summary>
+    [Fact]
+    public void A_plain_receipt_has_only_the_released_fields()
+    {
+        var receipt = JsonElement.Parse(Make().ToJson());
+        Assert.Equal("version note ledger", Names(receipt));
+        Assert.Equal("index path entry proof", Names(receipt.GetProperty("ledger")));
+        Assert.Equal("body id lamport node time type", Names(receipt.GetProperty("ledger").GetProperty("entry")));
+        Assert.Equal("answer created experts label mesh router texts", Names(ActOf(receipt)));
+        Assert.Equal("expert model share", Names(ActOf(receipt).GetProperty("experts")[0]));
+        Assert.Equal("created draw findings heads mesh root router", Names(ActOf(receipt.GetProperty("ledger").GetProperty("entry").GetProperty("body"))));
+
+        static string Names(JsonElement json) => string.Join(' ', json.EnumerateObject().Select(field => field.Name));
+        static JsonElement ActOf(JsonElement json) => JsonElement.Parse(json.GetProperty("note").GetString()!.Split('\n')[1]);
+    }
+
+    [Theory, InlineData(",\"zone\":1", "", 1), InlineData("", ",\"zone\":1", 1), InlineData("", "", 2)]
+    public void A_newer_one_asks_for_an_upgrade_only_if_nothing_was_changed(string moreInAnswer, string moreInReport, int version)
+    {
+        var newer = Make(moreInAnswer: moreInAnswer, moreInReport: moreInReport) with { Version = version };
+        Assert.Contains("Upgrade", Assert.Throws<NewerFormatException>(() => AnswerReceipt.Parse(JsonElement.Parse(newer.ToJson())).Verify(Genesis, _answer.Texts)).Message);
+        Assert.Throws<UnprovenReceiptException>(() => newer.Verify(Genesis, [ValueHash.Of("17 + 25 = 43")]));
+        Assert.Throws<UnprovenReceiptException>(() => (newer with { Note = newer.Note.Replace("chatcmpl-1", "chatcmpl-2") }).Verify(Genesis));
+        Assert.Throws<UnprovenReceiptException>(() => (newer with { Ledger = newer.Ledger! with { Index = 1 } }).Verify(Genesis));
+        Assert.Throws<FormatException>(() => (newer with { Note = "no note" }).Verify(Genesis));
+    }
+
+    [Theory, InlineData("{\"answer", "{\"added\":1,\"answer"), InlineData("/v1", "/v2"), InlineData("derived", "invented")]
+    public void Nobody_makes_one_look_newer_without_the_routers_key(string signed, string changed)
+    {
+        var good = Make() with { Ledger = null };
+        Assert.Throws<UnprovenReceiptException>(() => (good with { Note = good.Note.Replace(signed, changed) }).Verify(Genesis));
+        var newer = SignedNote.Sign(SignedAct.TextOf(_answer).Replace(signed, changed), Router).ToString();
+        Assert.Throws<NewerFormatException>(() => (good with { Note = newer }).Verify(Genesis));
     }
 
     [Fact]

@@ -45,6 +45,30 @@ public sealed class AuditTests
     }
 
     [Fact]
+    public void A_lost_seed_is_counted_and_later_seeds_are_still_committed_to_and_revealed()
+    {
+        var second = new string('c', 64);
+        var commitment = Convert.ToHexStringLower(SHA256.HashData(Convert.FromHexString(second)));
+        Append(Report());
+        _ledger.Refused(ActCode.Invalid, () => Tell(SeedEvent.Next, commitment));
+        Tell(SeedEvent.Lost, commitment);
+        var loss = _ledger.Entries[^1].Id;
+        Tell(SeedEvent.Lost, commitment);
+        Append(Report());
+        Assert.Equal(new("router-1", Draw, commitment, 1, loss), _ledger.State.Seeds["router-1"]);
+
+        // The seed that was called lost does not get it out of its newer commitment.
+        _ledger.Refused(ActCode.Invalid, () => Append(Report() with { Draw = Root, Seed = Seed }));
+        _ledger.Refused(ActCode.Invalid, () => Tell(SeedEvent.Revealed, Seed));
+        Tell(SeedEvent.Revealed, second);
+        _ledger.Refused(ActCode.Invalid, () => Append(Report()));
+        Tell(SeedEvent.Next, Root);
+        Assert.Equal(new("router-1", Draw, Root, 1, loss), _ledger.State.Seeds["router-1"]);
+
+        void Tell(SeedEvent what, string value) => Append(new SeedReport(what, value).ToReport(People.Mesh, "router-1", ++_created, Draw));
+    }
+
+    [Fact]
     public void Governance_quarantines_without_a_vote_what_was_found_wrong_and_nothing_else()
     {
         Append(Report(Wrong("liar")));

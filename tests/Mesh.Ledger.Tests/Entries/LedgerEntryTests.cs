@@ -39,7 +39,6 @@ public sealed class LedgerEntryTests
     [InlineData("""{"body":{"\ud800":1},"id":"i","lamport":7,"node":"n","time":1,"type":"t"}""")]
     [InlineData("""{"body":{"a":1,"a":2},"id":"i","lamport":7,"node":"n","time":1,"type":"t"}""")]
     [InlineData("""{"body":1,"id":"i","id":"i","lamport":7,"node":"n","time":1,"type":"t"}""")]
-    [InlineData("""{"body":1,"extra":1,"id":"i","lamport":7,"node":"n","time":1,"type":"t"}""")]
     [InlineData("""{"body":1,"id":"i","lamport":7,"node":"n","time":1,"type":"T"}""")]
     [InlineData("""{"body":1, "id":"i","lamport":7,"node":"n","time":1,"type":"t"}""")]
     [InlineData("""{"id":"i","body":1,"lamport":7,"node":"n","time":1,"type":"t"}""")]

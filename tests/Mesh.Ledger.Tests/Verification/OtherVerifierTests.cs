@@ -37,6 +37,16 @@ public sealed class OtherVerifierTests(OtherVerifierTests.Node node) : IClassFix
     }
 
     [SkippableFact]
+    public async Task An_entry_with_a_field_more_is_newer_only_if_its_hash_holds()
+    {
+        byte[] newer = [.. LedgerFolder.Entry(1)[..^1], .. ",\"zone\":1}"u8];
+        using LedgerFolder whole = LedgerFolder.Create([LedgerFolder.Entry(0), newer]), changed = LedgerFolder.Create(2);
+        await node.RunAsync(6, "Upgrade", [whole.Path, .. Keys]);
+        changed.Rewrite(entries => entries[1] = newer);
+        await node.RunAsync(1, "do not match", [changed.Path, .. Keys]);
+    }
+
+    [SkippableFact]
     public async Task A_receipt_is_verified_offline_and_a_changed_one_refused()
     {
         using var folder = LedgerFolder.Create(600);

@@ -1,7 +1,6 @@
-using System.Text.Json;
-using Mesh.Governance;
 using Mesh.Governance.State;
 using Mesh.Ledger.Checkpoints;
+using Mesh.Ledger.Entries;
 using Mesh.Ledger.Log;
 using Mesh.Ledger.Tiles;
 
@@ -10,14 +9,14 @@ namespace Mesh.Tool.Tests.Governance;
 /// <summary>The same ledger and one entry more that no rule allows, with every hash, signature and cosignature right.</summary>
 internal static class LawlessLedger
 {
-    public static async Task<IAsyncDisposable> MakeAsync(GovernedMesh mesh, string folder)
+    /// <param name="last">Null: an approval without votes.</param>
+    public static async Task<IAsyncDisposable> MakeAsync(GovernedMesh mesh, string folder, EntryDraft? last = null)
     {
         var (log, witnesses) = mesh.Signers;
         var copy = await LedgerLog<long>.OpenAsync(new MemoryLedgerStore(), new(log, "governance-1"), 0L, (count, _) => count + 1, TimeProvider.System, default);
         for (var index = 0L; await mesh.Log.ReadEntryAsync(index, default) is { } entry; index++)
             await copy.AppendAsync(new(entry.Type, entry.Id, entry.Body), default);
-        var decision = new DecisionBody(mesh.State.Unfinished.Single(), Outcome.Approved);
-        await copy.AppendAsync(new(EntryTypes.Decision, EntryIds.Decision(decision.Proposal), JsonSerializer.SerializeToElement(decision, GovernanceJson.Default.DecisionBody)), default);
+        await copy.AppendAsync(last ?? Drafts.Decision(mesh.State.Unfinished.Single(), Outcome.Approved), default);
         var head = copy.SignHead();
         head = head.With([.. witnesses.Select(w => Cosignature.Sign(w, head.Checkpoint, DateTimeOffset.UtcNow.ToUnixTimeSeconds()))]);
         Directory.Delete(folder, recursive: true);

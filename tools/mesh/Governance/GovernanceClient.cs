@@ -7,6 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Mesh.Contracts.Texts;
 using Mesh.Governance;
+using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 
 namespace Mesh.Tool.Governance;
@@ -125,7 +126,9 @@ internal sealed class GovernanceClient : IDisposable
         }
         catch (Exception fault) when (fault is JsonException or NotSupportedException)
         {
-            throw Foreign(JsonFault.Of(fault));
+            // Another server's JSON has unknown fields too, but lacks the known ones.
+            var isMesh = json.ValueKind == JsonValueKind.Object && type.Properties.All(field => !field.IsRequired || json.TryGetProperty(field.Name, out _));
+            throw isMesh && UnknownJson.In(json.GetRawText(), type) is { } unknown ? new NewerFormatException($"The mesh at {Url}", unknown) : Foreign(JsonFault.Of(fault));
         }
     }
 

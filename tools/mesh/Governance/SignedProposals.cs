@@ -1,9 +1,11 @@
 using System.Text;
 using System.Text.Json;
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.State;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Proofs;
+using Mesh.Ledger.Signing;
 
 namespace Mesh.Tool.Governance;
 
@@ -38,10 +40,15 @@ internal static class SignedProposals
         {
             var proof = LedgerProof.Parse(await client.GetTextAsync($"ledger/proof/{EntryIds.Proposal(hash)}", cancellationToken));
             var entry = Mesh.Ledger.Entries.LedgerEntry.Parse(await client.GetBytesAsync($"ledger/entry/{proof.Index}", cancellationToken));
-            var act = SignedAct.Parse<Proposal>(entry.Body.GetProperty("note").GetString() ?? "");
-            return act.Hash == hash ? act : throw ToolException.Unverified($"The mesh returned proposal {act.Hash} instead of {hash}. Nothing was signed.");
+            var note = SignedAct.NoteIn(entry) ?? "";
+            var found = SignedAct.HashOf(SignedNote.Parse(note));
+            return found == hash ? SignedAct.Parse<Proposal>(note) : throw ToolException.Unverified($"The mesh returned proposal {found} instead of {hash}. Nothing was signed.");
         }
-        catch (Exception fault) when (fault is FormatException or ActRefusedException or JsonException or InvalidOperationException or KeyNotFoundException)
+        catch (ActRefusedException refused) when (refused.Unknown is { } unknown)
+        {
+            throw new NewerFormatException($"Nothing was signed. The proposal {hash}", unknown);
+        }
+        catch (Exception fault) when (fault is FormatException or ActRefusedException or JsonException)
         {
             throw ToolException.Unverified($"The ledger's entry of {hash} is not a proposal: {fault.Message} Nothing was signed.");
         }

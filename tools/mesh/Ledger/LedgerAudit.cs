@@ -1,3 +1,4 @@
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.State;
@@ -20,6 +21,7 @@ internal sealed class LedgerAudit(ILedgerSource source, GenesisDocument? genesis
     private const int MostNamed = 10;
     private SignedCheckpoint? _before;
     private string? _broken;
+    private NewerFormatException? _newer;
 
     /// <summary>What the entries amount to.</summary>
     public GovernanceState State { get; private set; } = GovernanceState.Empty;
@@ -30,11 +32,12 @@ internal sealed class LedgerAudit(ILedgerSource source, GenesisDocument? genesis
     /// <param name="progress">How many entries are checked.</param>
     /// <returns>The witnesses who cosigned it.</returns>
     /// <exception cref="ToolException">Something does not hold.</exception>
+    /// <exception cref="NewerFormatException">All hashes and signatures hold, and a newer release wrote an entry.</exception>
     public async Task<IReadOnlyList<Cosignature>> RunAsync(SignedCheckpoint head, IProgress<long> progress, CancellationToken cancellationToken)
     {
         if (head.Checkpoint.Size == 0)
             throw ToolException.Unverified("The checkpoint has no entries; a ledger begins with its genesis.");
-        (State, Lamport, _broken) = (GovernanceState.Empty, 0, null);
+        (State, Lamport, _broken, _newer) = (GovernanceState.Empty, 0, null, null);
         var log = genesis?.LogKey ?? await FirstLogAsync(head.Checkpoint.Size, cancellationToken);
         // Who must have cosigned it follows from the entries.
         var report = await new LedgerVerifier(source, log, WitnessPolicy.None).VerifyAsync(head, _before is null ? null : [_before], progress, Apply, cancellationToken);
@@ -42,10 +45,23 @@ internal sealed class LedgerAudit(ILedgerSource source, GenesisDocument? genesis
             throw ToolException.Unverified(string.Join('\n', [.. report.Findings.Take(MostNamed).Select(f => f.Message), .. More(report)]));
         if (_broken is not null)
             throw ToolException.Unverified(_broken);
+        if (_newer is not null)
+            throw Newer(head, _newer);
         if (State.Log != log.Text)
             throw ToolException.Unverified($"The ledger's first entry names another key than '{log.Name}', which signed the checkpoint.");
         _before = head;
         return Cosigned(head);
+    }
+
+    /// <summary>The log's key alone must not make a forgery look newer, so the last witnesses that are known have to have cosigned it.</summary>
+    private Exception Newer(SignedCheckpoint head, NewerFormatException newer)
+    {
+        if (State.Configuration is null && genesis is not null)
+            return ToolException.Unverified("Entry 0 does not match the genesis.");
+        return State.Configuration?.Witnesses is { } policy && policy.Cosigned(head).Count is var cosigned && cosigned < policy.Quorum
+            ? ToolException.Unverified($"The checkpoint is cosigned by {cosigned} of the {policy.Witnesses.Count} witnesses of entry {State.Size - 1}; {policy.Quorum} are needed. "
+                + $"This program cannot read entry {State.Size}. Only a newer release can tell whether the witnesses changed after it.")
+            : newer;
     }
 
     private IEnumerable<string> More(VerificationReport report)
@@ -66,20 +82,39 @@ internal sealed class LedgerAudit(ILedgerSource source, GenesisDocument? genesis
             }
             catch (Exception fault) when (fault is FormatException or ActRefusedException)
             {
-                throw ToolException.Unverified($"Entry 0 ('{entry.Id}') breaks a rule: {fault.Message}");
+                return (fault is ActRefusedException { Unknown: not null } ? LogNamedIn(entry) : null)
+                    ?? throw ToolException.Unverified($"Entry 0 ('{entry.Id}') breaks a rule: {fault.Message}");
             }
         }
         throw ToolException.Unverified("There is no first entry.");
     }
 
+    /// <summary>Of a genesis that this release cannot read, so that hashes and the log's signature are checked all the same.</summary>
+    private static VerifierKey? LogNamedIn(LedgerEntry entry)
+    {
+        try
+        {
+            return VerifierKey.Parse(entry.Body.GetProperty("log").GetString() ?? "");
+        }
+        catch (Exception fault) when (fault is FormatException or InvalidOperationException or KeyNotFoundException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>The first rule that is broken is kept: what was done to the entries explains it, if something was.</summary>
     private void Apply(long index, LedgerEntry entry)
     {
-        if (_broken is not null)
+        if (_broken is not null || _newer is not null)
             return;
         try
         {
             State = State.Reduce(entry);
+        }
+        catch (ActRefusedException refused) when (refused.Unknown is { } unknown)
+        {
+            _newer = new($"The ledger's hashes and signatures hold, but its rules were checked only before entry {index} ('{entry.Id}'). That entry", unknown);
+            return;
         }
         catch (ActRefusedException refused)
         {

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Mesh.Governance.Acts;
+using Mesh.Governance.State;
 using Mesh.Ledger.Entries;
 using Mesh.Ledger.Tiles;
 using Mesh.Tool.Governance;
@@ -23,9 +25,33 @@ internal sealed record PlacedEntry(long Index, LedgerEntry Entry)
             var body = Entry.Body;
             if (body.ValueKind != JsonValueKind.Object)
                 return body.GetRawText();
+            if (SeedWords is { } words)
+                return words;
             var note = body.TryGetProperty("note", out var signed) && signed.ValueKind == JsonValueKind.String ? signed.GetString()!.Split('\n').ElementAtOrDefault(1) : null;
             var text = note ?? string.Join(", ", body.EnumerateObject().Where(p => p.Name is not "configuration").Select(p => $"{p.Name} {p.Value}"));
             return text.Length <= 160 ? text : text[..159] + "…";
+        }
+    }
+
+    /// <summary>The JSON of a <see cref="SeedReport"/> would not tell people what it means.</summary>
+    private string? SeedWords
+    {
+        get
+        {
+            try
+            {
+                return Entry.Type == EntryTypes.Audits && SignedAct.NoteIn(Entry) is { } note && SignedAct.Parse<AuditReport>(note).Act is var act ? SeedReport.In(act) switch
+                {
+                    (SeedEvent.Lost, var commitment) => $"{act.Router} lost its audit seed without revealing it, and commits to {commitment}",
+                    (SeedEvent.Revealed, var seed) => $"{act.Router} reveals its audit seed {seed}",
+                    (SeedEvent.Next, var commitment) => $"{act.Router} commits to its next audit seed: {commitment}",
+                    _ => null,
+                } : null;
+            }
+            catch (ActRefusedException)
+            {
+                return null;
+            }
         }
     }
 }

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
 using Mesh.Tool.Eval;
 using Mesh.Tool.Governance;
@@ -20,10 +21,11 @@ internal static class Faults
         {
             return await work();
         }
-        catch (Exception fault) when (fault is ToolException or EvalException or InvalidDataException or ActRefusedException or IOException or UnauthorizedAccessException)
+        catch (Exception fault) when (fault is ToolException or EvalException or InvalidDataException or ActRefusedException or IOException or UnauthorizedAccessException
+            or NewerFormatException)
         {
             Write(error, fault.Message);
-            return fault is ToolException tool ? tool.Code : ExitCode.Refused;
+            return fault switch { ToolException tool => tool.Code, NewerFormatException => ExitCode.Newer, _ => ExitCode.Refused };
         }
         catch (OperationCanceledException)
         {

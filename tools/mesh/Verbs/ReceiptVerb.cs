@@ -27,10 +27,8 @@ internal static class ReceiptVerb
             {
                 using var json = JsonDocument.Parse(text);
                 var receipt = AnswerReceipt.Parse(Find(json.RootElement) ?? throw new FormatException("The file has no receipt. Request one with \"mesh\": {\"receipt\": true}."));
-                var act = receipt.Verify(genesis);
                 var texts = Texts(text);
-                if (texts.Count > 0 && !texts.SequenceEqual(act.Texts))
-                    throw ToolException.Unverified("The receipt is valid, but it does not match the answer's text.");
+                var act = receipt.Verify(genesis, texts.Count > 0 ? texts : null);
                 Print(terminal, act, texts.Count > 0, receipt.Ledger is not null);
                 return Task.FromResult(ExitCode.Ok);
             }

@@ -11,9 +11,10 @@ const mostFindings = 20;   // of one report; those that failed come first
 
 export function startAudits() {
   document.addEventListener("governance", () => {
-    const { reports = [], breaches = [], rulings = [] } = state.audits ?? {};
+    const { reports = [], breaches = [], rulings = [], seeds = [] } = state.audits ?? {};
     $("no-audits").hidden = reports.length > 0;
-    fill($("breaches"), breaches, () => breaches.map(wrong));
+    const losses = seeds.filter(({ lost }) => lost > 0);
+    fill($("breaches"), [breaches, losses], () => [...breaches.map(wrong), ...losses.map(lostSeed)]);
     fill($("audits"), [reports, rulings], () => [
       reports.length > 0 && table("Last report of each router", ["Router", "Reported", "Signed answers", "Audited"], reports.map(row)),
       rulings.length > 0 && element("h4", { textContent: "Rulings on disputes" }),
@@ -25,6 +26,10 @@ export function startAudits() {
 const wrong = ({ expert, entry }) => element("li", { className: "card" },
   element("p", { className: "bad", textContent: `${expert} failed an audit: its answers do not match its declared model.` }),
   element("p", { className: "meta" }, `Entry ${entry}. To release it: `, typed(command("propose", "release", expert, "--reason", "..."))));
+
+const lostSeed = ({ router, lost, last_loss }) => element("li", { className: "card" },
+  element("p", { textContent: `${router} lost ${lost === 1 ? "an audit seed" : `${lost} audit seeds`}. Nobody can check which sessions it had to audit in that time.` }),
+  element("p", { className: "meta", textContent: `Entry ${last_loss}.` }));
 
 const row = ({ router, created, heads, findings }) => [
   router, date(created / 1000), heads.toLocaleString("en"),

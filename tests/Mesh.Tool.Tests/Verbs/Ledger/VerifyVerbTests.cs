@@ -107,6 +107,47 @@ public sealed class VerifyVerbTests : ServedTests
     }
 
     [Fact]
+    public async Task A_newer_entry_asks_for_an_upgrade_only_if_all_hashes_and_signatures_hold()
+    {
+        await ExportAsync();
+        await using var newer = await LawlessLedger.MakeAsync(Mesh, Folder, new("weather", "weather/1", JsonElement.Parse("{}")));
+        var ran = await Cli.RunAsync("ledger", "verify", "--from", Folder);
+        Assert.Equal((ExitCode.Newer, ""), (ran.Code, ran.Output));
+        Assert.Matches("entry 8 .*the entry type 'weather'. Upgrade", ran.Error);
+
+        var (bundle, checkpoint) = (Path.Combine(Folder, "tile/entries/000.p/9"), Path.Combine(Folder, "checkpoint"));
+        var bytes = await File.ReadAllBytesAsync(bundle);
+        await File.WriteAllBytesAsync(bundle, Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(bytes).Replace("\"type\":\"vote\"", "\"type\":\"veto\"")));
+        Assert.Contains("was changed", await BrokenAsync());
+        await File.WriteAllBytesAsync(bundle, bytes);
+        await File.WriteAllTextAsync(checkpoint, string.Join('\n', (await File.ReadAllTextAsync(checkpoint)).Split('\n')[..^3]) + "\n");
+        Assert.Contains("cosigned by 1 of the 3 witnesses", await BrokenAsync());
+    }
+
+    [Fact]
+    public async Task A_mesh_whose_configuration_is_newer_asks_for_an_upgrade()
+    {
+        var configuration = JsonSerializer.SerializeToNode(Mesh.State.Configuration!, GovernanceJson.Default.MeshConfiguration)!;
+        configuration["weather"] = 1;
+        Server.Instead = request => request.Path == "/governance/configuration" ? Results.Json(configuration) : null;
+        Assert.Equal(ExitCode.Newer, (await Cli.RunAsync("propose", "ensemble", "--k", "3", "--dry-run")).Code);
+        Server.Instead = _ => Results.Json(new { weather = 1 });
+        Assert.Equal(ExitCode.Unreachable, (await Cli.RunAsync("propose", "ensemble", "--k", "3", "--dry-run")).Code);
+    }
+
+    [Fact]
+    public async Task A_lost_audit_seed_is_shown()
+    {
+        var router = Mesh.State.Configuration!.Nodes.First(node => node.Kind == NodeKind.Router).Name;
+        var report = new SeedReport(SeedEvent.Lost, new('b', 64)).ToReport(GovernedMesh.Name, router, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), new('a', 64));
+        var note = SignedAct.Sign(report, Mesh.Signers.Witnesses.Single(key => key.Name == router)).Note.ToString();
+        await Mesh.AppendAsync(EntryTypes.Audits, EntryIds.Audits(report), new(note), GovernanceJson.Default.NoteBody);
+        Assert.Contains($"{router} lost an audit seed", (await Cli.RunAsync("ledger", "verify")).Output);
+        Assert.Equal(1, JsonElement.Parse((await Cli.RunAsync("ledger", "verify", "--json")).Output).GetProperty("lost_seeds")[0].GetProperty("lost").GetInt32());
+        Assert.Contains($"{router} lost its audit seed", (await Cli.RunAsync("ledger", "tail")).Output);
+    }
+
+    [Fact]
     public async Task Another_genesis_is_another_mesh()
     {
         await ExportAsync();

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Texts;
 using Mesh.Fieldprint.Audits;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
@@ -16,6 +17,8 @@ public sealed class AuditBookTests : IDisposable
     private static readonly PrintComparison[] Honest = [new(0)], False = [.. Enumerable.Range(0, 8).Select(position => new PrintComparison(position, Divergence: 9))];
     private readonly TemporaryFolder _data = new();
     private readonly FakeTimeProvider _time = new();
+
+    private string BookFile => Path.Combine(_data.Path, "nodes", "router-1", "audits.json");
 
     [Fact]
     public void Passed_audits_are_saved_together_and_a_breach_at_once()
@@ -45,6 +48,27 @@ public sealed class AuditBookTests : IDisposable
     {
         using var book = Open();
         Assert.Equal(book.Turn(_time.GetUtcNow()).Draw, Saved(other => other.Draw.Commitment));
+    }
+
+    [Fact]
+    public void A_damaged_seed_is_set_aside_and_a_breach_stays()
+    {
+        using (var book = Open())
+            book.Add(Sam, False, PrintLimits.Embedded);
+        var damaged = File.ReadAllText(BookFile).Replace("\"bytes\":\"", "\"bytes\":\"AAAA");
+        File.WriteAllText(BookFile, damaged);
+        Assert.True(Saved(other => other.IsWrong(Sam)));
+        Assert.True(Saved(other => other.IsWrong(Sam)));
+        Assert.Equal(damaged, File.ReadAllText(BookFile + ".damaged"));
+    }
+
+    [Fact]
+    public void The_file_of_a_newer_release_is_left_alone()
+    {
+        Saved(book => book.Turn(_time.GetUtcNow()));
+        File.WriteAllText(BookFile, """{"version":2}""");
+        Assert.Throws<NewerFormatException>(Open);
+        Assert.Equal("""{"version":2}""", File.ReadAllText(BookFile));
     }
 
     [Fact]

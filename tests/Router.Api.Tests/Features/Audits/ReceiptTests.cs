@@ -8,9 +8,10 @@ namespace Router.Api.Tests.Features.Audits;
 public sealed class ReceiptTests
 {
     [Fact]
-    public async Task A_receipt_names_the_replica_that_computed_and_its_model()
+    public async Task A_receipt_names_the_replica_that_computed_and_its_model_once_a_machine_has_joined()
     {
         await using var mesh = await ReplicatedMesh.StartAsync();
+        Assert.Null((await mesh.ReceiptAsync("code")).Machines);
         await mesh.JoinAsync("sam");
         mesh.OtherBuild = "sam";
         var receipt = await mesh.ReceiptAsync("sam");

@@ -144,6 +144,8 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
     {
         if (request.RequestUri!.AbsolutePath != "/governance/audits")
             return new(HttpStatusCode.NotFound);
+        if (request.Method == HttpMethod.Get)
+            return new(HttpStatusCode.OK) { Content = new StringContent("{}") };
         foreach (var finding in SignedAct.Parse<AuditReport>(await request.Content!.ReadAsStringAsync(cancellationToken)).Act.Findings)
             Findings.Enqueue(finding);
         return new(HttpStatusCode.OK);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Mesh.Governance.Configurations;
 using Mesh.Ledger.Checkpoints;
 using Mesh.Tool.Governance;
@@ -82,14 +83,19 @@ internal static class VerifyVerb
     private static void Report(Terminal terminal, bool isJson, LedgerAudit audit, SignedCheckpoint head, IReadOnlyList<Cosignature> cosigned, bool isInForce)
     {
         var (checkpoint, configuration) = (head.Checkpoint, audit.State.Configuration!);
+        var losses = audit.State.Seeds.Values.Where(seeds => seeds.Lost > 0).OrderBy(seeds => seeds.Router, StringComparer.Ordinal).ToArray();
         if (isJson)
         {
+            var lost = new JsonArray([.. losses.Select(s => new JsonObject { ["router"] = s.Router, ["lost"] = s.Lost, ["last_loss"] = s.LastLoss })]).ToJsonString();
             var names = string.Join(',', cosigned.Select(c => $"\"{System.Text.Json.JsonEncodedText.Encode(c.Witness.Name)}\""));
-            terminal.Print($$"""{"verified":true,"origin":"{{System.Text.Json.JsonEncodedText.Encode(checkpoint.Origin)}}","size":{{checkpoint.Size}},"root":"{{checkpoint.Root.Hex}}","lamport":{{audit.Lamport}},"cosigned":[{{names}}],"configuration":{{configuration.Version}},"in_force":{{(isInForce ? "true" : "null")}}}""");
+            terminal.Print($$"""{"verified":true,"origin":"{{System.Text.Json.JsonEncodedText.Encode(checkpoint.Origin)}}","size":{{checkpoint.Size}},"root":"{{checkpoint.Root.Hex}}","lamport":{{audit.Lamport}},"cosigned":[{{names}}],"configuration":{{configuration.Version}},"in_force":{{(isInForce ? "true" : "null")}},"lost_seeds":{{lost}}}""");
             return;
         }
         terminal.Print($"Verified: {checkpoint.Size} entries of {Plain.Of(checkpoint.Origin)}, root {checkpoint.Root.Hex}.");
         terminal.Print($"Cosigned by {string.Join(", ", cosigned.Select(c => $"{Plain.Of(c.Witness.Name)} at {DateTimeOffset.FromUnixTimeSeconds(c.Time):u}"))}. Lamport times rise to {audit.Lamport}.");
         terminal.Print($"Every entry follows the rules; the result is configuration {configuration.Version}{(isInForce ? ", which is active" : "")}.");
+        foreach (var seeds in losses)
+            terminal.Print(Plain.Of($"Warning: {seeds.Router} lost {(seeds.Lost == 1 ? "an audit seed" : $"{seeds.Lost} audit seeds")}; see {seeds.LastLoss}. "
+                + "Nobody can check which sessions it had to audit in that time."));
     }
 }
