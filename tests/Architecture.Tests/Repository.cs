@@ -8,7 +8,8 @@ internal static class Repository
     public static string Root { get; } = FindRoot();
 
     public static IReadOnlyList<Project> Projects { get; } =
-        [.. Directory.GetFiles(Root, "*.csproj", SearchOption.AllDirectories).Where(f => !f.Contains("node_modules")).Select(Project.Read).OrderBy(p => p.Path)];
+        [.. Directory.GetFiles(Root, "*.csproj", SearchOption.AllDirectories)
+            .Where(f => !f.Contains("node_modules") && !f.StartsWith(Path.Combine(Root, "artifacts"), StringComparison.Ordinal)).Select(Project.Read).OrderBy(p => p.Path)];
 
     private static string FindRoot()
     {

@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Mesh.Governance.Operations;
 using Mesh.Testing;
+using static Mesh.EndToEnd.Tests.ReleasedAnswers;
 
 namespace Mesh.EndToEnd.Tests;
 
@@ -58,8 +59,6 @@ public sealed class ThirdFormatTests(ThirdFormatMesh mesh) : IClassFixture<Third
             Holds(ArrayOf(mesh.Answer(path)), ArrayOf(await Router.GetStringAsync($"/{path}")), path);
         // The bonuses that the regression gives.
         Holds(Released("mesh/learning")["experts"], (await GetAsync("mesh/learning"))["experts"], "mesh/learning");
-
-        static JsonArray ArrayOf(string lines) => [.. Lines(lines).Select(line => JsonNode.Parse(line))];
     }
 
     private async Task GateIsInForceAsync()
@@ -100,19 +99,6 @@ public sealed class ThirdFormatTests(ThirdFormatMesh mesh) : IClassFixture<Third
     private JsonNode Released(string path) => JsonNode.Parse(mesh.Answer(path))!;
 
     private static string[] Lines(string text) => text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-
-    /// <summary>Today's answer has all that the release's had. It may have more fields.</summary>
-    private static void Holds(JsonNode? released, JsonNode? today, string where)
-    {
-        if (released is JsonObject fields && today is JsonObject)
-            foreach (var (name, value) in fields)
-                Holds(value, today[name], $"{where}.{name}");
-        else if (released is JsonArray items && today is JsonArray others && items.Count == others.Count)
-            foreach (var (index, item) in items.Index())
-                Holds(item, others[index], $"{where}[{index}]");
-        else
-            Assert.True(JsonNode.DeepEquals(released, today), $"{where} was {released?.ToJsonString()}, and is {today?.ToJsonString()}.");
-    }
 }
 
 /// <summary>Today's mesh on a copy of the folder in the archive.</summary>

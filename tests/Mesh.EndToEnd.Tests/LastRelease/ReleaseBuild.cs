@@ -1,0 +1,92 @@
+using System.Diagnostics;
+using System.Text.RegularExpressions;
+using Mesh.EndToEnd.Tests.Halting;
+using Mesh.Testing;
+
+namespace Mesh.EndToEnd.Tests.LastRelease;
+
+/// <summary>The programs of the commit that <c>tests/released/README.md</c> names. They are built from the repository's history, once, in <c>artifacts/released</c>.</summary>
+internal static partial class ReleaseBuild
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(40);
+    private static readonly string Commit = NamedCommit().Match(File.ReadAllText(Path.Combine(Checkout.Root, "tests", "released", "README.md"))) is { Success: true } named
+        ? named.Groups[1].Value : throw new InvalidDataException("tests/released/README.md names no commit.");
+    private static readonly string Folder = Path.Combine(Checkout.Root, "artifacts", "released", Commit);
+    private static readonly Lazy<Task<string?>> Built = new(BuildAsync);
+
+    public static string AppHost => Path.Combine(Folder, "AppHost", "bin", "Debug", "net10.0", "AppHost.dll");
+
+    public static string Tool => Path.Combine(Folder, "tools", "mesh", "bin", "Debug", "net10.0", "mesh.dll");
+
+    /// <returns>Why it cannot be built here; null: it is built.</returns>
+    public static Task<string?> EnsureAsync() => Built.Value;
+
+    /// <summary>Runs the release's command, which must succeed.</summary>
+    /// <returns>Its output, and then what it said on standard error.</returns>
+    public static async Task<string> RunAsync(string data, params string[] arguments)
+    {
+        var (code, said) = await MeshTool.RunProgramAsync(Tool, data, arguments);
+        Assert.True(code == 0, $"`mesh {string.Join(' ', arguments)}` of {Commit} ended with {code}: {said}");
+        return said;
+    }
+
+    /// <summary>Proposes with the release's command, approves with it, and waits until the change is in force.</summary>
+    /// <returns>The proposal's hash.</returns>
+    public static async Task<string> VoteInAsync(string data, params string[] operation)
+    {
+        var hash = (await RunAsync(data, ["propose", .. operation, "--as", "ada", "--reason", "a test", "--wait", "false"]))[..64];
+        foreach (var member in (string[])["ben", "cleo"])
+            await RunAsync(data, "approve", hash, "--as", member, "--yes");
+        await RunAsync(data, "show", hash, "--wait");
+        return hash;
+    }
+
+    private static async Task<string?> BuildAsync()
+    {
+        var marker = Path.Combine(Folder, "built");
+        if (File.Exists(marker))
+            return null;
+        if (!OperatingSystem.IsLinux())
+            return "The last release is run on Linux only.";
+        if ((await StepAsync("git", "cat-file", "-e", $"{Commit}^{{commit}}")).Code != 0)
+            return $"The history of this clone lacks the last release, {Commit}. Run `git fetch --unshallow`.";
+        var archive = Directory.CreateDirectory(Folder).FullName + ".tar";
+        string[][] steps =
+        [
+            ["git", "archive", "--output", archive, Commit],
+            ["tar", "-xf", archive, "-C", Folder],
+            .. ((string[])["tools/mesh", "AppHost"]).Select(project => (string[])
+                ["dotnet", "build", Path.Combine(Folder, project), "--disable-build-servers", "-p:MeshReadyToRun=false", "-p:RunAnalyzersDuringBuild=false"]),
+        ];
+        foreach (var step in steps)
+            if (await StepAsync(step) is (not 0, var said))
+                Assert.Fail($"`{string.Join(' ', step)}` failed: {said}");
+        File.Delete(archive);
+        await File.WriteAllTextAsync(marker, "");
+        return null;
+    }
+
+    private static async Task<(int Code, string Said)> StepAsync(params string[] command)
+    {
+        using var limit = new CancellationTokenSource(Limit);
+        using var process = Process.Start(new ProcessStartInfo(command[0], command[1..])
+        {
+            WorkingDirectory = Checkout.Root,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        try
+        {
+            var said = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(limit.Token), process.StandardError.ReadToEndAsync(limit.Token));
+            await process.WaitForExitAsync(limit.Token);
+            return (process.ExitCode, string.Concat(said));
+        }
+        finally
+        {
+            process.Kill(entireProcessTree: true);
+        }
+    }
+
+    [GeneratedRegex("commit `([0-9a-f]{8,40})`")]
+    private static partial Regex NamedCommit();
+}
