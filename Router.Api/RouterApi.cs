@@ -14,6 +14,7 @@ using Router.Api.Features.Learning.Reports;
 using Router.Api.Features.Observations;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
+using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
@@ -47,7 +48,7 @@ public static class RouterApi
         builder.AddGovernance();
         services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>();
         Origins.AddTo(services);
-        services.AddSingleton<RateLimits>();
+        services.AddSingleton<RateLimits>().AddSingleton<BodyBudget>();
         services.AddRequestDecompression();
         services.AddMeshDocument();
         services.AddOptions<HostOptions>().Configure<IOptions<RouterOptions>>((host, router) => host.ShutdownTimeout = router.Value.ShutdownGrace + TimeSpan.FromSeconds(3));
@@ -81,6 +82,7 @@ public static class RouterApi
         app.Use(HeadIsGet);
         app.UseShortPaths();
         app.UseOllama();
+        app.Use(UntypedBodies.ReadAsJsonAsync);
         app.UseRouting();
         app.UseRequestDecompression();
         app.UseCors();   // answers preflights, which carry no key

@@ -177,7 +177,8 @@ internal sealed class HostedExpert : IProgress<float>
                 return StateCodec.Write(await backend.StatesAsync(StateCodec.ReadTexts(texts), Stopping));
             var vectors = new List<float[]>();
             foreach (var text in EmbeddingCodec.ReadTexts(texts))
-                vectors.Add(await (EmbeddingCodec.AsksLastState(texts) ? backend.LastStateAsync(text, Stopping) : backend.EmbedAsync(text, Stopping)));
+                vectors.Add(await (EmbeddingCodec.AsksLastState(texts) ? backend.LastStateAsync(text, Stopping)
+                    : EmbeddingCodec.AsksRaw(texts) ? backend.EmbedRawAsync(text, Stopping) : backend.EmbedAsync(text, Stopping)));
             return EmbeddingCodec.Write(vectors);
         }
         finally

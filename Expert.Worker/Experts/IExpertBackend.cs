@@ -35,6 +35,9 @@ public interface IExpertBackend : IAsyncDisposable
     /// <exception cref="ArgumentException">No tokens, more than the context holds, or an id outside the vocabulary.</exception>
     Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken);
 
+    /// <summary>The embedding before it is normalised.</summary>
+    Task<float[]> EmbedRawAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => throw new ArgumentException("This expert has only normalised embeddings.");
+
     /// <summary>The normalised final hidden state at the last of <paramref name="tokens"/>.</summary>
     /// <exception cref="ArgumentException">As for an embedding, or it has no such state.</exception>
     Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => throw new ArgumentException("This expert does not expose its hidden state.");

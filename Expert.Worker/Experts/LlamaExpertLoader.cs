@@ -151,6 +151,8 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
         public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => expert.EmbedAsync(tokens, cancellationToken);
 
+        public Task<float[]> EmbedRawAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => expert.EmbedRawAsync(tokens, cancellationToken);
+
         public Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => expert.LastStateAsync(tokens, cancellationToken);
 
         public Task<float[][][]> StatesAsync(IReadOnlyList<int[]> texts, CancellationToken cancellationToken) => expert.StatesAsync(texts, cancellationToken);

@@ -86,6 +86,9 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
 
     public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) => VectorAsync(EmbeddingCodec.Write([tokens]), cancellationToken);
 
+    public Task<float[]> EmbedRawAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) =>
+        VectorAsync(EmbeddingCodec.Write([tokens], isRaw: true), cancellationToken);
+
     public Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) =>
         VectorAsync(EmbeddingCodec.Write([tokens], isLastState: true), cancellationToken);
 

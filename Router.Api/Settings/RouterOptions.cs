@@ -7,18 +7,18 @@ public sealed record RouterOptions
 {
     public const string Section = "Mesh:Router";
 
-    internal const int SlotsPerReplica = 16, QueuedPerReplica = 64;
+    internal const int SlotsPerReplica = 16, QueuedPerReplica = 512;
 
     /// <summary>Slots: completions that run at once. Default: 16 per replica.</summary>
     /// <remarks>The default counts the ready replicas of the pool's most replicated expert, or an eighth of all its ready ones if that is more, up to 1,024 slots.</remarks>
     public int? MaxConcurrent { get; init; }
 
-    /// <summary>Completions that may wait for a slot. More get 429. Default: 64 per replica.</summary>
-    /// <remarks>The default grows with that of <c>MaxConcurrent</c>, up to 2,048. It stays 64 where <c>MaxConcurrent</c> is set.</remarks>
+    /// <summary>Completions that may wait for a slot. More get 429. Default: 512 per replica.</summary>
+    /// <remarks>The default grows with that of <c>MaxConcurrent</c>, up to 2,048. It stays 512 where <c>MaxConcurrent</c> is set.</remarks>
     public int? MaxQueued { get; init; }
 
     /// <summary>Maximum wait for a slot, then 429. Up to 1 h.</summary>
-    public TimeSpan QueueTimeout { get; init; } = TimeSpan.FromSeconds(60);
+    public TimeSpan QueueTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>Maximum wait for a model to load, then 503. Up to 1 h.</summary>
     public TimeSpan LoadTimeout { get; init; } = TimeSpan.FromMinutes(5);
@@ -39,7 +39,7 @@ public sealed record RouterOptions
     public bool? ObserveTexts { get; init; }
 
     /// <summary>Maximum request size. 1 KiB to 64 MiB.</summary>
-    public int MaxBodyBytes { get; init; } = 4 << 20;
+    public int MaxBodyBytes { get; init; } = 16 << 20;
 
     /// <summary><c>min_p</c> for requests without <c>min_p</c>, <c>top_p</c> or <c>top_k</c>. 0 (as OpenAI) to 0.999.</summary>
     public double MinP { get; init; } = 0.05;
@@ -47,7 +47,7 @@ public sealed record RouterOptions
     /// <summary>Maximum <c>n</c> of a request. 1 to <c>MaxConcurrent</c>.</summary>
     public int MaxChoices { get; init; } = 8;
 
-    /// <summary>Maximum tokens that a completion may request.</summary>
+    /// <summary>Maximum tokens of a completion, also if it requests more.</summary>
     public int MaxTokens { get; init; } = 131_072;
 
     /// <summary>Output buffered for a slow client. 4 KiB to 16 MiB.</summary>

@@ -11,24 +11,28 @@ namespace Router.Api.Workers;
 /// <summary>The expert itself embeds, through its actor: the router needs no model. Texts go in bounded batches; a long one is asked for until it is done.</summary>
 internal sealed class ActorEmbedder(IExpertActors actors, IOptions<EnsembleOptions> options, TimeProvider time) : IEmbedder
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StatesTimeout = TimeSpan.FromSeconds(60);
 
-    public Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken) =>
-        InTimeAsync<IReadOnlyList<float[]>>(expert, async stop =>
-        {
-            var vectors = new List<float[]>();
-            foreach (var batch in Batches(texts))
-                vectors.AddRange(EmbeddingCodec.ReadVectors(await AskAsync(expert.Replica, EmbeddingCodec.Write(batch), options.Value.NoExpertGrace, stop), batch.Count));
-            return vectors;
-        }, cancellationToken);
+    /// <summary>For one batch, which takes turns with those of all other running requests.</summary>
+    private static readonly TimeSpan BatchTimeout = TimeSpan.FromMinutes(5);
+
+    public async Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, bool isRaw, CancellationToken cancellationToken)
+    {
+        var vectors = new List<float[]>();
+        foreach (var batch in Batches(texts))
+            vectors.AddRange(await InTimeAsync(expert, BatchTimeout, async stop => EmbeddingCodec.ReadVectors(
+                await AskAsync(expert.Replica, EmbeddingCodec.Write(batch, isRaw: isRaw), options.Value.NoExpertGrace, stop), batch.Count), cancellationToken));
+        return vectors;
+    }
 
     /// <summary>An answer can go on without the states, so it does not wait for an actor that fails.</summary>
     public Task<float[][][]> StatesAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken) =>
-        InTimeAsync(expert, async stop => StateCodec.ReadStates(await AskAsync(expert.Replica, StateCodec.Write(texts), TimeSpan.Zero, stop), texts), cancellationToken);
+        InTimeAsync(expert, StatesTimeout,
+            async stop => StateCodec.ReadStates(await AskAsync(expert.Replica, StateCodec.Write(texts), TimeSpan.Zero, stop), texts), cancellationToken);
 
-    private async Task<T> InTimeAsync<T>(ExpertPeer expert, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
+    private async Task<T> InTimeAsync<T>(ExpertPeer expert, TimeSpan timeout, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(Limit, time);
+        using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
@@ -36,7 +40,7 @@ internal sealed class ActorEmbedder(IExpertActors actors, IOptions<EnsembleOptio
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw ApiErrors.NoExperts($"The expert '{expert.Id}' did not embed the input within {Limit.TotalSeconds:0} s.");
+            throw ApiErrors.NoExperts($"The expert '{expert.Id}' did not embed the input within {timeout.TotalSeconds:0} s.");
         }
         catch (Exception fault) when (fault is ExpertUnreachableException or ArgumentException)
         {

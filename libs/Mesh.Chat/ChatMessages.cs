@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Mesh.Chat.Tools;
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Requests;
 using Mesh.Templates;
@@ -9,13 +8,18 @@ namespace Mesh.Chat;
 /// <summary>Reads the conversation of a chat request.</summary>
 public static class ChatMessages
 {
-    private const int MaxMessages = 2048, MaxCalls = 128;
+    /// <summary>An agent's session of some hours has thousands.</summary>
+    public const int MaxMessages = 16_384;
+
+    private static readonly string[] ThoughtNames = ["reasoning_content", "reasoning", "thinking"];
 
     public static IReadOnlyList<ChatTurn> Read(in JsonFields body)
     {
         var messages = body.Array("messages", MaxMessages, minimum: 1) ?? throw ApiErrors.Missing("messages");
         var question = Attachments.QuestionIn(body, messages);
-        var turns = messages.EnumerateArray().Select((message, i) => ReadTurn(message, $"messages[{i}]", i == question));
+        var turns = ReadTurns(body, (message, role, i) => ReadContent(message, role, i == question));
+        if (turns.Count == 0)
+            throw ApiErrors.Invalid("messages", "Invalid 'messages': there is only reasoning in them.");
         // Ollama's, Anthropic's and llama-server's older name for a first system message.
         var system = body.HasSome("system") ? "system" : "system_prompt";
         return [.. body.HasSome(system) ? turns.Prepend(new("system", TextParts.Read(body, system, required: true, TextPlace.System, "text"))) : turns];
@@ -36,44 +40,43 @@ public static class ChatMessages
         return starts == false ? ChatEnd.Closed : ChatEnd.NewAnswer;
     }
 
-    private static ChatTurn ReadTurn(JsonElement element, string path, bool isQuestion)
+    /// <summary>One turn for each message. A message of reasoning joins the assistant's next one, or is left out where another speaker follows.</summary>
+    /// <param name="readContent">The text of a message, given its role and its index.</param>
+    public static List<ChatTurn> ReadTurns(in JsonFields body, Func<JsonFields, string?, int, string> readContent)
     {
-        var message = JsonFields.Of(element, path);
-        var role = message.RequiredText("role");
-        switch (role)
+        var (turns, calls, thoughts) = (new List<ChatTurn>(), new HistoryCalls(), new List<string>());
+        var followsUnknown = false;
+        foreach (var (index, element) in (body.Array("messages", MaxMessages)?.EnumerateArray().ToArray() ?? []).Index())
         {
-            case "system" or "developer":
-                return new("system", ReadContent(message, required: true, TextPlace.System));
-            case "user":
-                return new("user", ReadContent(message, required: true, isQuestion ? TextPlace.Question : TextPlace.History));
-            case "assistant":
-                var content = ReadContent(message, required: !message.Has("tool_calls") && !message.Has("refusal"));
-                return new("assistant", content, message.Text("reasoning_content")) { Calls = ReadCalls(message) };
-            case "tool":
-                var id = message.RequiredText("tool_call_id", 256);
-                return new("tool", ReadContent(message, required: !message.Has("content"))) { CallId = id };
-            default:
-                throw ApiErrors.Invalid($"{path}.role",
-                    $"Invalid value: '{(role.Length <= 64 ? role : role[..64])}'. Supported values are: 'system', 'developer', 'user', 'assistant', and 'tool'.");
+            var message = body.Within(element, $"messages[{index}]");
+            var role = Roles.Of(message);
+            var content = readContent(message, role, index);
+            if (role == Roles.Thinking)
+            {
+                thoughts.Add(content);
+                continue;
+            }
+            // Many templates refuse two turns of the user in a row.
+            var isMore = (role is null || followsUnknown) && turns is [.., { Role: Roles.User }];
+            turns.Add(role switch
+            {
+                Roles.Assistant => new(role, content, ReadThoughts(message) ?? (thoughts.Count > 0 ? string.Join('\n', thoughts) : null)) { Calls = calls.Read(message, index) },
+                Roles.Tool => new(role, content) { CallId = calls.Answered(message) },
+                Roles.System => new(role, content),
+                _ => new(Roles.User, role is null ? Roles.Introduced(message, content) : content) { IsMore = isMore },
+            });
+            followsUnknown = role is null;
+            thoughts.Clear();
         }
+        return turns;
     }
 
-    private static IReadOnlyList<ChatCall> ReadCalls(in JsonFields message)
-    {
-        var path = message.Path("tool_calls");
-        var calls = message.Array("tool_calls", MaxCalls)?.EnumerateArray() ?? default;
-        return [.. calls.Select((call, i) => ReadCall(JsonFields.Of(call, $"{path}[{i}]")))];
-    }
+    /// <summary>Without content it is empty.</summary>
+    public static string ReadContent(in JsonFields message, string? role, bool isQuestion) => TextParts.Read(message, "content", required: false,
+        role == Roles.System ? TextPlace.System : isQuestion && role is Roles.User or null ? TextPlace.Question : TextPlace.History, "text", "refusal");
 
-    private static ChatCall ReadCall(in JsonFields call)
-    {
-        var id = call.RequiredText("id", 256);
-        if (call.Object("custom") is { } custom)
-            return CustomTool.Call(id, custom.RequiredText("name", Tool.MaxName), custom.RequiredText("input"));
-        var function = call.Object("function") ?? throw ApiErrors.Missing(call.Path("function"));
-        return new(id, function.RequiredText("name", Tool.MaxName), function.RequiredText("arguments"));
-    }
-
-    private static string ReadContent(in JsonFields message, bool required, TextPlace place = TextPlace.History) =>
-        TextParts.Read(message, "content", required, place, "text", "refusal");
+    private static string? ReadThoughts(JsonFields message) =>
+        Array.Find(ThoughtNames, name => message.HasSome(name) && message.TryGet(name, out var value) && value.ValueKind == JsonValueKind.String) is { } given
+            ? message.Text(given)
+            : message.Text(ThoughtNames[0]);
 }

@@ -42,6 +42,10 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
     public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, bool isLastState, CancellationToken cancellationToken) =>
         InTurnAsync(() => Embed(tokens.Span, isLastState), cancellationToken);
 
+    /// <summary>The embedding before it is normalised.</summary>
+    public Task<float[]> EmbedRawAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken) =>
+        InTurnAsync(() => Embed(tokens.Span, isRaw: true), cancellationToken);
+
     /// <summary>For each text, the normalised state at each token. The texts share their batches. For decoders only.</summary>
     public Task<float[][][]> StatesAsync(IReadOnlyList<int[]> texts, CancellationToken cancellationToken) => InTurnAsync(() => States(texts), cancellationToken);
 
@@ -52,7 +56,7 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
     }
 
     /// <summary>For <see cref="EmbedAsync"/>, and for who has the embedder for itself.</summary>
-    public float[] Embed(ReadOnlySpan<int> tokens, bool isLastState = false)
+    public float[] Embed(ReadOnlySpan<int> tokens, bool isLastState = false, bool isRaw = false)
     {
         if (isLastState && _isWhole)
             throw new ArgumentException("A model that only embeds or ranks has no last state.", nameof(isLastState));
@@ -63,7 +67,9 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
         // No budget has room for a second long cache that stays.
         if (_room > ContextPlan.Usual)
             Free();
-        return Normalised(vector);
+        if (isRaw && !IsPooledByLibrary && facts.Pooling is Pooling.None or Pooling.Mean)
+            TensorPrimitives.Divide(vector, tokens.Length, vector);
+        return isRaw ? vector : Normalised(vector);
     }
 
     private async Task<T> InTurnAsync<T>(Func<T> work, CancellationToken cancellationToken)
@@ -137,7 +143,7 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
         return vector;
     }
 
-    /// <summary>The sum will do for the mean: it is normalised anyway.</summary>
+    /// <summary>The sum will do for a mean that is normalised.</summary>
     private static bool Counts(Pooling pooling, int position, int length) => pooling switch
     {
         Pooling.Cls => position == 0,

@@ -157,6 +157,13 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <exception cref="ArgumentException">No tokens, more than the context holds, or an id outside the vocabulary.</exception>
     public Task<float[]> EmbedAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken = default) => EmbedAsync(tokens, isLastState: false, cancellationToken);
 
+    /// <summary>The embedding before it is normalised.</summary>
+    public Task<float[]> EmbedRawAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken = default)
+    {
+        CheckText(tokens);
+        return _embedder.EmbedRawAsync(tokens, cancellationToken);
+    }
+
     /// <summary>The final hidden state at the last of <paramref name="tokens"/>, normalised: what the model would predict the next token from.</summary>
     /// <exception cref="ArgumentException">No tokens, more than the context holds, an id outside the vocabulary, or a model that predicts no tokens.</exception>
     public Task<float[]> LastStateAsync(ReadOnlyMemory<int> tokens, CancellationToken cancellationToken = default) => EmbedAsync(tokens, isLastState: true, cancellationToken);

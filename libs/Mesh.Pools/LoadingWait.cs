@@ -26,7 +26,8 @@ internal sealed class LoadingWait(IHaltSwitch halt, TimeSpan timeout, TimeProvid
             return true;
         try
         {
-            if (_waiting.AddOrUpdate(expert ?? default, 1, (_, count) => count + 1) > queue.Limits.MaxConcurrent + queue.Limits.MaxQueued)
+            var place = _waiting.AddOrUpdate(expert ?? default, 1, (_, count) => count + 1);
+            if (place > queue.Limits.MaxConcurrent + queue.Limits.MaxQueued)
                 return false;
             do
             {
@@ -34,7 +35,8 @@ internal sealed class LoadingWait(IHaltSwitch halt, TimeSpan timeout, TimeProvid
                     throw ApiErrors.Halted();
                 if (queue.Shutdown.Begun.IsCancellationRequested || time.GetElapsedTime(began) >= timeout)
                     return false;
-                await Task.Delay(PollInterval, time, cancellationToken);
+                // Hundreds that poll at the full rate would slow the load down.
+                await Task.Delay(PollInterval * (1 + place / queue.Limits.MaxConcurrent), time, cancellationToken);
             }
             while (isPending());
             return true;

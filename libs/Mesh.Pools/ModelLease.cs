@@ -101,8 +101,9 @@ public sealed class ModelLease : IDisposable
 
     /// <summary>A vector for each text, when the model is loaded and the queue has a place. The place is free again afterwards, so a slow reader holds none.</summary>
     /// <param name="texts">They have passed <see cref="CheckInputs"/>.</param>
+    /// <param name="isRaw">The vectors are not normalised.</param>
     /// <exception cref="ApiException">As <see cref="EnterAsync"/>, or unavailable: the expert did not do it.</exception>
-    public async Task<IReadOnlyList<float[]>> EmbedAsync(IReadOnlyList<int[]> texts, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<float[]>> EmbedAsync(IReadOnlyList<int[]> texts, bool isRaw, CancellationToken cancellationToken)
     {
         var longest = texts.Select(text => text.Length).DefaultIfEmpty().Max();
         await LoadAsync(longest, longest, cancellationToken);
@@ -113,7 +114,7 @@ public sealed class ModelLease : IDisposable
             try
             {
                 using (replicas[i].Load.Begin(_time))
-                    return await Pool.Embedder.EmbedAsync(replicas[i], texts, stop.Token);
+                    return await Pool.Embedder.EmbedAsync(replicas[i], texts, isRaw, stop.Token);
             }
             catch (ApiException fault) when (fault.Kind == ErrorKind.Unavailable && i + 1 < replicas.Length)
             {

@@ -15,6 +15,9 @@ internal sealed class AnswerPlanner(ModelDirectory models, IAnswerFilter[] filte
     /// <summary>Memory is set aside for an answer of so many tokens. For a longer one the workers report that their caches have grown.</summary>
     private const int UsualAnswer = 256;
 
+    /// <summary>Of one request with several prompts. Those that have no place in the queue follow the others.</summary>
+    private const int MaxAnswers = 256;
+
     /// <summary>Hands a plan to the next step, and then ends its lease.</summary>
     public static async Task RunAsync(AnswerPlan plan, AnswerStep next, IAnswerSink sink, CancellationToken cancellationToken)
     {
@@ -97,8 +100,8 @@ internal sealed class AnswerPlanner(ModelDirectory models, IAnswerFilter[] filte
             throw ApiErrors.Invalid(field, $"Invalid '{field}': it has no tokens.", "empty_prompt");
         PromptLimits.CheckTokens(prompts, field, model.Cards);
         var (answers, count) = (prompts.Count * settings.Candidates, settings.Candidates > settings.Choices ? "best_of" : "n");
-        if (answers > most)
-            throw ApiErrors.Invalid(count, $"Invalid '{count}': {answers} completions in one request. Expected at most {most}.", "integer_above_max_value");
+        if ((prompts.Count > 1 ? Math.Max(most, MaxAnswers) : most) is var allowed && answers > allowed)
+            throw ApiErrors.Invalid(count, $"Invalid '{count}': {answers} completions in one request. Expected at most {allowed}.", "integer_above_max_value");
         if (settings.Sampling.LogitBias?.Keys.FirstOrDefault(t => t >= size, -1) is >= 0 and var unknown)
             throw ApiErrors.Invalid("logit_bias", $"Invalid key in 'logit_bias': {unknown}. Expected token ids from 0 to {size - 1}.");
         var least = settings.LeastTokens == int.MaxValue ? "ignore_eos" : "min_tokens";

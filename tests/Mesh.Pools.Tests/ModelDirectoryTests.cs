@@ -60,7 +60,7 @@ public sealed class ModelDirectoryTests : IDisposable
     {
         using var lease = await LeaseAsync(model, new(ModelUse.Embed));
         Assert.Equal(embedder, lease.Only?.Value);
-        Assert.Equal(3f, Assert.Single(await lease.EmbedAsync([[1, 2, 3]], default))[0]);
+        Assert.Equal(3f, Assert.Single(await lease.EmbedAsync([[1, 2, 3]], isRaw: false, default))[0]);
         Assert.Equal(0, lease.Pool.Queue.Running);
     }
 

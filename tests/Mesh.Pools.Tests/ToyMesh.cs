@@ -84,7 +84,7 @@ internal sealed class ToyMesh : IExpertDirectory, IPoolSource, IPoolRules, IEmbe
     public bool Admits(ModelPool pool, ExpertId expert) => !Quarantined.Contains(expert.Value);
     public IRoutingSource RoutingOf(ModelPool pool, ExpertFilter wanted) => pool.Settings with { Experts = wanted };
 
-    public Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken) =>
+    public Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, bool isRaw, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<float[]>>([.. texts.Select(text => new float[] { text.Length })]);
 
     /// <summary>A reader that knows only which words a text has.</summary>

@@ -91,14 +91,22 @@ internal sealed partial class FakeExperts : IExpertDirectory, IExpertFamily, IEm
     }
 
     /// <summary>An encoder with a tokenizer of its own.</summary>
-    public void PutEncoder(string name, string modelPath, bool ranks = false)
+    public void PutEncoder(string name, string modelPath, bool ranks = false, WeightsFile? weights = null)
     {
         using var own = ModelTokenizer.Load(modelPath);
         Set(new()
         {
             Id = ExpertId.Parse(name),
             State = ExpertState.Ready,
-            Model = Card(name) with { EmbeddingsOnly = true, Ranks = ranks, ModelPath = modelPath, TokenizerFingerprint = own.Fingerprint, VocabularySize = own.VocabularySize },
+            Model = Card(name) with
+            {
+                EmbeddingsOnly = true,
+                Ranks = ranks,
+                ModelPath = modelPath,
+                TokenizerFingerprint = own.Fingerprint,
+                VocabularySize = own.VocabularySize,
+                Weights = weights,
+            },
         });
     }
 
@@ -132,10 +140,16 @@ internal sealed partial class FakeExperts : IExpertDirectory, IExpertFamily, IEm
     /// <summary>What a text becomes in place of the usual.</summary>
     public Func<int[], float[]>? OnText { get; set; }
 
-    public async Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, CancellationToken cancellationToken)
+    /// <summary>Of the last texts.</summary>
+    public bool WasAskedRaw { get; private set; }
+
+    public async Task<IReadOnlyList<float[]>> EmbedAsync(ExpertPeer expert, IReadOnlyList<int[]> texts, bool isRaw, CancellationToken cancellationToken)
     {
+        WasAskedRaw = isRaw;
         await (OnEmbed?.Invoke() ?? Task.CompletedTask);
-        return expert.Channel is LlamaExpert real ? await Task.WhenAll(texts.Select(text => real.EmbedAsync(text, cancellationToken))) : [.. texts.Select(OnText ?? Vector)];
+        return expert.Channel is LlamaExpert real
+            ? await Task.WhenAll(texts.Select(text => isRaw ? real.EmbedRawAsync(text, cancellationToken) : real.EmbedAsync(text, cancellationToken)))
+            : [.. texts.Select(OnText ?? Vector)];
     }
 
     /// <summary>The state of a gate's reader after a text.</summary>

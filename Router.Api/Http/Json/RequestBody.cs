@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
@@ -9,6 +10,8 @@ internal static class RequestBody
 {
     /// <summary>A request that only announces a large body gets no more memory than this.</summary>
     private const int MaxReservedBytes = 64 << 10;
+
+    private const int ReadBytes = 16 << 10;
 
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = 48 };
 
@@ -40,9 +43,16 @@ internal static class RequestBody
     private static async Task<ReadOnlyMemory<byte>> ReadBytesAsync(HttpRequest request, CancellationToken cancellationToken)
     {
         using var body = new MemoryStream((int)Math.Min(request.ContentLength ?? 0, MaxReservedBytes));
+        BodyBudget.Share? share = null;
+        using var buffer = MemoryPool<byte>.Shared.Rent(ReadBytes);
         try
         {
-            await request.Body.CopyToAsync(body, cancellationToken);
+            while (await request.Body.ReadAsync(buffer.Memory, cancellationToken) is > 0 and var read)
+            {
+                if (body.Length + read > BodyBudget.FreeBytes)
+                    (share ??= BodyBudget.ShareOf(request.HttpContext)).GrowTo(body.Length + read);
+                body.Write(buffer.Memory.Span[..read]);
+            }
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException)   // gzip and deflate, Brotli
         {

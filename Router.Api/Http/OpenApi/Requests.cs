@@ -10,7 +10,7 @@ namespace Router.Api.Http.OpenApi;
 public record SamplingRequest
 {
     [JsonPropertyName("model"), Description("`mesh` (the default) or the name of an expert.")] public string? Model { get; init; }
-    [JsonPropertyName("temperature"), Range(0d, 2d), DefaultValue(1d)] public double? Temperature { get; init; }
+    [JsonPropertyName("temperature"), DefaultValue(1d)] public double? Temperature { get; init; }
     [JsonPropertyName("top_p"), Range(0d, 1d), DefaultValue(1d)] public double? TopP { get; init; }
     [JsonPropertyName("top_k"), Range(-1, 1 << 20), Description("0 and -1 mean no limit.")] public int? TopK { get; init; }
     [JsonPropertyName("min_p"), Range(0d, 0.999), Description("Minimum probability, relative to the most probable token. Defaults to 0.05 unless top_p or top_k is given.")]
@@ -18,10 +18,10 @@ public record SamplingRequest
     [JsonPropertyName("typical_p"), Range(0d, 1d), Description("Locally typical sampling; 1 disables it.")] public double? TypicalP { get; init; }
     [JsonPropertyName("top_a"), Range(0d, 1d), Description("Drops tokens whose probability is below this times the square of the highest; 0 disables it.")]
     public double? TopA { get; init; }
-    [JsonPropertyName("presence_penalty"), Range(-2d, 2d)] public double? PresencePenalty { get; init; }
-    [JsonPropertyName("frequency_penalty"), Range(-2d, 2d)] public double? FrequencyPenalty { get; init; }
-    [JsonPropertyName("repetition_penalty"), Range(0.01, 10d), Description("1 disables the penalty.")] public double? RepetitionPenalty { get; init; }
-    [JsonPropertyName("repeat_penalty"), Range(0.01, 10d), Description("llama-server's name for repetition_penalty.")]
+    [JsonPropertyName("presence_penalty")] public double? PresencePenalty { get; init; }
+    [JsonPropertyName("frequency_penalty")] public double? FrequencyPenalty { get; init; }
+    [JsonPropertyName("repetition_penalty"), Description("1 disables the penalty.")] public double? RepetitionPenalty { get; init; }
+    [JsonPropertyName("repeat_penalty"), Description("llama-server's name for repetition_penalty.")]
     public double? RepeatPenalty { get; init; }
     [JsonPropertyName("repeat_last_n"), Range(-1, 1 << 20), Description("Number of recent tokens that the penalties consider; -1 means all.")]
     public int? RepeatLastN { get; init; }
@@ -42,7 +42,7 @@ public record SamplingRequest
     [JsonPropertyName("n_probs"), Range(0, 20)]
     [Description("Return log probabilities as llama-server does: in the chat format, with this many `top_logprobs` and with token ids.")]
     public int? NProbs { get; init; }
-    [JsonPropertyName("stop"), Description("A string, or an array of up to four strings.")] public JsonElement? Stop { get; init; }
+    [JsonPropertyName("stop"), Description("A string, or an array of up to 1,024 strings.")] public JsonElement? Stop { get; init; }
     [JsonPropertyName("stream")] public bool? Stream { get; init; }
     [JsonPropertyName("stream_options")] public StreamOptions? StreamOptions { get; init; }
     [JsonPropertyName("user"), Description("Identifies the session.")] public string? User { get; init; }
@@ -100,7 +100,8 @@ public sealed record ChatCompletionRequest : SamplingRequest
 
 public sealed record ChatMessageRequest
 {
-    [JsonPropertyName("role"), Required, AllowedValues("system", "developer", "user", "assistant", "tool")] public string Role { get; init; } = "user";
+    [JsonPropertyName("role"), Description("`system`, `user`, `assistant` or `tool`. A message of an unknown role is read as the user's.")]
+    public string Role { get; init; } = "user";
     [JsonPropertyName("content"), Description("A string, or an array of parts of type `text`.")] public JsonElement? Content { get; init; }
     [JsonPropertyName("reasoning_content"), Description("The assistant's earlier reasoning. The chat template decides whether the model reads it.")]
     public string? ReasoningContent { get; init; }
@@ -127,7 +128,8 @@ public sealed record CompletionRequest : SamplingRequest
     [JsonPropertyName("echo"), Description("Include the prompt in the answer; with logprobs, score it. max_tokens may then be 0.")] public bool? Echo { get; init; }
     [JsonPropertyName("best_of"), Range(1, 20), Description("Answers to generate; the `n` most probable are returned. Also limited by Mesh__Router__MaxConcurrent.")]
     public int? BestOf { get; init; }
-    [JsonPropertyName("logprobs"), Range(0, 5)] public int? LogProbs { get; init; }
+    [JsonPropertyName("logprobs"), Range(0, 20)] public int? LogProbs { get; init; }
+    [JsonPropertyName("suffix"), Description("The text behind the answer, for a model that can fill in the middle.")] public string? Suffix { get; init; }
 }
 
 public sealed record ResponsesRequest
@@ -139,7 +141,7 @@ public sealed record ResponsesRequest
     [JsonPropertyName("store"), DefaultValue(true), Description("Store the response, so that it can be retrieved and continued.")] public bool? Store { get; init; }
     [JsonPropertyName("stream")] public bool? Stream { get; init; }
     [JsonPropertyName("max_output_tokens")] public int? MaxOutputTokens { get; init; }
-    [JsonPropertyName("temperature"), Range(0d, 2d), DefaultValue(1d)] public double? Temperature { get; init; }
+    [JsonPropertyName("temperature"), DefaultValue(1d)] public double? Temperature { get; init; }
     [JsonPropertyName("top_p"), Range(0d, 1d), DefaultValue(1d)] public double? TopP { get; init; }
     [JsonPropertyName("top_logprobs"), Range(0, 20)] public int? TopLogProbs { get; init; }
     [JsonPropertyName("include"), Description("`message.output_text.logprobs` returns log probabilities.")] public IReadOnlyList<string>? Include { get; init; }
@@ -173,9 +175,9 @@ public record CountTokensRequest
 public sealed record MessagesRequest : CountTokensRequest
 {
     [JsonPropertyName("max_tokens"), Required, Description("-1 means until the context window is full.")] public int MaxTokens { get; init; }
-    [JsonPropertyName("stop_sequences"), MaxLength(64)] public IReadOnlyList<string>? StopSequences { get; init; }
+    [JsonPropertyName("stop_sequences"), MaxLength(1024)] public IReadOnlyList<string>? StopSequences { get; init; }
     [JsonPropertyName("stream")] public bool? Stream { get; init; }
-    [JsonPropertyName("temperature"), Range(0d, 2d), DefaultValue(1d)] public double? Temperature { get; init; }
+    [JsonPropertyName("temperature"), DefaultValue(1d)] public double? Temperature { get; init; }
     [JsonPropertyName("top_p"), Range(0d, 1d), DefaultValue(1d)] public double? TopP { get; init; }
     [JsonPropertyName("top_k"), Range(-1, 1 << 20), Description("0 and -1 mean no limit.")] public int? TopK { get; init; }
     [JsonPropertyName("metadata"), Description("`user_id` is accepted and ignored.")] public JsonElement? Metadata { get; init; }
@@ -274,9 +276,9 @@ public sealed record RerankRequest
 {
     [JsonPropertyName("model"), Description("`mesh` (the default) or the name of an expert.")] public string? Model { get; init; }
     [JsonPropertyName("query"), Required] public string Query { get; init; } = "";
-    [JsonPropertyName("documents"), MinLength(1), MaxLength(255), Description("Strings, or objects with a `text`. Required unless `texts` is given.")]
+    [JsonPropertyName("documents"), MinLength(1), MaxLength(2048), Description("Strings, or objects with a `text`. Required unless `texts` is given.")]
     public IReadOnlyList<JsonElement> Documents { get; init; } = [];
-    [JsonPropertyName("texts"), MinLength(1), MaxLength(255), Description("In place of `documents`. The answer is then an array of `index` and `score`, best first.")]
+    [JsonPropertyName("texts"), MinLength(1), MaxLength(2048), Description("In place of `documents`. The answer is then an array of `index` and `score`, best first.")]
     public IReadOnlyList<string>? Texts { get; init; }
     [JsonPropertyName("return_text"), DefaultValue(false), Description("With `texts`: each result has its `text` too.")] public bool? ReturnText { get; init; }
     [JsonPropertyName("raw_scores"), DefaultValue(false), Description("With `texts`: the cosine or the reranker's own output, not scaled to 0 to 1.")]

@@ -25,7 +25,7 @@ internal static class MessageEndpoints
 
     private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models)
     {
-        var request = await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader, isAnswered: false));
+        var request = await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader));
         using var model = await models.LeaseAsync(request.Settings.Model, new(ModelUse.Inspect, request.Settings.Ensemble?.Experts), context.RequestAborted);
         var chat = (AnswerInput.Chat)request.Input;
         var prompt = ChatPrompt.Encode(model.Tokenizer, chat.Turns, request.Settings.Form, chat.End);

@@ -31,7 +31,6 @@ internal static class MessageTools
         var tool = JsonFields.Of(element, $"tools[{index}]");
         if (tool.Text("type", 64) is { } type && type != "custom")
             return HostedTools.Has(type) ? null : throw HostedTools.Refusal(tool.Path("type"), type, "'custom'");
-        _ = tool.Object("input_schema") ?? throw ApiErrors.Missing(tool.Path("input_schema"));
         return ToolSet.ReadFunction(tool, "input_schema", ToolDefinition.Of(tool, "input_schema"));
     }
 

@@ -1,5 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Mesh.Chat;
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
@@ -11,7 +12,7 @@ namespace Router.Api.Protocols.Anthropic;
 /// <summary>Reads the conversation of a request: <c>system</c> and <c>messages</c>, as the turns that models know.</summary>
 internal static class MessageTurns
 {
-    private const int MaxMessages = 2048, MaxBlocks = 1024, MaxId = 256;
+    private const int MaxBlocks = 1024, MaxId = 256;
     private const string User = "user", Assistant = "assistant", System = "system", Tool = "tool";
     private static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -21,12 +22,15 @@ internal static class MessageTurns
         var parts = new List<RequestPart>();
         if (body.HasSome(System))
             Take([new(System, TextParts.Read(body, System, required: true, TextPlace.System, "text"))], Label.Trusted);
-        var messages = body.Array("messages", MaxMessages, minimum: 1) ?? throw ApiErrors.Missing("messages");
+        var messages = body.Array("messages", ChatMessages.MaxMessages, minimum: 1) ?? throw ApiErrors.Missing("messages");
         var (endsInCall, question) = (false, Attachments.QuestionIn(body, messages));
         foreach (var (index, element) in messages.EnumerateArray().Index())
         {
             var message = JsonFields.Of(element, $"messages[{index}]");
-            (var said, endsInCall) = ReadContent(message, ReadRole(message), index == question);
+            var role = Roles.Of(message) is (User or Assistant or System) and var known ? known : null;
+            (var said, endsInCall) = ReadContent(message, role ?? User, index == question);
+            if (role is null)
+                said = [.. said.Select(turn => turn.Role == User ? turn with { Content = Roles.Introduced(message, turn.Content) } : turn)];
             Take(said, LabelFields.ReadOf(message));
         }
         if (endsInCall)
@@ -42,12 +46,6 @@ internal static class MessageTurns
             }
         }
     }
-
-    private static string ReadRole(in JsonFields message) => message.RequiredText("role") switch
-    {
-        var role and (User or Assistant or System) => role,
-        _ => throw ApiErrors.Invalid(message.Path("role"), $"Invalid value for '{message.Path("role")}'. Supported values are: 'user', 'assistant', and 'system'."),
-    };
 
     /// <summary>One speaker's messages in a row are one turn; results of tools are the user's, but turns of their own.</summary>
     private static void Add(List<GrowingTurn> turns, ChatTurn turn)

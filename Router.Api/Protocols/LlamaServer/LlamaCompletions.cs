@@ -29,15 +29,14 @@ internal static class LlamaCompletions
 
     private static AnswerRequest Read(in JsonFields body, SettingsReader reader, bool isGap)
     {
-        var settings = reader.Read(body, leastTokens: 0, isGap ? GapFields : []);
+        var settings = reader.Read(body, leastTokens: 1, isGap ? GapFields : []);
         settings = settings with
         {
             Form = new(ResponseFormat.Read(body)),
             Events = false,
-            // Clients ask for none to have a prompt in the cache.
-            MaxTokens = settings.MaxTokens is { } most ? Math.Max(most, 1) : null,
             // A stream names its tokens.
-            Probabilities = settings.Probabilities ?? (settings.Stream || body.Flag("return_tokens") ? 0 : null),
+            Probabilities = settings.Probabilities ?? (SettingsReader.ReadLogProbabilities(body) is > 0 and var listed ? listed
+                : settings.Stream || body.Flag("return_tokens") ? 0 : null),
         };
         if (!isGap)
             return new("cmpl-", new AnswerInput.Text("prompt", LlamaPrompts.Read(body)), settings);

@@ -1,4 +1,3 @@
-using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
@@ -9,19 +8,13 @@ namespace Router.Api.Protocols.LlamaServer;
 /// <summary>llama-server's <c>/embedding</c>: <c>[{"index","embedding":[[...]]}]</c>, a list for each text because some models give a vector for each token.</summary>
 internal static class LlamaEmbeddings
 {
-    private const int MaxInputs = 2048;
-
     public static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
-        var (name, field, inputs, needs) = await RequestBody.ReadAsync(context, body =>
-        {
-            var given = body.Has("input") ? "input" : "content";
-            return (reader.ReadModel(body), given, TextInputs.Read(body, given, MaxInputs, mayBeEmpty: false), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request));
-        });
+        var (name, inputs, isRaw, needs) = await RequestBody.ReadAsync(context, body => (
+            reader.ReadModel(body), EmbeddingInputs.Read(body, body.Has("input") ? "input" : "content"), EmbeddingInputs.ReadIsRaw(body),
+            SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
-        int[][] texts = [.. inputs.Select(input => input.Encode(model.Tokenizer))];
-        model.CheckInputs(texts, field);
-        var vectors = await model.EmbedAsync(texts, context.RequestAborted);
+        var vectors = await model.EmbedAsync(inputs.Encode(model), isRaw, context.RequestAborted);
         await buffers.SendWholeAsync(context, json =>
         {
             json.WriteStartArray();

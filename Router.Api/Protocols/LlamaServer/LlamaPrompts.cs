@@ -11,7 +11,7 @@ namespace Router.Api.Protocols.LlamaServer;
 /// </summary>
 internal static class LlamaPrompts
 {
-    private const int MaxPrompts = 64, MaxParts = 131_072;
+    private const int MaxPrompts = 256, MaxParts = TokenIds.Max;
 
     public static IReadOnlyList<RawText> Read(in JsonFields body)
     {
@@ -24,7 +24,7 @@ internal static class LlamaPrompts
             : [ReadOne(prompt, "prompt")];
     }
 
-    private static RawText ReadOne(JsonElement prompt, string path)
+    public static RawText ReadOne(JsonElement prompt, string path)
     {
         if (prompt.ValueKind == JsonValueKind.Object)
             return RawText.Of(path, JsonFields.Of(prompt, path).RequiredText("prompt_string"), readsMarkup: true);

@@ -11,8 +11,6 @@ namespace Router.Api.Protocols.LlamaServer;
 /// <summary>llama-server's <c>/tokenize</c> and <c>/detokenize</c>.</summary>
 internal static class LlamaTokens
 {
-    private const int MaxTokens = 131_072;
-
     public static async Task TokenizeAsync(HttpContext context, SettingsReader reader, ModelDirectory models)
     {
         int[] tokens;
@@ -24,7 +22,8 @@ internal static class LlamaTokens
             using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
             tokenizer = model.Tokenizer;
             withPieces = body.Flag("with_pieces");
-            tokens = tokenizer.Encode(body.Text("content") ?? "", body.Flag("add_special"), body.Flag("parse_special", otherwise: true));
+            var text = body.TryGet("content", out var content) ? LlamaPrompts.ReadOne(content, "content") : new("content", [("", 0)]);
+            tokens = (text with { ReadsMarkup = body.Flag("parse_special", otherwise: true) }).Encode(tokenizer, body.Flag("add_special"));
         }
         await context.SendJsonAsync(json =>
         {
@@ -48,8 +47,7 @@ internal static class LlamaTokens
             var body = new JsonFields(document.RootElement);
             using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
             var tokenizer = model.Tokenizer;
-            var tokens = body.Array("tokens", MaxTokens) ?? throw ApiErrors.Missing("tokens");
-            text = tokenizer.DecodeWhole(TokenIds.Read(tokens, "tokens", tokenizer.VocabularySize));
+            text = body.Array("tokens", TokenIds.Max) is { } tokens ? tokenizer.DecodeWhole(TokenIds.Read(tokens, "tokens", tokenizer.VocabularySize)) : "";
         }
         await context.SendJsonAsync(json =>
         {

@@ -21,7 +21,7 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
     private async Task AnswerAsync(HttpContext context, bool isChat)
     {
         var began = time.GetTimestamp();
-        var (settings, request, model, thinks) = await RequestBody.ReadAsync(context, body => Read(body, isChat));
+        var (settings, request, model, thinks) = await RequestBody.ReadAsync(context, body => Read(body with { IgnoresCase = true }, isChat));
         var format = new OllamaFormat(settings, isChat, hasContext: !isChat && request?.Input is not AnswerInput.Text, began, time);
         if (request is null && settings.KeepAlive == TimeSpan.Zero)
         {
@@ -63,6 +63,8 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
         };
         if (settings.Trace)
             throw ApiErrors.Unsupported("mesh.trace", "Unsupported value: 'mesh.trace' is for /v1/chat/completions and /v1/completions.");
+        if (body.Flag("_debug_render_only"))
+            throw ApiErrors.Unsupported("_debug_render_only", "'_debug_render_only' is not supported. POST /apply-template shows the prompt of a conversation.");
         return (settings, isChat ? OllamaRequest.ReadChat(body, settings) : OllamaRequest.ReadGenerate(body, settings), model, thinks);
     }
 

@@ -2,22 +2,22 @@ using System.Numerics.Tensors;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
+using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
+using Router.Api.Protocols.Reading;
 
 namespace Router.Api.Protocols.Ollama;
 
 /// <summary><c>POST /api/embed</c> and the older <c>/api/embeddings</c>. Without a text they only load the model.</summary>
 internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buffers, TimeProvider time)
 {
-    private const int MaxInputs = 2048;
-
     public async Task EmbedAsync(HttpContext context)
     {
         var began = time.GetTimestamp();
         var request = await RequestBody.ReadAsync(context, body => Read(body, "input", context.Request));
-        var result = await EmbedAsync(request, context.RequestAborted);
+        var result = await EmbedAsync(request, mayBeRaw: false, context.RequestAborted);
         await buffers.SendWholeAsync(context, json =>
         {
             json.WriteStartObject();
@@ -40,7 +40,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
             _ = body.Text("prompt");
             return Read(body, "prompt", context.Request);
         });
-        var result = await EmbedAsync(request, context.RequestAborted);
+        var result = await EmbedAsync(request, mayBeRaw: true, context.RequestAborted);
         await buffers.SendWholeAsync(context, json =>
         {
             json.WriteStartObject();
@@ -50,40 +50,39 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
         }, result.Halted);
     }
 
-    private Request Read(in JsonFields body, string field, HttpRequest request)
+    private Request Read(in JsonFields given, string field, HttpRequest request)
     {
+        var body = given with { IgnoresCase = true };
         string[] texts = !body.HasSome(field) || !body.TryGet(field, out var input) ? []
             : input.ValueKind != JsonValueKind.Array ? [JsonFields.TextOf(input, field)]
-            : [.. body.Array(field, MaxInputs)!.Value.EnumerateArray().Select((text, i) => JsonFields.TextOf(text, $"{field}[{i}]"))];
-        return new(OllamaFields.ReadModel(body, models).Name, field, texts, body.Flag("truncate", otherwise: true),
+            : [.. body.Array(field, EmbeddingInputs.MaxTexts)!.Value.EnumerateArray().Select((text, i) => JsonFields.TextOf(text, $"{field}[{i}]"))];
+        return new(OllamaFields.ReadModel(body, models).Name, new(field, [.. texts.Select(text => RawText.Of(field, text))], body.Flag("truncate", otherwise: true)),
             (int)(body.Integer("dimensions", int.MinValue, int.MaxValue) ?? 0),
             new(ModelUse.Embed, KeepAlive: OllamaFields.ReadKeepAlive(body)) { OwnMachines = OwnMachines.AreDemanded(body, request) });
     }
 
-    private async Task<Result> EmbedAsync(Request request, CancellationToken cancellationToken)
+    /// <param name="mayBeRaw">The older route does not normalise the vectors of some models, and indexes that were built on it compare distances.</param>
+    private async Task<Result> EmbedAsync(Request request, bool mayBeRaw, CancellationToken cancellationToken)
     {
         using var model = await models.LeaseAsync(request.Model, request.Needs, cancellationToken);
-        int[][] texts = [.. request.Texts.Select(text => Encode(text, model, request))];
-        model.CheckInputs(texts, request.Field);
+        var texts = Encode(request.Inputs, model);
+        var isRaw = mayBeRaw && model.Card!.Weights is { HasRawEmbeddings: true };
         var longest = texts.Select(text => text.Length).DefaultIfEmpty().Max();
         await model.LoadAsync(longest, longest, cancellationToken);
         var loadedAt = time.GetTimestamp();
-        return new(texts.Length == 0 ? [] : await model.EmbedAsync(texts, cancellationToken), texts.Sum(text => text.Length), loadedAt, model.Halted);
+        return new(texts.Length == 0 ? [] : await model.EmbedAsync(texts, isRaw, cancellationToken), texts.Sum(text => text.Length), loadedAt, model.Halted);
     }
 
-    private static int[] Encode(string text, ModelLease model, Request request)
+    private static int[][] Encode(EmbeddingInputs inputs, ModelLease model)
     {
-        var (tokens, most) = (model.Tokenizer.Encode(text, addSpecial: true), model.Card!.ContextLength);
-        // One blank text must not fail a whole batch of documents.
-        if (tokens.Length == 0)
-            return model.Tokenizer.Encode(" ");
-        if (tokens.Length <= most)
-            return tokens;
-        if (!request.Truncates)
-            throw ApiErrors.Invalid(request.Field, $"the input length exceeds the context length: {tokens.Length} tokens, but the maximum is {most}", "context_length_exceeded");
-        // Encoders expect their closing token at the end.
-        var isClosed = model.Tokenizer.Encode("", addSpecial: true) is [.., var closing] && closing == tokens[^1];
-        return isClosed ? [.. tokens.AsSpan(0, most - 1), tokens[^1]] : tokens[..most];
+        try
+        {
+            return inputs.Encode(model);
+        }
+        catch (ApiException error) when (error.Overflow is { } overflow)
+        {
+            throw ApiErrors.Invalid(inputs.Field, $"the input length exceeds the context length: {overflow.Tokens} tokens, but the maximum is {overflow.Limit}", error.Code!);
+        }
     }
 
     /// <param name="dimensions">As in Ollama, it is ignored unless it shortens the vector.</param>
@@ -101,7 +100,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
         json.WriteEndArray();
     }
 
-    private sealed record Request(string Model, string Field, string[] Texts, bool Truncates, int Dimensions, ModelNeeds Needs);
+    private sealed record Request(string Model, EmbeddingInputs Inputs, int Dimensions, ModelNeeds Needs);
 
     private sealed record Result(IReadOnlyList<float[]> Vectors, int Tokens, long LoadedAt, CancellationToken Halted);
 }

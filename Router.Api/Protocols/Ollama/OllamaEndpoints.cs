@@ -1,6 +1,5 @@
 using Mesh.Contracts.Requests;
 using Router.Api.Http.Errors;
-using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 
 namespace Router.Api.Protocols.Ollama;
@@ -19,13 +18,8 @@ internal static class OllamaEndpoints
     /// <summary>Before the routing, so that unknown paths get Ollama's errors too.</summary>
     public static void UseOllama(this IApplicationBuilder app) => app.Use((context, next) =>
     {
-        var request = context.Request;
-        if (!request.Path.StartsWithSegments("/api"))
-            return next(context);
-        context.Features.Set<IErrorFormat>(OllamaErrors.Format);
-        // Ollama's examples use `curl -d`, which calls the body a form. A page sends its origin, and must still name the type that needs a preflight.
-        if (request.Headers.Origin.Count == 0)
-            request.ContentType = JsonResponse.ContentType;
+        if (context.Request.Path.StartsWithSegments("/api"))
+            context.Features.Set<IErrorFormat>(OllamaErrors.Format);
         return next(context);
     });
 

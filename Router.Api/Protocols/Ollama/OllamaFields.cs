@@ -17,9 +17,10 @@ internal static class OllamaFields
     private const int MaxName = 256, MostTopLogProbabilities = 20;
 
     /// <summary><c>model</c>, or <c>name</c> as it was called earlier.</summary>
-    public static string ReadName(in JsonFields body) => body.Text(body.HasSome("model") ? "model" : "name", MaxName) is { Length: > 0 } name
-        ? name
-        : throw ApiErrors.Invalid("model", "model is required", "missing_required_parameter");
+    public static string ReadName(in JsonFields body) =>
+        (body with { IgnoresCase = true }) is var fields && fields.Text(fields.HasSome("model") ? "model" : "name", MaxName) is { Length: > 0 } name
+            ? name
+            : throw ApiErrors.Invalid("model", "model is required", "missing_required_parameter");
 
     /// <returns>The name as it was sent, which answers repeat, and what it means.</returns>
     public static (string Name, ModelTarget Model) ReadModel(in JsonFields body, ModelDirectory models)
@@ -49,7 +50,7 @@ internal static class OllamaFields
     /// <returns>Whether reasoning is asked for, and the variables that tell the chat template.</returns>
     public static (bool IsAsked, JsonObject? Variables) ReadThink(in JsonFields body)
     {
-        if (!body.TryGet("think", out var think))
+        if (!body.HasSome("think") || !body.TryGet("think", out var think))
             return (false, null);
         if (think.ValueKind != JsonValueKind.String)
             return (body.Flag("think"), TemplateVariables.Think(body.Flag("think")));

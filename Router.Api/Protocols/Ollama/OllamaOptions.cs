@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Sampling;
@@ -13,33 +12,28 @@ namespace Router.Api.Protocols.Ollama;
 /// </summary>
 internal readonly struct OllamaOptions(JsonFields? options, RouterOptions limits)
 {
-    private const int MaxStops = 64, MaxCount = 1 << 20;
+    private const int MaxCount = 1 << 20;
 
     public SamplingOptions Sampling => new()
     {
         Unset = Unset("temperature", SamplingFields.Temperature) | Unset("top_k", SamplingFields.TopK) | Unset("top_p", SamplingFields.TopP) | Unset("min_p", SamplingFields.MinP)
             | Unset("repeat_penalty", SamplingFields.RepetitionPenalty) | Unset("repeat_last_n", SamplingFields.PenaltyWindow),
-        Temperature = Within("temperature", 0, 2) ?? 0.8f,
+        Temperature = Within("temperature", 0, SamplingReader.MaxTemperature) ?? 0.8f,
         TopK = (int)(Within("top_k", 0, MaxCount) ?? 40),
         TopP = Within("top_p", 1e-6, 1) ?? 0.9f,
         MinP = Within("min_p", 0, 0.999) ?? (Number("top_p") is null && Number("top_k") is null ? (float)limits.MinP : 0),
         TypicalP = Within("typical_p", 0, 1) is > 0 and var typical ? typical : 1,
         Seed = Number("seed") is >= 0 and var seed ? (long)seed : null,
-        PresencePenalty = Within("presence_penalty", -2, 2) ?? 0,
-        FrequencyPenalty = Within("frequency_penalty", -2, 2) ?? 0,
-        RepetitionPenalty = Number("repeat_penalty") > 0 ? Within("repeat_penalty", 0.01, 10)!.Value : 1,
+        PresencePenalty = Within("presence_penalty", -SamplingReader.MaxPenalty, SamplingReader.MaxPenalty) ?? 0,
+        FrequencyPenalty = Within("frequency_penalty", -SamplingReader.MaxPenalty, SamplingReader.MaxPenalty) ?? 0,
+        RepetitionPenalty = options is { } given ? SamplingReader.ReadRepetitionPenalty(new(given, "repeat_penalty")) : 1,
         PenaltyWindow = (Within("repeat_last_n", -1, MaxCount) ?? 64) is >= 0 and var window ? (int)window : null,
     };
 
     /// <summary>Null: no limit.</summary>
     public int? MaxTokens => Number("num_predict") is >= 1 and var most ? (int)Math.Min(most, limits.MaxTokens) : null;
 
-    /// <summary>Clients send an empty string for a field that their user left blank.</summary>
-    public IReadOnlyList<byte[]> Stops => options is { } given && given.HasSome("stop") && given.TryGet("stop", out var stop)
-        ? [.. (stop.ValueKind == JsonValueKind.String ? [stop] : given.Array("stop", MaxStops)!.Value.EnumerateArray().ToArray()).Index()
-            .Where(one => one.Item.ValueKind != JsonValueKind.String || !one.Item.ValueEquals(""))
-            .Select(one => SettingsReader.ReadStop(one.Item, $"options.stop[{one.Index}]"))]
-        : [];
+    public IReadOnlyList<byte[]> Stops => options is { } given ? SettingsReader.ReadStops(given, "stop") : [];
 
     /// <summary>A model's defaults as <c>/api/show</c> lists them: a name and a value on each line.</summary>
     public static string Describe(ModelSampling? file)

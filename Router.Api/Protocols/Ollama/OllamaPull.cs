@@ -1,6 +1,8 @@
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Hub;
+using Mesh.Hub.Names;
 using Mesh.Platform.Catalog;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
@@ -70,8 +72,11 @@ internal sealed partial class OllamaPull(
         while (true)
         {
             var expert = experts.List().FirstOrDefault(e => e.Id == id) ?? throw Failed(name, "Its expert was removed.");
-            if (expert.State == ExpertState.Refused || expert.Download?.Failure is not null)
-                throw Failed(name, expert.Download?.Failure ?? expert.Reason);
+            if (expert.Download?.Failure is { } failure)
+                throw Failed(name, failure);
+            // The hub has no such model, or it is none that runs here: asking again does not help.
+            if (expert.State == ExpertState.Refused)
+                throw Failed(name, expert.Reason, StatusCodes.Status400BadRequest);
             var total = told.Total > 0 ? told.Total : expert.Model?.Weights?.Bytes ?? 0;
             var now = expert.Model is not null ? new(total, total) : expert.Download ?? told;
             if (now != told)
@@ -97,22 +102,35 @@ internal sealed partial class OllamaPull(
         try
         {
             var path = HubAddress.ToName(Latest().Replace(name, ""), Environment.GetEnvironmentVariable(HubAddress.EndpointVariable));
-            return !ModelName.IsOfHub(path) ? null
-                : HubPath().IsMatch(path) ? ModelName.Hub + path[ModelName.Hub.Length..]
-                : throw ApiErrors.Invalid("model", $"invalid model name '{name}'. Use hf.co/OWNER/REPO or hf.co/OWNER/REPO:QUANT.");
+            if (!ModelName.IsOfHub(path))
+                return RegistryName().IsMatch(path) ? null : throw Invalid(name);
+            _ = HubName.Parse(path);
+            return HubPath().IsMatch(path) ? ModelName.Hub + path[ModelName.Hub.Length..] : throw Invalid(name);
         }
         catch (CatalogException fault)
         {
             throw ApiErrors.Invalid("model", $"invalid model name: {fault.Message}");
         }
+        catch (HubException)
+        {
+            throw Invalid(name);
+        }
     }
 
-    private static HttpException Failed(string name, string? reason) => new(StatusCodes.Status500InternalServerError, $"failed to pull '{name}': {reason}", "pull_failed");
+    private static ApiException Invalid(string name) => ApiErrors.Invalid("model",
+        $"invalid model name '{name}'. Use hf.co/OWNER/REPO or hf.co/OWNER/REPO:QUANT, with letters, digits, '_' and single '-' and '.' in each part.");
+
+    private static HttpException Failed(string name, string? reason, int status = StatusCodes.Status502BadGateway) =>
+        new(status, $"failed to pull '{name}': {reason}", "pull_failed");
+
+    /// <summary>Ollama's <c>[HOST/][NAMESPACE/]MODEL[:TAG]</c>.</summary>
+    [GeneratedRegex(@"\A((\w[\w.:-]*/)?\w[\w-]*/)?\w[\w.-]*(:\w[\w.-]*)?\z", RegexOptions.ECMAScript)]
+    private static partial Regex RegistryName();
 
     [GeneratedRegex(@":latest\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Latest();
 
-    /// <summary>The worker checks it fully. This much makes it safe to show in a command.</summary>
+    /// <summary>This makes it safe to show in a command.</summary>
     [GeneratedRegex(@"\A...[\w.-]+/[\w.@%:/+-]+\z")]
     private static partial Regex HubPath();
 }

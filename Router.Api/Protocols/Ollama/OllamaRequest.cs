@@ -32,8 +32,8 @@ internal static class OllamaRequest
             throw ApiErrors.Invalid("raw", "raw mode does not support template, system, or context");
         if (body.Text("prompt") is not { Length: > 0 } prompt)
             return null;
-        if (body.Flag("raw") || HasPlainTemplate(body))
-            return new("cmpl-", new AnswerInput.Text("prompt", [RawText.Of("prompt", prompt, readsMarkup: true)]), settings);
+        if (body.Flag("raw") || body.HasSome("template"))
+            return new("cmpl-", new AnswerInput.Text("prompt", [ReadText(body, prompt)]), settings);
         // The answer's context needs its tokens, which are listed only with log-probabilities.
         settings = settings with { LogProbabilities = settings.LogProbabilities ?? 0 };
         if (body.Text("suffix") is { Length: > 0 } suffix)
@@ -47,11 +47,12 @@ internal static class OllamaRequest
         return new("cmpl-", chat, settings) { Parts = [.. turns.Select(turn => RequestPart.Of(PartSource.People, turn.Content))] };
     }
 
-    /// <summary>Ollama's templates are written in Go's language. Only the one that adds nothing to the prompt is understood.</summary>
-    private static bool HasPlainTemplate(in JsonFields body) => body.Text("template")?.Replace(" ", "") switch
+    /// <summary>The prompt as it is, or in the request's own template and behind its context.</summary>
+    private static RawText ReadText(in JsonFields body, string prompt)
     {
-        null or "" => false,
-        "{{.Prompt}}" => true,
-        _ => throw ApiErrors.Unsupported("template", "'template' is not supported. Write the whole prompt yourself, and set 'raw' to true."),
-    };
+        if (body.Text("template") is { Length: > 0 } template)
+            prompt = PromptTemplate.Render(template, body.Text("system") ?? "", prompt, body.Text("suffix") ?? "");
+        var before = body.Array("context", int.MaxValue) is { } context ? TokenIds.ReadText(context, "context").Parts : [];
+        return new(before.Count > 0 ? "context" : "prompt", [.. before, (prompt, 0)], ReadsMarkup: true);
+    }
 }

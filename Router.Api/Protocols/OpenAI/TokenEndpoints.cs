@@ -4,6 +4,7 @@ using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
+using Mesh.Pools.Experts;
 using Mesh.Templates;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -15,7 +16,6 @@ namespace Router.Api.Protocols.OpenAI;
 /// <summary><c>POST /v1/tokenize</c> and <c>/v1/detokenize</c>: a model's tokenizer for clients that count or cut.</summary>
 internal static class TokenEndpoints
 {
-    private const int MaxTokens = 131_072;
     private static readonly JsonEncodedText Count = JsonEncodedText.Encode("count"), Pieces = JsonEncodedText.Encode("pieces");
 
     public static void MapTokens(this IEndpointRouteBuilder app)
@@ -68,13 +68,15 @@ internal static class TokenEndpoints
         json.WriteEndArray();
     }
 
-    private static async Task DetokenizeAsync(HttpContext context, ModelDirectory models)
+    private static async Task DetokenizeAsync(HttpContext context, ModelDirectory models, IExpertDirectory experts)
     {
         using var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted);
         var body = new JsonFields(document.RootElement);
-        using var model = await models.LeaseAsync(body.Text("model", 256), new(ModelUse.Inspect), context.RequestAborted);
+        // Clients rely on this route to take any name, and to use the default tokenizer for one that it does not know.
+        var name = body.TryGet("model", out var given) && given.ValueKind == JsonValueKind.String ? JsonFields.TextOf(given, "model") : null;
+        using var model = await models.LeaseAsync(name is null || experts.Named(name) is null ? null : name, new(ModelUse.Inspect), context.RequestAborted);
         var tokenizer = model.Tokenizer;
-        var tokens = TokenIds.Read(body.Array("tokens", MaxTokens) ?? throw ApiErrors.Missing("tokens"), "tokens", tokenizer.VocabularySize);
+        var tokens = TokenIds.Read(body.Array("tokens", TokenIds.Max) ?? throw ApiErrors.Missing("tokens"), "tokens", tokenizer.VocabularySize);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();

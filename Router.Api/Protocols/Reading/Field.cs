@@ -8,9 +8,6 @@ internal readonly record struct Field(JsonFields Owner, string Name)
 {
     public bool IsGiven => Owner.Has(Name);
 
-    /// <summary>Other servers' word for "no bound", which their clients send.</summary>
-    public bool IsNoBound => Is(-1);
-
     /// <summary>The first of these names that the body has, else the first that Ollama's <c>options</c> has.</summary>
     public static Field In(in JsonFields body, params ReadOnlySpan<string> names)
     {
@@ -28,7 +25,9 @@ internal readonly record struct Field(JsonFields Owner, string Name)
 
     public bool Is(long number) => Owner.TryGet(Name, out var value) && value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var given) && given == number;
 
-    public double? Number(double minimum, double maximum) => Owner.Number(Name, minimum, maximum);
+    /// <summary>The number, or the nearest within the bounds: Ollama and llama-server check only its type.</summary>
+    public double? Nearest(double minimum, double maximum) =>
+        Owner.Number(Name, double.NegativeInfinity, double.PositiveInfinity) is { } number ? Math.Clamp(number, minimum, maximum) : null;
 
     public long? Integer(long minimum, long maximum) => Owner.Integer(Name, minimum, maximum);
 }

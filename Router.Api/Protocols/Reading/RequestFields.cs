@@ -40,7 +40,7 @@ internal static class RequestFields
         "models", "provider", "keep_alive", "num_ctx", "num_thread", "num_gpu", "ttl", "usage", "think", "thinking", "reasoning", "include_reasoning",
         "session_id", "chat_id", "web_search_options",
         // They tune what is never done here: shifting the context, beam search, and a sampler that llama-server reads past as well.
-        "n_keep", "n_discard", "length_penalty", "early_stopping", "tfs_z",
+        "n_keep", "num_keep", "n_discard", "length_penalty", "early_stopping", "tfs_z",
     ];
 
     /// <summary>They change the answer and are not done here, each with the values that switch it off. An empty text, list or object does too.</summary>
@@ -92,6 +92,15 @@ internal static class RequestFields
                 throw ApiErrors.Invalid(name, $"Unknown parameter: '{name}'. Did you mean '{meant}'?", "unknown_parameter");
     }
 
+    /// <summary>For an API with fields of its own, where llama-server reads its samplers too.</summary>
+    /// <exception cref="ApiException">A field would have to change the answer and does not.</exception>
+    public static void CheckSamplers(in JsonFields body)
+    {
+        foreach (var (name, off) in Missing)
+            if (body.TryGet(name, out var value) && !IsOff(value, off) && !IsIdle(body, name, value))
+                throw Refusal(name, off);
+    }
+
     private static FrozenDictionary<string, string[]> Table((string Name, string[] Off)[] more) =>
         Missing.Concat(more).ToFrozenDictionary(m => m.Name, m => m.Off);
 
@@ -102,6 +111,7 @@ internal static class RequestFields
     private static bool IsIdle(in JsonFields body, string name, JsonElement value) => name switch
     {
         "samplers" => IsDefaultOrder(body, value),
+        "top_n_sigma" or "adaptive_target" or "dynatemp_range" => value.ValueKind == JsonValueKind.Number && value.GetDouble() < 0,
         "grammar_lazy" => !body.HasSome("grammar"),
         "post_sampling_probs" or "return_tokens_as_token_ids" => !body.Has("logprobs") && (!body.Has("n_probs") || new Field(body, "n_probs").Is(0)),
         "lora" => value.ValueKind == JsonValueKind.Array && value.EnumerateArray().All(one => one.ValueKind == JsonValueKind.Object && new Field(new(one), "scale").Is(0)),

@@ -40,7 +40,7 @@ internal static class ResponseFormat
 
     private static Rule? ReadFormat(in JsonFields body)
     {
-        if (body.Object("response_format") is not { } format)
+        if (body.Object("response_format") is not { } format || (!format.HasSome("type") && !format.Has("schema") && !format.Has("json_schema")))
             return null;
         var kind = format.OneOf("type", ("text", Kind.Text), ("json_object", Kind.JsonObject), ("json_schema", Kind.JsonSchema)) ?? throw ApiErrors.Missing("response_format.type");
         if (kind == Kind.Text)
@@ -50,7 +50,7 @@ internal static class ResponseFormat
         if (kind == Kind.JsonSchema && (format.Has("json_schema") || !format.Has("schema")))
         {
             holder = format.Object("json_schema") ?? throw ApiErrors.Missing("response_format.json_schema");
-            _ = holder.Text("name", 64);
+            _ = holder.Text("name");
         }
         if (holder.TryGet("schema", out var schema))
             return Compile(holder, schema);

@@ -8,7 +8,10 @@ namespace Router.Api.Protocols.Reading;
 /// <summary>Reads how tokens are drawn, under the names that OpenAI, llama-server, vLLM and Ollama have for it.</summary>
 internal static class SamplingReader
 {
-    private const int MaxBiases = 1024;
+    /// <summary>Beyond these, a greater value draws the same tokens.</summary>
+    public const double MaxTemperature = 1000, MaxPenalty = 100;
+
+    private const int MaxBiases = 16_384, MaxBias = 100, MaxCount = 1 << 20;
     private const double LeastRepetitionPenalty = 0.01;
     private const long AnySeed = -1;   // llama-server's word for "draw one"
     private const double LeastTopP = 1e-6;   // OpenAI allows 0; it means the most probable token alone
@@ -22,21 +25,24 @@ internal static class SamplingReader
         {
             Unset = Unset(temperature, SamplingFields.Temperature) | Unset(topK, SamplingFields.TopK) | Unset(topP, SamplingFields.TopP) | Unset(minP, SamplingFields.MinP)
                 | Unset(penalty, SamplingFields.RepetitionPenalty) | Unset(window, SamplingFields.PenaltyWindow),
-            Temperature = (float)(temperature.Number(0, 2) ?? 1),
-            TopP = (float)Math.Max(topP.Number(0, 1) ?? 1, LeastTopP),
-            TopK = topK.IsNoBound ? 0 : (int)(topK.Integer(0, 1 << 20) ?? 0),
+            Temperature = (float)(temperature.Nearest(0, MaxTemperature) ?? 1),
+            TopP = (float)(topP.Nearest(LeastTopP, 1) ?? 1),
+            TopK = (int)(topK.Nearest(0, MaxCount) ?? 0),
             // Whoever does not say which tokens to leave out does not want those that are one in a thousand: small models say nonsense with them.
-            MinP = (float)(minP.Number(0, 0.999) ?? (topP.IsGiven || topK.IsGiven ? 0 : defaultMinP)),
-            TypicalP = (float)(Field.In(body, "typical_p", "typ_p", "typical").Number(0, 1) ?? 1),
-            TopA = (float)(Field.In(body, "top_a").Number(0, 1) ?? 0),
+            MinP = (float)(minP.Nearest(0, 0.999) ?? (topP.IsGiven || topK.IsGiven ? 0 : defaultMinP)),
+            TypicalP = (float)(Field.In(body, "typical_p", "typ_p", "typical").Nearest(0, 1) ?? 1),
+            TopA = (float)(Field.In(body, "top_a").Nearest(0, 1) ?? 0),
             Seed = seed.Integer(long.MinValue, long.MaxValue) is { } given && given != AnySeed ? given : null,
-            PresencePenalty = (float)(Field.In(body, "presence_penalty").Number(-2, 2) ?? 0),
-            FrequencyPenalty = (float)(Field.In(body, "frequency_penalty").Number(-2, 2) ?? 0),
-            RepetitionPenalty = (float)(penalty.Number(LeastRepetitionPenalty, 10) ?? 1),
-            PenaltyWindow = window.IsNoBound ? null : (int?)window.Integer(0, 1 << 20),
+            PresencePenalty = (float)(Field.In(body, "presence_penalty").Nearest(-MaxPenalty, MaxPenalty) ?? 0),
+            FrequencyPenalty = (float)(Field.In(body, "frequency_penalty").Nearest(-MaxPenalty, MaxPenalty) ?? 0),
+            RepetitionPenalty = ReadRepetitionPenalty(penalty),
+            PenaltyWindow = window.Nearest(-1, MaxCount) is >= 0 and var length ? (int)length : null,
             LogitBias = ReadBias(body),
         };
     }
+
+    /// <summary>Clients send 0 for one that their user did not set.</summary>
+    public static float ReadRepetitionPenalty(Field field) => field.Nearest(0, MaxPenalty) is > 0 and var penalty ? (float)Math.Max(penalty, LeastRepetitionPenalty) : 1;
 
     private static SamplingFields Unset(Field field, SamplingFields name) => field.IsGiven ? SamplingFields.None : name;
 
@@ -48,12 +54,12 @@ internal static class SamplingReader
         if (body.Object("logit_bias") is not { } bias)
             return null;
         var read = new Dictionary<int, float>();
-        foreach (var name in bias.PropertyNames(MaxBiases))
+        foreach (var (name, (_, value)) in bias.PropertyNames(MaxBiases).Zip(bias.Fields()))
         {
             if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var token))
                 throw ApiErrors.Invalid("logit_bias", "Invalid key in 'logit_bias': expected token ids as property names.");
-            if (bias.Number(name, -100, 100) is { } value)
-                read[token] = (float)value;
+            if (value.ValueKind != JsonValueKind.Null)
+                read[token] = BiasOf(value) ?? throw ApiErrors.WrongType(bias.Path(name), "a decimal or false", JsonFields.Kind(value));
         }
         return read.Count > 0 ? read : null;
     }
@@ -66,7 +72,7 @@ internal static class SamplingReader
         {
             if (pair.ValueKind != JsonValueKind.Array || pair.GetArrayLength() != 2 || pair[0].ValueKind != JsonValueKind.Number
                 || !pair[0].TryGetInt32(out var token) || token < 0 || BiasOf(pair[1]) is not { } bias)
-                throw ApiErrors.Invalid($"logit_bias[{i}]", $"Invalid 'logit_bias[{i}]': expected a token id and a bias of -100 to 100, or false.");
+                throw ApiErrors.Invalid($"logit_bias[{i}]", $"Invalid 'logit_bias[{i}]': expected a token id and a bias, or false.");
             read[token] = bias;
         }
         return read.Count > 0 ? read : null;
@@ -74,8 +80,8 @@ internal static class SamplingReader
 
     private static float? BiasOf(JsonElement value) => value.ValueKind switch
     {
-        JsonValueKind.False => -100,
-        JsonValueKind.Number when value.GetDouble() is >= -100 and <= 100 and var bias => (float)bias,
+        JsonValueKind.False => -MaxBias,
+        JsonValueKind.Number => (float)Math.Clamp(value.GetDouble(), -MaxBias, MaxBias),
         _ => null,
     };
 }

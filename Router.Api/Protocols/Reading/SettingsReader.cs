@@ -17,9 +17,7 @@ namespace Router.Api.Protocols.Reading;
 /// <summary>Reads <see cref="CompletionSettings"/> from a request's body.</summary>
 internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptions> limits)
 {
-    private const int MaxStops = 4, MaxStopTokens = 256;
-    private const int MaxStopLength = 256;
-    private const int MostProbabilities = 20;
+    private const int MaxStops = 1024, MaxStopLength = 1024, MaxStopTokens = 256, MaxListed = 20, MaxUser = 4096;
     private const int MostHold = 256;   // for so many tokens the answers of the experts are kept
 
     /// <summary>What chat and text completions share.</summary>
@@ -27,27 +25,23 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     public CompletionSettings Read(in JsonFields body, int leastTokens = 1, params ReadOnlySpan<string> also)
     {
         var settings = ReadCommon(body);
-        var stream = settings.Stream;
-        var streamOptions = body.Object("stream_options");
-        if (streamOptions is not null && !stream)
-            throw ApiErrors.Invalid("stream_options", "The 'stream_options' parameter is only allowed when 'stream' is enabled.");
         RefuseWhatWouldBeMissed(body);
         RequestFields.Check(body, also);
         var choices = (int)(Field.In(body, "n", "n_cmpl").Integer(1, limits.Value.MaxChoices) ?? 1);
         var (stop, most) = (Field.In(body, "stop"), Field.In(body, "max_tokens", "n_predict", "max_new_tokens", "num_predict"));
         return settings with
         {
-            IncludeUsage = streamOptions?.Flag("include_usage") ?? false,
+            IncludeUsage = body.Object("stream_options")?.Flag("include_usage") ?? false,
             Events = body.Object("mesh")?.Flag("events") ?? false,
             Choices = choices,
             Candidates = choices,
-            Stops = ReadStops(stop.Owner, stop.Name, MaxStops),
+            Stops = ReadStops(stop.Owner, stop.Name),
             KeepsStop = body.Flag("include_stop_str_in_output"),
             StopTokens = body.Array("stop_token_ids", MaxStopTokens) is { } ids ? TokenIds.Read(ids, "stop_token_ids", int.MaxValue) : [],
             ShowsControlTokens = !body.Flag("skip_special_tokens", otherwise: true),
             MaxTokens = ReadMaxTokens(body, "max_completion_tokens") ?? ReadMaxTokens(most.Owner, most.Name, leastTokens),
             LeastTokens = body.Flag("ignore_eos") ? int.MaxValue : (int)(Field.In(body, "min_tokens", "min_new_tokens").Integer(0, limits.Value.MaxTokens) ?? 0),
-            Probabilities = body.Integer("n_probs", 0, MostProbabilities) is > 0 and var listed ? (int)listed : null,
+            Probabilities = ReadListed(body, "n_probs") is > 0 and var listed ? listed : null,
         };
     }
 
@@ -70,7 +64,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
             Labels = mesh is { } labels ? LabelFields.Read(labels) : new(),
             Hold = (int)(mesh?.Integer("hold", 0, MostHold) ?? 0),
             Ensemble = mesh is { } overrides ? ReadEnsemble(overrides) : null,
-            User = body.Text("user", 512),
+            User = body.Text("user", MaxUser),
         };
     }
 
@@ -78,7 +72,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     /// <exception cref="ApiException">No model has that name. That is told before the faults of the fields that are read later.</exception>
     public string ReadModel(in JsonFields body)
     {
-        var model = body.Has("model") ? body.RequiredText("model", 256) : ModelDirectory.Mixture;
+        var model = body.HasSome("model") ? body.RequiredText("model", 256) : ModelDirectory.Mixture;
         _ = models.Find(model);
         return model;
     }
@@ -90,40 +84,48 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     /// <summary>See <see cref="ModelNeeds.KeepAlive"/>. A value that is not a valid time is ignored, as it is by the APIs that have no such field.</summary>
     private static TimeSpan? ReadKeepAlive(in JsonFields body) => body.TryGet("keep_alive", out var value) ? KeepAliveTime.Read(value) : null;
 
-    /// <summary>The most tokens of an answer that a request may ask for, under the name its API has for it; -1 is as many as there is room for, and so is Ollama's -2.</summary>
+    /// <summary>The most tokens of an answer, under the name its API has for it. A negative or greater number is as many as there is room for.</summary>
     public int? ReadMaxTokens(in JsonFields body, string name, int least = 1) =>
-        new Field(body, name) is var field && (field.IsNoBound || (name == "num_predict" && field.Is(-2)))
-            ? limits.Value.MaxTokens
-            : (int?)body.Integer(name, least, limits.Value.MaxTokens);
+        new Field(body, name).Nearest(-1, limits.Value.MaxTokens) is not { } most ? null : most < 0 ? limits.Value.MaxTokens : Math.Max((int)most, least);
+
+    /// <summary>How many of the most probable tokens to list with each token. A request for more gets as many as the token loop lists.</summary>
+    public static int? ReadListed(in JsonFields body, string name) => (int?)new Field(body, name).Nearest(0, MaxListed);
+
+    /// <summary><c>logprobs</c> of a text completion: a count, or a flag as in chat. Null lists none.</summary>
+    public static int? ReadLogProbabilities(in JsonFields body) => body.TryGet("logprobs", out var value) && value.ValueKind is JsonValueKind.True or JsonValueKind.False
+        ? body.Flag("logprobs") ? ReadListed(body, "top_logprobs") ?? 0 : null
+        : ReadListed(body, "logprobs");
 
     /// <summary>Fields that a client must not believe to have had an effect; those that only describe the request are read past.</summary>
     private static void RefuseWhatWouldBeMissed(in JsonFields body)
     {
-        foreach (var old in (ReadOnlySpan<string>)["functions", "function_call"])
-            if (body.Has(old))
-                throw ApiErrors.Unsupported(old, $"Unsupported parameter: '{old}' is deprecated. Use 'tools' and 'tool_choice' instead.");
+        // A function_call that is a word, such as "auto", asks for nothing without functions.
+        var old = body.HasSome("functions") ? "functions" : body.TryGet("function_call", out var call) && call.ValueKind != JsonValueKind.String ? "function_call" : null;
+        if (old is not null)
+            throw ApiErrors.Unsupported(old, $"Unsupported parameter: '{old}' is deprecated. Use 'tools' and 'tool_choice' instead.");
         if (body.Has("audio") || body.Array("modalities", 8)?.EnumerateArray().Any(m => JsonFields.TextOf(m, "modalities") != "text") == true)
             throw ApiErrors.Unsupported("modalities", "Unsupported value: 'modalities' supports only 'text'.");
     }
 
-    /// <summary>A string or an array of them, as UTF-8.</summary>
-    public static IReadOnlyList<byte[]> ReadStops(in JsonFields body, string name, int most)
+    /// <summary>A string or an array of them, as UTF-8. Clients send an empty string or null for a field that their user left blank.</summary>
+    public static IReadOnlyList<byte[]> ReadStops(in JsonFields body, string name)
     {
-        if (!body.TryGet(name, out var value))
+        if (!body.HasSome(name) || !body.TryGet(name, out var value))
             return [];
+        var path = body.Path(name);
         if (value.ValueKind == JsonValueKind.String)
-            return [ReadStop(value, name)];
+            return [ReadStop(value, path)];
         if (value.ValueKind != JsonValueKind.Array)
-            throw ApiErrors.WrongType(name, "a string or an array of strings", JsonFields.Kind(value));
-        return [.. body.Array(name, most)!.Value.EnumerateArray().Select((element, i) => ReadStop(element, $"{name}[{i}]"))];
+            throw ApiErrors.WrongType(path, "a string or an array of strings", JsonFields.Kind(value));
+        return [.. body.Array(name, MaxStops)!.Value.EnumerateArray().Select((element, i) => ReadStop(element, $"{path}[{i}]")).Where(stop => stop.Length > 0)];
     }
 
-    public static byte[] ReadStop(JsonElement element, string path)
+    private static byte[] ReadStop(JsonElement element, string path)
     {
-        var text = JsonFields.TextOf(element, path);
-        return text.Length is > 0 and <= MaxStopLength
+        var text = element.ValueKind == JsonValueKind.Null ? "" : JsonFields.TextOf(element, path);
+        return text.Length <= MaxStopLength
             ? Encoding.UTF8.GetBytes(text)
-            : throw ApiErrors.Invalid(path, $"Invalid '{path}': expected 1 to {MaxStopLength} characters, but got {text.Length} instead.");
+            : throw ApiErrors.Invalid(path, $"Invalid '{path}': expected at most {MaxStopLength} characters, but got {text.Length} instead.");
     }
 
     /// <summary>The settings that the request names instead of the mesh's.</summary>

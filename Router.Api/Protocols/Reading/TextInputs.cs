@@ -7,7 +7,7 @@ namespace Router.Api.Protocols.Reading;
 /// <summary>Reads what OpenAI takes as a prompt or input: a string, an array of strings, an array of tokens, or an array of arrays of tokens.</summary>
 internal static class TextInputs
 {
-    public static IReadOnlyList<RawText> Read(in JsonFields body, string name, int maximum, bool mayBeEmpty = true)
+    public static IReadOnlyList<RawText> Read(in JsonFields body, string name, int maximum)
     {
         if (!body.TryGet(name, out var input))
             throw ApiErrors.Missing(name);
@@ -26,8 +26,6 @@ internal static class TextInputs
             ? TokenIds.ReadText(tokens, path)
             : throw ApiErrors.WrongType(path, "an array of tokens like the first", JsonFields.Kind(tokens));
 
-        RawText Text(JsonElement text, string path) => JsonFields.TextOf(text, path) is var read && (read.Length > 0 || mayBeEmpty)
-            ? RawText.Of(path, read)
-            : throw ApiErrors.Invalid(path, $"Invalid '{path}': it cannot be an empty string.", "empty_input");
+        static RawText Text(JsonElement text, string path) => RawText.Of(path, JsonFields.TextOf(text, path));
     }
 }

@@ -7,7 +7,7 @@ namespace Router.Api.Protocols.Reading;
 /// <summary>Reads arrays of token ids.</summary>
 internal static class TokenIds
 {
-    private const int Most = 131_072;
+    public const int Max = 1 << 20;
 
     public static int[] Read(JsonElement array, string path, int vocabularySize) =>
         [.. Ids(array, path).Select((id, i) => id >= 0 && id < vocabularySize ? id : throw ApiErrors.UnknownToken(path, i, vocabularySize))];
@@ -18,7 +18,7 @@ internal static class TokenIds
     /// <summary>-1 for what is no integer.</summary>
     public static int IdOf(JsonElement element) => element.ValueKind == JsonValueKind.Number && element.TryGetInt32(out var id) ? id : -1;
 
-    private static IEnumerable<int> Ids(JsonElement array, string path) => array.GetArrayLength() <= Most
+    private static IEnumerable<int> Ids(JsonElement array, string path) => array.GetArrayLength() <= Max
         ? array.EnumerateArray().Select(IdOf)
-        : throw ApiErrors.Invalid(path, $"Invalid '{path}': array too long. Expected at most {Most} tokens.", "array_above_max_length");
+        : throw ApiErrors.Invalid(path, $"Invalid '{path}': array too long. Expected at most {Max} tokens.", "array_above_max_length");
 }

@@ -19,13 +19,12 @@ public static class TemplateVariables
             foreach (var name in more.PropertyNames(Most))
                 if (ReadValue(more, name) is { } value)
                     variables[name] = value;
-        if (body.Has(Thinking))
-            variables[Thinking] = body.Flag(Thinking);
+        if (ReadSwitch(body) is { } thinks)
+            variables[Thinking] = thinks;
+        if (ObjectIn(body, "reasoning") is { } reasoning)
+            WithEffort(variables, reasoning, "effort");
         return WithEffort(variables, body, Effort);
     }
-
-    /// <summary>Of a request whose one word about it is the effort.</summary>
-    public static JsonObject ReadEffort(in JsonFields reasoning) => WithEffort([], reasoning, "effort");
 
     public static JsonObject Think(bool enabled) => new() { [Thinking] = enabled };
 
@@ -45,9 +44,19 @@ public static class TemplateVariables
         return silent;
     }
 
+    /// <summary>Whether to think, as Qwen's, Ollama's, OpenRouter's and Anthropic's clients say it.</summary>
+    private static bool? ReadSwitch(in JsonFields body) => body.Has(Thinking) ? body.Flag(Thinking)
+        : FlagIn(body, "think") ?? (ObjectIn(body, "reasoning") is { } reasoning ? FlagIn(reasoning, "enabled") : null)
+        ?? (ObjectIn(body, "thinking")?.Text("type") is { } type ? type != "disabled" : FlagIn(body, "thinking"));
+
+    private static bool? FlagIn(in JsonFields body, string name) =>
+        body.TryGet(name, out var value) && value.ValueKind is JsonValueKind.True or JsonValueKind.False ? value.GetBoolean() : null;
+
+    private static JsonFields? ObjectIn(in JsonFields body, string name) => body.TryGet(name, out var value) && value.ValueKind == JsonValueKind.Object ? body.Object(name) : null;
+
     private static JsonObject WithEffort(JsonObject variables, in JsonFields fields, string name)
     {
-        if (fields.Text(name, MaxEffort) is not { } effort)
+        if (fields.Text(name, MaxEffort) is not { Length: > 0 } effort)
             return variables;
         variables[Effort] = effort;
         // Most templates know no effort, but whether to think at all.

@@ -30,10 +30,10 @@ public sealed record Tool(string Name, string Definition, Rule Arguments)
         var name = tool.RequiredText("name", MaxName);
         return name.Length > 0 && name.All(IsInName)
             ? name
-            : throw ApiErrors.Invalid(tool.Path("name"), $"Invalid '{tool.Path("name")}': use letters, digits, '_', '-' and '.'.");
+            : throw ApiErrors.Invalid(tool.Path("name"), $"Invalid '{tool.Path("name")}': use letters, digits, '_', '-', '.', ':' and '/'.");
     }
 
-    internal static bool IsInName(char character) => char.IsAsciiLetterOrDigit(character) || character is '_' or '-' or '.';
+    internal static bool IsInName(char character) => char.IsAsciiLetterOrDigit(character) || character is '_' or '-' or '.' or ':' or '/';
 }
 
 /// <summary>The tools of a request and what the client wants done with them.</summary>
@@ -58,7 +58,7 @@ public sealed record ToolSet(IReadOnlyList<Tool> Tools, ToolMode Mode, bool Para
     {
         var path = $"tools[{index}]";
         var tool = JsonFields.Of(element, path);
-        if (HostedTools.Has(tool.RequiredText("type", 64)))
+        if (HostedTools.Has(tool.Text("type", 64) ?? ""))
             return null;
         return tool.Name("type", "function", "custom") == "custom"
             ? CustomTool.Read(tool.Object("custom") ?? tool)

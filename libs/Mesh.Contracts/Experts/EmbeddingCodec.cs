@@ -5,6 +5,7 @@ namespace Mesh.Contracts.Experts;
 /// <summary>
 /// Wire form of texts to embed and of their vectors, little-endian. Texts: for each its number of tokens (u32), then the tokens (u32 each). A first
 /// number with all bits set asks for the state at each text's last token in place of its embedding; a worker that does not know this refuses it as malformed.
+/// The same holds for -3, which asks for embeddings that are not normalised.
 /// Vectors: the length of each (u32), then the values (f32 each), one vector after the other.
 /// </summary>
 public static class EmbeddingCodec
@@ -15,16 +16,18 @@ public static class EmbeddingCodec
     /// <summary>Most tokens in one call, unless it is one text alone.</summary>
     public const int MostTokens = 4096;
 
-    private const int LastState = -1;
+    private const int LastState = -1, Raw = -3;
 
     public static bool AsksLastState(ReadOnlySpan<byte> texts) => BinaryPrimitives.TryReadInt32LittleEndian(texts, out var first) && first == LastState;
 
-    public static byte[] Write(IReadOnlyList<ReadOnlyMemory<int>> texts, bool isLastState = false)
+    public static bool AsksRaw(ReadOnlySpan<byte> texts) => BinaryPrimitives.TryReadInt32LittleEndian(texts, out var first) && first == Raw;
+
+    public static byte[] Write(IReadOnlyList<ReadOnlyMemory<int>> texts, bool isLastState = false, bool isRaw = false)
     {
-        var bytes = new byte[(isLastState ? 4 : 0) + texts.Sum(t => 4 + 4 * t.Length)];
+        var bytes = new byte[(isLastState || isRaw ? 4 : 0) + texts.Sum(t => 4 + 4 * t.Length)];
         var at = 0;
-        if (isLastState)
-            Put(LastState);
+        if (isLastState || isRaw)
+            Put(isRaw ? Raw : LastState);
         foreach (var text in texts)
         {
             Put(text.Length);
@@ -45,7 +48,7 @@ public static class EmbeddingCodec
     {
         var texts = new List<int[]>();
         var total = 0;
-        if (AsksLastState(bytes))
+        if (AsksLastState(bytes) || AsksRaw(bytes))
             bytes = bytes[4..];
         while (bytes.Length > 0)
         {

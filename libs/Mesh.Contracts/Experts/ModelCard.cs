@@ -125,4 +125,9 @@ public sealed record ModelCard
 /// <param name="Architecture">As llama.cpp names it, such as <c>qwen3</c>.</param>
 /// <param name="Quantization">Such as <c>Q4_K_M</c>; empty where it is not known.</param>
 /// <param name="Width">Numbers in a final hidden state, and so in an embedding.</param>
-public sealed record WeightsFile(string Id, long Bytes, DateTimeOffset Modified, string Architecture, string Quantization, int Width = 0);
+public sealed record WeightsFile(string Id, long Bytes, DateTimeOffset Modified, string Architecture, string Quantization, int Width = 0)
+{
+    /// <summary>Ollama's <c>/api/embeddings</c> does not normalise this model's vectors. Only a worker that can give them so says it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasRawEmbeddings { get; init; }
+}

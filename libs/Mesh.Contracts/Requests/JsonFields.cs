@@ -15,6 +15,9 @@ public readonly struct JsonFields(JsonElement element, string path = "")
     public static JsonFields Of(JsonElement element, string path) =>
         element.ValueKind == JsonValueKind.Object ? new(element, path + ".") : throw ApiErrors.WrongType(path, "an object", Kind(element));
 
+    /// <summary>Names match in upper and lower case, here and in the objects within, as Go reads JSON.</summary>
+    public bool IgnoresCase { get; init; }
+
     public string Path(string name) => path + name;
 
     public bool Has(string name) => TryGet(name, out _);
@@ -31,7 +34,9 @@ public readonly struct JsonFields(JsonElement element, string path = "")
     {
         try
         {
-            return element.TryGetProperty(name, out value) && value.ValueKind is not (JsonValueKind.Null or JsonValueKind.Undefined);
+            if (!element.TryGetProperty(name, out value) && IgnoresCase)
+                value = element.EnumerateObject().FirstOrDefault(field => name.Equals(field.Name, StringComparison.OrdinalIgnoreCase)).Value;
+            return value.ValueKind is not (JsonValueKind.Null or JsonValueKind.Undefined);
         }
         catch (InvalidOperationException)   // a name beside it holds half a surrogate pair
         {
@@ -142,7 +147,10 @@ public readonly struct JsonFields(JsonElement element, string path = "")
         }
     }
 
-    public JsonFields? Object(string name) => TryGet(name, out var value) ? Of(value, Path(name)) : null;
+    public JsonFields? Object(string name) => TryGet(name, out var value) ? Within(value, Path(name)) : null;
+
+    /// <summary>As <see cref="Of"/>, for an object that is read as this one is.</summary>
+    public JsonFields Within(JsonElement value, string at) => Of(value, at) with { IgnoresCase = IgnoresCase };
 
     public JsonElement? Array(string name, int maximum, int minimum = 0)
     {

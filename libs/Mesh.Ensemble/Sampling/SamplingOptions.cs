@@ -8,7 +8,7 @@ public sealed record SamplingOptions
 {
     public static readonly SamplingOptions Default = new();
 
-    /// <summary>0 to 2; 0 takes the most probable token.</summary>
+    /// <summary>0 or more; 0 takes the most probable token.</summary>
     public float Temperature { get; init; } = 1f;
 
     /// <summary>Smallest set of tokens with at least this mass; above 0 to 1.</summary>
@@ -31,10 +31,10 @@ public sealed record SamplingOptions
     /// <summary>Seed of the draw; null draws one.</summary>
     public long? Seed { get; init; }
 
-    /// <summary>Taken once from the log-probability of every token generated before; -2 to 2.</summary>
+    /// <summary>Taken once from the log-probability of every token generated before.</summary>
     public float PresencePenalty { get; init; }
 
-    /// <summary>Taken from the log-probability of a token once for every time it was generated before; -2 to 2.</summary>
+    /// <summary>Taken from the log-probability of a token once for every time it was generated before.</summary>
     public float FrequencyPenalty { get; init; }
 
     /// <summary>Factor on the (negative) log-probability of every token of the prompt or generated before; above 0, 1 is neutral.</summary>

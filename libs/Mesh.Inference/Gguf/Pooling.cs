@@ -33,6 +33,15 @@ internal sealed record EmbeddingFacts(Pooling Pooling, bool IsEncoder)
     public static int LengthOf(GgufFile file, ModelFacts facts) =>
         file.Number($"{facts.Architecture}.embedding_length_out") is > 0 and <= 1 << 17 and var length ? (int)length : facts.Embedding;
 
+    /// <inheritdoc cref="Mesh.Contracts.Experts.WeightsFile.HasRawEmbeddings"/>
+    public static bool AreRawInOllama(GgufFile file, string architecture) =>
+        file.Values.ContainsKey($"{architecture}.pooling_type") && (architecture, file.Values.GetValueOrDefault($"{architecture}.normalize_embeddings")) switch
+        {
+            ("nomic-bert" or "nomic-bert-moe", not true) or ("bert", false) => true,
+            ("bert", _) => file.Text("tokenizer.ggml.model") is not (null or "bert"),
+            _ => false,
+        };
+
     /// <summary>Some converters leave the attention out where the architecture has one kind only.</summary>
     private static bool IsBidirectional(GgufFile file, string architecture) =>
         file.Values.GetValueOrDefault($"{architecture}.attention.causal") is false

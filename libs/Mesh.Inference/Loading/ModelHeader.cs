@@ -41,7 +41,10 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
             () => new(TokenizerFingerprint.Compute(file), TokenizerFingerprint.OfOrdinaryTokens(file), TokenizerFingerprint.OfFamily(file)));
         var tokenizer = VocabularyFile.Of(file);
         var tokenizerHash = TokenizerFiles.Get(DigestOf(file, "tokenizer.") + Convert.ToHexString(tokenizer.Head), tokenizer.ComputeHash);
-        var weights = new WeightsFile(stamp.Id, file.Length, stamp.Modified, facts.Architecture, Quantization.Of(file), EmbeddingFacts.LengthOf(file, facts));
+        var weights = new WeightsFile(stamp.Id, file.Length, stamp.Modified, facts.Architecture, Quantization.Of(file), EmbeddingFacts.LengthOf(file, facts))
+        {
+            HasRawEmbeddings = EmbeddingFacts.AreRawInOllama(file, facts.Architecture),
+        };
         return new(file.WithoutVocabulary(), facts, embeddings, hashes, tokenizerHash, weights) { Sampling = SamplingKeys.Read(file, facts.Vocabulary) };
     }
 

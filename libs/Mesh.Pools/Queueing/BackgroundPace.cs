@@ -138,7 +138,8 @@ public sealed class BackgroundPace(QueueLimits limits, TimeProvider time, Func<Q
     private ApiException WaitedTooLong() =>
         Busy($"The background request waited too long for user requests. The limit is {limits.QueueTimeout.TotalSeconds} s (Mesh__Router__QueueTimeout). Please try again later.");
 
-    private ApiException Busy(string message) => ApiErrors.Busy(message, limits.QueueTimeout, isBackground: true);
+    private ApiException Busy(string message) =>
+        ApiErrors.Busy(message, limits.QueueTimeout < QueueLimits.MaxRetryAfter ? limits.QueueTimeout : QueueLimits.MaxRetryAfter, isBackground: true);
 
     /// <summary>One round's place; completed when it may begin.</summary>
     private sealed class Place : TaskCompletionSource, IDisposable

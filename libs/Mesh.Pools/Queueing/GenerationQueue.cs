@@ -8,8 +8,6 @@ namespace Mesh.Pools.Queueing;
 public sealed class GenerationQueue(QueueLimits limits, BackgroundPace background, Shutdown shutdown, IHaltSwitch halt, TimeProvider time, IExpertPool? replicas = null)
     : IDisposable
 {
-    private static readonly TimeSpan LongestHint = TimeSpan.FromMinutes(1);
-
     private readonly Slots _slots = new(limits, limits.ConcurrentGrows ? replicas : null);
     private double _meanSeconds = 1;   // of a completion, smoothed; a lost update does no harm
 
@@ -110,5 +108,5 @@ public sealed class GenerationQueue(QueueLimits limits, BackgroundPace backgroun
 
     /// <summary>When the queue will have moved on, going by how long completions took lately.</summary>
     private TimeSpan Hint() => TimeSpan.FromSeconds(
-        Math.Clamp(_meanSeconds * (Waiting + 1) / Limits.MaxConcurrent, 1, LongestHint.TotalSeconds));
+        Math.Clamp(_meanSeconds * (Waiting + 1) / Limits.MaxConcurrent, 1, QueueLimits.MaxRetryAfter.TotalSeconds));
 }

@@ -9,11 +9,14 @@ namespace Mesh.Pools.Queueing;
 /// <param name="BackgroundShare">Share of the places and tokens that the mesh's own work takes at most, above 0 and below 1.</param>
 public sealed record QueueLimits(int MaxConcurrent, int MaxQueued, TimeSpan QueueTimeout, double BackgroundShare)
 {
+    /// <summary>No client is told to stay away for longer.</summary>
+    internal static readonly TimeSpan MaxRetryAfter = TimeSpan.FromMinutes(1);
+
     /// <summary>So many experts may read one prompt, so it takes as many more to answer more at once.</summary>
     private const int WritersAsOne = 8;
 
     /// <summary>With the defaults, those that run and those that wait then stay below the 4,096 connections that a router takes.</summary>
-    private const int MaxFactor = 64, MaxQueuedFactor = 32;
+    private const int MaxFactor = 64, MaxQueuedFactor = 4;
 
     /// <summary><see cref="MaxConcurrent"/> is for one replica, and grows with more.</summary>
     public bool ConcurrentGrows { get; init; }

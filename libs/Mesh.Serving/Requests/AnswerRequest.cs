@@ -57,12 +57,12 @@ public sealed record RawText(string Path, IReadOnlyList<(string? Text, int Token
 
     /// <summary>With the begin token, where it starts with text and the model wants one.</summary>
     /// <exception cref="ApiException">Invalid: an id is no token of this vocabulary.</exception>
-    public int[] Encode(IVocabulary tokenizer)
+    public int[] Encode(IVocabulary tokenizer, bool addSpecial = true)
     {
         var tokens = new List<int>();
         foreach (var (i, (text, token)) in Parts.Index())
             if (text is not null)
-                tokens.AddRange(tokenizer.Encode(text, addSpecial: i == 0, parseSpecial: ReadsMarkup));
+                tokens.AddRange(tokenizer.Encode(text, addSpecial: addSpecial && i == 0, parseSpecial: ReadsMarkup));
             else
                 tokens.Add(token >= 0 && token < tokenizer.VocabularySize ? token : throw ApiErrors.UnknownToken(Path, i, tokenizer.VocabularySize));
         return [.. tokens];

@@ -1,4 +1,5 @@
 using System.Text;
+using Mesh.Chat.Turns;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Templates;
@@ -39,11 +40,19 @@ public sealed record RequestPart(PartSource Source, string Hash, long Length, La
         return turn.Calls.Select(call => call.Input ?? call.Arguments).Prepend(turn.Content).Where(text => text.Length > 0).Select(text => Of(source, text, named));
     }
 
-    /// <summary>Of a chat's messages, each of which is one of the last turns.</summary>
+    /// <summary>Of a chat's messages, each of which is one of the last turns. A message of reasoning is none, and passes its label on to the next.</summary>
     public static IReadOnlyList<RequestPart> Read(in JsonFields body, IReadOnlyList<ChatTurn> turns)
     {
-        var named = body.Array("messages", turns.Count)!.Value.EnumerateArray()
-            .Select((message, i) => LabelFields.ReadOf(JsonFields.Of(message, $"messages[{i}]"))).ToArray();
-        return [.. turns.Zip(Enumerable.Repeat(Label.Trusted, turns.Count - named.Length).Concat(named)).SelectMany(both => Of(both.First, both.Second))];
+        var (named, label) = (new List<Label>(), Label.Trusted);
+        foreach (var (i, element) in body.Array("messages", int.MaxValue)!.Value.EnumerateArray().Index())
+        {
+            var message = body.Within(element, $"messages[{i}]");
+            label = label.Join(LabelFields.ReadOf(message));
+            if (Roles.Of(message) == Roles.Thinking)
+                continue;
+            named.Add(label);
+            label = Label.Trusted;
+        }
+        return [.. turns.Zip(Enumerable.Repeat(Label.Trusted, turns.Count - named.Count).Concat(named)).SelectMany(both => Of(both.First, both.Second))];
     }
 }

@@ -34,7 +34,8 @@ internal sealed class CompletionRunner(TimeProvider time, ILogger log)
         {
             if (plan.Overflow is { } overflow)
                 throw overflow;
-            await AllAsync([.. completion.Choices.Select(choice => new ChoiceWriter(completion, choice, outlet, time, log).WriteAsync(plan, later, stop.Token))], stop);
+            foreach (var choices in completion.Choices.Chunk(plan.Model.Pool.Queue.Limits.MaxConcurrent))
+                await AllAsync([.. choices.Select(choice => new ChoiceWriter(completion, choice, outlet, time, log).WriteAsync(plan, later, stop.Token))], stop);
             ending = Ending.Finished;
         }
         catch (Exception fault) when (fault is not OperationCanceledException)

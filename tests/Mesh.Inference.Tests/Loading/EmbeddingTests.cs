@@ -30,6 +30,24 @@ public sealed class EmbeddingTests
         await Assert.ThrowsAsync<ArgumentException>(() => expert.LastStateAsync(Text));
     }
 
+    [SkippableTheory, InlineData(true), InlineData(false)]
+    public async Task A_raw_embedding_has_the_length_that_llama_cpp_gives_it(bool isEncoder)
+    {
+        var path = isEncoder ? TestModels.Family("bert") : TestModels.Arithmetic;
+        int[] text = [101, 300, 301, 102];
+        await using var expert = await Session.LoadAsync(path);
+        var pooling = ModelHeader.Of(path, TimeProvider.System).Embeddings.Pooling is not Pooling.None and var own ? own : Pooling.Mean;
+        Assert.Equal(1, TensorPrimitives.Norm<float>(await expert.EmbedRawAsync(text)) / TensorPrimitives.Norm<float>(Reference(path, text, pooling)), 1e-2);
+        Assert.False(expert.Card.Weights!.HasRawEmbeddings);
+    }
+
+    [SkippableFact]
+    public void The_header_says_that_Ollama_leaves_the_vectors_of_nomic_bert_raw()
+    {
+        using var file = new TemporaryFile().Write(new GgufBytes(TestModels.Family("bert")).And("nomic-bert.pooling_type", 1u));
+        Assert.True(EmbeddingFacts.AreRawInOllama(GgufFile.Read(file.Path), "nomic-bert"));
+    }
+
     /// <summary>As LFM2's ColBERT, which ends with a projection to a shorter vector.</summary>
     [SkippableFact, Trait("Tier", "CI")]
     public async Task An_embedding_has_the_length_of_the_output_and_the_card_says_so()

@@ -8,6 +8,7 @@ public sealed class PolicyTests
     public async Task The_page_comes_with_a_strict_policy_and_a_tag()
     {
         await using var router = await RouterHost.StartAsync();
+        router.Client.DefaultRequestHeaders.Accept.ParseAdd("text/html");
         using var page = await router.Client.GetAsync("/");
         Assert.Equal("text/html", page.Content.Headers.ContentType?.MediaType);
         var policy = Assert.Single(page.Headers.GetValues("Content-Security-Policy"));
@@ -18,6 +19,21 @@ public sealed class PolicyTests
         again.Headers.IfNoneMatch.Add(page.Headers.ETag!);
         Assert.Equal(304, (int)(await router.Client.SendAsync(again)).StatusCode);
         await RouterHost.ErrorAsync(await router.Client.GetAsync("/console/none.js"), 404);
+    }
+
+    [Theory]
+    [InlineData(null, false), InlineData("*/*", false), InlineData("application/json, text/plain, */*", false), InlineData("text/html;q=0", false)]
+    [InlineData("text/html, image/gif, image/jpeg, */*; q=0.2", false), InlineData("text/html,application/xhtml+xml,*/*;q=0.8", true)]
+    public async Task A_browser_gets_the_page_and_a_program_what_Ollama_says(string? accept, bool isBrowser)
+    {
+        await using var router = await RouterHost.StartAsync();
+        if (accept is not null)
+            router.Client.DefaultRequestHeaders.Accept.ParseAdd(accept);
+        using var root = await router.Client.GetAsync("/");
+        Assert.Contains("Accept", root.Headers.Vary);
+        Assert.Matches(isBrowser ? "<title>Mesh console" : @"\AOllama is running\z", await root.Content.ReadAsStringAsync());
+        using var head = await router.Client.SendAsync(new(HttpMethod.Head, "/"));
+        Assert.Equal(isBrowser ? "text/html" : "text/plain", head.Content.Headers.ContentType?.MediaType);
     }
 
     [Fact]

@@ -14,6 +14,7 @@ public sealed partial class ReverseProxyTests
     public async Task Every_link_of_the_page_stays_under_the_sub_path(string? prefix, string path, string typed, string home)
     {
         await using var router = await StartAsync(prefix);
+        router.Client.DefaultRequestHeaders.Accept.ParseAdd("text/html");
         var page = await router.Client.GetStringAsync($"http://{router.Address.Authority}{path}");
         var links = Link().Matches(page).Select(link => new Uri(new($"https://example.org{typed}"), link.Groups[1].Value).AbsoluteUri).ToArray();
         Assert.NotEmpty(links);
@@ -33,6 +34,7 @@ public sealed partial class ReverseProxyTests
     public async Task A_prefix_that_is_no_plain_path_is_ignored()
     {
         await using var router = await RouterHost.StartAsync();
+        router.Client.DefaultRequestHeaders.Accept.ParseAdd("text/html");
         var plain = await router.Client.GetStringAsync("/");
         string[] prefixes = ["/", "//example.org", "https://example.org", "/a\"><b", "/a/../b", "/%2e%2e", "/%2Fa", "/\\a", "/a?b", "/a,/b", "/a%0A", "/" + new string('a', 256)];
         foreach (var prefix in prefixes)
@@ -49,6 +51,7 @@ public sealed partial class ReverseProxyTests
         using var keys = new TemporaryKeys();
         await using var router = await StartAsync("/console/x", $"--Mesh:ApiKeysFile={keys.File}");
         await RouterHost.ErrorAsync(await router.Client.GetAsync("/console/x/v1/models"), 401);
+        router.Client.DefaultRequestHeaders.Accept.ParseAdd("text/html");
         Assert.Contains("Mesh console", await router.Client.GetStringAsync("/console/x/"));
     }
 
@@ -76,6 +79,7 @@ public sealed partial class ReverseProxyTests
     public async Task The_page_s_file_name_leads_to_the_page()
     {
         await using var router = await RouterHost.StartAsync();
+        router.Client.DefaultRequestHeaders.Accept.ParseAdd("text/html");
         using var page = await router.Client.GetAsync("/console/index.html");
         Assert.Equal(router.Address, page.RequestMessage?.RequestUri);
     }

@@ -34,6 +34,20 @@ public sealed class QueueTests
         Assert.True((await router.Client.PostAsJsonAsync(Path, Hello)).IsSuccessStatusCode);
     }
 
+    [Theory, Trait("Tier", "CI"), InlineData("/api/embed"), InlineData(Path)]
+    public async Task A_burst_of_512_requests_waits_with_the_default_settings(string path)
+    {
+        const int Count = 512;
+        var release = new TaskCompletionSource();
+        await using var router = await RouterHost.StartAsync(loop: new() { Before = (_, ct) => release.Task.WaitAsync(ct) });
+        router.Experts.OnEmbed = () => release.Task;
+        var body = new { model = "alpha", input = "Hi", max_tokens = 1, messages = new[] { new { role = "user", content = "Hi" } } };
+        var asked = Enumerable.Range(0, Count).Select(_ => router.AskAsync(path, body)).ToArray();
+        await Eventually.HoldsAsync(() => router.Pool.Queue.Running + router.Pool.Queue.Waiting == Count || asked.Any(one => one.IsCompleted));
+        release.SetResult();
+        await Task.WhenAll(asked);
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public async Task A_router_that_stops_lets_answers_end_within_its_grace_and_then_says_so(bool stream)
     {

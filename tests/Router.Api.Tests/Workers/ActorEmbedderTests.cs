@@ -20,7 +20,7 @@ public sealed class ActorEmbedderTests
         var status = await worker.LoadAsync(spec);
         await using var reference = await LlamaExpert.LoadAsync(spec, new(), NullLogger.Instance);
         int[][] texts = [.. Enumerable.Range(1, 40).Select(n => Enumerable.Range(300, 10 * n % 400 + 1).ToArray())];
-        var vectors = await Embedder(worker).EmbedAsync(new ExpertPeer(status.Model!, new Nobody(spec.Id)), texts, default);
+        var vectors = await Embedder(worker).EmbedAsync(new ExpertPeer(status.Model!, new Nobody(spec.Id)), texts, isRaw: false, default);
         Assert.Equal(40, vectors.Count);
         foreach (var n in (int[])[0, 31, 39])
         {
@@ -28,6 +28,8 @@ public sealed class ActorEmbedderTests
             for (var i = 0; i < expected.Length; i++)
                 Assert.Equal(expected[i], vectors[n][i], 1e-3f);
         }
+        var raw = (await Embedder(worker).EmbedAsync(new ExpertPeer(status.Model!, new Nobody(spec.Id)), [texts[0]], isRaw: true, default))[0];
+        Assert.Equal((await reference.EmbedRawAsync(texts[0]))[0], raw[0], 1e-2f);
         var last = (await Embedder(worker).StatesAsync(new ExpertPeer(status.Model!, new Nobody(spec.Id)), [texts[2], texts[0]], default))[1][^1];
         Assert.Equal(1, last.Zip(await reference.LastStateAsync(texts[0]), (a, b) => a * b).Sum(), 1e-3f);
         Assert.InRange(last.Zip(vectors[0], (a, b) => a * b).Sum(), -1, 0.99f);
@@ -40,7 +42,7 @@ public sealed class ActorEmbedderTests
         var status = await worker.LoadAsync(WorkerHost.Spec("lexicon"));
         worker.Lost = "Its worker is gone.";
         var fault = await Assert.ThrowsAsync<ApiException>(() =>
-            Embedder(worker, TimeSpan.FromMilliseconds(50)).EmbedAsync(new ExpertPeer(status.Model!, new Nobody(status.Id)), [[1, 2]], default));
+            Embedder(worker, TimeSpan.FromMilliseconds(50)).EmbedAsync(new ExpertPeer(status.Model!, new Nobody(status.Id)), [[1, 2]], isRaw: false, default));
         Assert.Equal(503, fault.Status);
         Assert.Contains("Its worker is gone.", fault.Message);
     }
@@ -54,7 +56,7 @@ public sealed class ActorEmbedderTests
         worker.Lost = "Its actor moves.";
         var fault = await Assert.ThrowsAsync<ApiException>(() => Embedder(worker).StatesAsync(expert, [[1, 2]], default));
         Assert.Contains("Its actor moves.", fault.Message);
-        var vectors = Embedder(worker).EmbedAsync(expert, [[1, 2]], default);
+        var vectors = Embedder(worker).EmbedAsync(expert, [[1, 2]], isRaw: false, default);
         Assert.False(vectors.IsCompleted);
         worker.Lost = null;
         Assert.Equal<float[]>([[1f, 0f]], await vectors);
@@ -73,7 +75,7 @@ public sealed class ActorEmbedderTests
         await worker.ConfigureAsync(new(spec.Id), spec, default);
         Assert.Empty(await worker.EmbedAsync(new(spec.Id), EmbeddingCodec.Write([new[] { 1, 2 }.AsMemory()]), default));
         // Loading is no failure, so it needs no grace.
-        var vectors = Embedder(worker, TimeSpan.Zero).EmbedAsync(new ExpertPeer(status.Model!, new Nobody(spec.Id)), [[1, 2]], default);
+        var vectors = Embedder(worker, TimeSpan.Zero).EmbedAsync(new ExpertPeer(status.Model!, new Nobody(spec.Id)), [[1, 2]], isRaw: false, default);
         loaded.SetResult();
         Assert.Equal<float[]>([[1f, 0f]], await vectors);
     }

@@ -68,6 +68,7 @@ internal static class PortCheck
     private static async Task<bool> IsMeshAsync(int port, TimeProvider time, CancellationToken cancellationToken)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { MaxResponseContentBufferSize = MaxAnswerBytes };
+        http.DefaultRequestHeaders.Accept.ParseAdd("text/html");
         using var deadline = new CancellationTokenSource(AnswerTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try

@@ -14,8 +14,6 @@ namespace Router.Api.Protocols.OpenAI.Chat;
 /// <summary><c>POST /v1/chat/completions</c>.</summary>
 internal static class ChatEndpoints
 {
-    private const int MostTopLogProbabilities = 20;
-
     public static void MapChat(this IEndpointRouteBuilder app) => app.MapPost("/v1/chat/completions", CompleteAsync)
         .Describe<ChatCompletionRequest, ChatCompletionResponse>("OpenAI", "Answers a conversation, in one response or as server-sent events.");
 
@@ -38,11 +36,7 @@ internal static class ChatEndpoints
         return new("chatcmpl-", new AnswerInput.Chat("messages", turns, end), settings) { Parts = parts };
     }
 
-    private static int? ReadLogProbabilities(in JsonFields body)
-    {
-        var top = (int?)body.Integer("top_logprobs", 0, MostTopLogProbabilities);
-        if (body.Flag("logprobs"))
-            return top ?? 0;
-        return top is null ? null : throw ApiErrors.Invalid("top_logprobs", "The 'top_logprobs' parameter is only allowed when 'logprobs' is enabled.");
-    }
+    /// <summary>Whoever asks for alternatives asks for log-probabilities.</summary>
+    private static int? ReadLogProbabilities(in JsonFields body) =>
+        SettingsReader.ReadListed(body, "top_logprobs") is > 0 and var top ? top : SettingsReader.ReadLogProbabilities(body);
 }

@@ -11,15 +11,25 @@ namespace Router.Api.Protocols.OpenAI.Completions;
 internal static class CompletionEndpoints
 {
     private const int DefaultMaxTokens = 16;   // OpenAI's
-    private const int MaxPrompts = 64;
+    private const int MaxPrompts = 256;
     private const int MaxBestOf = 20;   // OpenAI's
-    private const int MostLogProbabilities = 5;
 
     public static void MapCompletions(this IEndpointRouteBuilder app) => app.MapPost("/v1/completions", CompleteAsync)
         .Describe<CompletionRequest, CompletionResponse>("OpenAI", "Continues a text, in one response or as server-sent events.");
 
-    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder) =>
-        await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => Read(body, reader)), new TextFormat());
+    private static async Task CompleteAsync(HttpContext context, SettingsReader reader, Responder responder)
+    {
+        var request = await RequestBody.ReadAsync(context, body => Read(body, reader));
+        try
+        {
+            await responder.AnswerAsync(context, request, new TextFormat());
+        }
+        catch (ApiException lacks) when (lacks.Kind == ErrorKind.NotSupported && request.Input is AnswerInput.Infill)
+        {
+            // OpenAI's clients would ask again after llama-server's 501.
+            throw ApiErrors.Unsupported("suffix", $"Unsupported value: 'suffix'. {lacks.Message}");
+        }
+    }
 
     private static AnswerRequest Read(in JsonFields body, SettingsReader reader)
     {
@@ -27,13 +37,22 @@ internal static class CompletionEndpoints
         var settings = reader.Read(body, leastTokens: echo ? 0 : 1) with
         {
             Echo = echo,
-            LogProbabilities = (int?)body.Integer("logprobs", 0, MostLogProbabilities),
+            LogProbabilities = SettingsReader.ReadLogProbabilities(body),
             Form = new(ResponseFormat.Read(body)),
         };
         settings = settings with { Candidates = ReadBestOf(body, settings) };
-        if (body.Text("suffix") is { Length: > 0 })
-            throw ApiErrors.Unsupported("suffix", "Unsupported value: 'suffix' is not supported by this model.");
-        return new("cmpl-", new AnswerInput.Text("prompt", TextInputs.Read(body, "prompt", MaxPrompts)), settings) { DefaultMaxTokens = DefaultMaxTokens };
+        return new("cmpl-", ReadInput(body, echo), settings) { DefaultMaxTokens = DefaultMaxTokens };
+    }
+
+    /// <summary>With a <c>suffix</c>, the model writes what is missing between the prompt and it.</summary>
+    private static AnswerInput ReadInput(in JsonFields body, bool echo)
+    {
+        var prompts = TextInputs.Read(body, "prompt", MaxPrompts);
+        if (body.Text("suffix") is not { Length: > 0 } suffix)
+            return new AnswerInput.Text("prompt", prompts);
+        return prompts is [{ Parts: [({ } before, _)] }] && !echo
+            ? new AnswerInput.Infill("prompt", before, suffix, [])
+            : throw ApiErrors.Unsupported("suffix", "Unsupported value: 'suffix' needs one 'prompt' that is a string, and cannot be combined with 'echo'.");
     }
 
     private static int ReadBestOf(in JsonFields body, CompletionSettings settings)

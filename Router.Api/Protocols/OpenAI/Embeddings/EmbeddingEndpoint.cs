@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using System.Numerics.Tensors;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
@@ -14,7 +13,6 @@ namespace Router.Api.Protocols.OpenAI.Embeddings;
 /// <summary><c>POST /v1/embeddings</c>: normalised vectors of a named expert, or of the generalist for <c>mesh</c>.</summary>
 internal static class EmbeddingEndpoint
 {
-    private const int MaxInputs = 2048;   // OpenAI's; clients send as many at once
     private static readonly JsonEncodedText Embedding = JsonEncodedText.Encode("embedding");
 
     public static void MapEmbeddings(this IEndpointRouteBuilder app) =>
@@ -23,13 +21,12 @@ internal static class EmbeddingEndpoint
 
     private static async Task EmbedAsync(HttpContext context, SettingsReader reader, ModelDirectory models, AnswerBuffers buffers)
     {
-        var (base64, dimensions, name, inputs, needs) = await RequestBody.ReadAsync(context, body => (
-            body.OneOf("encoding_format", ("float", false), ("base64", true)) ?? false, (int?)body.Integer("dimensions", 1, 1 << 16), reader.ReadModel(body),
-            TextInputs.Read(body, "input", MaxInputs, mayBeEmpty: false), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
+        var (base64, dimensions, name, inputs, isRaw, needs) = await RequestBody.ReadAsync(context, body => (
+            body.HasSome("encoding_format") && body.Name("encoding_format", "float", "base64") == "base64", (int)(body.Integer("dimensions", 0, int.MaxValue) ?? 0),
+            reader.ReadModel(body), EmbeddingInputs.Read(body, "input"), EmbeddingInputs.ReadIsRaw(body), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
-        int[][] texts = [.. inputs.Select(input => input.Encode(model.Tokenizer))];
-        model.CheckInputs(texts, "input");
-        float[][] vectors = [.. (await model.EmbedAsync(texts, context.RequestAborted)).Select(vector => Shorten(vector, dimensions))];
+        var texts = inputs.Encode(model);
+        float[][] vectors = [.. (await model.EmbedAsync(texts, isRaw, context.RequestAborted)).Select(vector => Shorten(vector, dimensions, isRaw))];
 
         using var answer = buffers.Bounded(context, JsonResponse.ContentType, model.Halted);
         var sending = answer.SendAsync();
@@ -49,15 +46,14 @@ internal static class EmbeddingEndpoint
         answer.EndDocument();
     }
 
-    /// <summary>Fewer dimensions, normalised again.</summary>
-    private static float[] Shorten(float[] vector, int? dimensions)
+    /// <summary>Fewer dimensions, normalised again. Clients send the length of OpenAI's vectors by default, so one that the model does not have leaves them whole.</summary>
+    private static float[] Shorten(float[] vector, int dimensions, bool isRaw)
     {
-        if (dimensions is null || dimensions == vector.Length)
+        if (dimensions == 0 || dimensions >= vector.Length)
             return vector;
-        if (dimensions > vector.Length)
-            throw ApiErrors.Invalid("dimensions", $"Invalid 'dimensions': this model has only {vector.Length} dimensions.", "integer_above_max_value");
-        var shorter = vector[..dimensions.Value];
-        TensorPrimitives.Divide(shorter, Math.Max(TensorPrimitives.Norm<float>(shorter), float.Epsilon), shorter);
+        var shorter = vector[..dimensions];
+        if (!isRaw)
+            TensorPrimitives.Divide(shorter, Math.Max(TensorPrimitives.Norm<float>(shorter), float.Epsilon), shorter);
         return shorter;
     }
 

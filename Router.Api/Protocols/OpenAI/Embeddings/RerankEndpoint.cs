@@ -17,7 +17,7 @@ namespace Router.Api.Protocols.OpenAI.Embeddings;
 /// </summary>
 internal static class RerankEndpoint
 {
-    private const int MaxDocuments = 255;
+    private const int MaxDocuments = 2048;
 
     public static void MapRerank(this IEndpointRouteBuilder app) =>
         app.MapPost("/v1/rerank", RankAsync).Describe<RerankRequest, RerankResponse>("Mesh", "Ranks documents by relevance to a query, best first.");
@@ -49,7 +49,7 @@ internal static class RerankEndpoint
         if (!ranks)
             model.CheckInputs(texts[..1], "query");
         model.CheckInputs(ranks ? texts : texts[1..], field);
-        var vectors = await model.EmbedAsync(texts, context.RequestAborted);
+        var vectors = await model.EmbedAsync(texts, isRaw: false, context.RequestAborted);
 
         var ranked = Enumerable.Range(0, documents.Length).Select(i => (Index: i, Score: ranks ? Relevance(vectors[i], raw) : Score(vectors[0], vectors[i + 1], raw)))
             .OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);

@@ -72,9 +72,11 @@ internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role,
         switch (kind)
         {
             case ItemKind.Message:
-                var role = ReadRole(item);
+                var known = Roles.Of(item) is (Roles.User or Roles.Assistant or Roles.System) and var one ? one : null;
+                var role = known ?? Roles.User;
                 var place = role == "system" ? TextPlace.System : isQuestion && role == "user" ? TextPlace.Question : TextPlace.History;
-                return new(kind, id, role, TextParts.Read(item, "content", !item.Has("content"), place, "input_text", "output_text", "text", "refusal"), null, source);
+                var said = TextParts.Read(item, "content", !item.Has("content"), place, "input_text", "output_text", "text", "refusal");
+                return new(kind, id, role, known is null ? Roles.Introduced(item, said) : said, null, source);
             case ItemKind.FunctionCall:
                 var call = item.RequiredText("call_id", MaxId);
                 var given = item.RequiredText(isCustom ? "input" : "arguments");
@@ -112,13 +114,6 @@ internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role,
         json.WriteString(ResponseNames.Status, ResponseNames.Completed);
         json.WriteEndObject();
     }
-
-    private static string ReadRole(in JsonFields item) => item.RequiredText("role") switch
-    {
-        "developer" => "system",
-        var role and ("user" or "assistant" or "system") => role,
-        _ => throw ApiErrors.Invalid(item.Path("role"), $"Invalid value for '{item.Path("role")}'. Supported values are: 'user', 'assistant', 'system', and 'developer'."),
-    };
 
     /// <summary>How the ids of its kind begin.</summary>
     public string IdPrefix => Kind switch

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Requests;
@@ -12,12 +13,7 @@ namespace Router.Api.Protocols.OpenAI.Responses;
 /// <summary>A request of <c>POST /v1/responses</c>, read and checked. Elements are as the client sent them, for the answer repeats them.</summary>
 internal sealed record ResponseRequest
 {
-    private const int MaxItems = 2048, MostTopLogProbabilities = 20, MaxMetadata = 16;
-    private static readonly string[] Includable =
-    [
-        "message.output_text.logprobs", "reasoning.encrypted_content", "file_search_call.results", "web_search_call.results", "web_search_call.action.sources",
-        "message.input_image.image_url", "computer_call_output.output.image_url", "code_interpreter_call.outputs",
-    ];
+    private const int MaxMetadata = 256;
 
     public required CompletionSettings Settings { get; init; }
     public required IReadOnlyList<ConversationItem> Input { get; init; }
@@ -45,7 +41,8 @@ internal sealed record ResponseRequest
         var settings = reader.ReadCommon(body);
         if (settings.Trace)
             throw ApiErrors.Unsupported("mesh.trace", "Unsupported value: 'mesh.trace' is for /v1/chat/completions and /v1/completions.");
-        var top = (int?)body.Integer("top_logprobs", 0, MostTopLogProbabilities);
+        RequestFields.CheckSamplers(body);
+        var top = SettingsReader.ReadListed(body, "top_logprobs");
         var text = body.Object("text");
         return new()
         {
@@ -53,9 +50,8 @@ internal sealed record ResponseRequest
             {
                 MaxTokens = reader.ReadMaxTokens(body, "max_output_tokens"),
                 LogProbabilities = IncludesLogProbabilities(body) || top > 0 ? top ?? 0 : null,
-                Form = new(
-                    text is { } asked ? ReadGrammar(asked) : null, ResponseTools.Read(body),
-                    body.Object("reasoning") is { } reasoning ? TemplateVariables.ReadEffort(reasoning) : null),
+                Stops = SettingsReader.ReadStops(body, "stop"),
+                Form = new((text is { } asked ? ReadGrammar(asked) : null) ?? ResponseFormat.Read(body), ResponseTools.Read(body), TemplateVariables.Read(body)),
             },
             Input = ReadInput(body, mayBeMissing: previous is not null),
             Instructions = body.Text("instructions"),
@@ -63,7 +59,7 @@ internal sealed record ResponseRequest
             Store = body.Flag("store", otherwise: true),
             Truncate = body.OneOf("truncation", ("auto", true), ("disabled", false)) ?? false,
             Parallel = body.Flag("parallel_tool_calls", otherwise: true),
-            User = body.Text("user", 512),
+            User = settings.User,
             Effort = body.Object("reasoning")?.Text("effort"),
             TopLogProbabilities = top ?? 0,
             Metadata = ReadMetadata(body),
@@ -81,22 +77,15 @@ internal sealed record ResponseRequest
         return input.ValueKind switch
         {
             JsonValueKind.String => [ConversationItem.OfText(input, "input")],
-            JsonValueKind.Array => [.. body.Array("input", MaxItems, minimum: mayBeMissing ? 0 : 1)!.Value.EnumerateArray()
+            JsonValueKind.Array => [.. body.Array("input", ChatMessages.MaxMessages, minimum: mayBeMissing ? 0 : 1)!.Value.EnumerateArray()
                 .Select((item, i) => ConversationItem.Read(item, $"input[{i}]", isQuestion: i == question))],
             _ => throw ApiErrors.WrongType("input", "a string or an array of items", JsonFields.Kind(input)),
         };
     }
 
-    private static bool IncludesLogProbabilities(in JsonFields body)
-    {
-        if (body.Array("include", 32) is not { } include)
-            return false;
-        var names = include.EnumerateArray().Select((name, i) => JsonFields.TextOf(name, $"include[{i}]")).ToArray();
-        var unknown = Array.FindIndex(names, name => !Includable.Contains(name));
-        return unknown < 0
-            ? names.Contains(Includable[0])
-            : throw ApiErrors.Invalid($"include[{unknown}]", $"Invalid value. Supported values are: {string.Join(", ", Includable.Select(i => $"'{i}'"))}.");
-    }
+    /// <summary>All else that can be included belongs to tools and items that no answer here has.</summary>
+    private static bool IncludesLogProbabilities(in JsonFields body) =>
+        body.Array("include", 32)?.EnumerateArray().Select((name, i) => JsonFields.TextOf(name, $"include[{i}]")).ToArray().Contains("message.output_text.logprobs") ?? false;
 
     private static Rule? ReadGrammar(in JsonFields text)
     {
@@ -109,7 +98,7 @@ internal sealed record ResponseRequest
             case "json_object":
                 return JsonRules.AnyObject;
             case "json_schema":
-                _ = format.RequiredText("name", 64);
+                _ = format.Text("name");
                 return format.TryGet("schema", out var schema) ? ResponseFormat.Compile(format, schema) : throw ApiErrors.Missing(format.Path("schema"));
             default:
                 throw ApiErrors.Invalid(format.Path("type"), $"Invalid value for '{format.Path("type")}'. Supported values are: 'text', 'json_object', and 'json_schema'.");
@@ -118,14 +107,7 @@ internal sealed record ResponseRequest
 
     private static JsonElement? ReadMetadata(in JsonFields body)
     {
-        if (body.Object("metadata") is not { } metadata)
-            return null;
-        foreach (var name in metadata.PropertyNames(MaxMetadata))
-        {
-            if (name.Length > 64)
-                throw ApiErrors.Invalid("metadata", "Invalid 'metadata': a key has more than 64 characters.");
-            _ = metadata.Text(name, 512);
-        }
+        _ = body.Object("metadata")?.PropertyNames(MaxMetadata);
         return Kept(body, "metadata");
     }
 

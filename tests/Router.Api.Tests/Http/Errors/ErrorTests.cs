@@ -12,33 +12,18 @@ public sealed class ErrorTests
 
     [Theory]
     [InlineData("\"temperature\":\"hot\"", "temperature", "invalid_type")]
-    [InlineData("\"temperature\":2.5", "temperature", "decimal_above_max_value")]
-    [InlineData("\"temperature\":-1", "temperature", "decimal_below_min_value")]
-    [InlineData("\"temperature\":1e999", "temperature", "decimal_above_max_value")]
-    [InlineData("\"top_p\":1.5", "top_p", "decimal_above_max_value")]
     [InlineData("\"top_p\":[]", "top_p", "invalid_type")]
-    [InlineData("\"max_tokens\":0", "max_tokens", "integer_below_min_value")]
-    [InlineData("\"max_tokens\":1.5", "max_tokens", "invalid_type")]
-    [InlineData("\"max_tokens\":99999999999999999999", "max_tokens", "integer_above_max_value")]
-    [InlineData("\"max_completion_tokens\":-3", "max_completion_tokens", "integer_below_min_value")]
+    [InlineData("\"max_tokens\":\"7\"", "max_tokens", "invalid_type")]
     [InlineData("\"n\":1000", "n", "integer_above_max_value")]
     [InlineData("\"seed\":\"x\"", "seed", "invalid_type")]
     [InlineData("\"stream\":\"yes\"", "stream", "invalid_type")]
-    [InlineData("\"stream_options\":{\"include_usage\":true}", "stream_options", "invalid_value")]
     [InlineData("\"stream\":true,\"stream_options\":3", "stream_options", "invalid_type")]
     [InlineData("\"stop\":7", "stop", "invalid_type")]
-    [InlineData("\"stop\":\"\"", "stop", "invalid_value")]
     [InlineData("\"stop\":[\"a\",5]", "stop[1]", "invalid_type")]
-    [InlineData("\"stop\":[\"a\",\"b\",\"c\",\"d\",\"e\"]", "stop", "array_above_max_length")]
-    [InlineData("\"top_logprobs\":3", "top_logprobs", "invalid_value")]
-    [InlineData("\"logprobs\":true,\"top_logprobs\":21", "top_logprobs", "integer_above_max_value")]
-    [InlineData("\"presence_penalty\":3", "presence_penalty", "decimal_above_max_value")]
-    [InlineData("\"repetition_penalty\":0", "repetition_penalty", "decimal_below_min_value")]
     [InlineData("\"logit_bias\":{\"x\":1}", "logit_bias", "invalid_value")]
-    [InlineData("\"logit_bias\":{\"5\":101}", "logit_bias.5", "decimal_above_max_value")]
     [InlineData("\"logit_bias\":{\"5000\":1}", "logit_bias", "invalid_value")]
     [InlineData("\"user\":5", "user", "invalid_type")]
-    [InlineData("\"functions\":[]", "functions", "unsupported_value")]
+    [InlineData("\"functions\":[{}]", "functions", "unsupported_value")]
     [InlineData("\"modalities\":[\"text\",\"audio\"]", "modalities", "unsupported_value")]
     [InlineData("\"mesh\":7", "mesh", "invalid_type")]
     [InlineData("\"mesh\":{\"k\":0}", "mesh.k", "integer_below_min_value")]
@@ -70,12 +55,8 @@ public sealed class ErrorTests
     [InlineData("""{"model":"mesh","messages":[]}""", "messages")]
     [InlineData("""{"model":"mesh","messages":"hi"}""", "messages")]
     [InlineData("""{"model":"mesh","messages":[3]}""", "messages[0]")]
-    [InlineData("""{"model":"mesh","messages":[{"content":"x"}]}""", "messages[0].role")]
-    [InlineData("""{"model":"mesh","messages":[{"role":"king","content":"x"}]}""", "messages[0].role")]
-    [InlineData("""{"model":"mesh","messages":[{"role":"user"}]}""", "messages[0].content")]
-    [InlineData("""{"model":"mesh","messages":[{"role":"user","content":null}]}""", "messages[0].content")]
+    [InlineData("""{"model":"mesh","messages":[{"role":7,"content":"x"}]}""", "messages[0].role")]
     [InlineData("""{"model":"mesh","messages":[{"role":"user","content":5}]}""", "messages[0].content")]
-    [InlineData("""{"model":"mesh","messages":[{"role":"user","content":[]}]}""", "messages[0].content")]
     [InlineData("""{"model":"mesh","messages":[{"role":"user","content":[{"type":"image_url","image_url":{}}]}]}""", "messages[0].content[0].type")]
     [InlineData("""{"model":"mesh","messages":[{"role":"user","content":[{"type":"text"}]}]}""", "messages[0].content[0].text")]
     [InlineData("""{"model":"mesh","messages":[{"role":"user","content":"\ud800"}]}""", "messages[0].content")]
@@ -108,6 +89,7 @@ public sealed class ErrorTests
     public async Task A_body_without_the_JSON_type_is_refused()
     {
         await using var router = await RouterHost.StartAsync();
+        router.Client.DefaultRequestHeaders.Add("Origin", router.Address.GetLeftPart(UriPartial.Authority));
         var error = await RouterHost.ErrorAsync(await router.Client.PostAsync(Chat, new StringContent("{}", Encoding.UTF8, "text/plain")), 415);
         Assert.Equal("unsupported_media_type", error.GetProperty("code").GetString());
     }
@@ -120,7 +102,7 @@ public sealed class ErrorTests
         Assert.Equal("body_too_large", error.GetProperty("code").GetString());
     }
 
-    [Theory, InlineData("gpt-4"), InlineData("../etc"), InlineData("ALPHA"), InlineData("")]
+    [Theory, InlineData("gpt-4"), InlineData("../etc"), InlineData("ALPHA")]
     public async Task An_unknown_model_is_not_found(string model)
     {
         await using var router = await RouterHost.StartAsync();

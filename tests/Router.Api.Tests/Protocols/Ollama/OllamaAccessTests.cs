@@ -29,6 +29,23 @@ public sealed class OllamaAccessTests
     }
 
     [Fact]
+    public async Task A_bad_name_is_a_400_for_a_pull_and_never_a_500()
+    {
+        await using var router = await RouterHost.StartAsync();
+        string[] names =
+        [
+            " ", "a b", "../a", "/a", "a/", "a:b:c", "a:", "\u00e9", @"a\u0000", "hf:", "hf:a", "hf.co/", "hf.co/a", "hf.co/a/..", "hf.co/a/b--c", "hf.co/-a/b", "hf.co/a/b c",
+            "hf.co/a/b:Q4 K", "hf.co/a/b/readme.md", "hf:a/b@", "hf:a/b/../c.gguf", "hf.co/a/%00", "hf.co/datasets/a/b", "hf.co/a/" + new string('b', 200),
+        ];
+        foreach (var name in names)
+        {
+            Assert.Contains("invalid model name", await router.Client.CurlAsync("pull", $"{{'model':'{name}'}}").RefusalAsync(400));
+            await router.Client.CurlAsync("show", $"{{'model':'{name}'}}").RefusalAsync(404);
+        }
+        Assert.Equal(3, router.Experts.List().Count);
+    }
+
+    [Fact]
     public async Task A_page_cannot_post_a_form()
     {
         await using var router = await RouterHost.StartAsync();

@@ -32,7 +32,7 @@ public sealed class OllamaAnswerTests(ThinkingModel thinking) : IClassFixture<Th
             $"{{{Hi},'stream':false,'logprobs':true,'top_logprobs':2,'options':{{'num_predict':2,'seed':7,'temperature':5,'num_ctx':1e9,'mirostat':2,'odd':[]}}}}");
         Assert.Equal(("length", "2"), (cut.Text("done_reason"), cut.Text("eval_count")));
         Assert.Equal([2, 2], cut.GetProperty("logprobs").EnumerateArray().Select(token => token.GetProperty("top_logprobs").GetArrayLength()));
-        Assert.Equal((7L, 2f, 40), (router.Loop.Requests[0].Sampling.Seed!.Value, router.Loop.Requests[0].Sampling.Temperature, router.Loop.Requests[0].Sampling.TopK));
+        Assert.Equal((7L, 5f, 40), (router.Loop.Requests[0].Sampling.Seed!.Value, router.Loop.Requests[0].Sampling.Temperature, router.Loop.Requests[0].Sampling.TopK));
         var stopped = await router.Client.OneAsync("chat", $"{{{Hi},'stream':false,'options':{{'num_predict':-1,'stop':['','a1','a2','a3','a4',',']}}}}");
         Assert.Equal(("Hello there", "stop"), (stopped.Text("message/content"), stopped.Text("done_reason")));
     }

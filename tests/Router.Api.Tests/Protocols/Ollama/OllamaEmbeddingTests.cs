@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Testing;
 
 namespace Router.Api.Tests.Protocols.Ollama;
 
@@ -11,6 +12,17 @@ public sealed class OllamaEmbeddingTests
         var text = string.Join(' ', Enumerable.Range(0, 600));
         Assert.Equal("512", (await router.Client.OneAsync("embed", $"{{'model':'alpha','input':'{text}'}}")).Text("prompt_eval_count"));
         Assert.Contains("exceeds the context length", await router.Client.CurlAsync("embed", $"{{'model':'alpha','input':'{text}','truncate':false}}").RefusalAsync(400));
+    }
+
+    [Theory]
+    [InlineData("/api/embeddings", "nomic", 2, true), InlineData("/api/embed", "nomic", 2, false), InlineData("/api/embeddings", "alpha", 2, false)]
+    [InlineData("/embedding", "alpha", -1, true), InlineData("/v1/embeddings", "nomic", 2, false)]
+    public async Task Vectors_are_raw_where_the_replaced_server_leaves_them_so(string path, string model, int norm, bool isRaw)
+    {
+        await using var router = await RouterHost.StartAsync();
+        router.Experts.PutEncoder("nomic", Checkout.Model("unix"), weights: new("1", 1, default, "nomic-bert", "") { HasRawEmbeddings = true });
+        await router.AskAsync(path, new { model, prompt = "a", input = "a", embd_normalize = norm });
+        Assert.Equal(isRaw, router.Experts.WasAskedRaw);
     }
 
     [Fact]

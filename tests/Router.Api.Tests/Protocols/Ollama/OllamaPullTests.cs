@@ -69,7 +69,8 @@ public sealed class OllamaPullTests : IAsyncLifetime
     public async Task A_pull_that_fails_or_is_cancelled_leaves_nothing()
     {
         Assert.Contains("failed to pull", (await _client.LinesAsync("pull", "{'model':'hf.co/ada/none'}"))[^1].Text("error"));
-        Assert.DoesNotContain(_folder.Path, await _client.CurlAsync("pull", "{'model':'hf:ada/junk','stream':false}").RefusalAsync(500));
+        Assert.DoesNotContain(_folder.Path, await _client.CurlAsync("pull", "{'model':'hf:ada/junk','stream':false}").RefusalAsync(400));
+        Assert.Contains("ada/none", await _client.CurlAsync("pull", "{'model':'hf.co/ada/none','stream':false}").RefusalAsync(400));
         Assert.Empty(_store.Stored.Specs);
         var rest = new TaskCompletionSource();
         (await PullHalfAsync(rest.Task)).Dispose();

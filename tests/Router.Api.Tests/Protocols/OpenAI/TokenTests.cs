@@ -15,6 +15,13 @@ public sealed class TokenTests
     }
 
     [Fact]
+    public async Task An_unknown_model_gets_the_text_of_the_default_tokenizer()
+    {
+        await using var router = await RouterHost.StartAsync();
+        Assert.Equal("Hi", (await router.AskAsync("/v1/detokenize", new { model = "gpt-4", tokens = FakeExperts.Tokenizer.Encode("Hi") })).GetProperty("text").GetString());
+    }
+
+    [Fact]
     public async Task A_conversation_counts_with_its_markup()
     {
         await using var router = await RouterHost.StartAsync();

@@ -12,7 +12,7 @@ public sealed class RequestFieldTests
     [InlineData("\"samplers\":[\"temperature\",\"top_k\"]", "samplers", null)]
     [InlineData("\"samplers\":[\"top_k\"],\"top_p\":0.5", "samplers", null)]
     [InlineData("\"options\":{\"mirostat\":2}", "options.mirostat", null)]
-    [InlineData("\"options\":{\"temperature\":7}", "options.temperature", null)]
+    [InlineData("\"options\":{\"temperature\":\"hot\"}", "options.temperature", null)]
     [InlineData("\"structured_outputs\":{\"regex\":\"a+\"}", "structured_outputs.regex", null)]
     [InlineData("\"format\":\"xml\"", "format", null)]
     [InlineData("\"guided_json\":\"{\"", "guided_json", null)]

@@ -1,0 +1,21 @@
+using Router.Api.Http.Json;
+
+namespace Router.Api.Http.Security;
+
+/// <summary>
+/// Ollama and llama-server read every body as JSON, and their examples use <c>curl -d</c>, which calls it a form. A page sends its origin, and must still name the
+/// type that needs a preflight.
+/// </summary>
+internal static class UntypedBodies
+{
+    private static readonly PathString[] Areas = ["/v1", "/api", .. RateLimits.LlamaPaths.Select(path => new PathString(path))];
+
+    /// <summary>Before the routing.</summary>
+    public static Task ReadAsJsonAsync(HttpContext context, RequestDelegate next)
+    {
+        var request = context.Request;
+        if (request.Headers.Origin.Count == 0 && Areas.Any(request.Path.StartsWithSegments))
+            request.ContentType = JsonResponse.ContentType;
+        return next(context);
+    }
+}

@@ -1,0 +1,28 @@
+using Mesh.Contracts.Requests;
+
+namespace Mesh.Chat.Turns;
+
+/// <summary>The role of a message. Ollama and llama-server take any word for it, and chat templates know four.</summary>
+public static class Roles
+{
+    public const string System = "system", User = "user", Assistant = "assistant", Tool = "tool";
+
+    /// <summary>The message is the reasoning of the assistant's next one.</summary>
+    public const string Thinking = "thinking";
+
+    private const int MaxLength = 256;
+
+    /// <summary>One of the constants. Null for a role that means none of them.</summary>
+    public static string? Of(in JsonFields message) => message.Text("role", MaxLength)?.ToLowerInvariant() switch
+    {
+        System or "developer" => System,
+        User or "human" or "" or null => User,
+        Assistant or "model" or "ai" or "bot" => Assistant,
+        Tool or "function" or "ipython" => Tool,
+        Thinking or "reasoning" => Thinking,
+        _ => null,
+    };
+
+    /// <summary>The model reads a message of an unknown role as the user's, behind the name of that role.</summary>
+    public static string Introduced(in JsonFields message, string text) => $"{message.Text("role")}: {text}";
+}
