@@ -17,7 +17,8 @@ public static class ChatMessages
     {
         var messages = body.Array("messages", MaxMessages, minimum: 1) ?? throw ApiErrors.Missing("messages");
         var question = Attachments.QuestionIn(body, messages);
-        var turns = ReadTurns(body, (message, role, i) => ReadContent(message, role, i == question));
+        var turns = ReadTurns(body, (message, role, i) =>
+            message.Has("role") || message.Has("content") ? ReadContent(message, role, i == question) : throw ApiErrors.Missing(message.Path("role")));
         if (turns.Count == 0)
             throw ApiErrors.Invalid("messages", "Invalid 'messages': there is only reasoning in them.");
         // Ollama's, Anthropic's and llama-server's older name for a first system message.

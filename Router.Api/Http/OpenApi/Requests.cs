@@ -174,7 +174,7 @@ public record CountTokensRequest
 
 public sealed record MessagesRequest : CountTokensRequest
 {
-    [JsonPropertyName("max_tokens"), Required, Description("-1 means until the context window is full.")] public int MaxTokens { get; init; }
+    [JsonPropertyName("max_tokens"), Description("-1 means until the context window is full.")] public int? MaxTokens { get; init; }
     [JsonPropertyName("stop_sequences"), MaxLength(1024)] public IReadOnlyList<string>? StopSequences { get; init; }
     [JsonPropertyName("stream")] public bool? Stream { get; init; }
     [JsonPropertyName("temperature"), DefaultValue(1d)] public double? Temperature { get; init; }

@@ -20,6 +20,7 @@ internal static class MessageRequest
         var settings = reader.ReadCommon(body);
         if (settings.Trace)
             throw ApiErrors.Unsupported("mesh.trace", "Unsupported value: 'mesh.trace' is for /v1/chat/completions and /v1/completions.");
+        _ = body.Object("metadata");
         var (turns, parts, end) = MessageTurns.Read(body);
         var grammar = ReadGrammar(body);
         if (grammar is not null && end == ChatEnd.Open)

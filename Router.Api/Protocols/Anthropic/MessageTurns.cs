@@ -27,7 +27,7 @@ internal static class MessageTurns
         foreach (var (index, element) in messages.EnumerateArray().Index())
         {
             var message = JsonFields.Of(element, $"messages[{index}]");
-            var role = Roles.Of(message) is (User or Assistant or System) and var known ? known : null;
+            var role = Roles.OfSpeaker(message);
             (var said, endsInCall) = ReadContent(message, role ?? User, index == question);
             if (role is null)
                 said = [.. said.Select(turn => turn.Role == User ? turn with { Content = Roles.Introduced(message, turn.Content) } : turn)];

@@ -23,6 +23,11 @@ public static class Roles
         _ => null,
     };
 
+    /// <summary>As <see cref="Of"/>, in an API that has other forms for reasoning and for the results of tools.</summary>
+    /// <exception cref="ApiException">Invalid: it is the role of one of those.</exception>
+    public static string? OfSpeaker(in JsonFields message) => Of(message) is not (Tool or Thinking) and var role ? role : throw ApiErrors.Invalid(message.Path("role"),
+        $"Invalid value for '{message.Path("role")}'. In this API, reasoning and the results of tools have types of their own, and no role.");
+
     /// <summary>The model reads a message of an unknown role as the user's, behind the name of that role.</summary>
     public static string Introduced(in JsonFields message, string text) => $"{message.Text("role")}: {text}";
 }

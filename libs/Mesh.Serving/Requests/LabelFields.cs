@@ -18,11 +18,11 @@ public sealed record LabelFields(Label Named = Label.Trusted, string? Purpose = 
         mesh.OneOf("label", ("trusted", Label.Trusted), ("derived", Label.Derived), ("external", Label.External)) ?? Label.Trusted,
         mesh.Text("purpose", MostPurpose), mesh.Text("override", MostOverride), mesh.Flag("labels"));
 
-    /// <summary>What a message or an item says of itself in a <c>mesh</c> of its own; at least external if it contains a document.</summary>
+    /// <summary>What a message or an item says of itself in a <c>mesh</c> of its own; at least external if it contains a document or its role is unknown.</summary>
     public static Label ReadOf(in JsonFields message)
     {
         var named = message.Object("mesh")?.OneOf(
             "label", ("trusted", Label.Trusted), ("derived", Label.Derived), ("external", Label.External), ("quarantined", Label.Quarantined)) ?? Label.Trusted;
-        return Attachments.HasDocument(message) ? named.Join(Label.External) : named;
+        return Attachments.HasDocument(message) || Roles.Of(message) is null ? named.Join(Label.External) : named;
     }
 }

@@ -72,7 +72,7 @@ internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role,
         switch (kind)
         {
             case ItemKind.Message:
-                var known = Roles.Of(item) is (Roles.User or Roles.Assistant or Roles.System) and var one ? one : null;
+                var known = Roles.OfSpeaker(item);
                 var role = known ?? Roles.User;
                 var place = role == "system" ? TextPlace.System : isQuestion && role == "user" ? TextPlace.Question : TextPlace.History;
                 var said = TextParts.Read(item, "content", !item.Has("content"), place, "input_text", "output_text", "text", "refusal");

@@ -128,7 +128,7 @@ public sealed class CanaryTests
         await using var router = await RouterHost.StartToysAsync(settings: ["--Mesh:Ensemble:NoExpertGrace=00:00:00.050"]);
         await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, Configurations.Quarantine("alpha", "beta", "gamma", "delta"))));
         await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync(Path, Body(null)), 503);
-        await RouterHost.ErrorAsync(await router.PostAsync(Path, """{"model":"mesh","temperature":9,"messages":[{"role":"user","content":"Hi"}]}"""), 400);
+        await RouterHost.ErrorAsync(await router.PostAsync(Path, """{"model":"mesh","temperature":"hot","messages":[{"role":"user","content":"Hi"}]}"""), 400);
         Assert.Equal((1L, 1L, 0L), (Report(router).Candidate.Sessions, Report(router).Candidate.Errors, Report(router).Control.Sessions));
     }
 

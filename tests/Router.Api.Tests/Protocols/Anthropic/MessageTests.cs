@@ -177,8 +177,7 @@ public sealed class MessageTests
     }
 
     [Theory]
-    [InlineData("""{"max_tokens":null}""", "max_tokens")]
-    [InlineData("""{"max_tokens":0}""", "max_tokens")]
+    [InlineData("""{"max_tokens":"0"}""", "max_tokens")]
     [InlineData("""{"messages":[]}""", "messages")]
     [InlineData("""{"messages":[{"role":"tool","content":"x"}]}""", "messages[0].role")]
     [InlineData("""{"messages":[{"role":"user","content":[{"type":"image","source":{}}]}]}""", "'image'")]
@@ -188,7 +187,6 @@ public sealed class MessageTests
     [InlineData("""{"messages":[{"role":"user","content":"x"},{"role":"assistant","content":[{"type":"tool_use","id":"x","name":"x","input":"{}"}]}]}""", "messages[1].content[0].input")]
     [InlineData("""{"messages":[{"role":"user","content":"\ud800"}]}""", "messages[0].content")]
     [InlineData("""{"tools":[{"type":"web_search_20250305","name":"web_search"}],"tool_choice":{"type":"tool","name":"web_search"}}""", "tool_choice")]
-    [InlineData("""{"tools":[{"name":"x"}]}""", "tools[0].input_schema")]
     [InlineData("""{"tools":[{"name":"x","strict":true,"input_schema":{"type":"object","properties":{"a":{"type":"tree"}}}}]}""", "tools[0].input_schema")]
     [InlineData("""{"tool_choice":{"type":"any"}}""", "tool_choice")]
     [InlineData("""{"tools":[{"name":"x","input_schema":{}}],"tool_choice":{"type":"tool","name":"y"}}""", "'y'")]

@@ -70,11 +70,11 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
     }
 
     [Fact]
-    public void A_label_stays_with_its_message_behind_one_of_reasoning()
+    public void A_label_stays_with_its_message_behind_one_of_reasoning_and_an_unknown_role_is_external()
     {
         var body = Body("'messages':[{'role':'user','content':'a','mesh':{'label':'external'}},{'role':'thinking','content':'b','mesh':{'label':'derived'}},"
-            + "{'role':'assistant','content':'c'},{'role':'user','content':'d'}]");
-        Assert.Equal([Label.External, Label.Derived, Label.Trusted], RequestPart.Read(body, ChatMessages.Read(body)).Select(part => part.Named));
+            + "{'role':'assistant','content':'c'},{'role':'user','content':'d'},{'role':'document','content':'e'}]");
+        Assert.Equal([Label.External, Label.Derived, Label.Trusted, Label.External], RequestPart.Read(body, ChatMessages.Read(body)).Select(part => part.Named));
     }
 
     [Fact]
