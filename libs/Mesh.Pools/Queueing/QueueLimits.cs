@@ -16,7 +16,7 @@ public sealed record QueueLimits(int MaxConcurrent, int MaxQueued, TimeSpan Queu
     private const int WritersAsOne = 8;
 
     /// <summary>With the defaults, those that run and those that wait then stay below the 4,096 connections that a router takes.</summary>
-    private const int MaxFactor = 64, MaxQueuedFactor = 4;
+    private const int MaxFactor = 64, MaxGrownQueue = 2048;
 
     /// <summary><see cref="MaxConcurrent"/> is for one replica, and grows with more.</summary>
     public bool ConcurrentGrows { get; init; }
@@ -31,6 +31,6 @@ public sealed record QueueLimits(int MaxConcurrent, int MaxQueued, TimeSpan Queu
         foreach (var expert in peers.Experts)
             (replicas, writers) = (Math.Max(replicas, expert.Count(peer => !peer.OnlyByName)), writers + expert.Count(peer => peer is { Writes: true, OnlyByName: false }));
         var factor = Math.Min(Math.Max(replicas, writers / WritersAsOne), MaxFactor);
-        return this with { MaxConcurrent = MaxConcurrent * factor, MaxQueued = MaxQueued * (QueuedGrows ? Math.Min(factor, MaxQueuedFactor) : 1) };
+        return this with { MaxConcurrent = MaxConcurrent * factor, MaxQueued = QueuedGrows ? Math.Min(MaxQueued * factor, MaxGrownQueue) : MaxQueued };
     }
 }

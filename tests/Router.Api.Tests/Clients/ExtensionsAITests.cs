@@ -77,11 +77,10 @@ public sealed class ExtensionsAITests(ExtensionsAITests.Mesh mesh) : IClassFixtu
     [InlineData("chat"), InlineData("responses")]
     public async Task It_says_what_was_wrong(string api)
     {
-        var options = Greedy();
-        options.TopP = 7;
-        var error = await Assert.ThrowsAsync<ClientResultException>(() => mesh.Client(api).GetResponseAsync(Question, options));
+        var tooLong = string.Join(' ', Enumerable.Repeat("word", 2000));
+        var error = await Assert.ThrowsAsync<ClientResultException>(() => mesh.Client(api).GetResponseAsync(tooLong, Greedy()));
         Assert.Equal(400, error.Status);
-        Assert.Contains("top_p", error.Message);
+        Assert.Contains("context length", error.Message);
     }
 
     [Fact]

@@ -66,11 +66,11 @@ const checksOf = (name, model) => ({
     assert.deepEqual(last, { sum, sure });
   },
   async [`${name} errors`]() {
-    const error = await failure(generateText({ model, ...question, topP: 7 }));
+    const error = await failure(generateText({ model, ...question, prompt: "word ".repeat(2000) }));
     assert.ok(APICallError.isInstance(error), String(error));
     assert.equal(error.statusCode, 400);
-    assert.match(error.message, /top_p/);
-    assert.equal(JSON.parse(error.responseBody).error.param, "top_p");
+    assert.match(error.message, /context length/);
+    assert.equal(JSON.parse(error.responseBody).error.code, "context_length_exceeded");
     assert.equal(error.isRetryable, false);
   },
   async [`${name} abort`]() {

@@ -55,7 +55,7 @@ await run({
     }
   },
   async errors() {
-    const error = await failure(new ChatOpenAI({ ...server, topP: 7 }).invoke(question));
+    const error = await failure(new ChatOpenAI({ ...server, topP: "high" }).invoke(question));
     assert.equal(error.status, 400);
     assert.equal(error.param, "top_p");
     const unknown = await failure(new ChatOpenAI({ ...server, model: "gpt-4" }).invoke(question));

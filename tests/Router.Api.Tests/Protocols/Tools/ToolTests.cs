@@ -24,7 +24,11 @@ public sealed class ToolTests
 
     private static object Ask(object? choice = null, bool stream = false) => new
     {
-        model = "mesh", messages = new[] { new { role = "user", content = "How is the weather in Köln?" } }, tools = Weather, tool_choice = choice ?? "auto", stream,
+        model = "mesh",
+        messages = new[] { new { role = "user", content = "How is the weather in Köln?" } },
+        tools = Weather,
+        tool_choice = choice ?? "auto",
+        stream,
     };
 
     [Theory, InlineData("required"), InlineData("auto")]
@@ -124,7 +128,8 @@ public sealed class ToolTests
         await using var router = await RouterHost.StartAsync();
         await router.AskAsync(Path, new
         {
-            model = "mesh", tools = Weather,
+            model = "mesh",
+            tools = Weather,
             messages = new object[]
             {
                 new { role = "user", content = "Weather?" },

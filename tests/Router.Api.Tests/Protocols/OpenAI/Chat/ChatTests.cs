@@ -72,7 +72,10 @@ public sealed class ChatTests
         await using var router = await RouterHost.StartAsync();
         var events = await router.StreamAsync(Path, new
         {
-            model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, stream = true, stream_options = new { include_usage = true },
+            model = "mesh",
+            messages = new[] { new { role = "user", content = "Hi" } },
+            stream = true,
+            stream_options = new { include_usage = true },
         });
         var chunks = events[..^1].Select(e => JsonDocument.Parse(e).RootElement).ToArray();
         Assert.All(chunks[..^1], c => Assert.Equal(JsonValueKind.Null, c.GetProperty("usage").ValueKind));
@@ -195,9 +198,20 @@ public sealed class ChatTests
         await using var router = await RouterHost.StartAsync();
         await router.AskAsync(Path, new
         {
-            model = "beta", messages = new[] { new { role = "user", content = "Hi" } },
-            presence_penalty = 0.5, frequency_penalty = -0.5, repetition_penalty = 1.1, logit_bias = new Dictionary<string, double> { ["7"] = -100 },
-            temperature = 0.5, top_p = 0.9, top_k = 40, min_p = 0.05, seed = 1234567890123L, max_tokens = 7, user = "someone", made_up_field = new { x = 1 },
+            model = "beta",
+            messages = new[] { new { role = "user", content = "Hi" } },
+            presence_penalty = 0.5,
+            frequency_penalty = -0.5,
+            repetition_penalty = 1.1,
+            logit_bias = new Dictionary<string, double> { ["7"] = -100 },
+            temperature = 0.5,
+            top_p = 0.9,
+            top_k = 40,
+            min_p = 0.05,
+            seed = 1234567890123L,
+            max_tokens = 7,
+            user = "someone",
+            made_up_field = new { x = 1 },
             mesh = new { k = 2, gate = "uniform", mix = "geometric", trace = true },
         });
         var request = router.Loop.Requests.Single();

@@ -114,7 +114,9 @@ public sealed class ResponseTests
         await using var router = await RouterHost.StartRealAsync(["generalist"]);
         var response = await router.AskAsync(Path, new
         {
-            model = "mesh", input = "Say yes or no.", max_output_tokens = 60,
+            model = "mesh",
+            input = "Say yes or no.",
+            max_output_tokens = 60,
             text = new { format = new { type = "json_schema", name = "answer", strict = true, schema = new { type = "object", properties = new { sure = new { type = "boolean" } }, required = new[] { "sure" }, additionalProperties = false } } },
         });
         var text = response.GetProperty("output")[0].GetProperty("content")[0].GetProperty("text").GetString()!;
