@@ -1,5 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Hub;
+using Mesh.Hub.Names;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -88,11 +90,16 @@ internal static class ExpertEndpoints
 
     private static string ModelOf(string given)
     {
+        if (string.IsNullOrWhiteSpace(given) || given.Any(char.IsControl))
+            throw ApiErrors.Invalid("model_path", "Invalid 'model_path': it is blank or has a control character.");
         try
         {
-            return HubAddress.ToName(given, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable));
+            var path = HubAddress.ToName(given, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable));
+            if (ModelName.IsOfHub(path))
+                _ = HubName.Parse(path);
+            return path;
         }
-        catch (CatalogException fault)
+        catch (Exception fault) when (fault is CatalogException or HubException)
         {
             throw ApiErrors.Invalid("model_path", $"Invalid 'model_path': {fault.Message}");
         }

@@ -45,6 +45,14 @@ public sealed class OllamaAccessTests
         Assert.Equal(3, router.Experts.List().Count);
     }
 
+    [Theory, InlineData(""), InlineData(@"a\u0000b"), InlineData("hf:"), InlineData("hf:a/b c"), InlineData("hf.co/a/..")]
+    public async Task A_bad_name_registers_no_expert_either(string name)
+    {
+        await using var router = await RouterHost.StartAsync();
+        var error = await RouterHost.ErrorAsync(await router.PostAsync("/mesh/experts", $$"""{"id":"new","model_path":"{{name}}"}"""), 400);
+        Assert.Equal("model_path", error.GetProperty("param").GetString());
+    }
+
     [Fact]
     public async Task A_page_cannot_post_a_form()
     {
