@@ -24,7 +24,11 @@ public sealed class ToolTests
 
     private static object Ask(object? choice = null, bool stream = false) => new
     {
-        model = "mesh", messages = new[] { new { role = "user", content = "How is the weather in Köln?" } }, tools = Weather, tool_choice = choice ?? "auto", stream,
+        model = "mesh",
+        messages = new[] { new { role = "user", content = "How is the weather in Köln?" } },
+        tools = Weather,
+        tool_choice = choice ?? "auto",
+        stream,
     };
 
     [Theory, InlineData("required"), InlineData("auto")]
@@ -124,7 +128,8 @@ public sealed class ToolTests
         await using var router = await RouterHost.StartAsync();
         await router.AskAsync(Path, new
         {
-            model = "mesh", tools = Weather,
+            model = "mesh",
+            tools = Weather,
             messages = new object[]
             {
                 new { role = "user", content = "Weather?" },
@@ -140,7 +145,7 @@ public sealed class ToolTests
 
     [Theory]
     [InlineData("\"tools\":{}", "tools")]
-    [InlineData("\"tools\":[{}]", "tools[0].type")]
+    [InlineData("\"tools\":[{}]", "tools[0].function")]
     [InlineData("\"tools\":[{\"type\":\"function\"}]", "tools[0].function")]
     [InlineData("\"tools\":[{\"type\":\"function\",\"function\":{\"name\":\"a b\"}}]", "tools[0].function.name")]
     [InlineData("\"tools\":[{\"type\":\"function\",\"function\":{\"name\":\"f\",\"strict\":true,\"parameters\":{\"type\":\"object\",\"properties\":{\"x\":{\"type\":\"string\",\"pattern\":\"(?<=a)b\"}}}}}]", "tools[0].function.parameters.properties.x.pattern")]

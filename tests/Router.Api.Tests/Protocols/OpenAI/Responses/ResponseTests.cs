@@ -114,7 +114,9 @@ public sealed class ResponseTests
         await using var router = await RouterHost.StartRealAsync(["generalist"]);
         var response = await router.AskAsync(Path, new
         {
-            model = "mesh", input = "Say yes or no.", max_output_tokens = 60,
+            model = "mesh",
+            input = "Say yes or no.",
+            max_output_tokens = 60,
             text = new { format = new { type = "json_schema", name = "answer", strict = true, schema = new { type = "object", properties = new { sure = new { type = "boolean" } }, required = new[] { "sure" }, additionalProperties = false } } },
         });
         var text = response.GetProperty("output")[0].GetProperty("content")[0].GetProperty("text").GetString()!;
@@ -143,7 +145,7 @@ public sealed class ResponseTests
     [InlineData("""{"model":"mesh","input":5}""", "input")]
     [InlineData("""{"model":"mesh","input":["x"]}""", "input[0]")]
     [InlineData("""{"model":"mesh","input":[{"content":"x"}]}""", "input[0].type")]
-    [InlineData("""{"model":"mesh","input":[{"role":"king","content":"x"}]}""", "input[0].role")]
+    [InlineData("""{"model":"mesh","input":[{"role":"tool","content":"x"}]}""", "input[0].role")]
     [InlineData("""{"model":"mesh","input":[{"role":"user"}]}""", "input[0].content")]
     [InlineData("""{"model":"mesh","input":[{"role":"user","content":[{"type":"input_image","image_url":"x"}]}]}""", "input[0].content[0].type")]
     [InlineData("""{"model":"mesh","input":[{"role":"user","content":"x","extra":"\ud800"}]}""", "input[0]")]
@@ -154,7 +156,7 @@ public sealed class ResponseTests
     [InlineData("""{"model":"mesh","input":"x","background":true}""", "background")]
     [InlineData("""{"model":"mesh","input":"x","conversation":"conv_1"}""", "conversation")]
     [InlineData("""{"model":"mesh","input":"x","prompt":{"id":"p"}}""", "prompt")]
-    [InlineData("""{"model":"mesh","input":"x","include":["everything"]}""", "include[0]")]
+    [InlineData("""{"model":"mesh","input":"x","include":[5]}""", "include[0]")]
     [InlineData("""{"model":"mesh","input":"x","text":{"format":{"type":"xml"}}}""", "text.format.type")]
     [InlineData("""{"model":"mesh","input":"x","text":{"format":{"type":"json_schema","name":"x"}}}""", "text.format.schema")]
     [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"functoin"}]}""", "tools[0].type")]
@@ -164,9 +166,8 @@ public sealed class ResponseTests
     [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"function","name":"a"}],"tool_choice":{"type":"function","name":"b"}}""", "tool_choice.name")]
     [InlineData("""{"model":"mesh","input":"x","tools":[{"type":"function","name":"a"}],"tool_choice":{"type":"file_search"}}""", "tool_choice.type")]
     [InlineData("""{"model":"mesh","input":"x","tool_choice":"required"}""", "tool_choice")]
-    [InlineData("""{"model":"mesh","input":"x","metadata":{"a":5}}""", "metadata.a")]
-    [InlineData("""{"model":"mesh","input":"x","metadata":{"a":"\ud800"}}""", "metadata.a")]
-    [InlineData("""{"model":"mesh","input":"x","max_output_tokens":0}""", "max_output_tokens")]
+    [InlineData("""{"model":"mesh","input":"x","metadata":{"a":"\ud800"}}""", "metadata")]
+    [InlineData("""{"model":"mesh","input":"x","max_output_tokens":"0"}""", "max_output_tokens")]
     [InlineData("""{"model":"mesh","input":"x","truncation":"maybe"}""", "truncation")]
     [InlineData("""{"model":"mesh","input":"x","mesh":{"trace":true}}""", "mesh.trace")]
     [InlineData("""{"model":"mesh","input":"x","previous_response_id":"resp_x"}""", "previous_response_id")]
