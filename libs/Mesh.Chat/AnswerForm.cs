@@ -14,6 +14,9 @@ namespace Mesh.Chat;
 /// <param name="Template">What the request hands to the model's chat template.</param>
 public readonly record struct AnswerForm(Rule? Grammar = null, ToolSet? Tools = null, JsonObject? Template = null)
 {
+    /// <summary>Most tokens of reasoning; null: no limit.</summary>
+    public int? ThoughtBudget { get; init; }
+
     private bool IsFree => Grammar is null && Tools?.IsForced != true;
 
     /// <summary>An answer that must have a form has it from its first token on, unless the request asks for reasoning.</summary>
@@ -24,8 +27,18 @@ public readonly record struct AnswerForm(Rule? Grammar = null, ToolSet? Tools = 
     /// <param name="maxTokens">The answer ends within so many.</param>
     public ITokenConstraint? Constrain(ITokenizer tokenizer, ThoughtStart? thoughts, int maxTokens)
     {
-        if (!IsFree && thoughts is not null)
-            return new ThoughtBeforeForm(tokenizer, thoughts, BehindThought(tokenizer), maxTokens);
+        if (thoughts is null)
+            return ConstrainAnswer(tokenizer, null, maxTokens);
+        if (IsFree)
+            return ThoughtBudget is { } budget && budget < maxTokens
+                ? new ThoughtLimit(tokenizer, thoughts, budget, ConstrainAnswer(tokenizer, thoughts, maxTokens))
+                : ConstrainAnswer(tokenizer, thoughts, maxTokens);
+        var form = new ThoughtBeforeForm(tokenizer, thoughts, BehindThought(tokenizer), maxTokens);
+        return new ThoughtLimit(tokenizer, thoughts, Math.Min(form.Budget, ThoughtBudget ?? maxTokens), form);
+    }
+
+    private ITokenConstraint? ConstrainAnswer(ITokenizer tokenizer, ThoughtStart? thoughts, int maxTokens)
+    {
         if (Tools is not { } tools)
             return Grammar is { } grammar ? new JsonTokenConstraint(tokenizer, grammar, maxTokens) : null;
         var markup = CallMarkup.Of(tokenizer);

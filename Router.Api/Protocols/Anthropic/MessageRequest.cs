@@ -29,19 +29,15 @@ internal static class MessageRequest
         {
             MaxTokens = reader.ReadMaxTokens(body, "max_tokens"),
             Stops = SettingsReader.ReadStops(body, "stop_sequences"),
-            Form = new(grammar, MessageTools.Read(body), ReadThinking(body)),
+            Form = new(grammar, MessageTools.Read(body), ReadThinking(body)) { ThoughtBudget = ThoughtLimit.Read(body) },
         };
         return new("msg_", new AnswerInput.Chat("messages", turns, end), settings) { Parts = parts };
     }
 
-    /// <summary>Whether to think goes to the chat template. For how long is the model's own affair: the budget is only checked.</summary>
     private static JsonObject ReadThinking(in JsonFields body)
     {
         if (body.Object("thinking") is { } thinking)
-        {
             _ = thinking.Name("type", "enabled", "disabled", "adaptive", "between_tools") ?? throw ApiErrors.Missing("thinking.type");
-            _ = thinking.Integer("budget_tokens", -1, int.MaxValue);
-        }
         return TemplateVariables.Read(body);
     }
 

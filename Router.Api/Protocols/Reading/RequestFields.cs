@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Globalization;
 using System.Text.Json;
+using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Requests;
 
 namespace Router.Api.Protocols.Reading;
@@ -27,6 +28,7 @@ internal static class RequestFields
         "modalities", "audio", "add_generation_prompt", "continue_final_message", "enable_thinking", "reasoning_effort", "chat_template_kwargs",
         "typical_p", "typ_p", "typical", "top_a", "n_cmpl", "max_new_tokens", "min_new_tokens", "num_predict", "options", "stop_token_ids",
         "include_stop_str_in_output", "skip_special_tokens", "format", "guided_json", "guided_choice", "guided_grammar", "ebnf", "structured_outputs",
+        .. ThoughtLimit.Fields,
     ];
 
     /// <summary>They describe the request, say how it is worked on, or ask for more beside the answer.</summary>
@@ -50,17 +52,18 @@ internal static class RequestFields
         ("mirostat", ["0"]), ("top_n_sigma", ["-1", "0"]), ("xtc_probability", ["0"]), ("dry_multiplier", ["0"]), ("dynatemp_range", ["0"]),
         ("adaptive_target", ["-1"]), ("samplers", []), ("min_keep", ["0", "1"]), ("n_indent", ["0"]), ("t_max_predict_ms", ["0", "-1"]), ("lora", []),
         ("post_sampling_probs", ["false"]), ("chat_template", []), ("grammar_lazy", ["false"]), ("input_prefix", []), ("input_suffix", []),
-        ("input_extra", []), ("image_data", []), ("reasoning_budget", ["-1"]), ("reasoning_budget_tokens", ["-1"]), ("thinking_budget_tokens", ["-1"]),
+        ("input_extra", []), ("image_data", []),
         // vLLM
         ("use_beam_search", ["false"]), ("allowed_token_ids", []), ("bad_words", []), ("guided_regex", []), ("structural_tag", []), ("prompt_logprobs", []),
-        ("truncate_prompt_tokens", []), ("return_tokens_as_token_ids", ["false"]), ("logits_processors", []), ("documents", []), ("thinking_token_budget", ["-1"]),
+        ("truncate_prompt_tokens", []), ("return_tokens_as_token_ids", ["false"]), ("logits_processors", []), ("documents", []),
         // Ollama and others
         ("template", []), ("regex", []), ("plugins", []),
     ];
 
     private static readonly (string Name, string[] Off)[] MissingInChat =
         [("best_of", ["1"]), ("echo", ["false"]), ("suffix", []), ("add_special_tokens", ["false"]), ("raw", ["false"])];
-    private static readonly (string Name, string[] Off)[] MissingInText = [("tools", []), ("add_special_tokens", ["true"]), ("system", []), ("system_prompt", [])];
+    private static readonly (string Name, string[] Off)[] MissingInText =
+        [("tools", []), ("add_special_tokens", ["true"]), ("system", []), ("system_prompt", []), .. ThoughtLimit.Fields.Select(name => (name, new[] { "-1" }))];
 
     /// <summary>llama-server's default order of samplers, each with its letter and the field that sets it.</summary>
     private static readonly (string Name, char Letter, string Field)[] Samplers =

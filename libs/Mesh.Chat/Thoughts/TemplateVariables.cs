@@ -56,7 +56,8 @@ public static class TemplateVariables
     private static bool? FlagIn(in JsonFields body, string name) =>
         body.TryGet(name, out var value) && value.ValueKind is JsonValueKind.True or JsonValueKind.False ? value.GetBoolean() : null;
 
-    private static JsonFields? ObjectIn(in JsonFields body, string name) => body.TryGet(name, out var value) && value.ValueKind == JsonValueKind.Object ? body.Object(name) : null;
+    internal static JsonFields? ObjectIn(in JsonFields body, string name) =>
+        body.TryGet(name, out var value) && value.ValueKind == JsonValueKind.Object ? body.Object(name) : null;
 
     private static JsonObject WithEffort(JsonObject variables, in JsonFields fields, string name)
     {

@@ -7,10 +7,7 @@ using Mesh.Templates;
 
 namespace Mesh.Chat.Thoughts;
 
-/// <summary>
-/// Lets a model reason before an answer that has a grammar from its first token on. The model may also answer at once.
-/// The reasoning is closed while there are still tokens for the answer, so the answer is whole, as it is without reasoning.
-/// </summary>
+/// <summary>Lets a model reason before an answer that has a grammar from its first token on. The model may also answer at once.</summary>
 internal sealed class ThoughtBeforeForm : ITokenConstraint
 {
     /// <summary>The answer keeps half of the tokens up to this many, and a quarter of more.</summary>
@@ -23,7 +20,6 @@ internal sealed class ThoughtBeforeForm : ITokenConstraint
     private readonly TokenSpelling _spelling;
     private readonly Rule _form;
     private readonly byte[] _closing;
-    private readonly int _reserve;
 
     /// <summary>The end of the reasoning so far, in which the closing mark may have begun, and room for one more token.</summary>
     private byte[] _tail = new byte[256];
@@ -41,20 +37,23 @@ internal sealed class ThoughtBeforeForm : ITokenConstraint
     public ThoughtBeforeForm(ITokenizer tokenizer, ThoughtStart start, Rule form, int maxTokens)
     {
         (_tokenizer, _spelling, _form, _closing, _left) = (tokenizer, TokenSpelling.Of(tokenizer), form, start.Marks.Closing, maxTokens);
-        _reserve = Math.Max(Math.Max(Math.Min(maxTokens / 2, UsualAnswer), maxTokens / 4), form.MinBytes + _closing.Length + MaxBlanks + 2);
+        Budget = maxTokens - Math.Max(Math.Max(Math.Min(maxTokens / 2, UsualAnswer), maxTokens / 4), form.MinBytes + _closing.Length + MaxBlanks + 2);
         var opening = _spelling.Spell(tokenizer.Thoughts!.Opening);
         if (start.IsOpen)
-            Enter();
+            _isInside = true;
         else
-            (_answer, _mark, _toOpen) = (Hold(form), maxTokens - opening.Length > _reserve ? Mark(opening) : null, opening.Length);
+            (_answer, _mark, _toOpen) = (Hold(form), opening.Length < Budget ? Mark(opening) : null, opening.Length);
     }
+
+    /// <summary>With more tokens of reasoning, the answer might not be whole. A <see cref="ThoughtLimit"/> must see to that.</summary>
+    public int Budget { get; }
 
     public bool Allows(int token)
     {
         if (!_isInside)
             return _answer?.Allows(token) == true || IsBlank(token) || Continues(token);
         // What a token has behind the closing mark would pass the grammar by.
-        return _mark is not null ? Continues(token) : !_tokenizer.EndTokens.Contains(token) && !(Closes(token, out var rest) && !rest.Trim(MarkTokens.WhiteSpace).IsEmpty);
+        return !_tokenizer.EndTokens.Contains(token) && !(Closes(token, out var rest) && !rest.Trim(MarkTokens.WhiteSpace).IsEmpty);
     }
 
     public ReadOnlySpan<int> Propose() => (_answer ?? _mark ?? Mark(_closing)).Propose();
@@ -81,26 +80,20 @@ internal sealed class ThoughtBeforeForm : ITokenConstraint
         _mark?.Accept(token);
         _answer?.Accept(token);
         if (_mark is not null && (_toOpen -= _spelling.Spell(token).Length) == 0)
-            Enter();
+            (_isInside, _answer, _mark) = (true, null, null);
     }
 
     private void AcceptInside(int token)
     {
         if (Closes(token, out _))
         {
-            (_isInside, _mark, _answer, _blanks) = (false, null, Hold(_form), MaxBlanks);
+            (_isInside, _answer, _blanks) = (false, Hold(_form), MaxBlanks);
             return;
         }
         var length = _tailLength + _spelling.Spell(token).Length;
         _tailLength = Math.Min(length, _closing.Length - 1);
         _tail.AsSpan(length - _tailLength, _tailLength).CopyTo(_tail);
-        if (_mark is not null)
-            _mark.Accept(token);
-        else
-            Enter();
     }
-
-    private void Enter() => (_isInside, _answer, _mark) = (true, null, _left <= _reserve ? Mark(_closing) : null);
 
     /// <summary>Leaves the token's bytes behind the tail.</summary>
     private bool Closes(int token, out ReadOnlySpan<byte> rest)

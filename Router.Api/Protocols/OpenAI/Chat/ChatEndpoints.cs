@@ -28,7 +28,7 @@ internal static class ChatEndpoints
         var settings = reader.Read(body) with
         {
             LogProbabilities = ReadLogProbabilities(body),
-            Form = new(ResponseFormat.Read(body), ToolSet.Read(body), TemplateVariables.Read(body)),
+            Form = new(ResponseFormat.Read(body), ToolSet.Read(body), TemplateVariables.Read(body)) { ThoughtBudget = ThoughtLimit.Read(body) },
         };
         if (end == ChatEnd.Open && settings.Form.Grammar is not null)
             throw ApiErrors.Invalid("continue_final_message",

@@ -51,7 +51,10 @@ internal sealed record ResponseRequest
                 MaxTokens = reader.ReadMaxTokens(body, "max_output_tokens"),
                 LogProbabilities = IncludesLogProbabilities(body) || top > 0 ? top ?? 0 : null,
                 Stops = SettingsReader.ReadStops(body, "stop"),
-                Form = new((text is { } asked ? ReadGrammar(asked) : null) ?? ResponseFormat.Read(body), ResponseTools.Read(body), TemplateVariables.Read(body)),
+                Form = new((text is { } asked ? ReadGrammar(asked) : null) ?? ResponseFormat.Read(body), ResponseTools.Read(body), TemplateVariables.Read(body))
+                {
+                    ThoughtBudget = ThoughtLimit.Read(body),
+                },
             },
             Input = ReadInput(body, mayBeMissing: previous is not null),
             Instructions = body.Text("instructions"),

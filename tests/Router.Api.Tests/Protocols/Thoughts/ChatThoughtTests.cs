@@ -93,6 +93,25 @@ public sealed class ChatThoughtTests(ThinkingModel model) : IClassFixture<Thinki
     }
 
     [Theory]
+    [InlineData("""{"thinking":{"type":"enabled","budget_tokens":12}}""")]
+    [InlineData("""{"reasoning_budget_tokens":12}""")]
+    [InlineData("""{"reasoning":{"max_tokens":12},"tools":[{"type":"function","function":{"name":"look"}}]}""")]
+    public async Task Reasoning_is_closed_at_its_budget_and_the_answer_is_free(string fields)
+    {
+        await using var router = await model.StartAsync("Yes.");
+        (await router.PostAsync(Path, Ask(fields).ToJsonString())).EnsureSuccessStatusCode();
+        var (constraint, tokenizer, written) = (router.Loop.Requests[0].Constraint!, FakeExperts.Tokenizer, new List<int>());
+        var wanted = tokenizer.Encode("<think>" + string.Concat(Enumerable.Repeat(" the", 20)));
+        while (!tokenizer.Decode([.. written]).EndsWith("</think>", StringComparison.Ordinal))
+        {
+            written.Add(constraint.Allows(wanted[^1]) ? wanted[written.Count] : constraint.Propose()[0]);
+            constraint.Accept(written[^1]);
+        }
+        Assert.Equal(tokenizer.Decode(wanted[..12]) + "</think>", tokenizer.Decode([.. written]));
+        Assert.True(constraint.Allows(wanted[^1]));
+    }
+
+    [Theory]
     [InlineData("""{"response_format":{"type":"json_object"}}""", "assistant:\n<think></think>")]
     [InlineData("""{"response_format":{"type":"json_object"},"enable_thinking":true}""", "assistant:\n")]
     [InlineData("""{"response_format":{"type":"json_object"},"reasoning_effort":"low"}""", "assistant (low):\n")]
