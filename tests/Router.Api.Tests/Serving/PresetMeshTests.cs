@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Testing;
 
 namespace Router.Api.Tests.Serving;
 
@@ -50,6 +51,13 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
     [InlineData("How many of these are about maths? What is 7 + 8? What is the capital of Mali?")]
     public async Task Questions_that_are_the_material_of_a_task_stay_with_it(string message) =>
         Assert.Equal([(message, "base")], (await mesh.ReadAsync(message)).Select(part => (part.Text, part.Scores.Leader)));
+
+    [SkippableFact, Trait("Tier", "Full")]
+    public async Task No_message_of_the_benchmark_s_material_is_cut()
+    {
+        foreach (var line in File.ReadLines(Path.Combine(Checkout.Root, "bench", "answers", "material.txt")))
+            Assert.Single(await mesh.ReadAsync(line.Replace("\\n", "\n")));
+    }
 
     [SkippableFact]
     public async Task The_marks_of_a_list_are_no_part_of_its_questions() =>
