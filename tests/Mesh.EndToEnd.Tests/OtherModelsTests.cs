@@ -60,7 +60,7 @@ public sealed class OtherModelsTests(SmolMesh mesh) : IClassFixture<SmolMesh>
     public async Task A_model_that_is_added_completed_replaced_by_another_family_and_removed_needs_no_restart()
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
-        var (catalogue, whole) = (SmolMesh.Catalogue.Value, await File.ReadAllBytesAsync(Checkout.Model("arithmetic")));
+        var (catalogue, whole) = (SmolMesh.Catalogue.Value, await File.ReadAllBytesAsync(Path.Combine(Checkout.Root, "models", "arithmetic.gguf")));
         var (before, file) = (await File.ReadAllTextAsync(catalogue), Path.Combine(Path.GetDirectoryName(catalogue)!, "today.gguf"));
         await File.WriteAllBytesAsync(file, whole[..(whole.Length / 2)]);
         await File.WriteAllTextAsync(catalogue, before.Replace("}]", """},{"path":"today.gguf"}]""", StringComparison.Ordinal));
