@@ -4,7 +4,8 @@ namespace AppHost;
 
 internal static class Help
 {
-    private static readonly string Command = Installation.Folder is null ? "dotnet run --project AppHost [-- [models] [settings] [--verbose]]" : "mesh up [models] [settings] [--verbose]";
+    private static readonly string Command =
+        Installation.Folder is null ? "dotnet run --project AppHost [-- [models] [settings] [--verbose]]" : "mesh up [models] [settings] [--verbose]";
     private static readonly string Keys = Installation.Folder is { } folder ? $"dotnet {Path.Combine(folder, "Router.Api.dll")} keys" : "dotnet run --project Router.Api -- keys";
 
     public static string Text { get; } = $"""

@@ -15,7 +15,7 @@ internal static partial class Arguments
         using var page = new StreamReader(typeof(Arguments).Assembly.GetManifestResourceStream("settings.md")!);
         var (names, prefix) = (new List<string>(), "");
         while (page.ReadLine() is { } line)
-            foreach (var name in Quoted().Matches(line.StartsWith('|') ? line.Split('|')[1] : line.StartsWith("- `", StringComparison.Ordinal) ? line : "").Select(match => match.Groups[1].Value))
+            foreach (var name in Quoted().Matches(NamesIn(line)).Select(match => match.Groups[1].Value))
                 if (name.EndsWith("__", StringComparison.Ordinal))
                     prefix = name;
                 else
@@ -40,6 +40,9 @@ internal static partial class Arguments
                 : $"'{fault.Word}' is no file, folder or setting. Name a model as FILE.gguf, hf:OWNER/REPO, preset:NAME or ollama:NAME.");
         }
     }
+
+    /// <summary>The first column of a table, or a line of the list of old names.</summary>
+    private static string NamesIn(string line) => line.StartsWith('|') ? line.Split('|')[1] : line.StartsWith("- `", StringComparison.Ordinal) ? line : "";
 
     private static string Checked(string name) => !name.StartsWith(Section, StringComparison.OrdinalIgnoreCase)
         || Known.Value.Exists(known => $"{name}:".StartsWith($"{known}:", StringComparison.OrdinalIgnoreCase))

@@ -105,8 +105,8 @@ internal sealed partial class ExpertSet
         foreach (var expert in gone)
             await RetireAsync(expert, cancellationToken);
         var outdated = All.Where(e => changed?.Contains(e.Spec.ReplicaOf ?? e.Spec.Id) == true).ToHashSet();
-        var replaced = All.Where(e => outdated.Contains(e) || (e.Spec.ReplicaOf ?? e.Spec.Id) == again || specs[e.Spec.Id] != e.Spec || specs[e.Spec.Id].KeepAlive != e.Spec.KeepAlive
-            || (e.IsJoined && untrusted.Contains(e.Spec.Id) != IsUntrusted(e.Spec.Id))).ToHashSet();
+        var replaced = All.Where(e => outdated.Contains(e) || (e.Spec.ReplicaOf ?? e.Spec.Id) == again || specs[e.Spec.Id] != e.Spec
+            || specs[e.Spec.Id].KeepAlive != e.Spec.KeepAlive || (e.IsJoined && untrusted.Contains(e.Spec.Id) != IsUntrusted(e.Spec.Id))).ToHashSet();
         await Task.WhenAll(replaced.Select(e => outdated.Contains(e) ? RetireAsync(e, cancellationToken) : e.StopAsync()));
         lock (_gate)
         {

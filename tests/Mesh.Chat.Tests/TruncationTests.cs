@@ -52,8 +52,8 @@ public sealed class TruncationTests
     public void Most_later_prompts_begin_as_the_one_before_and_keep_half_of_the_room_filled(bool isLoop)
     {
         var prompts = Enumerable.Range(40, 30)
-            .Select(count => Truncation.Encode(2 * Room, TinyModel.Tokenizer, isLoop ? [new("user", "Find the port."), .. Loop(count)] : [.. Talk(count + 40), new("user", "Go on.")], default))
-            .ToArray();
+            .Select(ChatTurn[] (count) => isLoop ? [new("user", "Find the port."), .. Loop(count)] : [.. Talk(count + 40), new("user", "Go on.")])
+            .Select(turns => Truncation.Encode(2 * Room, TinyModel.Tokenizer, turns, default)).ToArray();
 
         Assert.All(prompts, prompt => Assert.InRange(prompt.Length, Room, 2 * Room));
         Assert.InRange(prompts.Zip(prompts[1..]).Count(pair => pair.First.AsSpan().CommonPrefixLength(pair.Second) > pair.Second.Length / 2), 21, 29);

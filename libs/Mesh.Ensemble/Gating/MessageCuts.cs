@@ -84,7 +84,8 @@ public static partial class MessageCuts
     }
 
     /// <summary>The sentences and lines of a piece, and what stands before a colon. A list's marks are left out.</summary>
-    public static string[] Clauses(string piece) => [.. ClauseEnd().Split(piece).Select(clause => clause.Trim().TrimEnd(':', ',')).Where(clause => clause.Count(char.IsLetter) > 2)];
+    public static string[] Clauses(string piece) =>
+        [.. ClauseEnd().Split(piece).Select(clause => clause.Trim().TrimEnd(':', ',')).Where(clause => clause.Count(char.IsLetter) > 2)];
 
     /// <summary><see cref="Piece.Kinds"/> where there is no <see cref="MessageMap"/>.</summary>
     public static float[] KindsByMark(string text) => EndsQuestion(text) ? [1, 0, 0] : [0, 0, 1];

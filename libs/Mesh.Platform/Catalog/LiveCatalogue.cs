@@ -45,7 +45,8 @@ public sealed class LiveCatalogue(string models, string baseDirectory, TimeProvi
     }
 
     /// <summary>The entries that are files or folders.</summary>
-    private IEnumerable<string> Paths => _entries.Where(entry => !ModelName.IsOfStore(entry) && !ModelName.Is(entry) && !HubAddress.Is(entry, _variable(HubAddress.EndpointVariable)))
+    private IEnumerable<string> Paths => _entries
+        .Where(entry => !ModelName.IsOfStore(entry) && !ModelName.Is(entry) && !HubAddress.Is(entry, _variable(HubAddress.EndpointVariable)))
         .Select(entry => Path.TrimEndingDirectorySeparator(Path.GetFullPath(entry, baseDirectory)));
 
     /// <summary>Also a downloader's note beside a model, such as <c>NAME.gguf.aria2</c>: the model counts once that is gone.</summary>
@@ -61,7 +62,8 @@ public sealed class LiveCatalogue(string models, string baseDirectory, TimeProvi
         // Only a folder without models of its own is searched further.
         string[] deep = [.. _entries.Where(ModelName.IsOfStore).SelectMany(entry => ModelStores.FoldersOf(entry, baseDirectory, _variable))
             .Concat(Paths.Where(path => Directory.Exists(path) && !parents.Contains(path))).Distinct()];
-        var flat = parents.Where(parent => !Array.Exists(deep, root => (parent + Path.DirectorySeparatorChar).StartsWith(root + Path.DirectorySeparatorChar, StringComparison.Ordinal)))
+        var flat = parents
+            .Where(parent => !Array.Exists(deep, root => (parent + Path.DirectorySeparatorChar).StartsWith(root + Path.DirectorySeparatorChar, StringComparison.Ordinal)))
             .Order(StringComparer.Ordinal).OrderBy(parent => !Paths.Contains(parent));
         return [.. deep.Select(path => new WatchedFolder(path, IsDeep: true)), .. flat.Select(path => new WatchedFolder(path, IsDeep: false))];
     }
@@ -82,7 +84,12 @@ public sealed class LiveCatalogue(string models, string baseDirectory, TimeProvi
         // An expert is called after the first of its tags. A new tag before that must not unload it, nor take it out of the votes on its id.
         ExpertSpec UnderItsId(ExpertSpec spec) =>
             renamed[spec.ModelPath].FirstOrDefault(old => old.GivenName is { } name && spec.Aliases.Contains(name)) is { } same && !places.ContainsKey(spec.Id)
-                ? spec with { Id = ids[spec.Id] = same.Id, GivenName = same.GivenName, Aliases = [.. spec.Aliases.Prepend(spec.GivenName ?? spec.Id.Value).Except([same.GivenName!])] }
+                ? spec with
+                {
+                    Id = ids[spec.Id] = same.Id,
+                    GivenName = same.GivenName,
+                    Aliases = [.. spec.Aliases.Prepend(spec.GivenName ?? spec.Id.Value).Except([same.GivenName!])],
+                }
                 : spec;
     }
 

@@ -63,7 +63,8 @@ internal sealed class FolderWatch(Func<string, bool> matters, TimeProvider time)
                 }
                 next = _busy.Count > 0 ? null : (_event = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             }
-            await (next?.WaitAsync(PollInterval, time, cancellationToken) ?? Task.Delay(QuietTime / 2, time, cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await (next?.WaitAsync(PollInterval, time, cancellationToken) ?? Task.Delay(QuietTime / 2, time, cancellationToken))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
             if (next is { IsCompleted: false } && _dates.Any(known => DateOf(known.Key) != known.Value))
             {

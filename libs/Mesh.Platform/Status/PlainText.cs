@@ -11,7 +11,8 @@ public static class PlainText
         Rune.GetUnicodeCategory(rune) is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
 
     /// <summary>Only what would steer the terminal is shown as its code. Lines and tabs stay, and JSON stays valid.</summary>
-    public static string OfLines(string text) => Escape(text.Replace("\r\n", "\n", StringComparison.Ordinal), static rune => Rune.IsControl(rune) && rune.Value is not ('\n' or '\t'));
+    public static string OfLines(string text) =>
+        Escape(text.Replace("\r\n", "\n", StringComparison.Ordinal), static rune => Rune.IsControl(rune) && rune.Value is not ('\n' or '\t'));
 
     private static string Escape(string text, Func<Rune, bool> isEscaped)
     {
