@@ -52,8 +52,8 @@ internal static partial class Arguments
     private static string Hint(string word)
     {
         var wanted = word.Replace("-", "", StringComparison.Ordinal);
-        var near = Known.Value.Find(known => known.EndsWith($":{wanted}", StringComparison.OrdinalIgnoreCase))
-            ?? Known.Value.Find(known => wanted.Length > 2 && known.Split(':')[^1].StartsWith(wanted, StringComparison.OrdinalIgnoreCase));
+        // The page has the common settings first.
+        var near = Known.Value.Find(known => wanted.Length > 2 && known.Split(':')[^1].StartsWith(wanted, StringComparison.OrdinalIgnoreCase));
         return near is null ? ToHelp : $"Did you mean --{near}=VALUE?";
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Chat.Tools;
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Requests;
 using Mesh.Templates;

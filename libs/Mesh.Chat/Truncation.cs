@@ -11,8 +11,8 @@ public static class Truncation
     /// <summary>A step is this share of the room that system messages and tools leave.</summary>
     private const int StepsPerRoom = 3;
 
-    /// <summary>About what a template adds to a turn, in tokens.</summary>
-    private const int TurnMarkup = 4;
+    /// <summary>Mistral's templates take only ids of nine characters.</summary>
+    private const string SampleId = "call00001";
 
     /// <summary>The longest prompt of at most <paramref name="room"/> tokens. If there is none, the whole one, so that a refusal names its length.</summary>
     public static int[] Encode(int room, ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, AnswerForm form, ChatEnd end = ChatEnd.NewAnswer)
@@ -20,7 +20,11 @@ public static class Truncation
         var prompt = ChatPrompt.Encode(tokenizer, turns, form, end);
         if (prompt.Length <= room)
             return prompt;
-        int[] sizes = [.. turns.Select(turn => TurnMarkup + Count(turn.Content) + turn.Calls.Sum(call => Count(call.Arguments)))];
+        // What the template adds can be more than a short turn's own text.
+        var turnMarkup = MarkupOf(tokenizer, new("assistant", "x"), new("user", "x")) / 2;
+        var callMarkup = !turns.Any(turn => turn.Calls.Count > 0) ? 0
+            : MarkupOf(tokenizer, new("assistant", "") { Calls = [new(SampleId, "x", "{}")] }, new("tool", "x") { CallId = SampleId }) - 2 * turnMarkup;
+        int[] sizes = [.. turns.Select(turn => turnMarkup + Count(turn.Content) + turn.Calls.Sum(call => Math.Max(0, callMarkup) + Count(call.Arguments)))];
         var free = room - sizes.TakeWhile((_, i) => turns[i].Role == "system").Sum() - (form.Tools?.Tools.Sum(tool => Count(tool.Definition)) ?? 0);
         var cuts = Cuts(turns, sizes, StepOf(free));
         // A later cut leaves a shorter prompt, so halving finds the first one that fits.
@@ -45,6 +49,14 @@ public static class Truncation
             return tokens;
         var step = StepOf(room);
         return room <= 0 ? [] : tokens[((tokens.Length - room + step - 1) / step * step)..];
+    }
+
+    /// <summary>The tokens that two turns with almost no text add to a conversation.</summary>
+    private static int MarkupOf(ITokenizer tokenizer, ChatTurn answer, ChatTurn next)
+    {
+        return Math.Max(2, LengthOf([new("user", "x"), answer, next]) - LengthOf([new("user", "x")]));
+
+        int LengthOf(ChatTurn[] turns) => ChatPrompt.Render(tokenizer, turns, ChatEnd.NewAnswer, null).Length;
     }
 
     private static int StepOf(int room) => Math.Max(1, room / StepsPerRoom);

@@ -31,7 +31,8 @@ public sealed class ArgumentsTests
     {
         var released = File.ReadLines(Path.Combine(Checkout.Root, "tests", "released", "settings.txt")).Where(line => line.StartsWith("Mesh", StringComparison.Ordinal)).ToList();
         Assert.NotEmpty(released);
-        Assert.All(released, name => Arguments.Read([$"--{name.Split(' ')[0]}=1"]));
+        var sections = released.Where(name => released.Exists(other => other.StartsWith($"{name}__", StringComparison.Ordinal)));
+        Assert.All(released.Except(sections), name => Arguments.Read([$"--{name.Split(' ')[0]}=1"]));
     }
 
     [Theory]

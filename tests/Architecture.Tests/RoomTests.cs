@@ -27,10 +27,11 @@ public sealed class RoomTests
         // Keys, limits and errors follow what people decided.
         ["Http"] = (["Settings"], ["Mesh.Governance.Http"]),
         ["Workers"] = (["Settings"], ["Mesh.Pools", "Mesh.Inference", "Mesh.Governance.Http"]),
-        ["Protocols"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Platform"]),
+        // A name of the hub is checked before it is stored.
+        ["Protocols"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Platform", "Mesh.Hub"]),
         ["Protocols/Grpc"] = (["Settings", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
         ["Features"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint"]),
-        ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http"]),
+        ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Hub"]),
         ["Console"] = (["Http"], ["Mesh.Ensemble"]),
     };
 

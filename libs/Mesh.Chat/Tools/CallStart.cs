@@ -23,7 +23,10 @@ internal sealed class CallStart
     {
         _isFirst = isFirst || markup.Opening.Length == 0;
         for (var form = markup; form is not null; form = form.Other)
-            if (form.Opening.Length > 0)
+            if (form.Opening is [(byte)' ', ..] && tools.IsForced)
+                // The white space behind a thought has been dropped by now.
+                Array.ForEach([form.Opening, form.Opening[1..]], spelled => Add(new(form.Opening, form), spelled));
+            else if (form.Opening.Length > 0)
                 Add(new(form.Opening, form));
             else
                 foreach (var tool in tools.Tools)   // JSON that names no tool is an answer
@@ -48,15 +51,15 @@ internal sealed class CallStart
     /// <summary>Of so many bytes read, how many may turn out to belong to a call.</summary>
     public int Held(int state, int count) => state == Never ? 0 : _isFirst ? count : _nodes[state].Depth;
 
-    private void Add(Found mark)
+    private void Add(Found mark, byte[]? spelled = null)
     {
-        var at = 0;
-        foreach (var (i, next) in mark.Text.Index())
+        var (at, text) = (0, spelled ?? mark.Text);
+        foreach (var (i, next) in text.Index())
         {
             if (!_nodes[at].Next.TryGetValue(next, out var to))
             {
                 _nodes[at].Next[next] = to = _nodes.Count;
-                _nodes.Add(new(i + 1, i + 1 == mark.Text.Length ? mark : null));
+                _nodes.Add(new(i + 1, i + 1 == text.Length ? mark : null));
             }
             at = to;
         }

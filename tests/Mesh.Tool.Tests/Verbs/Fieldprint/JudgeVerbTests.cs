@@ -53,10 +53,17 @@ public sealed class JudgeVerbTests : IDisposable
     [Fact]
     public async Task What_is_no_recorded_session_is_a_wrong_argument()
     {
+        await File.WriteAllTextAsync(Path.Combine(_folder.Path, "session.json"), "[]");
+        Assert.Equal(2, (await JudgeAsync(Path.Combine(_folder.Path, "session.json"))).Code);
+    }
+
+    [Fact]
+    public async Task A_session_of_a_newer_release_asks_for_an_upgrade()
+    {
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "session.json"), """{"version": 2, "expert": "code", "session": 1, "steps": []}""");
         var ran = await JudgeAsync(Path.Combine(_folder.Path, "session.json"));
-        Assert.Equal(2, ran.Code);
-        Assert.Contains("has format version 2; this build reads version 1", ran.Error);
+        Assert.Equal(6, ran.Code);
+        Assert.Contains("upgrade", ran.Error, StringComparison.OrdinalIgnoreCase);
     }
 
     [Fact, Trait("Tier", "CI")]

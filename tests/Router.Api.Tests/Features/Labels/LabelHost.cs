@@ -35,6 +35,9 @@ internal sealed class LabelHost : HttpMessageHandler
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        // A governed router also asks for its audit seeds.
+        if (request.Method == HttpMethod.Get && request.RequestUri!.AbsolutePath == "/governance/audits")
+            return new(HttpStatusCode.OK) { Content = JsonContent.Create(new { }) };
         Assert.Equal("http://governance/labels/overrides/use", request.RequestUri!.ToString());
         var use = await request.Content!.ReadFromJsonAsync<JsonElement>(cancellationToken);
         var (id, hash) = (use.GetProperty("id").GetString()!, use.GetProperty("hash").GetString());

@@ -1,10 +1,10 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Mesh.Chat.Tools;
+using Mesh.Chat.Turns;
 using Mesh.Contracts.Requests;
 using Mesh.Templates;
 
-namespace Mesh.Chat.Turns;
+namespace Mesh.Chat.Tools;
 
 /// <summary>Reads the calls of one conversation, and finds the call that each result answers. Many clients send no ids.</summary>
 internal sealed class HistoryCalls
