@@ -83,6 +83,7 @@ public static class RouterApi
         app.UseShortPaths();
         app.UseOllama();
         app.Use(UntypedBodies.ReadAsJsonAsync);
+        app.Use(RequestLimits.LimitBodyAsync);
         app.UseRouting();
         app.UseRequestDecompression();
         app.UseCors();   // answers preflights, which carry no key

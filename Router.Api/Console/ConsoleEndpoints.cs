@@ -30,14 +30,17 @@ internal static class ConsoleEndpoints
     /// <summary>Its name at <c>/console/</c>: what was built on Windows has the separators of there.</summary>
     internal static string NameOf(string resource) => resource[Prefix.Length..].Replace('\\', '/');
 
-    /// <summary>Ollama's clients test their connection here, and many compare the whole body. Only browsers ask for HTML by name.</summary>
+    /// <summary>
+    /// Ollama's clients test their connection here, and many compare the whole body. Only browsers ask for HTML by name. A proxy names its prefix only for the
+    /// console's links, so behind one this stays the page.
+    /// </summary>
     private static IResult SendRoot(HttpContext context)
     {
         context.Response.Headers.Append(HeaderNames.Vary, HeaderNames.Accept);
-        return context.Request.GetTypedHeaders().Accept.Any(type => type.MediaType.Equals("text/html", StringComparison.OrdinalIgnoreCase) && type.Quality != 0)
-            && !IsJavasDefault(context.Request.Headers.Accept.ToString())
-            ? SendPage(context)
-            : Results.Text("Ollama is running", "text/plain; charset=utf-8");
+        context.Response.Headers.Append(HeaderNames.Vary, ReverseProxy.PrefixHeader);
+        var isBrowser = context.Request.GetTypedHeaders().Accept.Any(type => type.MediaType.Equals("text/html", StringComparison.OrdinalIgnoreCase) && type.Quality != 0)
+            && !IsJavasDefault(context.Request.Headers.Accept.ToString());
+        return isBrowser || context.Request.PathBase.HasValue ? SendPage(context) : Results.Text("Ollama is running", "text/plain; charset=utf-8");
 
         // Java's HttpURLConnection asks for HTML unless it is told otherwise.
         static bool IsJavasDefault(string accept) => accept.StartsWith("text/html, image/gif, image/jpeg", StringComparison.Ordinal);
@@ -46,7 +49,6 @@ internal static class ConsoleEndpoints
     /// <summary>Its links are relative. Where a proxy names its prefix they begin with that, and so they are right before the page has added a missing last slash.</summary>
     private static IResult SendPage(HttpContext context)
     {
-        context.Response.Headers.Append(HeaderNames.Vary, ReverseProxy.PrefixHeader);
         var prefix = context.Request.PathBase;
         return Send(context, prefix.HasValue ? Asset.Of(Page, Encoding.UTF8.GetBytes(Html.Replace("=\"./", $"=\"{prefix.ToUriComponent()}/"))) : Assets[Page]);
     }

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 
 namespace Router.Api.Http;
@@ -14,12 +15,25 @@ internal static class RequestLimits
     /// <summary>Kestrel refuses without a body. So it reads this many times the limit, and the router refuses.</summary>
     private const int Margin = 4;
 
+    private const int UsualBodyBytes = 4 << 20, LargeBodyBytes = 16 << 20;
+
+    /// <summary>Clients send whole documents there, and Ollama's send a whole history for the server to truncate.</summary>
+    private static readonly PathString[] LargeRoutes = ["/api", "/v1/embeddings", "/embeddings", "/embedding", "/v1/rerank", "/v1/reranking", "/rerank", "/reranking"];
+
     public static void Apply(KestrelServerLimits limits, RouterOptions options)
     {
-        limits.MaxRequestBodySize = options.MaxBodyBytes;
+        limits.MaxRequestBodySize = options.MaxBodyBytes ?? UsualBodyBytes;
         limits.MaxRequestLineSize = Margin * MaxUrlBytes;
         limits.MaxRequestHeadersTotalSize = Margin * MaxHeaderBytes;
         limits.MaxRequestHeaderCount = Margin * MaxHeaders;
+    }
+
+    /// <summary>Before decompression, which takes its limit from here.</summary>
+    public static Task LimitBodyAsync(HttpContext context, RequestDelegate next)
+    {
+        if (IsLarge(context) && context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
+            body.MaxRequestBodySize = context.RequestServices.GetRequiredService<IOptions<RouterOptions>>().Value.MaxBodyBytes ?? LargeBodyBytes;
+        return next(context);
     }
 
     /// <exception cref="ApiException">414 or 431.</exception>
@@ -41,12 +55,15 @@ internal static class RequestLimits
         static ApiException Headers(string message) => new HttpException(StatusCodes.Status431RequestHeaderFieldsTooLarge, message, code: "headers_too_large");
     }
 
-    public static ApiException BodyTooLarge(RouterOptions options) => new HttpException(
+    public static ApiException BodyTooLarge(HttpContext context, RouterOptions options) => new HttpException(
         StatusCodes.Status413PayloadTooLarge,
-        $"The request body is too large. The limit is {Size(options.MaxBodyBytes)}, also after decompression. Mesh__Router__MaxBodyBytes sets it.", code: "body_too_large");
+        $"The request body is too large. The limit is {Size(options.MaxBodyBytes ?? (IsLarge(context) ? LargeBodyBytes : UsualBodyBytes))}, "
+        + "also after decompression. Mesh__Router__MaxBodyBytes sets it.", code: "body_too_large");
 
     public static ApiException BodyTooSlow() => new HttpException(
         StatusCodes.Status408RequestTimeout, $"The request body arrived too slowly. The minimum is {MinBytesPerSecond} bytes a second.");
+
+    private static bool IsLarge(HttpContext context) => Array.Exists(LargeRoutes, context.Request.Path.StartsWithSegments);
 
     private static string Size(int bytes) =>
         bytes % (1 << 20) == 0 ? $"{bytes >> 20} MiB ({bytes} bytes)" : bytes % (1 << 10) == 0 ? $"{bytes >> 10} KiB ({bytes} bytes)" : $"{bytes} bytes";

@@ -38,8 +38,8 @@ public sealed record RouterOptions
     /// <remarks>Without keys, all users are one.</remarks>
     public bool? ObserveTexts { get; init; }
 
-    /// <summary>Maximum request size. 1 KiB to 64 MiB.</summary>
-    public int MaxBodyBytes { get; init; } = 16 << 20;
+    /// <summary>Maximum request size. 1 KiB to 64 MiB. Default: 4 MiB; 16 MiB for embeddings, reranking and Ollama's routes.</summary>
+    public int? MaxBodyBytes { get; init; }
 
     /// <summary><c>min_p</c> for requests without <c>min_p</c>, <c>top_p</c> or <c>top_k</c>. 0 (as OpenAI) to 0.999.</summary>
     public double MinP { get; init; } = 0.05;
@@ -85,7 +85,7 @@ internal sealed class ValidateRouterOptions : IValidateOptions<RouterOptions>
         Check(options.QuestionTimeout > TimeSpan.Zero && options.QuestionTimeout <= TimeSpan.FromMinutes(1), nameof(options.QuestionTimeout), "above zero to one minute");
         Check(options.BackgroundShare is >= 0.001 and <= 0.9, nameof(options.BackgroundShare), "0.001 to 0.9");
         Check(options.ObservationWindow >= TimeSpan.FromMinutes(1) && options.ObservationWindow <= TimeSpan.FromDays(1), nameof(options.ObservationWindow), "one minute to one day");
-        Check(options.MaxBodyBytes is >= 1 << 10 and <= 64 << 20, nameof(options.MaxBodyBytes), "1 KiB to 64 MiB");
+        Check(options.MaxBodyBytes is null or (>= 1 << 10 and <= 64 << 20), nameof(options.MaxBodyBytes), "1 KiB to 64 MiB");
         Check(options.MaxChoices >= 1 && options.MaxChoices <= (options.MaxConcurrent ?? RouterOptions.SlotsPerReplica), nameof(options.MaxChoices),
             options.MaxConcurrent is null ? $"1 to MaxConcurrent, which is {RouterOptions.SlotsPerReplica} with one replica" : "1 to MaxConcurrent");
         Check(options.MinP is >= 0 and <= 0.999, nameof(options.MinP), "0 to 0.999");

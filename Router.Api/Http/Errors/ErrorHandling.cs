@@ -39,7 +39,7 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
             return bad.StatusCode switch
             {
                 StatusCodes.Status408RequestTimeout => RequestLimits.BodyTooSlow(),
-                StatusCodes.Status413PayloadTooLarge => RequestLimits.BodyTooLarge(options.Value),
+                StatusCodes.Status413PayloadTooLarge => RequestLimits.BodyTooLarge(context, options.Value),
                 _ => new HttpException(bad.StatusCode, BadRequests.Describe(bad)),
             };
         LogDefect(e, context.Request.Method, context.Request.Path);

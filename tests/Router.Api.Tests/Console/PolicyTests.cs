@@ -37,5 +37,13 @@ public sealed class PolicyTests
     }
 
     [Fact]
+    public async Task Behind_a_proxy_s_prefix_every_client_gets_the_page()
+    {
+        await using var router = await RouterHost.StartAsync();
+        router.Client.DefaultRequestHeaders.Add("X-Forwarded-Prefix", "/llm");
+        Assert.Contains("\"/llm/console/", await router.Client.GetStringAsync("/"));
+    }
+
+    [Fact]
     public void What_was_built_on_Windows_has_the_same_addresses() => Assert.Equal("governance/card.js", ConsoleEndpoints.NameOf(@"Console/governance\card.js"));
 }
