@@ -37,7 +37,7 @@ public sealed class PackageTests : IDisposable
         Assert.NotEmpty(programs);
         Assert.All(programs, file => Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(file).HasFlag(UnixFileMode.OtherExecute), file));
         Assert.Contains($"ExecStart={Installed[0]} up\n", await MeshAsync("service", "install", "--print"));
-        Assert.Contains("mesh up [settings]", await MeshAsync("up", "--help"));
+        Assert.Contains("mesh up [models] [settings]", await MeshAsync("up", "--help"));
         foreach (var (command, file) in new[] { ("eval", "models/eval"), ("eval answers", "bench/answers/kept-back.jsonl"), ("learn compare", "bench/learning/table.json") })
         {
             var words = (await MeshAsync([.. command.Split(' '), "--help"])).Split([' ', ']', '\n']);
