@@ -25,7 +25,7 @@ public record SamplingRequest
     public double? RepeatPenalty { get; init; }
     [JsonPropertyName("repeat_last_n"), Range(-1, 1 << 20), Description("Number of recent tokens that the penalties consider; -1 means all.")]
     public int? RepeatLastN { get; init; }
-    [JsonPropertyName("logit_bias"), Description("Maps token ids to a bias of -100 to 100. An array of pairs, as in llama-server, is also accepted.")]
+    [JsonPropertyName("logit_bias"), Description("Maps token ids or texts to a bias of -100 to 100. An array of pairs, as in llama-server, is also accepted.")]
     public JsonElement? LogitBias { get; init; }
     [JsonPropertyName("response_format"), Description("`{\"type\":\"json_object\"}`, or `json_schema` with a schema that constrains the answer.")]
     public JsonElement? ResponseFormat { get; init; }
@@ -169,7 +169,8 @@ public record CountTokensRequest
     [JsonPropertyName("tool_choice"), Description("`type` is `auto`, `any`, `none`, or `tool` with a `name`; `disable_parallel_tool_use`.")] public JsonElement? ToolChoice { get; init; }
     [JsonPropertyName("thinking"), Description("`type`: `disabled` turns reasoning off in the chat template; any other value turns it on. `budget_tokens` is ignored.")]
     public JsonElement? Thinking { get; init; }
-    [JsonPropertyName("output_config"), Description("`format`: `json_schema` with a `schema` that constrains the answer.")] public JsonElement? OutputConfig { get; init; }
+    [JsonPropertyName("output_config"), Description("`format`: `json_schema` with a `schema` that constrains the answer. `effort`: how much the model reasons.")]
+    public JsonElement? OutputConfig { get; init; }
 }
 
 public sealed record MessagesRequest : CountTokensRequest

@@ -38,7 +38,11 @@ internal static class MessageRequest
     {
         if (body.Object("thinking") is { } thinking)
             _ = thinking.Name("type", "enabled", "disabled", "adaptive", "between_tools") ?? throw ApiErrors.Missing("thinking.type");
-        return TemplateVariables.Read(body);
+        var variables = TemplateVariables.Read(body);
+        // Templates know no effort above "high".
+        if (body.Object("output_config")?.Text("effort") is { Length: > 0 } effort)
+            variables.TryAdd(TemplateVariables.Effort, effort is "low" or "medium" ? effort : "high");
+        return variables;
     }
 
     /// <summary><c>output_format</c> is the older name.</summary>

@@ -23,8 +23,8 @@ internal static class LlamaCompletions
 
     private static async Task AnswerAsync(HttpContext context, SettingsReader reader, Responder responder, TimeProvider time, bool isGap)
     {
-        var request = await RequestBody.ReadAsync(context, body => Read(body, reader, isGap));
-        await responder.AnswerAsync(context, request, new LlamaFormat(request.Settings.Probabilities > 0, time));
+        var (request, fields) = await RequestBody.ReadAsync(context, body => (Read(body, reader, isGap), ResponseFields.Read(body)));
+        await responder.AnswerAsync(context, request, new LlamaFormat(request.Settings.Probabilities > 0, fields, time));
     }
 
     private static AnswerRequest Read(in JsonFields body, SettingsReader reader, bool isGap)

@@ -11,7 +11,8 @@ namespace Router.Api.Protocols.LlamaServer;
 
 /// <summary>What llama-server's <c>/completion</c> answers: one object for each prompt, or events that each bring some text and a last one that brings the rest.</summary>
 /// <param name="listProbabilities">They were asked for, and not the tokens alone.</param>
-internal sealed class LlamaFormat(bool listProbabilities, TimeProvider time) : AnswerFormat
+/// <param name="fields">Null: the last object has all its fields.</param>
+internal sealed class LlamaFormat(bool listProbabilities, ResponseFields? fields, TimeProvider time) : AnswerFormat
 {
     private static readonly JsonEncodedText Stop = JsonEncodedText.Encode("stop");
 
@@ -56,6 +57,14 @@ internal sealed class LlamaFormat(bool listProbabilities, TimeProvider time) : A
     }
 
     private void Write(Utf8JsonWriter json, Completion completion, CompletionChoice choice)
+    {
+        if (fields is null)
+            WriteAll(json, completion, choice);
+        else
+            fields.Write(json, all => WriteAll(all, completion, choice));
+    }
+
+    private void WriteAll(Utf8JsonWriter json, Completion completion, CompletionChoice choice)
     {
         json.WriteStartObject();
         WriteText(json, completion, choice);

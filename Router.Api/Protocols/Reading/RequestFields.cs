@@ -28,16 +28,16 @@ internal static class RequestFields
         "modalities", "audio", "add_generation_prompt", "continue_final_message", "enable_thinking", "reasoning_effort", "chat_template_kwargs",
         "typical_p", "typ_p", "typical", "top_a", "n_cmpl", "max_new_tokens", "min_new_tokens", "num_predict", "options", "stop_token_ids",
         "include_stop_str_in_output", "skip_special_tokens", "format", "guided_json", "guided_choice", "guided_grammar", "ebnf", "structured_outputs",
-        .. ThoughtLimit.Fields,
+        "mirostat", "mirostat_tau", "mirostat_eta", "xtc_probability", "xtc_threshold", "dynatemp_range", "dynatemp_exponent", "dry_multiplier", "dry_base",
+        "dry_allowed_length", "dry_penalty_last_n", "dry_sequence_breakers", "reasoning_format", "response_fields", .. ThoughtLimit.Fields,
     ];
 
     /// <summary>They describe the request, say how it is worked on, or ask for more beside the answer.</summary>
     private static readonly string[] Harmless =
     [
         "metadata", "store", "service_tier", "safety_identifier", "prompt_cache_key", "prompt_cache_retention", "prediction", "verbosity",
-        "cache_prompt", "id_slot", "slot_id", "n_cache_reuse", "timings_per_token", "return_progress", "return_tokens", "response_fields",
-        "sse_ping_interval", "reasoning_format", "parse_tool_calls", "mirostat_tau", "mirostat_eta", "dynatemp_exponent", "dry_base",
-        "dry_allowed_length", "dry_penalty_last_n", "dry_sequence_breakers", "xtc_threshold", "adaptive_decay", "penalize_nl", "speculative",
+        "cache_prompt", "id_slot", "slot_id", "n_cache_reuse", "timings_per_token", "return_progress", "return_tokens",
+        "sse_ping_interval", "parse_tool_calls", "adaptive_decay", "penalize_nl", "speculative",
         "backend_sampling", "priority", "request_id", "cache_salt", "kv_transfer_params", "guided_decoding_backend", "return_token_ids", "detokenize", "mode",
         "models", "provider", "keep_alive", "num_ctx", "num_thread", "num_gpu", "ttl", "usage", "think", "thinking", "reasoning", "include_reasoning",
         "session_id", "chat_id", "web_search_options",
@@ -49,7 +49,7 @@ internal static class RequestFields
     private static readonly (string Name, string[] Off)[] Missing =
     [
         // llama-server
-        ("mirostat", ["0"]), ("top_n_sigma", ["-1", "0"]), ("xtc_probability", ["0"]), ("dry_multiplier", ["0"]), ("dynatemp_range", ["0"]),
+        ("top_n_sigma", ["-1", "0"]),   // it needs the logits of the whole vocabulary, and experts send only the greatest
         ("adaptive_target", ["-1"]), ("samplers", []), ("min_keep", ["0", "1"]), ("n_indent", ["0"]), ("t_max_predict_ms", ["0", "-1"]), ("lora", []),
         ("post_sampling_probs", ["false"]), ("chat_template", []), ("grammar_lazy", ["false"]), ("input_prefix", []), ("input_suffix", []),
         ("input_extra", []), ("image_data", []),
@@ -68,8 +68,8 @@ internal static class RequestFields
     /// <summary>llama-server's default order of samplers, each with its letter and the field that sets it.</summary>
     private static readonly (string Name, char Letter, string Field)[] Samplers =
     [
-        ("penalties", 'e', "repeat_penalty"), ("dry", 'd', ""), ("top_n_sigma", 's', ""), ("top_k", 'k', "top_k"), ("typ_p", 'y', "typical_p"),
-        ("top_p", 'p', "top_p"), ("min_p", 'm', "min_p"), ("xtc", 'x', ""), ("temperature", 't', "temperature"),
+        ("penalties", 'e', "repeat_penalty"), ("dry", 'd', "dry_multiplier"), ("top_n_sigma", 's', ""), ("top_k", 'k', "top_k"), ("typ_p", 'y', "typical_p"),
+        ("top_p", 'p', "top_p"), ("min_p", 'm', "min_p"), ("xtc", 'x', "xtc_probability"), ("temperature", 't', "temperature"),
     ];
 
     private static readonly FrozenSet<string> Known = Read.Concat(Harmless).ToFrozenSet();
@@ -114,7 +114,7 @@ internal static class RequestFields
     private static bool IsIdle(in JsonFields body, string name, JsonElement value) => name switch
     {
         "samplers" => IsDefaultOrder(body, value),
-        "top_n_sigma" or "adaptive_target" or "dynatemp_range" => value.ValueKind == JsonValueKind.Number && value.GetDouble() < 0,
+        "top_n_sigma" or "adaptive_target" => value.ValueKind == JsonValueKind.Number && value.GetDouble() < 0,
         "grammar_lazy" => !body.HasSome("grammar"),
         "post_sampling_probs" or "return_tokens_as_token_ids" => !body.Has("logprobs") && (!body.Has("n_probs") || new Field(body, "n_probs").Is(0)),
         "lora" => value.ValueKind == JsonValueKind.Array && value.EnumerateArray().All(one => one.ValueKind == JsonValueKind.Object && new Field(new(one), "scale").Is(0)),
@@ -131,7 +131,9 @@ internal static class RequestFields
                 .Select(name => Array.FindIndex(Samplers, s => s.Name == name))],
             _ => [-1],
         };
-        return places.Zip(places.Prepend(-1)).All(pair => pair.First > pair.Second) && Samplers.Index().All(s => places.Contains(s.Index) || !body.Has(s.Item.Field));
+        return places.Zip(places.Prepend(-1)).All(pair => pair.First > pair.Second) && Samplers.Index().All(s => places.Contains(s.Index) || !IsSet(s.Item.Field));
+
+        bool IsSet(string name) => body.TryGet(name, out var given) && !IsOff(given, name is "dry_multiplier" or "xtc_probability" ? ["0"] : []);
     }
 
     private static bool IsOff(JsonElement value, string[] off) => value.ValueKind switch

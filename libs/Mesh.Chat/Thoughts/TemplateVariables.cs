@@ -7,7 +7,8 @@ namespace Mesh.Chat.Thoughts;
 /// <summary>What a request hands to the model's chat template: whether and how much to think, and whatever else that template knows.</summary>
 public static class TemplateVariables
 {
-    private const string Thinking = "enable_thinking", Effort = "reasoning_effort", More = "chat_template_kwargs";
+    public const string Effort = "reasoning_effort";
+    private const string Thinking = "enable_thinking", More = "chat_template_kwargs";
     private const int Most = 32, MaxName = 64, MaxText = 4096, MaxEffort = 32;
     private static readonly string[] Taken = ["messages", "tools", "bos_token", "eos_token", "add_generation_prompt"];
 

@@ -19,17 +19,28 @@ public sealed class Sampler
     private readonly Dictionary<int, (int Times, int Generated)>? _seen;   // by token; Times counts those of the prompt too
     private readonly Queue<(int Token, int Generated)> _window = [];   // empty where the penalties look at the whole text
     private readonly int[] _raised;
+    private readonly DryPenalty? _dry;
+    private readonly Mirostat? _mirostat;
     private int[] _ids = new int[256];
     private float[] _logits = new float[256];
-    private int _count, _kept, _greedy;
+    private int _count, _kept, _greedy, _accepted;
     private double _keptMass;
+    private bool _isPrepared;
 
     /// <param name="seed">Used when the options have none.</param>
-    public Sampler(SamplingOptions options, ReadOnlySpan<int> prompt, ulong seed, ITokenConstraint? constraint = null)
+    /// <param name="vocabulary">Spells tokens for <see cref="DryOptions.Breakers"/>.</param>
+    public Sampler(SamplingOptions options, ReadOnlySpan<int> prompt, ulong seed, ITokenConstraint? constraint = null, IVocabulary? vocabulary = null)
     {
         (_options, _constraint) = (options, constraint);
         _seed = options.Seed is { } chosen ? (ulong)chosen : seed;
         _raised = options.LogitBias is { } biases ? [.. biases.Where(bias => bias.Value > 0f).Select(bias => bias.Key)] : [];
+        _mirostat = options.Mirostat is { } mirostat ? new(mirostat) : null;
+        if (options.Dry is { } dry)
+        {
+            _dry = new(dry, vocabulary);
+            foreach (var token in prompt[Math.Max(0, prompt.Length - dry.Window)..])
+                _dry.Accept(token);
+        }
         if (!options.Penalizes)
             return;
         _seen = [];
@@ -44,6 +55,7 @@ public sealed class Sampler
     /// <exception cref="ConstraintException">No token is allowed.</exception>
     public void Prepare(Mixture mixture)
     {
+        _dry?.Prepare();
         Collect(mixture);
         Constrain(mixture);
         if (_count == 0)
@@ -52,9 +64,21 @@ public sealed class Sampler
         for (var i = 1; i < _count; i++)
             if (_logits[i] > _logits[best] || (_logits[i] == _logits[best] && _ids[i] < _ids[best]))
                 best = i;
-        _greedy = _options.Temperature > 0f ? -1 : _ids[best];
-        if (_greedy < 0)
-            Truncate(_logits[best]);
+        (_greedy, _isPrepared) = (-1, true);
+        if (_mirostat is null && _options is not { Xtc: null, DynamicTemperature: null })
+        {
+            Truncate(_logits[best], scale: 1);
+            TemperLate();
+        }
+        else if (!(_options.Temperature > 0f))
+            _greedy = _ids[best];
+        else if (_mirostat is null)
+            Truncate(_logits[best], 1.0 / _options.Temperature);
+        else
+        {
+            Weigh(_logits[best], 1.0 / _options.Temperature, least: 0);
+            KeepHeaviest(_mirostat.Kept(_heap, mixture.VocabularySize));
+        }
     }
 
     /// <summary>The probability of drawing <paramref name="token"/>, after all settings.</summary>
@@ -92,6 +116,11 @@ public sealed class Sampler
     {
         if (_seen is not null)
             See(token, generated: 1);
+        _dry?.Accept(token);
+        // Mirostat learns nothing from tokens that are only read again.
+        if (_mirostat is not null && _isPrepared && Probability(token) is > 0 and var probability)
+            _mirostat.Observe(probability);
+        (_accepted, _isPrepared) = (_accepted + 1, false);
         _constraint?.Accept(token);
     }
 
@@ -122,7 +151,7 @@ public sealed class Sampler
         foreach (var token in _raised)
             if ((uint)token < (uint)mixture.VocabularySize && !mixture.Lists(token))
                 Add(token, mixture.UnlistedLogProbability);
-        if (_seen is null && _options.LogitBias is null)
+        if (_seen is null && _dry is null && _options.LogitBias is null)
             return;
         var kept = 0;
         for (var i = 0; i < _count; i++)
@@ -139,7 +168,7 @@ public sealed class Sampler
             if (seen.Generated > 0)
                 logit -= _options.PresencePenalty + seen.Generated * _options.FrequencyPenalty;
         }
-        return logit + BiasOf(token);
+        return logit + BiasOf(token) - (_dry?.Of(token) ?? 0f);
     }
 
     private float BiasOf(int token) => _options.LogitBias is { } biases && biases.TryGetValue(token, out var bias) ? bias : 0f;
@@ -165,27 +194,13 @@ public sealed class Sampler
                 Add(token, Adjusted(token, mixture.LogProbability(token)));
     }
 
-    private void Truncate(float best)
+    private void Truncate(float best, double scale)
     {
-        var scale = 1.0 / _options.Temperature;
         if (_options.TypicalP < 1f)
             best = KeepTypical(best, scale);
-        var least = Math.Max(_options.MinP, _options.TopA > 0f ? _options.TopA / Mass(best, scale) : 0);
-        _heap.Clear();
-        for (var i = 0; i < _count; i++)
-        {
-            var weight = Math.Exp((_logits[i] - best) * scale);
-            if (weight >= least)
-                _heap.Add(_ids[i], weight);
-        }
-        _heap.Heapify();
-        (_kept, _keptMass) = (_heap.Count, _heap.Mass);
-        if (_options.TopK > 0 && _options.TopK < _kept)
-        {
-            (_kept, _keptMass) = (_options.TopK, 0);
-            for (var rank = 0; rank < _kept; rank++)
-                _keptMass += _heap.At(rank).Weight;
-        }
+        Weigh(best, scale, Math.Max(_options.MinP, _options.TopA > 0f ? _options.TopA / Mass(best, scale) : 0));
+        if (_options.TopK > 0)
+            KeepHeaviest(_options.TopK);
         if (!(_options.TopP < 1f))
             return;
         var (wanted, mass) = (_options.TopP * _keptMass, 0.0);
@@ -196,6 +211,56 @@ public sealed class Sampler
                 _kept = rank + 1;
         }
         _keptMass = mass;
+    }
+
+    /// <summary>Keeps the candidates that weigh at least so much, where the best one weighs 1.</summary>
+    private void Weigh(float best, double scale, double least)
+    {
+        _heap.Clear();
+        for (var i = 0; i < _count; i++)
+        {
+            var weight = Math.Exp((_logits[i] - best) * scale);
+            if (weight >= least)
+                _heap.Add(_ids[i], weight);
+        }
+        _heap.Heapify();
+        (_kept, _keptMass) = (_heap.Count, _heap.Mass);
+    }
+
+    private void KeepHeaviest(int count)
+    {
+        if (count >= _kept)
+            return;
+        (_kept, _keptMass) = (count, 0);
+        for (var rank = 0; rank < _kept; rank++)
+            _keptMass += _heap.At(rank).Weight;
+    }
+
+    private void TemperLate()
+    {
+        var weights = _logits.AsSpan(0, _kept);
+        for (var rank = 0; rank < _kept; rank++)
+            (_ids[rank], weights[rank]) = (_heap.At(rank).Id, (float)_heap.At(rank).Weight);
+        var first = _options.Xtc is { } xtc && Happens(xtc.Probability) ? LateTemperature.Excluded(xtc, weights) : 0;
+        var temperature = LateTemperature.Of(_options, weights[first..]);
+        if (!(temperature > 0) || !(weights[first] > 0))
+        {
+            _greedy = _ids[first];
+            return;
+        }
+        _count = _kept - first;
+        for (var i = 0; i < _count; i++)
+            (_ids[i], _logits[i]) = (_ids[first + i], MathF.Log(weights[first + i]));
+        Weigh(_logits[0], 1 / temperature, least: 0);
+    }
+
+    /// <summary>A coin that depends only on the seed and the token's place in the answer.</summary>
+    private bool Happens(float probability)
+    {
+        var race = new TokenRace(_seed, _accepted);
+        race.Enter(0, 1 - probability);
+        race.Enter(1, probability);
+        return race.Winner == 1;
     }
 
     /// <summary>Of all candidates, where the best one weighs 1.</summary>

@@ -2,7 +2,8 @@ namespace Mesh.Ensemble.Sampling;
 
 /// <summary>
 /// How one token is drawn from the mixture. Neutral values switch a step off. Order: penalties and biases on the mixture's log-probabilities, constraint,
-/// temperature, typical-p, min-p and top-a, top-k, top-p.
+/// temperature, typical-p, min-p and top-a, top-k, top-p. With <see cref="Xtc"/> or <see cref="DynamicTemperature"/>, these two and the temperature come last, as in
+/// llama.cpp. <see cref="Mirostat"/> replaces every step after the temperature, and those two.
 /// </summary>
 public sealed record SamplingOptions
 {
@@ -45,6 +46,17 @@ public sealed record SamplingOptions
 
     /// <summary>Added to the log-probabilities of these tokens, -100 to 100. A token with negative infinity is never drawn.</summary>
     public IReadOnlyDictionary<int, float>? LogitBias { get; init; }
+
+    /// <summary>Biases by text, for each of its tokens. They have no effect until a model's tokenizer has made them part of <see cref="LogitBias"/>.</summary>
+    public IReadOnlyDictionary<string, float>? TextBias { get; init; }
+
+    public DryOptions? Dry { get; init; }
+
+    public XtcOptions? Xtc { get; init; }
+
+    public DynamicTemperature? DynamicTemperature { get; init; }
+
+    public MirostatOptions? Mirostat { get; init; }
 
     /// <summary>The values that the request did not give. They are its API's defaults, which those of a model replace.</summary>
     public SamplingFields Unset { get; init; }

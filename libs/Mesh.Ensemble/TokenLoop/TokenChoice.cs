@@ -12,7 +12,7 @@ namespace Mesh.Ensemble.TokenLoop;
 /// </summary>
 internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, SessionRouting routing, SessionText text, Evidence evidence) : IDisposable
 {
-    private Sampler _sampler = new(request.Sampling, request.Prompt.Span, SessionId.New().Value, request.Constraint);
+    private Sampler _sampler = new(request.Sampling, request.Prompt.Span, SessionId.New().Value, request.Constraint, request.Vocabulary);
     private readonly TokenValues? _biases = BiasesOf(request.Sampling);
     private readonly List<Lane> _voters = [];
     private readonly SparseDistribution[] _distributions = new SparseDistribution[Mixture.MostExperts];
@@ -74,7 +74,7 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
     /// <returns>The first that would have been another, or the answer's length. The text has to end there now, for the next token is drawn from there.</returns>
     public int Repeat(List<Lane> lanes, int from)
     {
-        _sampler = new(request.Sampling, request.Prompt.Span, _sampler.Seed, request.Constraint);
+        _sampler = new(request.Sampling, request.Prompt.Span, _sampler.Seed, request.Constraint, request.Vocabulary);
         var index = 0;
         for (; index < text.Answered && (index < from || (Repeatable > 0 && IsSame(lanes, _kept!.FromEnd(text.Answered - index), text.Answer(index)))); index++)
             _sampler.Accept(text.Answer(index));

@@ -3,7 +3,7 @@ using Mesh.Contracts.Experts;
 
 namespace Mesh.Inference.Gguf;
 
-/// <summary>Reads <c>general.sampling.*</c> and the suppressed tokens. The mesh has no XTC, no Mirostat and one order of samplers, so those keys are ignored.</summary>
+/// <summary>Reads <c>general.sampling.*</c> and the suppressed tokens. Only a request can turn on XTC or Mirostat, and the order of samplers is fixed.</summary>
 internal static class SamplingKeys
 {
     private const uint Int32Type = 5;

@@ -21,7 +21,7 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     private readonly List<TokenEvent>? _added = settings.TakesBack ? [] : null;   // the text is made anew from them
     private (int[] Prompt, float[]? Scores)? _echo;
     private Withdrawal? _withdrawal;
-    private bool _isWritten;
+    private bool _isWritten, _isInlineOpen;
     private int _offset, _taken;   // _taken: of _added, those that were written
 
     public int Index { get; } = index;
@@ -139,7 +139,7 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     private (int Text, int Thought, int[] Calls) Restart()
     {
         (_text, _thoughts, _calls, _offset) = (new(settings.Stops, settings.KeepsStop), ThoughtsOf(settings, thoughts), CallsOf(settings, tokenizer, thoughts), 0);
-        (TokenCount, Drawn, MeanLogProbability, Finish) = (0, 0, 0, FinishReason.None);
+        (TokenCount, Drawn, MeanLogProbability, Finish, _isInlineOpen) = (0, 0, 0, FinishReason.None, false);
         Tokens.Clear();
         if (_echo is var (prompt, scores))
             Echo(prompt, scores);
@@ -247,6 +247,8 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     /// <summary>Marks the newest token as one of the thought where it gave the answer nothing. If the answer begins without a thought, all were the answer's.</summary>
     private ReadOnlySpan<byte> BehindThought(ReadOnlySpan<byte> piece)
     {
+        if (settings.InlinesReasoning)
+            Inline(_thoughts!);
         if (!_list)
             return piece;
         if (piece.IsEmpty && !_thoughts!.IsOver)
@@ -255,6 +257,23 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
             for (var i = 0; i < Tokens.Count; i++)
                 Tokens[i] = Tokens[i] with { IsThought = false };
         return piece;
+    }
+
+    /// <summary>Moves new reasoning into the text. Calls are not looked for in it.</summary>
+    private void Inline(ThoughtReader reader)
+    {
+        if (!_isInlineOpen && (_isInlineOpen = !reader.Text.IsEmpty))
+            Write(Encoding.UTF8.GetBytes(Writer.Thoughts!.Opening + "\n"));
+        Write(reader.Text);
+        reader.Take();
+        if (_isInlineOpen && !(_isInlineOpen = reader.IsInside))
+            Write(Encoding.UTF8.GetBytes($"\n{Writer.Thoughts!.Closing}{Writer.Thoughts.Answer}\n\n"));
+
+        void Write(ReadOnlySpan<byte> text)
+        {
+            _text.Append(text);
+            _offset += Characters(text);
+        }
     }
 
     private ReadOnlySpan<byte> Piece(int token) =>

@@ -64,6 +64,9 @@ public sealed record CompletionSettings
     /// <summary>The text of an answer without tools has control tokens by their names.</summary>
     public bool ShowsControlTokens { get; init; }
 
+    /// <summary>Reasoning stays in the text, between the model's marks.</summary>
+    public bool InlinesReasoning { get; init; }
+
     /// <summary>Most probable tokens to list with each token; null lists no log-probabilities at all.</summary>
     public int? LogProbabilities
     {

@@ -35,13 +35,26 @@ public static class SamplingDefaults
             Seed = Unless(SamplingFields.Seed, tag?.Seed) ?? asked.Seed,
             RepetitionPenalty = penalty ?? asked.RepetitionPenalty,
             PenaltyWindow = window is ModelSampling.WholeText ? null : window ?? asked.PenaltyWindow,
-            LogitBias = WithSuppressed(asked.LogitBias, model),
+            LogitBias = WithSuppressed(WithTexts(asked, model), model),
+            TextBias = null,
         };
 
         T? Unless<T>(SamplingFields given, T? value) where T : struct => asked.Unset.HasFlag(given) ? value : null;
     }
 
     private static IEnumerable<ModelCard> CardsOf(ModelLease model) => model.Cards.Any(card => !card.IsJoined) ? model.Cards.Where(card => !card.IsJoined) : model.Cards.Take(1);
+
+    /// <summary>A bias that names a token's id counts before one that names its text.</summary>
+    private static IReadOnlyDictionary<int, float>? WithTexts(SamplingOptions asked, ModelLease model)
+    {
+        if (asked.TextBias is not { } texts)
+            return asked.LogitBias;
+        var all = asked.LogitBias?.ToDictionary() ?? [];
+        foreach (var (text, bias) in texts)
+            foreach (var token in model.Tokenizer.Encode(text))
+                all.TryAdd(token, bias);
+        return all;
+    }
 
     private static IReadOnlyDictionary<int, float>? WithSuppressed(IReadOnlyDictionary<int, float>? biases, ModelLease model)
     {

@@ -19,8 +19,8 @@ public sealed class AllocationTests
     private const int Window = 150;
     private const int MostBytes = 32;
 
-    [Theory, InlineData(false, 0), InlineData(true, 0), InlineData(true, 1), InlineData(true, 0, true), InlineData(true, 0, false, true)]
-    public async Task A_token_allocates_next_to_nothing_once_warm(bool asynchronous, double priors, bool takesBack = false, bool isRead = false)
+    [Theory, InlineData(false, 0), InlineData(true, 0), InlineData(true, 1), InlineData(true, 0, true), InlineData(true, 0, false, true), InlineData(true, 0, false, false, true)]
+    public async Task A_token_allocates_next_to_nothing_once_warm(bool asynchronous, double priors, bool takesBack = false, bool isRead = false, bool hasMoreSamplers = false)
     {
         var experts = Enumerable.Range(0, 4).Select(i => new ConstantExpert($"e{i}", 512, i, asynchronous)).ToArray();
         var options = new EnsembleOptions { K = 4, MinimumDeadline = TimeSpan.FromMinutes(1), Fatigue = priors, Exploration = priors };
@@ -29,6 +29,8 @@ public sealed class AllocationTests
             selectionPriors: SelectionPriors.Of(options, TimeProvider.System));
         var (from, least, count) = (0L, long.MaxValue, 0);
         var request = new GenerationRequest { Prompt = new[] { 1 }, EndTokens = new HashSet<int>(), MaxTokens = 2100, Sampling = new() { Seed = 1, TopP = 0.9f } };
+        if (hasMoreSamplers)
+            request = request with { Sampling = request.Sampling with { Dry = new(1, 2, 1, 64, [[10]]), Xtc = new(0.5f, 0.1f), DynamicTemperature = new(0.5f, 1) } };
         var routing = isRead ? QuestionMapTests.Routing(new() { MinimumDeadline = TimeSpan.FromMinutes(1) }, ("e0", 0.5), ("e1", 0.5)) : null;
         await foreach (var _ in loop.RunAsync(request with { TakesBack = takesBack, Routing = routing }))
         {

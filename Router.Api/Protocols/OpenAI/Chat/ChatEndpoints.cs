@@ -28,6 +28,8 @@ internal static class ChatEndpoints
         var settings = reader.Read(body) with
         {
             LogProbabilities = ReadLogProbabilities(body),
+            // The first word is llama-server's, and the second Groq's.
+            InlinesReasoning = body.TryGet("reasoning_format", out var format) && format.ToString() is "none" or "raw",
             Form = new(ResponseFormat.Read(body), ToolSet.Read(body), TemplateVariables.Read(body)) { ThoughtBudget = ThoughtLimit.Read(body) },
         };
         if (end == ChatEnd.Open && settings.Form.Grammar is not null)

@@ -20,7 +20,7 @@ public sealed class ErrorTests
     [InlineData("\"stream\":true,\"stream_options\":3", "stream_options", "invalid_type")]
     [InlineData("\"stop\":7", "stop", "invalid_type")]
     [InlineData("\"stop\":[\"a\",5]", "stop[1]", "invalid_type")]
-    [InlineData("\"logit_bias\":{\"x\":1}", "logit_bias", "invalid_value")]
+    [InlineData("\"logit_bias\":{\"-1\":1}", "logit_bias", "invalid_value")]
     [InlineData("\"logit_bias\":{\"5000\":1}", "logit_bias", "invalid_value")]
     [InlineData("\"user\":5", "user", "invalid_type")]
     [InlineData("\"functions\":[{}]", "functions", "unsupported_value")]

@@ -33,6 +33,14 @@ public sealed class LlamaServerTests
     }
 
     [Fact]
+    public async Task An_answer_has_only_the_fields_that_the_request_names()
+    {
+        await using var router = await RouterHost.StartAsync();
+        var answer = await router.AskAsync("/completion", new { prompt = "The", n_predict = 5, response_fields = new[] { "content", "generation_settings/n_predict", "stop/x", "odd" } });
+        Assert.Equal("""{"content":"Hello there,","generation_settings/n_predict":5}""", answer.GetRawText());
+    }
+
+    [Fact]
     public async Task A_stream_brings_text_and_tokens_and_ends_with_the_rest()
     {
         await using var router = await RouterHost.StartAsync();

@@ -107,7 +107,7 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
     }
 
     [Theory]
-    [InlineData("/v1/responses", "'input':'Hi','mirostat':2", "mirostat")]
+    [InlineData("/v1/responses", "'input':'Hi','top_n_sigma':2", "top_n_sigma")]
     [InlineData("/v1/embeddings", "'input':'a','embd_normalize':1", "embd_normalize")]
     [InlineData("/api/generate", "'model':'mesh','prompt':'Hi','_debug_render_only':true", "_debug_render_only")]
     [InlineData("/api/generate", "'model':'mesh','prompt':'Hi','template':'{{ range .Messages }}{{ end }}'", "range .Messages")]

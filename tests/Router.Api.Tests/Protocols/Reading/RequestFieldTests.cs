@@ -8,10 +8,11 @@ public sealed class RequestFieldTests
     private const string Chat = "/v1/chat/completions", Text = "/v1/completions";
 
     [Theory]
-    [InlineData("\"mirostat\":2", "mirostat", null)]
+    [InlineData("\"top_n_sigma\":2", "top_n_sigma", null)]
     [InlineData("\"samplers\":[\"temperature\",\"top_k\"]", "samplers", null)]
     [InlineData("\"samplers\":[\"top_k\"],\"top_p\":0.5", "samplers", null)]
-    [InlineData("\"options\":{\"mirostat\":2}", "options.mirostat", null)]
+    [InlineData("\"samplers\":[\"top_k\"],\"dry_multiplier\":0.5", "samplers", null)]
+    [InlineData("\"options\":{\"top_n_sigma\":2}", "options.top_n_sigma", null)]
     [InlineData("\"options\":{\"temperature\":\"hot\"}", "options.temperature", null)]
     [InlineData("\"structured_outputs\":{\"regex\":\"a+\"}", "structured_outputs.regex", null)]
     [InlineData("\"format\":\"xml\"", "format", null)]
@@ -25,7 +26,7 @@ public sealed class RequestFieldTests
     [InlineData("\"grammar\":\"root ::= [a]\",\"json_schema\":{}", "grammar", "'json_schema'")]
     [InlineData("\"json_schema\":{},\"response_format\":{\"type\":\"json_object\"}", "json_schema", "'response_format'")]
     [InlineData("\"json_schema\":{\"type\":\"thing\"}", "json_schema.type", null)]
-    [InlineData("\"logit_bias\":[[5,1],[\"text\",1]]", "logit_bias[1]", null)]
+    [InlineData("\"logit_bias\":[[5,1],[null,1]]", "logit_bias[1]", null)]
     public async Task What_would_change_the_answer_and_does_not_is_refused_by_name(string field, string parameter, string? says)
     {
         await using var router = await RouterHost.StartAsync();
@@ -40,6 +41,7 @@ public sealed class RequestFieldTests
     [Theory]
     [InlineData("\"mirostat\":0,\"mirostat_tau\":5.0,\"typical_p\":1.0,\"xtc_probability\":0,\"n_keep\":0")]
     [InlineData("\"dry_multiplier\":0.0,\"dynatemp_range\":0,\"samplers\":[],\"lora\":[]")]
+    [InlineData("\"dry_multiplier\":\"\",\"dry_base\":\"\",\"xtc_probability\":0,\"samplers\":[\"top_k\"]")]
     [InlineData("\"cache_prompt\":true,\"id_slot\":-1,\"timings_per_token\":true,\"metadata\":{\"a\":\"b\"}")]
     [InlineData("\"store\":false,\"service_tier\":\"auto\",\"prompt_cache_key\":\"k\"")]
     [InlineData("\"something_new\":{\"a\":1},\"trace_id\":\"x\",\"name\":\"x\",\"mode\":\"instruct\",\"metadat\":1,\"temprature\":null")]
@@ -88,6 +90,27 @@ public sealed class RequestFieldTests
         Assert.True(second.MaxTokens > 1000);
         Assert.Null(second.Sampling.PenaltyWindow);
         Assert.Null(second.Constraint);
+    }
+
+    [Theory, InlineData(Text, "prompt"), InlineData("/completion", "prompt"), InlineData("/v1/responses", "input")]
+    public async Task The_samplers_of_llama_server_are_read_with_its_defaults(string path, string field)
+    {
+        await using var router = await RouterHost.StartAsync();
+        await router.AskAsync(path, JsonElement.Parse($$"""{"{{field}}":"x","dry_multiplier":0.8,"xtc_probability":0.5,"dynatemp_range":0.25,"mirostat":2}"""));
+        var sampling = router.Loop.Requests.Single().Sampling;
+        Assert.Equal((0.8f, 1.75f, 2, 64, 4), (sampling.Dry!.Multiplier, sampling.Dry.Base, sampling.Dry.AllowedLength, sampling.Dry.Window, sampling.Dry.Breakers.Count));
+        Assert.Equal(new(0.5f, 0.1f), sampling.Xtc);
+        Assert.Equal(new(0.25f, 1), sampling.DynamicTemperature);
+        Assert.Equal(new(2, 5, 0.1f), sampling.Mirostat);
+    }
+
+    [Theory, InlineData("""[["dear friend",-3],[5,1]]"""), InlineData("""{"dear friend":-3,"5":1}""")]
+    public async Task A_bias_of_a_text_is_that_of_each_of_its_tokens(string biases)
+    {
+        await using var router = await RouterHost.StartAsync();
+        await TextAsync(router, $"\"logit_bias\":{biases}");
+        var expected = FakeExperts.Tokenizer.Encode("dear friend").Distinct().Select(token => (token, -3f)).Append((5, 1f)).ToDictionary();
+        Assert.Equal(expected, router.Loop.Requests.Single().Sampling.LogitBias);
     }
 
     [Theory]

@@ -34,6 +34,24 @@ public sealed class ChatThoughtTests(ThinkingModel model) : IClassFixture<Thinki
         string Joined(string name) => string.Concat(deltas.Select(d => d.TryGetProperty(name, out var text) ? text.GetString() : ""));
     }
 
+    [Theory, InlineData(Answer, false), InlineData("40 and 2.\n</think>\n\nIt is 42.", true)]
+    public async Task The_reasoning_format_none_leaves_reasoning_in_the_content(string written, bool opens)
+    {
+        await using var router = await model.StartAsync(written);
+        var fields = $$"""  "reasoning_format":"none","chat_template_kwargs":{"opens":{{(opens ? "true" : "false")}} }  """;
+        Assert.Equal((null, Answer, "stop"), Said((await router.AskAsync(Path, Ask($"{{{fields}}}"))).GetProperty("choices")[0]));
+        var events = await router.StreamAsync(Path, Ask($$"""{{{fields}},"stream":true}"""));
+        Assert.Equal(Answer, string.Concat(events[..^1].Select(e => (string?)JsonNode.Parse(e)!["choices"]![0]!["delta"]!["content"])));
+    }
+
+    [Theory, InlineData("low", "(low)"), InlineData("max", "(high)")]
+    public async Task The_effort_of_a_messages_request_reaches_the_template(string effort, string written)
+    {
+        await using var router = await model.StartAsync(Answer);
+        await router.AskAsync("/v1/messages", new { max_tokens = 50, messages = new[] { new { role = "user", content = "x" } }, output_config = new { effort } });
+        Assert.Contains(written, ThinkingModel.Prompt(router));
+    }
+
     [Fact]
     public async Task An_answer_may_begin_inside_of_a_thought()
     {
