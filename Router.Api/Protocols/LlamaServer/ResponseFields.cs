@@ -32,5 +32,6 @@ internal sealed class ResponseFields(IReadOnlyList<string> paths)
         json.WriteEndObject();
     }
 
-    private static JsonElement? Child(JsonElement? parent, string name) => parent is { ValueKind: JsonValueKind.Object } known && known.TryGetProperty(name, out var child) ? child : null;
+    private static JsonElement? Child(JsonElement? parent, string name) =>
+        parent is { ValueKind: JsonValueKind.Object } known && known.TryGetProperty(name, out var child) ? child : null;
 }

@@ -16,8 +16,7 @@ public sealed class Sampler
     private readonly ulong _seed;
     private readonly SamplingOptions _options;
     private readonly ITokenConstraint? _constraint;
-    private readonly Dictionary<int, (int Times, int Generated)>? _seen;   // by token; Times counts those of the prompt too
-    private readonly Queue<(int Token, int Generated)> _window = [];   // empty where the penalties look at the whole text
+    private readonly Penalties? _penalties;
     private readonly int[] _raised;
     private readonly DryPenalty? _dry;
     private readonly Mirostat? _mirostat;
@@ -43,9 +42,9 @@ public sealed class Sampler
         }
         if (!options.Penalizes)
             return;
-        _seen = [];
+        _penalties = new(options);
         foreach (var token in prompt)
-            See(token, generated: 0);
+            _penalties.See(token, generated: 0);
     }
 
     /// <summary>That of the options or, without one, the constructor's: another sampler with it draws the same.</summary>
@@ -114,30 +113,13 @@ public sealed class Sampler
     /// <summary><paramref name="token"/> is now part of the text.</summary>
     public void Accept(int token)
     {
-        if (_seen is not null)
-            See(token, generated: 1);
+        _penalties?.See(token, generated: 1);
         _dry?.Accept(token);
         // Mirostat learns nothing from tokens that are only read again.
         if (_mirostat is not null && _isPrepared && Probability(token) is > 0 and var probability)
             _mirostat.Observe(probability);
         (_accepted, _isPrepared) = (_accepted + 1, false);
         _constraint?.Accept(token);
-    }
-
-    private void See(int token, int generated)
-    {
-        Count(token, 1, generated);
-        if (_options.PenaltyWindow is not { } length)
-            return;
-        _window.Enqueue((token, generated));
-        if (_window.Count > length && _window.Dequeue() is var (old, was))
-            Count(old, -1, -was);
-    }
-
-    private void Count(int token, int times, int generated)
-    {
-        var before = _seen!.GetValueOrDefault(token);
-        _seen![token] = (before.Times + times, before.Generated + generated);
     }
 
     private void Collect(Mixture mixture)
@@ -151,7 +133,7 @@ public sealed class Sampler
         foreach (var token in _raised)
             if ((uint)token < (uint)mixture.VocabularySize && !mixture.Lists(token))
                 Add(token, mixture.UnlistedLogProbability);
-        if (_seen is null && _dry is null && _options.LogitBias is null)
+        if (_penalties is null && _dry is null && _options.LogitBias is null)
             return;
         var kept = 0;
         for (var i = 0; i < _count; i++)
@@ -160,16 +142,7 @@ public sealed class Sampler
         _count = kept;
     }
 
-    private float Adjusted(int token, float logit)
-    {
-        if (_seen is not null && _seen.TryGetValue(token, out var seen) && seen.Times > 0)
-        {
-            logit *= _options.RepetitionPenalty;
-            if (seen.Generated > 0)
-                logit -= _options.PresencePenalty + seen.Generated * _options.FrequencyPenalty;
-        }
-        return logit + BiasOf(token) - (_dry?.Of(token) ?? 0f);
-    }
+    private float Adjusted(int token, float logit) => (_penalties?.Apply(token, logit) ?? logit) + BiasOf(token) - (_dry?.Of(token) ?? 0f);
 
     private float BiasOf(int token) => _options.LogitBias is { } biases && biases.TryGetValue(token, out var bias) ? bias : 0f;
 

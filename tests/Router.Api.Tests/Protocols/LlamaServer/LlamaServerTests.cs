@@ -36,7 +36,8 @@ public sealed class LlamaServerTests
     public async Task An_answer_has_only_the_fields_that_the_request_names()
     {
         await using var router = await RouterHost.StartAsync();
-        var answer = await router.AskAsync("/completion", new { prompt = "The", n_predict = 5, response_fields = new[] { "content", "generation_settings/n_predict", "stop/x", "odd" } });
+        string[] fields = ["content", "generation_settings/n_predict", "stop/x", "odd"];
+        var answer = await router.AskAsync("/completion", new { prompt = "The", n_predict = 5, response_fields = fields });
         Assert.Equal("""{"content":"Hello there,","generation_settings/n_predict":5}""", answer.GetRawText());
     }
 
