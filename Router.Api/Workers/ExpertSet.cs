@@ -28,6 +28,7 @@ internal sealed partial class ExpertSet
     private volatile Snapshot _now = new([], new());
     private volatile ReplicaGroups _groups = new();
     private int _isDue;
+    private TaskCompletionSource _nextUpdate = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ImmutableHashSet<ExpertId> _offline = [];
     private ExpertLayers _layers = new();
     private bool _stopping;
@@ -36,7 +37,7 @@ internal sealed partial class ExpertSet
         IExpertActors actors, IExpertTransport transport, ITokenizerFiles files, Residency residency, IOptions<RegistryOptions> options, IdlePace pace, TimeProvider time,
         ILoggerFactory loggers, IReplicaStandings? standings = null)
     {
-        _with = new(actors, transport, residency, options.Value, pace, time, loggers.CreateLogger<ExpertSupervisor>(), RejectsAsync, OnChanged) { Standings = standings };
+        _with = new(actors, transport, residency, options.Value, pace, time, loggers.CreateLogger<ExpertSupervisor>(), RejectsAsync, OnChangedAsync) { Standings = standings };
         _digests = new(actors, time, Update);
         (_files, _logger, Families) = (files, loggers.CreateLogger<ExpertRegistry>(), new(options.Value.TokenizerGrace, time));
     }
@@ -175,12 +176,17 @@ internal sealed partial class ExpertSet
         }
     }
 
-    private void OnChanged()
+    private Task OnChangedAsync()
     {
         if (All.Length <= MaxSortedAtOnce)
+        {
             Update();
-        else if (Interlocked.Increment(ref _isDue) == 1)
+            return Task.CompletedTask;
+        }
+        var updated = Volatile.Read(ref _nextUpdate).Task;
+        if (Interlocked.Increment(ref _isDue) == 1)
             _ = UpdateSoonAsync();
+        return updated;
     }
 
     private async Task UpdateSoonAsync()
@@ -188,8 +194,11 @@ internal sealed partial class ExpertSet
         for (var due = 1; due > 0; due = Interlocked.Add(ref _isDue, -due))
         {
             await Task.Delay(PausePerExpert * All.Length, _with.Time, CancellationToken.None);
+            // In this order, a change that gets the new task is not counted in this turn, so another one follows.
             due = Volatile.Read(ref _isDue);
+            var updated = Interlocked.Exchange(ref _nextUpdate, new(TaskCreationOptions.RunContinuationsAsynchronously));
             Update();
+            updated.SetResult();
         }
     }
 

@@ -194,7 +194,7 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
             {
                 LogMoved(spec.Id, status.Worker, next.Worker);
                 (var old, connection, status) = (connection, await with.Transport.ConnectAsync(next, cancellationToken), next with { Id = spec.Id });
-                Offer(connection, status);
+                await OfferAsync(connection, status, cancellationToken);
                 finishing = Task.WhenAll(finishing, FinishAsync(old));
             }
             if (end.Lost is { } lost)
@@ -218,12 +218,12 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
     private async Task<WatchEnd> WatchAsync(IExpertConnection connection, ExpertStatus status, CancellationToken cancellationToken)
     {
         if (_peer?.Channel != connection)
-            Offer(connection, status);
+            await OfferAsync(connection, status, cancellationToken);
         using var watch = new ConnectionWatch(spec, replica, _resident, _place, _route, connection, status, now => _resident.Report(_status = now with { Id = spec.Id }), with);
         return await watch.RunAsync(cancellationToken);
     }
 
-    private void Offer(IExpertConnection connection, ExpertStatus status)
+    private async Task OfferAsync(IExpertConnection connection, ExpertStatus status, CancellationToken cancellationToken)
     {
         // With the speed of now: what it was at load says little of how long to wait.
         var card = status.Speed is { } speed ? status.Model! with { TokensPerSecond = speed.TokensPerSecond, PromptTokensPerSecond = speed.PromptTokensPerSecond } : status.Model!;
@@ -231,7 +231,7 @@ internal sealed partial class ExpertSupervisor(ExpertSpec spec, ReplicaId replic
             with.Standings?.OnDeclared(replica, card.Digest);
         _peer = new(card, connection) { Id = spec.Id, Standing = _standing, Load = connection.Load ?? new(), Host = MachineModel.MachineOf(spec.ModelPath) ?? status.Worker };
         // A request that sees it ready must find it in its pool.
-        with.Changed();
+        await with.ChangedAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Publish(status, status);
         (_wasReady, _isCold) = (true, false);
         _place?.Connected();

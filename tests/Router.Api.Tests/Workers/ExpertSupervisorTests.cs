@@ -89,7 +89,11 @@ public sealed class ExpertSupervisorTests
     /// <summary>Of an expert that is always wanted.</summary>
     private static ExpertSupervisor Supervise(ExpertSpec spec, ReplicaId replica, WorkerHost worker, IExpertTransport transport, Residency residency, ILogger log) => new(
         spec, replica, isOwn: true, isCold: true,
-        new(worker, transport, residency, new(), new(), TimeProvider.System, log, (_, _) => Task.FromResult<string?>(null), () => residency.Preload(spec.Id, evicts: false)));
+        new(worker, transport, residency, new(), new(), TimeProvider.System, log, (_, _) => Task.FromResult<string?>(null), () =>
+        {
+            residency.Preload(spec.Id, evicts: false);
+            return Task.CompletedTask;
+        }));
 
     private sealed class WarningCount : ILogger<ExpertSupervisor>
     {

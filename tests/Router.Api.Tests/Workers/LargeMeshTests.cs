@@ -25,6 +25,22 @@ public sealed class LargeMeshTests
             Assert.Contains("alpha", await mesh.VotersAsync("mesh", new { trace = true, gate_hash = hash }));
     }
 
+    [Fact]
+    public async Task A_replica_is_in_its_pool_before_it_is_listed_as_ready()
+    {
+        const int Machines = 200;
+        await using var mesh = await ScriptedMesh.StartAsync();
+        for (var i = 1; i <= Machines; i++)
+            mesh.OnMachine($"m{i}", i, isOwn: true);
+        await mesh.ApplyAsync();
+        mesh["m7"].Leave();
+        await mesh.HasPeersAsync(Machines - 1);
+        mesh["m7"].Return();
+        // The pool of a large mesh follows after a pause, which is shorter than that of Eventually.
+        Assert.True(SpinWait.SpinUntil(() => mesh.Ready == Machines, TimeSpan.FromMinutes(2)));
+        Assert.Equal(Machines, mesh.Peers);
+    }
+
     private static async Task RunAsync(int phase, int machines)
     {
         await using var mesh = await ScriptedMesh.StartAsync();

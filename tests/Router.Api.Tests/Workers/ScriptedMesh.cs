@@ -39,6 +39,12 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
 
     public IEnumerable<Host> Hosts => _hosts.Values;
 
+    /// <summary>Replicas that the mesh lists as ready.</summary>
+    public int Ready => Directory.List().Count(e => e.State == ExpertState.Ready);
+
+    /// <summary>Replicas that a request to the default pool can use.</summary>
+    public int Peers => _router.Services.GetRequiredService<IExpertFamilies>().All[0].Peers.Length;
+
     public static async Task<ScriptedMesh> StartAsync(params string[] settings)
     {
         var mesh = new ScriptedMesh();
@@ -95,9 +101,7 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
 
     public async Task<JsonElement> GovernanceAsync() => (await Client.GetFromJsonAsync<JsonElement>("/mesh/status")).GetProperty("governance");
 
-    public Task HasPeersAsync(int count) => Eventually.HoldsAsync(
-        () => _router.Services.GetRequiredService<IExpertFamilies>().All[0].Peers.Length == count && Directory.List().Count(e => e.State == ExpertState.Ready) == count,
-        $"{count} replicas are ready");
+    public Task HasPeersAsync(int count) => Eventually.HoldsAsync(() => Peers == count && Ready == count, $"{count} replicas are ready");
 
     public Task<HttpResponseMessage> PostAsync(string model, object? mesh = null, int? seed = null) => Client.PostAsJsonAsync(
         "/v1/completions", new { model, prompt = "Once upon a time", max_tokens = 3, ignore_eos = true, seed, mesh = mesh ?? new { trace = true } });
