@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
+using System.Text;
 using Mesh.Chat.Text;
 
 namespace Mesh.Chat.Tools;
@@ -8,7 +9,7 @@ namespace Mesh.Chat.Tools;
 /// Answers of models with channels are several messages, each with a head that says to whom it goes. Drops the heads; one that goes to a function is passed on
 /// in the form that <see cref="ToolCallReader"/> reads, whatever the order of its parts.
 /// </summary>
-internal sealed class ChannelHeads(CallMarkup markup)
+internal sealed class ChannelHeads(ToolSet tools, CallMarkup markup)
 {
     private static readonly SearchValues<byte> Names = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"u8);
     private static readonly byte[] ToFunction = "to=functions."u8.ToArray();
@@ -62,6 +63,10 @@ internal sealed class ChannelHeads(CallMarkup markup)
             _isCall = true;
             var name = head[(to + ToFunction.Length)..];
             var length = name.IndexOfAnyExcept(Names);
+            // A tool's own name may have other characters too.
+            foreach (var known in tools.Tools.Select(tool => Encoding.UTF8.GetBytes(tool.Name)))
+                if (known.Length > length && name.StartsWith(known))
+                    length = known.Length;
             _text.AddRange([.. markup.Before, .. name[..length], .. markup.AfterName]);
         }
         _held.Clear();

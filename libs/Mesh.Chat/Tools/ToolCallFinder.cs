@@ -19,7 +19,7 @@ public sealed class ToolCallFinder
     public ToolCallFinder(ToolSet tools, CallMarkup markup, bool isFirst, bool mayThink = false)
     {
         (_tools, _start) = (tools, new(tools, markup, isFirst));
-        _heads = markup.Form == ToolCallForm.Channels && !tools.IsForced ? new(markup) : null;
+        _heads = markup.Form == ToolCallForm.Channels && !tools.IsForced ? new(tools, markup) : null;
         if (tools.IsForced && !mayThink && markup.Opening.Length > 0)
             Begin(new(markup.Opening, markup));   // the prompt has it
     }

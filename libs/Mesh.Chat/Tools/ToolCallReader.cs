@@ -13,6 +13,7 @@ internal sealed class ToolCallReader(ToolSet tools, CallMarkup markup)
 {
     private readonly List<byte> _held = [];   // markup before the arguments
     private readonly List<byte> _character = [];
+    private readonly byte[][] _names = [.. tools.Tools.Select(tool => Encoding.UTF8.GetBytes(tool.Name))];
     private ParameterReader? _parameters;
     private NotationReader? _notation;
     private int _depth;
@@ -47,12 +48,16 @@ internal sealed class ToolCallReader(ToolSet tools, CallMarkup markup)
         if (start < 0)
             return;
         var rest = held[(start + before.Length)..];
+        // A name may contain what would end another one, such as a space or a parenthesis.
+        foreach (var name in _names)
+            if (name.AsSpan().StartsWith(rest))
+                return;
         if (markup.AfterName.Length > 0)
         {
             if (rest.EndsWith(markup.AfterName))
                 Begin(rest[..^markup.AfterName.Length]);
         }
-        else if (rest.Length > 1 && !Tool.IsInName((char)next))
+        else if (rest.Length > 1)
         {
             // Nothing marks the name's end, so this byte already belongs to what follows.
             Begin(rest[..^1]);

@@ -12,6 +12,7 @@ namespace Mesh.Chat.Tools;
 public sealed record Tool(string Name, string Definition, Rule Arguments)
 {
     public const int MaxName = 128;
+    private const string Markup = "\"\\<>[]{}";
 
     /// <summary>As the client calls it, within its namespace.</summary>
     public string OwnName { get; init; } = Name;
@@ -28,12 +29,10 @@ public sealed record Tool(string Name, string Definition, Rule Arguments)
     public static string ReadName(in JsonFields tool)
     {
         var name = tool.RequiredText("name", MaxName);
-        return name.Length > 0 && name.All(IsInName)
+        return name.Length > 0 && !name.Any(character => char.IsControl(character) || Markup.Contains(character))
             ? name
-            : throw ApiErrors.Invalid(tool.Path("name"), $"Invalid '{tool.Path("name")}': use letters, digits, '_', '-', '.', ':' and '/'.");
+            : throw ApiErrors.Invalid(tool.Path("name"), $"Invalid '{tool.Path("name")}': expected a name without control characters and without any of {Markup}");
     }
-
-    internal static bool IsInName(char character) => char.IsAsciiLetterOrDigit(character) || character is '_' or '-' or '.' or ':' or '/';
 }
 
 /// <summary>The tools of a request and what the client wants done with them.</summary>

@@ -36,6 +36,25 @@ public sealed class ToolCallTests
     }
 
     [SkippableTheory, MemberData(nameof(Calls))]
+    [InlineData("glm4.7-flash", "<tool_call>look<arg_key>city</arg_key><arg_value>Rome</arg_value></tool_call>")]
+    [InlineData("gemma4", "<|tool_call>call:look{city:<|\"|>Rome<|\"|>}<tool_call|>")]
+    [InlineData("lfm2.5", "<|tool_call_start|>[look(city=\"Rome\")]<|tool_call_end|>")]
+    [InlineData("gpt-oss", $"<|channel|>commentary to=functions.look <|constrain|>json<|message|>{Arguments}")]
+    public void A_name_may_have_spaces_signs_and_letters_of_any_script(string template, string written)
+    {
+        const string Name = "maps.Get weather (天气) @Köln";
+        using var tokenizer = Load(template);
+        var markup = CallMarkup.Of(tokenizer);
+        var finder = new ToolCallFinder(Tools("auto", Name), markup, isFirst: false);
+        foreach (var token in tokenizer.Encode(written.Replace("look", Name), parseSpecial: true))
+            finder.Append(markup.Spelling.Spell(token));
+        var call = Assert.Single(finder.Calls!);
+        Assert.Equal(Name, call.Name);
+        Assert.True(JsonNode.DeepEquals(JsonNode.Parse(Arguments), JsonNode.Parse(call.Arguments)));
+        Assert.True(Allows(tokenizer, written.Replace("look", Name), Name));
+    }
+
+    [SkippableTheory, MemberData(nameof(Calls))]
     public void A_call_may_be_written_and_one_with_another_argument_may_not(string template, string written)
     {
         using var tokenizer = Load(template);
@@ -54,9 +73,9 @@ public sealed class ToolCallTests
         string Prompt(string choice) => tokenizer.DecodeWhole(ChatPrompt.Encode(tokenizer, [new("user", "Weather?")], new(Tools: Tools(choice))));
     }
 
-    private static bool Allows(ModelTokenizer tokenizer, string text)
+    private static bool Allows(ModelTokenizer tokenizer, string text, string name = "look")
     {
-        var constraint = new AnswerForm(Tools: Tools("auto")).Constrain(tokenizer, null, 250)!;
+        var constraint = new AnswerForm(Tools: Tools("auto", name)).Constrain(tokenizer, null, 250)!;
         foreach (var token in tokenizer.Encode(text, parseSpecial: true))
         {
             if (!constraint.Allows(token))
@@ -68,8 +87,8 @@ public sealed class ToolCallTests
 
     private static ModelTokenizer Load(string template) => ModelTokenizer.Load(Checkout.Model("generalist"), SharedTemplates.Read(template));
 
-    private static ToolSet Tools(string choice) => ToolSet.Read(new JsonFields(JsonElement.Parse($$"""
-        {"tool_choice": "{{choice}}", "tools": [{"type": "function", "function": {"name": "look", "description": "Looks at the weather.",
+    private static ToolSet Tools(string choice, string name = "look") => ToolSet.Read(new JsonFields(JsonElement.Parse($$"""
+        {"tool_choice": "{{choice}}", "tools": [{"type": "function", "function": {"name": "{{name}}", "description": "Looks at the weather.",
           "parameters": {"type": "object", "properties": {"city": {"type": "string"} }, "required": ["city"], "additionalProperties": false} } }]}
         """)))!;
 }

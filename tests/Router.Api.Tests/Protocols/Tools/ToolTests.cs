@@ -147,7 +147,7 @@ public sealed class ToolTests
     [InlineData("\"tools\":{}", "tools")]
     [InlineData("\"tools\":[{}]", "tools[0].function")]
     [InlineData("\"tools\":[{\"type\":\"function\"}]", "tools[0].function")]
-    [InlineData("\"tools\":[{\"type\":\"function\",\"function\":{\"name\":\"a b\"}}]", "tools[0].function.name")]
+    [InlineData("\"tools\":[{\"type\":\"function\",\"function\":{\"name\":\"a<b\"}}]", "tools[0].function.name")]
     [InlineData("\"tools\":[{\"type\":\"function\",\"function\":{\"name\":\"f\",\"strict\":true,\"parameters\":{\"type\":\"object\",\"properties\":{\"x\":{\"type\":\"string\",\"pattern\":\"(?<=a)b\"}}}}}]", "tools[0].function.parameters.properties.x.pattern")]
     [InlineData("\"tools\":[{\"type\":\"function\",\"function\":{\"name\":\"f\",\"parameters\":{\"x\":\"\\udc00\"}}}]", "tools[0]")]
     [InlineData("\"tool_choice\":\"required\"", "tool_choice")]
