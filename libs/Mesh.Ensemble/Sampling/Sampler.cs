@@ -67,7 +67,7 @@ public sealed class Sampler
         if (_mirostat is null && _options is not { Xtc: null, DynamicTemperature: null })
         {
             Truncate(_logits[best], scale: 1);
-            TemperLate();
+            ApplyXtcAndTemperature();
         }
         else if (!(_options.Temperature > 0f))
             _greedy = _ids[best];
@@ -209,12 +209,12 @@ public sealed class Sampler
             _keptMass += _heap.At(rank).Weight;
     }
 
-    private void TemperLate()
+    private void ApplyXtcAndTemperature()
     {
         var weights = _logits.AsSpan(0, _kept);
         for (var rank = 0; rank < _kept; rank++)
             (_ids[rank], weights[rank]) = (_heap.At(rank).Id, (float)_heap.At(rank).Weight);
-        var first = _options.Xtc is { } xtc && Happens(xtc.Probability) ? LateTemperature.Excluded(xtc, weights) : 0;
+        var first = _options.Xtc is { } xtc && TossCoin(xtc.Probability) ? LateTemperature.Excluded(xtc, weights) : 0;
         var temperature = LateTemperature.Of(_options, weights[first..]);
         if (!(temperature > 0) || !(weights[first] > 0))
         {
@@ -228,7 +228,7 @@ public sealed class Sampler
     }
 
     /// <summary>A coin that depends only on the seed and the token's place in the answer.</summary>
-    private bool Happens(float probability)
+    private bool TossCoin(float probability)
     {
         var race = new TokenRace(_seed, _accepted);
         race.Enter(0, 1 - probability);

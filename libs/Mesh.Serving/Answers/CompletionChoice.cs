@@ -262,11 +262,13 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     /// <summary>Moves new reasoning into the text. Calls are not looked for in it.</summary>
     private void Inline(ThoughtReader reader)
     {
-        if (!_isInlineOpen && (_isInlineOpen = !reader.Text.IsEmpty))
+        var hasBegun = _isInlineOpen || !reader.Text.IsEmpty;
+        if (hasBegun && !_isInlineOpen)
             Write(Encoding.UTF8.GetBytes(Writer.Thoughts!.Opening + "\n"));
         Write(reader.Text);
         reader.Take();
-        if (_isInlineOpen && !(_isInlineOpen = reader.IsInside))
+        _isInlineOpen = hasBegun && reader.IsInside;
+        if (hasBegun && !_isInlineOpen)
             Write(Encoding.UTF8.GetBytes($"\n{Writer.Thoughts!.Closing}{Writer.Thoughts.Answer}\n\n"));
 
         void Write(ReadOnlySpan<byte> text)
