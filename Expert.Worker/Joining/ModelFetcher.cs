@@ -30,7 +30,7 @@ internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>,
     public static string CatalogueIn(string folder) => Path.Combine(folder, "catalogue.json");
 
     /// <param name="memory">The machine's budget.</param>
-    /// <param name="isCached">See <see cref="ModelChoice.Of"/>.</param>
+    /// <param name="isCached">See <see cref="OfferChoice.Of"/>.</param>
     /// <returns>The path of the catalogue.</returns>
     /// <exception cref="JoinRefusedException">Nothing fits, or nothing can be had.</exception>
     public async Task<string> FetchAsync(long memory, Func<Offer, bool> isCached, CancellationToken cancellationToken)
@@ -40,8 +40,8 @@ internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>,
             Offers offers = null!;
             await RetryAsync(async source => offers = await source.OffersAsync(cancellationToken), cancellationToken);
             var before = Directory.CreateDirectory(folder).GetFiles("*.gguf*");
-            var chosen = ModelChoice.Of(offers, memory, new DriveInfo(folder).AvailableFreeSpace + before.Sum(file => file.Length) - Reserve, isCached);
-            foreach (var notice in ModelChoice.Notices(offers))
+            var chosen = OfferChoice.Of(offers, memory, new DriveInfo(folder).AvailableFreeSpace + before.Sum(file => file.Length) - Reserve, isCached);
+            foreach (var notice in OfferChoice.Notices(offers))
                 say(notice);
             say($"This machine takes {chosen.Count} of the mesh's experts: {string.Join(", ", chosen.Select(offer => offer.Expert))}.");
             var experts = new List<Fetched>();
@@ -57,12 +57,12 @@ internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>,
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            throw new JoinRefusedException($"Failed to fetch the mesh's models. {fault.Message} {ModelChoice.Advice}");
+            throw new JoinRefusedException($"Failed to fetch the mesh's models. {fault.Message} {OfferChoice.Advice}");
         }
         // Only an unknown path is refused without a reason.
         catch (JoinRefusedException refused) when (refused.Message.Length == 0)
         {
-            throw new JoinRefusedException($"The mesh runs an earlier release, which sends no models. {ModelChoice.Advice}");
+            throw new JoinRefusedException($"The mesh runs an earlier release, which sends no models. {OfferChoice.Advice}");
         }
     }
 

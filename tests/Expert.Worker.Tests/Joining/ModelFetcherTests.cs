@@ -90,16 +90,16 @@ public sealed class ModelFetcherTests : IOfferSource, IDisposable
     public void A_machine_takes_each_expert_that_still_fits_and_counts_shared_weights_once(long memory, long disk, string expected)
     {
         Offers offers = new([Offer("a", 0, 80, 100), Offer("b", 1, 80, 100), Offer("c", 0, 80, 90), Offer("d", 2, 15, 20)], 0, 0);
-        Assert.Equal(expected, string.Join(' ', ModelChoice.Of(offers, memory, disk, _ => false).Select(offer => offer.Expert)));
+        Assert.Equal(expected, string.Join(' ', OfferChoice.Of(offers, memory, disk, _ => false).Select(offer => offer.Expert)));
     }
 
     [Fact]
     public void A_machine_takes_at_most_16_and_says_why_it_takes_none()
     {
         Offers offers = new([.. Enumerable.Range(0, 20).Select(i => Offer($"e{i}", i, 80, 100))], 0, 0);
-        Assert.Equal(16, ModelChoice.Of(offers, 10_000, 10_000, _ => false).Count);
-        Assert.Contains("memory budget is 99 bytes", Assert.Throws<JoinRefusedException>(() => ModelChoice.Of(offers, 99, 10_000, _ => false)).Message);
-        Assert.Contains("80 bytes of disk space", Assert.Throws<JoinRefusedException>(() => ModelChoice.Of(offers, 100, 79, _ => false)).Message);
+        Assert.Equal(16, OfferChoice.Of(offers, 10_000, 10_000, _ => false).Count);
+        Assert.Contains("memory budget is 99 bytes", Assert.Throws<JoinRefusedException>(() => OfferChoice.Of(offers, 99, 10_000, _ => false)).Message);
+        Assert.Contains("80 bytes of disk space", Assert.Throws<JoinRefusedException>(() => OfferChoice.Of(offers, 100, 79, _ => false)).Message);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

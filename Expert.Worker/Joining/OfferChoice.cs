@@ -5,13 +5,13 @@ using Mesh.Hub.Progress;
 namespace Expert.Worker.Joining;
 
 /// <summary>Which of the offered experts a machine takes: in the mesh's order, each one that still fits. Weights that several share count once.</summary>
-internal static class ModelChoice
+internal static class OfferChoice
 {
     /// <summary>What to do with a machine that has joined and has no model.</summary>
     public const string Advice = "This machine has joined, so it needs no new token: run `mesh join` again, or serve your own models with `mesh join --models FILE`.";
 
     /// <param name="isCached">Whether a model of the hub is on this machine already.</param>
-    /// <exception cref="JoinRefusedException">It can take none.</exception>
+    /// <exception cref="JoinRefusedException">The machine can take none.</exception>
     public static IReadOnlyList<Offer> Of(Offers offers, long memory, long disk, Func<Offer, bool> isCached)
     {
         var (chosen, memoryLeft, diskLeft) = (new List<Offer>(), memory, disk);
