@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Inference;
+using Mesh.Inference.Experts;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Windows;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Paths;
@@ -55,7 +57,7 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     public async Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken)
     {
         if (Find(spec) is { } prepared)
-            return new Backend(await prepared.OpenAsync(LoggerOf(spec), cancellationToken: cancellationToken));
+            return new Backend(await LlamaExpert.OpenAsync(prepared, LoggerOf(spec), cancellationToken: cancellationToken));
         // Crashes on a GPU are counted apart: they lead to the CPU, not to a refusal.
         return new Backend(await (UsesGpu(spec, mostBytes) ? Load() : _markers.GuardAsync(spec, Load)));
 
@@ -100,7 +102,7 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     /// <summary>Shows that it runs and, in a process that has hosted nothing yet, has the code of a step compiled.</summary>
     private async Task TryAsync(LlamaModel model, CancellationToken cancellationToken)
     {
-        await using var expert = await model.OpenAsync(LoggerOf(model.Spec), isTrial: true, cancellationToken);
+        await using var expert = await LlamaExpert.OpenAsync(model, LoggerOf(model.Spec), isTrial: true, cancellationToken);
         var (request, reply) = (new StepRequest(), new StepReply());
         request.Reset(SessionId.New(), 1, 0);
         request.Append([0]);

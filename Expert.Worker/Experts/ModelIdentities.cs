@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Mesh.Contracts.Experts;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Platform.Catalog;
 
 namespace Expert.Worker.Experts;

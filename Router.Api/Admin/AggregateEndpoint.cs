@@ -31,7 +31,7 @@ internal static class AggregateEndpoint
             var (size, padded) = body.Integer("vocabulary_size", 2, StepLimits.Vocabulary) is { } given
                 ? ((int)given, (int)given)
                 : await VocabularySizesAsync(models, name, context.RequestAborted);
-            var list = body.Array("distributions", Mixture.MostExperts, minimum: 1) ?? throw ApiErrors.Missing("distributions");
+            var list = body.Array("distributions", EnsembleOptions.MaxK, minimum: 1) ?? throw ApiErrors.Missing("distributions");
             var read = list.EnumerateArray().Select((element, i) => Read(JsonFields.Of(element, $"distributions[{i}]"), padded)).ToArray();
             if (read.All(d => d.Weight == 0))
                 throw ApiErrors.Invalid("distributions", "Invalid 'distributions': all weights are 0.");

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Steps;
-using Mesh.Ensemble.Mixing;
 
 namespace Mesh.Ensemble;
 
@@ -29,10 +28,13 @@ public enum GateKind
 [JsonConverter(typeof(EnsembleOptionsJson))]
 public sealed record EnsembleOptions
 {
-    [Setting("Experts per token (K)", "Experts mixed for every token.", Least = 1, Most = Mixture.MostExperts)]
+    /// <summary>The maximum number of experts that are mixed for one token.</summary>
+    public const int MaxK = 16;
+
+    [Setting("Experts per token (K)", "Experts mixed for every token.", Least = 1, Most = MaxK)]
     public int K { get; init; } = 4;
 
-    [Setting("Experts asked beyond K", "Extra experts to ask. The first K answers count.", Most = Mixture.MostExperts)]
+    [Setting("Experts asked beyond K", "Extra experts to ask. The first K answers count.", Most = MaxK)]
     public int OverSelection { get; init; }
 
     [Setting("Gate", "How experts are weighted: equally, by how well they predicted the text, or by a trained gate.")]

@@ -1,6 +1,4 @@
 using Mesh.Contracts.Settings;
-using Mesh.Inference.Gguf;
-using Mesh.Inference.Offloading;
 using Mesh.Inference.Windows;
 
 namespace Mesh.Inference;
@@ -83,12 +81,6 @@ public sealed record InferenceOptions
 
     /// <summary>This expert is meant for a GPU.</summary>
     internal bool UsesGpu { get; init; }
-
-    /// <summary>This expert's claim to the memory of its GPUs; null: it has no layers there.</summary>
-    internal GpuCache? GpuCache { get; init; }
-
-    /// <summary><see cref="CacheType"/> as a ggml type.</summary>
-    internal int KvType => CacheType == "q8_0" ? CacheShape.Q8 : CacheShape.F16;
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 

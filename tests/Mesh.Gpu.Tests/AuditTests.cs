@@ -1,5 +1,5 @@
 using Mesh.Fieldprint.Audits;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tests;
 using Mesh.Inference.Tests.Gguf;
 using Mesh.Testing;

@@ -1,4 +1,5 @@
 using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Native;
 using Mesh.Inference.Offloading;
 using Mesh.Inference.Tests;
@@ -57,7 +58,7 @@ public sealed class CacheTests
         using var chat = new Chat(gpu);
         var text = Chat.Text("scripture", 18);
         await chat.AddAsync(text[..17]);
-        gpu.Model.Options.GpuCache!.Hold(0, 0);
+        gpu.Model.Plan.GpuCache!.Hold(0, 0);
         using var others = GpuClaims.Open(null, TimeProvider.System).Add(GpuDevices.All[0].Id, GpuDevices.All[0].TotalBytes);
 
         for (var n = 0; n < 16; n++)
@@ -79,7 +80,7 @@ public sealed class CacheTests
         await using var cpu = await OnCpuAsync(spec);
         // Others take all that is left once this expert has room for its first cache only.
         var (claims, device, plan) = (GpuClaims.Open(null, TimeProvider.System), GpuDevices.All[0], gpu.Model.Plan);
-        gpu.Model.Options.GpuCache!.Hold(plan.FirstCells, plan.FirstSequences);
+        gpu.Model.Plan.GpuCache!.Hold(plan.FirstCells, plan.FirstSequences);
         using var others = claims.Add(device.Id, GpuDevice.BudgetOf(device.TotalBytes, 0) - claims.On(device.Id));
 
         using (var longChat = new Chat(gpu))

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Mesh.Contracts.Experts;
 using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Gpus;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Ensemble.Experts;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
 using Mesh.Simulation.Experts;

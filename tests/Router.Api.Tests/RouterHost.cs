@@ -6,6 +6,7 @@ using Mesh.Ensemble;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Http;
 using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Swarm;

@@ -166,5 +166,5 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
     }
 
     private static List<string>? ReadExperts(JsonFields mesh) =>
-        mesh.Array("experts", Mixture.MostExperts, minimum: 1)?.EnumerateArray().Select((name, i) => JsonFields.TextOf(name, mesh.Path($"experts[{i}]"))).ToList();
+        mesh.Array("experts", EnsembleOptions.MaxK, minimum: 1)?.EnumerateArray().Select((name, i) => JsonFields.TextOf(name, mesh.Path($"experts[{i}]"))).ToList();
 }

@@ -1,4 +1,5 @@
 using Mesh.Inference.Decoding;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 
 namespace Mesh.Bench.Bytes;
@@ -12,7 +13,7 @@ internal sealed class ExpertRows : IDisposable
 
     public ExpertRows(string path, int mostTokens)
     {
-        _model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
+        _model = ModelHandle.Load(path, KernelChoice.For(path));
         Vocabulary = Mesh.Inference.Native.Vocabulary.llama_vocab_n_tokens(_model.Vocabulary);
         var parameters = ContextHandle.DefaultParams();
         (parameters.Threads, parameters.BatchThreads, parameters.MaxOutputs) = (1, 1, (uint)mostTokens);

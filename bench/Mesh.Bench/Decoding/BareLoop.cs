@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Mesh.Inference.Decoding;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 
 namespace Mesh.Bench.Decoding;
@@ -15,7 +16,7 @@ internal sealed class BareLoop : IDisposable
 
     public BareLoop(string path, int threads)
     {
-        _model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
+        _model = ModelHandle.Load(path, KernelChoice.For(path));
         _pool = threads > 1 ? ThreadPoolHandle.TryCreate(_model, threads) : null;
         var parameters = ContextHandle.DefaultParams();
         (parameters.Threads, parameters.BatchThreads) = (threads, threads);

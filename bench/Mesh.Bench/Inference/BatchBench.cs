@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Mesh.Bench.Running;
 using Mesh.Inference.Decoding;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 
 namespace Mesh.Bench.Inference;
@@ -34,7 +35,7 @@ internal static class BatchBench
     public static int Run(string[] arguments)
     {
         var path = arguments is [var first, ..] ? Arguments.File(first) : Models.Arithmetic;
-        using var model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
+        using var model = ModelHandle.Load(path, KernelChoice.For(path));
         Console.WriteLine($"| {Path.GetFileName(path)}, us a decode | {string.Join(" | ", Sessions.Select(s => $"{s} sessions"))} | 8 against 1 |");
         Console.WriteLine($"| --- |{string.Concat(Enumerable.Repeat(" --- |", Sessions.Length + 1))}");
         foreach (var setting in Settings)

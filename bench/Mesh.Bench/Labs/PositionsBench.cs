@@ -3,7 +3,7 @@ using Mesh.Bench.Running;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Experiments.Positions;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Bench.Labs;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -2,7 +2,7 @@ using Mesh.Bench.Hosting;
 using Mesh.Bench.Running;
 using Mesh.Bench.Size.Players;
 using Mesh.Contracts.Experts;
-using Mesh.Inference;
+using Mesh.Inference.Loading;
 
 namespace Mesh.Bench.Size;
 

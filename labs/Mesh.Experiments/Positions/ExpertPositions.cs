@@ -1,5 +1,5 @@
 using Mesh.Contracts.Steps;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Native;
 
 namespace Mesh.Experiments.Positions;

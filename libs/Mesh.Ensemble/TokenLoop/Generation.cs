@@ -38,7 +38,7 @@ internal sealed class Generation : IDisposable
     public Generation(EnsembleTokenLoop loop, GenerationRequest request, CancellationToken cancellationToken)
     {
         (_loop, _request, _cancellationToken, _routing, _text) = (loop, request, cancellationToken, new(loop, request), new(request.Prompt.Span, request.Vocabulary));
-        _span = GenerationSpan.Start(request, _routing.Options);
+        _span = GenerationSpan.Start(request.Prompt.Length, _routing.Options);
         _roster = new(loop, request, _routing, _text, _span, _signal);
         _round = new(_routing);
         var evidence = new Evidence(_routing, _text, request.Observer);
@@ -139,7 +139,7 @@ internal sealed class Generation : IDisposable
             foreach (var lane in _roster.Lanes)
                 if (lane.Foresight is { Count: > 0 } foresight)
                     observer.OnExpert(lane.Peer.Id, foresight.Sum, foresight.Count);
-        _span?.End(_outbox.IsEnding ? Events[^1].Finish : FinishReason.None, _fault);
+        _span?.End(_outbox.IsEnding ? Events[^1].Finish.ToString() : null, _fault);
         _rollBack.End();
         _roster.Dispose();
         _choice.Dispose();
@@ -240,7 +240,8 @@ internal sealed class Generation : IDisposable
         _isAsked = false;
         foreach (var token in Events)
             _outbox.Add(token);
-        _span?.OnRound(_roster.Lanes, Events, _text.Count, elapsed);
+        if (_span?.OnRound(Events.Count) is true)
+            _span.AddTokenEvent(_text.Count, Events.Count, Events[^1].LogProbability, elapsed, _roster.Lanes.Where(l => l.Weight > 0).Select(l => (l.Peer.Id, l.Weight)));
         _request.Observer?.OnRound(elapsed, Events.Count);
         foreach (var lane in _roster.Lanes)
         {

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Steps;
-using Mesh.Ensemble.Mixing;
 
 namespace Mesh.Ensemble.TokenLoop;
 
@@ -41,7 +40,7 @@ internal sealed class KeptAnswers
 /// <summary>One draw: where, how it was mixed, and the votes.</summary>
 internal sealed class KeptStep
 {
-    private readonly KeptVote[] _votes = new KeptVote[Mixture.MostExperts];
+    private readonly KeptVote[] _votes = new KeptVote[EnsembleOptions.MaxK];
     private int _count;
 
     /// <summary>Of the text's window and the place in it, which the noise of the draw depends on.</summary>

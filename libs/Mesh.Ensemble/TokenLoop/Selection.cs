@@ -1,5 +1,3 @@
-using Mesh.Ensemble.Mixing;
-
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>Who is asked for the next token: the best by score that are up to date are waited for; better ones that are far behind catch up meanwhile.</summary>
@@ -33,7 +31,7 @@ internal sealed class Selection(SessionRouting routing, SessionText text)
         }
         if (isFirst)
         {
-            Voters.AddRange(_ranked.Where(static lane => lane.Admission == Admission.Listed).Take(Mixture.MostExperts));
+            Voters.AddRange(_ranked.Where(static lane => lane.Admission == Admission.Listed).Take(EnsembleOptions.MaxK));
             return;
         }
         var wanted = routing.Options.K + routing.Options.OverSelection;

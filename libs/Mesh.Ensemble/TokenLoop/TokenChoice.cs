@@ -15,7 +15,7 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
     private Sampler _sampler = new(request.Sampling, request.Prompt.Span, SessionId.New().Value, request.Constraint, request.Vocabulary);
     private readonly TokenValues? _biases = BiasesOf(request.Sampling);
     private readonly List<Lane> _voters = [];
-    private readonly SparseDistribution[] _distributions = new SparseDistribution[Mixture.MostExperts];
+    private readonly SparseDistribution[] _distributions = new SparseDistribution[EnsembleOptions.MaxK];
     private Mixture? _mixture;
     private KeptAnswers? _kept;
     private bool _isPromptSettled;
@@ -105,7 +105,7 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
     private void Vote(List<Lane> lanes, int place, Mixture mixture)
     {
         _voters.Clear();
-        Span<double> scores = stackalloc double[Mixture.MostExperts + 1];
+        Span<double> scores = stackalloc double[EnsembleOptions.MaxK + 1];
         foreach (var lane in lanes)
         {
             lane.Weigh(0);
@@ -158,7 +158,7 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
     private bool IsSame(List<Lane> lanes, KeptStep step, int token)
     {
         _voters.Clear();
-        Span<double> scores = stackalloc double[Mixture.MostExperts];
+        Span<double> scores = stackalloc double[EnsembleOptions.MaxK];
         foreach (var vote in step.Votes)
             if (!routing.HasDisowned(lanes[vote.Expert]))
             {

@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble.TokenLoop;
 
 namespace Mesh.Ensemble.Tracing;
 
@@ -15,22 +13,21 @@ internal sealed class GenerationSpan
     public const string SourceName = "Mesh.Ensemble";
 
     /// <summary>Every token of the beginning, then one of every so many: collectors keep 128 events of a span.</summary>
-    private const int Beginning = 16, Stride = 16, MostEvents = 100;
+    private const int Beginning = 16, Stride = 16, MaxEvents = 100;
     private static readonly ActivitySource Source = new(SourceName);
 
     private readonly Activity _activity;
     private readonly List<ExpertSpan> _experts = [];
-    private readonly StringBuilder _voters = new();
     private int _tokens, _rounds, _events, _nextEvent;
 
     private GenerationSpan(Activity activity) => _activity = activity;
 
     /// <summary>Begins a span under the current one; null where nobody collects.</summary>
-    public static GenerationSpan? Start(GenerationRequest request, EnsembleOptions options)
+    public static GenerationSpan? Start(int promptTokens, EnsembleOptions options)
     {
         if (!Source.HasListeners() || Begin("generate", default) is not { IsAllDataRequested: true } activity)
             return null;
-        activity.SetTag("mesh.prompt_tokens", request.Prompt.Length);
+        activity.SetTag("mesh.prompt_tokens", promptTokens);
         activity.SetTag("mesh.k", options.K);
         activity.SetTag("mesh.gate", options.Gate.ToString().ToLowerInvariant());
         activity.SetTag("mesh.mix", options.Mix.ToString().ToLowerInvariant());
@@ -48,38 +45,39 @@ internal sealed class GenerationSpan
         return span;
     }
 
-    /// <param name="position">Tokens of prompt and text after the round.</param>
-    public void OnRound(List<Lane> lanes, List<TokenEvent> tokens, int position, TimeSpan elapsed)
+    /// <returns>Whether the round is one that <see cref="AddTokenEvent"/> shall show.</returns>
+    public bool OnRound(int tokens)
     {
         _rounds++;
-        _tokens += tokens.Count;
-        if (_tokens < _nextEvent || _events == MostEvents)
-            return;
+        _tokens += tokens;
+        return _tokens >= _nextEvent && _events < MaxEvents;
+    }
+
+    /// <param name="position">Tokens of prompt and text after the round.</param>
+    /// <param name="logProbability">The log-probability of the round's last token.</param>
+    public void AddTokenEvent(int position, int tokens, double logProbability, TimeSpan elapsed, IEnumerable<(ExpertId Id, float Weight)> voters)
+    {
         _events++;
         _nextEvent = _tokens < Beginning ? 0 : _tokens + Stride;
-        _voters.Clear();
-        foreach (var lane in lanes)
-            if (lane.Weight > 0)
-                _voters.Append(CultureInfo.InvariantCulture, $"{(_voters.Length > 0 ? ", " : "")}{lane.Peer.Id} {lane.Weight:0.00}");
         _activity.AddEvent(new("token", tags: new()
         {
             ["mesh.position"] = position,
-            ["mesh.tokens"] = tokens.Count,
-            ["mesh.log_probability"] = Math.Round(tokens[^1].LogProbability, 3),
+            ["mesh.tokens"] = tokens,
+            ["mesh.log_probability"] = Math.Round(logProbability, 3),
             ["mesh.round_ms"] = Math.Round(elapsed.TotalMilliseconds, 2),
-            ["mesh.voters"] = _voters.ToString(),
+            ["mesh.voters"] = string.Join(", ", voters.Select(voter => string.Create(CultureInfo.InvariantCulture, $"{voter.Id} {voter.Weight:0.00}"))),
         }));
     }
 
-    /// <summary>Ends it and those of its experts.</summary>
-    /// <param name="finish"><see cref="FinishReason.None"/>: it was given up before its end.</param>
-    public void End(FinishReason finish, string? fault)
+    /// <summary>Ends this span and those of its experts.</summary>
+    /// <param name="finish">Why the generation ended. Null: it was given up.</param>
+    public void End(string? finish, string? fault)
     {
         foreach (var expert in _experts)
             expert.End();
         _activity.SetTag("mesh.tokens", _tokens);
         _activity.SetTag("mesh.rounds", _rounds);
-        _activity.SetTag("mesh.finish", finish == FinishReason.None ? "given up" : finish.ToString().ToLowerInvariant());
+        _activity.SetTag("mesh.finish", finish?.ToLowerInvariant() ?? "given up");
         if (fault is not null)
             _activity.SetStatus(ActivityStatusCode.Error, fault);
         Stop(_activity);

@@ -43,7 +43,7 @@ internal sealed class DecodeContext : IDisposable
         (_parameters, Budget, Memory) = (Parameters(plan, options, abort), new(plan, options), MemoryKind.Of(model, plan.Facts.Architecture));
         _copyFolder = string.IsNullOrEmpty(options.PromptCacheFolder) ? Path.GetTempPath() : options.PromptCacheFolder;
         _choice = new(plan.Threads, !plan.SharesCores, Place = place ?? CoreTable.Open(options.CoresFile, logger).Join());
-        Growth = new(plan, Budget, options.GpuCache, logger);
+        Growth = new(plan, Budget, plan.GpuCache, logger);
         // Adapters are freed last, and they are part of the model.
         model.DangerousAddRef(ref _holdsModel);
         try

@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
-using Mesh.Inference.Anchors;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
+using Mesh.Inference.PromptCache;
 using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging;
 
@@ -46,15 +46,15 @@ internal sealed class DecodeLane : IDisposable
     /// <summary>Null where nobody turns the phases, or one session is computed at a time.</summary>
     public IPhase? Phase { get; private set; }
 
-    public void Start(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, AnchorFolder? folder, BatchCost cost, ILogger logger)
+    public void Start(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, PromptCacheFolder? folder, BatchCost cost, ILogger logger)
     {
         var vocabulary = Native.Vocabulary.llama_vocab_n_tokens(model.Vocabulary);
         var sequences = _sequences = new(_context, plan.Sequences, plan.ContextLength, vocabulary, options, share: !plan.IsExact, CheckpointPlaces.Of(model));
-        var anchors = folder is null ? null : new AnchorTable(folder, _context, sequences, _abort, vocabulary, options.Time);
+        var promptCache = folder is null ? null : new PromptCacheTable(folder, _context, sequences, _abort, vocabulary, options.Time);
         var batches = new BatchPlan(new(_context.BatchTokens), options, plan.IsExact, plan.MostOutputs, _context.Speed, cost);
         var answer = new StepAnswer(_context, vocabulary, model, _draft);
         Phase = plan.IsExact ? null : options.Phases?.Join(Name);
-        _loop = new(_context, _abort, sequences, anchors, batches, answer, plan.ContextLength, Window(plan, options), Phase, spec.Id.Value, logger);
+        _loop = new(_context, _abort, sequences, promptCache, batches, answer, plan.ContextLength, Window(plan, options), Phase, spec.Id.Value, logger);
         _loop.Start();
     }
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Steps;
-using Mesh.Inference.Anchors;
 using Mesh.Inference.Native;
+using Mesh.Inference.PromptCache;
 using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging;
 
@@ -16,7 +16,7 @@ internal sealed partial class DecodeLoop : IDisposable
     private readonly DecodeContext _context;
     private readonly ILogger _logger;
     private readonly SequenceTable _sequences;
-    private readonly AnchorTable? _anchors;
+    private readonly PromptCacheTable? _promptCache;
     private readonly BatchBuffer _batch;
     private readonly BatchPlan _plan;
     private readonly StepAnswer _answer;
@@ -39,14 +39,14 @@ internal sealed partial class DecodeLoop : IDisposable
     private long _decodedTokens, _allocatedBytes;
 
     public DecodeLoop(
-        DecodeContext context, AbortFlag abort, SequenceTable sequences, AnchorTable? anchors, BatchPlan plan, StepAnswer answer, int contextLength,
+        DecodeContext context, AbortFlag abort, SequenceTable sequences, PromptCacheTable? promptCache, BatchPlan plan, StepAnswer answer, int contextLength,
         BatchWindow? window, IPhase? phase, string name, ILogger logger)
     {
         (_context, _abort, _sequences, _plan, _answer, _logger) = (context, abort, sequences, plan, answer, logger);
-        (_batch, _anchors, _window, _phase) = (plan.Batch, anchors, window, phase);
+        (_batch, _promptCache, _window, _phase) = (plan.Batch, promptCache, window, phase);
         _gathering = window is null ? null : new(window, _inbox.Signal);
-        _admission = new(_sequences, anchors, contextLength);
-        anchors?.Wake = () => _inbox.Signal.Set();
+        _admission = new(_sequences, promptCache, contextLength);
+        promptCache?.Wake = () => _inbox.Signal.Set();
         _sequences.Ended = window is null ? null : sequence => window.Leave(sequence.Id);
         _metrics = new(name, window);
         _thread = new(Run) { IsBackground = true, Name = $"decode {name}" };
@@ -122,7 +122,7 @@ internal sealed partial class DecodeLoop : IDisposable
         if (_thread.IsAlive)
             _thread.Join();
         _inbox.Close();
-        _anchors?.Dispose();
+        _promptCache?.Dispose();
         _sequences.Dispose();
         _batch.Dispose();
     }
@@ -156,7 +156,7 @@ internal sealed partial class DecodeLoop : IDisposable
     {
         DropCancelled(_waiting);
         DropCancelled(_running);
-        _anchors?.Proceed();
+        _promptCache?.Proceed();
         for (var i = 0; i < _waiting.Count; i++)
             if (TryAdmit(_waiting[i]))
                 _waiting.RemoveAt(i--);
@@ -333,7 +333,7 @@ internal sealed partial class DecodeLoop : IDisposable
         else
         {
             _window?.Answer(sequence.Id);
-            _anchors?.Computed(sequence, work.AnchorLength);
+            _promptCache?.Computed(sequence, work.CacheEntryLength);
         }
         work.Complete(status);
     }

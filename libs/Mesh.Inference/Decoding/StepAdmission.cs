@@ -1,10 +1,10 @@
 using Mesh.Contracts.Steps;
-using Mesh.Inference.Anchors;
+using Mesh.Inference.PromptCache;
 
 namespace Mesh.Inference.Decoding;
 
 /// <summary>Decides what a step needs: which sequence, from which position on it must be decoded, and which rows are wanted.</summary>
-internal sealed class StepAdmission(SequenceTable sequences, AnchorTable? anchors, int contextLength)
+internal sealed class StepAdmission(SequenceTable sequences, PromptCacheTable? promptCache, int contextLength)
 {
     /// <summary>A new prompt is scored this many tokens further back than it needs, for the next one behind the same system text, which may be shorter.</summary>
     private const int ScoreMargin = 32;
@@ -26,13 +26,13 @@ internal sealed class StepAdmission(SequenceTable sequences, AnchorTable? anchor
             if (!acceptNewSessions)
                 return StepStatus.Refused;
             var known = request.Tokens[..Math.Max(0, firstRow)];
-            if (anchors?.Waits(work, known) is true)
+            if (promptCache?.Waits(work, known) is true)
                 return null;
             sequence = sequences.Allocate(request);
             if (sequence is null)
                 return StepStatus.Busy;
             sequence.Inherited = sequence.Length;
-            anchors?.Learn(work, request.Tokens);
+            promptCache?.Learn(work, request.Tokens);
         }
         if (sequence is null || sequence.Length < request.Position)
             return NeedFrom(reply, sequence?.Length ?? 0);

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Threading.Tasks.Sources;
 using Mesh.Contracts.Steps;
-using Mesh.Inference.Anchors;
+using Mesh.Inference.PromptCache;
 
 namespace Mesh.Inference.Decoding;
 
@@ -53,10 +53,10 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
     public volatile bool InBatch;
 
     /// <summary>What its prompt begins with, where that is read from disk.</summary>
-    public AnchorLoad? Anchor;
+    public PromptCacheLoad? CacheLoad;
 
-    /// <summary>Tokens of its prompt that shall become an anchor; 0 for none.</summary>
-    public int AnchorLength;
+    /// <summary>Tokens of its prompt that shall become an entry of the prompt cache; 0 for none.</summary>
+    public int CacheEntryLength;
 
     public long Enqueued;
 
@@ -70,7 +70,7 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
         Sequence = null;
         _cancelled = _wasCancelled = false;
         Enqueued = Stopwatch.GetTimestamp();
-        (Continuing, BatchCount, Anchor, AnchorLength) = (0, 0, null, 0);
+        (Continuing, BatchCount, CacheLoad, CacheEntryLength) = (0, 0, null, 0);
         Checkpoints.Clear();
         var task = new ValueTask(this, _source.Version);
         loop.Enqueue(this);

@@ -24,6 +24,9 @@ internal sealed record CacheShape(IReadOnlyList<CacheLayer> Layers, int Window, 
     /// <summary>Of a model that keeps nothing between two texts.</summary>
     public static CacheShape None { get; } = new([], 0, F16);
 
+    /// <summary>The ggml type that <see cref="InferenceOptions.CacheType"/> names.</summary>
+    public static int TypeOf(string cacheType) => cacheType == "q8_0" ? Q8 : F16;
+
     /// <summary>Of one position, in the layers that keep all positions.</summary>
     public long CellBytes { get; } = Layers.Where(layer => !layer.Slides).Sum(layer => layer.PositionBytes);
 

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Gguf;
+using Mesh.Inference.Offloading;
 
 namespace Mesh.Inference.Loading;
 
@@ -44,6 +45,9 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
     /// <summary>Tokens that a lane computes at once.</summary>
     public int BatchTokens { get; private init; }
 
+    /// <summary>The claim to GPU memory for the KV cache, set once the model is loaded. Null: no layer is on a GPU.</summary>
+    public GpuCache? GpuCache { get; init; }
+
     /// <param name="besideBytes">What the expert's draft model takes of the budget.</param>
     /// <exception cref="ModelLoadException">The file cannot be used or takes more than the budget.</exception>
     public static ModelPlan Make(ExpertSpec spec, InferenceOptions options, long besideBytes = 0)
@@ -55,7 +59,7 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
             AdapterFile.Check(adapter);
         if (spec.ContextLength is < 8)
             throw new ModelLoadException($"A context of {spec.ContextLength} tokens is too short; give at least 8.");
-        var cache = embeddings.IsEncoder ? CacheShape.None : CacheShape.Of(file, facts, options.KvType);
+        var cache = embeddings.IsEncoder ? CacheShape.None : CacheShape.Of(file, facts, CacheShape.TypeOf(options.CacheType));
         if (options.Deterministic)
             cache = cache.WithoutWindows();
         // An encoder computes a text in one piece.

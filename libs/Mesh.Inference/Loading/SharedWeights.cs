@@ -37,7 +37,7 @@ internal sealed class SharedWeights : IDisposable
                 {
                     weights._place?.Dispose();
                     weights._place = load.PlaceWeights();
-                    weights._model = ModelHandle.Load(path, vocabularyOnly: false, Releasing(path, progress), weights._place.Split);
+                    weights._model = ModelHandle.Load(path, KernelChoice.For(path), Releasing(path, progress), weights._place.Split);
                 }
             load.Join(weights._place!);
             return weights;

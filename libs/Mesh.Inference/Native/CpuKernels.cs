@@ -31,9 +31,6 @@ internal static partial class CpuKernels
             Register(variants[0]);
     }
 
-    /// <summary>The variant for a model; null where there is no choice.</summary>
-    public static CpuVariant? For(string? modelPath) => s_variants.Length == 0 ? null : CpuVariant.Choose(s_variants, modelPath);
-
     /// <summary>Until it is disposed, what llama.cpp makes computes with this variant; null: with any.</summary>
     public static Use Enter(CpuVariant? variant)
     {

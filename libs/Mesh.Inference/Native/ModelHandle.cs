@@ -27,9 +27,15 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
 
     /// <param name="progress">Gets 0 to 1; answering false cancels.</param>
     /// <param name="split">Null: all stays with the CPU.</param>
-    /// <param name="preTokenizer">In place of the one that the file names.</param>
     /// <exception cref="ModelLoadException">llama.cpp refused the file, or loading was cancelled.</exception>
-    public static ModelHandle Load(string path, bool vocabularyOnly, Func<float, bool>? progress, WeightsSplit? split = null, string? preTokenizer = null)
+    public static ModelHandle Load(string path, CpuVariant? kernels, Func<float, bool>? progress = null, WeightsSplit? split = null) =>
+        Load(path, vocabularyOnly: false, kernels, progress, split, preTokenizer: null);
+
+    /// <param name="preTokenizer">In place of the one that the file names.</param>
+    /// <exception cref="ModelLoadException">llama.cpp refused the file.</exception>
+    public static ModelHandle LoadVocabulary(string path, string? preTokenizer) => Load(path, vocabularyOnly: true, kernels: null, progress: null, split: null, preTokenizer);
+
+    private static ModelHandle Load(string path, bool vocabularyOnly, CpuVariant? kernels, Func<float, bool>? progress, WeightsSplit? split, string? preTokenizer)
     {
         LlamaLibrary.EnsureLoaded();
         var gpus = (split ??= WeightsSplit.Cpu).Gpus;
@@ -59,7 +65,6 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
                 parameters.ProgressCallback = &OnProgress;
                 parameters.ProgressUser = GCHandle.ToIntPtr(user);
             }
-            var kernels = vocabularyOnly ? null : CpuKernels.For(path);
             using var use = CpuKernels.Enter(kernels);
             using var change = ResidentMemory.BeginChange();
             LlamaLog.TakeErrors();

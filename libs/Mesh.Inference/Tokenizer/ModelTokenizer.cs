@@ -81,7 +81,7 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
         else
             ModelFacts.Read(file);
         name ??= isVocabulary ? "this model" : Path.GetFileName(modelPath);
-        var model = ModelHandle.Load(modelPath, vocabularyOnly: true, progress: null, preTokenizer: IsLlama3WithoutPreTokenizer(file) ? "llama-bpe" : null);
+        var model = ModelHandle.LoadVocabulary(modelPath, preTokenizer: IsLlama3WithoutPreTokenizer(file) ? "llama-bpe" : null);
         return new(file, model, chatTemplate, time ?? TimeProvider.System, name);
     }
 

@@ -5,11 +5,9 @@ public sealed class FolderTests
     /// <summary>Projects that still have a cycle. This list only shrinks.</summary>
     private static readonly string[] Excepted =
     [
-        "Mesh.Ensemble",
         "Mesh.Governance",
         "Mesh.Governance.Http",
         "Mesh.Hub",
-        "Mesh.Inference",
         "Mesh.Simulation",
         "Mesh.Swarm",
         "mesh",

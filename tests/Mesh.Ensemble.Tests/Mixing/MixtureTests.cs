@@ -16,7 +16,7 @@ public sealed class MixtureTests
         select Make(listed, masses, tail);
 
     private static readonly Gen<(SparseDistribution[] Answers, float[] Weights)> Some =
-        from count in Gen.Int[1, Mixture.MostExperts]
+        from count in Gen.Int[1, EnsembleOptions.MaxK]
         from answers in Sparse.Array[count]
         from weights in Gen.Float[0.01f, 1].Array[count]
         select (answers, weights);

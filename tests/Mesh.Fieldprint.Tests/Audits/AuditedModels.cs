@@ -1,7 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;

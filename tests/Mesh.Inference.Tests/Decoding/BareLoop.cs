@@ -1,3 +1,4 @@
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Tests.Decoding;
@@ -10,7 +11,7 @@ internal sealed unsafe class BareLoop : IDisposable
 
     public BareLoop(string path, int threads = 1)
     {
-        _model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
+        _model = ModelHandle.Load(path, KernelChoice.For(path));
         var parameters = ContextHandle.DefaultParams();
         (parameters.Threads, parameters.BatchThreads) = (threads, threads);
         _context = ContextHandle.Create(_model, parameters);

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Experts;
 
 namespace Mesh.Inference.Tests.Decoding;
 

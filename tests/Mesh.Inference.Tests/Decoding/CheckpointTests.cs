@@ -1,9 +1,10 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Inference.Anchors;
 using Mesh.Inference.Decoding;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
+using Mesh.Inference.PromptCache;
 using Mesh.Testing;
 using Mesh.Testing.Models;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -83,7 +84,7 @@ public sealed class CheckpointTests
     {
         await using var expert = await Session.LoadAsync(TodayModels.Path("gemma3"), Options);
         var model = expert.Model;
-        Assert.NotEqual(AnchorIdentity.Of(model.Spec, model.Plan, 0, default), AnchorIdentity.Of(model.Spec, model.Plan, 0, MemoryKind.Of(model.Weights, "gemma3")));
+        Assert.NotEqual(PromptCacheIdentity.Of(model.Spec, model.Plan, 0, default), PromptCacheIdentity.Of(model.Spec, model.Plan, 0, MemoryKind.Of(model.Weights, "gemma3")));
     }
 
     [SkippableFact, Trait("Tier", "CI")]

@@ -1,4 +1,5 @@
 using Mesh.Inference.Decoding;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Tests.Decoding;
@@ -14,7 +15,7 @@ internal sealed class FreshReader : IDisposable
 
     public FreshReader(string path)
     {
-        _model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
+        _model = ModelHandle.Load(path, KernelChoice.For(path));
         _context = ContextHandle.Create(_model, ContextHandle.DefaultParams() with { Cells = Cells, Threads = 1, BatchThreads = 1, SwaFull = 1 });
         _vocabulary = Vocabulary.llama_vocab_n_tokens(_model.Vocabulary);
         EndOfMessage = Vocabulary.llama_vocab_eos(_model.Vocabulary);

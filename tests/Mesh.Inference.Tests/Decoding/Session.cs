@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Experts;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Inference.Tests.Decoding;

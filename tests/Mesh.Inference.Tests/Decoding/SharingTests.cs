@@ -1,4 +1,5 @@
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Experts;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Mesh.Inference.Tests.Decoding;

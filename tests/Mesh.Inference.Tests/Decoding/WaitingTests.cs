@@ -1,4 +1,5 @@
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Windows;
 using Mesh.Testing;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Experts;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
@@ -93,7 +94,7 @@ public sealed partial class CacheShapeTests
 
     private static void AssertPlanned(string path)
     {
-        using var model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
+        using var model = ModelHandle.Load(path, KernelChoice.For(path));
         foreach (var options in (InferenceOptions[])[new() { Threads = 1 }, new() { Threads = 1, CacheType = "q8_0" }, new() { Deterministic = true }])
         {
             var plan = Plan(path, options);

@@ -1,4 +1,5 @@
 using Mesh.Inference.Gguf;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Tests.Gguf;
@@ -108,7 +109,7 @@ public sealed class HostileGgufTests
         try
         {
             ModelFacts.Read(GgufFile.Read(path));
-            using var model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
+            using var model = ModelHandle.Load(path, KernelChoice.For(path));
             return true;
         }
         catch (ModelLoadException)

@@ -1,6 +1,7 @@
 using System.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Inference.Gguf;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing.Models;
@@ -69,7 +70,7 @@ public sealed class OllamaFormTests
             ? new GgufBytes(TestModels.Arithmetic).With("general.file_type", 7, "unknown.weight", [32], new float[32])
             : Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(File.ReadAllBytes(TestModels.Arithmetic)).Replace("output_norm.weight", "output_form.weight")));
 
-        Assert.Contains(cause, Assert.Throws<ModelLoadException>(() => ModelHandle.Load(file.Path, vocabularyOnly: false, progress: null)).Message);
+        Assert.Contains(cause, Assert.Throws<ModelLoadException>(() => ModelHandle.Load(file.Path, KernelChoice.For(file.Path))).Message);
     }
 
     private static ModelCard Inspect(string path) => LlamaModel.Inspect(new() { Id = ExpertId.Parse("model"), ModelPath = path }, new());

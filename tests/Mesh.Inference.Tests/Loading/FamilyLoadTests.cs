@@ -27,7 +27,7 @@ public sealed class FamilyLoadTests
         var path = TestModels.Family("mamba");
         var file = GgufFile.Read(path);
         var reckoned = CacheShape.Of(file, ModelFacts.Read(file), CacheShape.F16).RecurrentBytes;
-        using var model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
+        using var model = ModelHandle.Load(path, KernelChoice.For(path));
         using var context = ContextHandle.Create(model, ContextHandle.DefaultParams());
         using var batch = new Mesh.Inference.Decoding.BatchBuffer(8);
         batch.Add(1, 0, 0, output: true);
@@ -101,7 +101,7 @@ public sealed class FamilyLoadTests
             try
             {
                 ModelFacts.Read(GgufFile.Read(file.Path));
-                using var model = ModelHandle.Load(file.Path, vocabularyOnly: false, progress: null);
+                using var model = ModelHandle.Load(file.Path, KernelChoice.For(file.Path));
             }
             catch (ModelLoadException)
             {

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tests.Decoding;
 
 namespace Mesh.Inference.Tests.Loading;

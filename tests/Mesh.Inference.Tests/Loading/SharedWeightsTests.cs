@@ -1,4 +1,6 @@
 using Mesh.Contracts.Experts;
+using Mesh.Inference.Experts;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Tests.Gguf;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -19,7 +21,7 @@ public sealed class SharedWeightsTests : IDisposable
         Assert.Same(both[0].Weights, both[1].Weights);
         both[0].Dispose();
         both[0].Dispose();
-        await using (var expert = await both[1].OpenAsync(NullLogger.Instance))
+        await using (var expert = await LlamaExpert.OpenAsync(both[1], NullLogger.Instance))
             Assert.Equal(Contracts.Steps.StepStatus.Ok, (await new Decoding.Session(expert).StepAsync(0, [1, 2])).Status);
         Assert.False(both[1].Weights.IsClosed);
         both[1].Dispose();
@@ -32,13 +34,13 @@ public sealed class SharedWeightsTests : IDisposable
         int[] prompt = [1, 2, 3, 4, 5];
         using var adapter = new TemporaryFile().Write(LoraFile.Of("blk.0.attn_output.weight", width: 256, strength: 1));
         using var plain = await LoadAsync("plain");
-        await using var one = await plain.OpenAsync(NullLogger.Instance);
+        await using var one = await LlamaExpert.OpenAsync(plain, NullLogger.Instance);
         var before = await AnswerAsync(one);
         for (var n = 0; n < 3; n++)
         {
             var model = await LlamaModel.LoadAsync(Spec("adapted") with { Adapters = [new(adapter.Path)] }, new(), NullLogger.Instance);
             Assert.Same(plain.Weights, model.Weights);
-            var adapted = await model.OpenAsync(NullLogger.Instance);
+            var adapted = await LlamaExpert.OpenAsync(model, NullLogger.Instance);
             model.Dispose();   // whatever goes first
             Assert.NotEqual(before, await AnswerAsync(adapted));
             Assert.Equal(before, await AnswerAsync(one));

@@ -1,5 +1,6 @@
 using System.Text;
 using Mesh.Contracts.Experts;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Tests.Native;

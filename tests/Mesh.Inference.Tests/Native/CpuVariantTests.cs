@@ -1,4 +1,3 @@
-using System.Runtime.Intrinsics.X86;
 using Mesh.Inference.Native;
 using Mesh.Inference.Tests.Decoding;
 
@@ -6,29 +5,6 @@ namespace Mesh.Inference.Tests.Native;
 
 public sealed class CpuVariantTests
 {
-    [SkippableFact]
-    public void Heads_of_32_numbers_take_the_kernels_that_are_made_for_them()
-    {
-        Skip.IfNot(Avx512F.IsSupported, "llama.cpp's own choice is right on this processor.");
-        SkipWithoutVariants();
-        Assert.Matches("^(alderlake|haswell)$", CpuVariant.Choose(CpuKernels.Variants, TestModels.Arithmetic).Name);
-        Assert.Same(CpuKernels.Variants[0], CpuVariant.Choose(CpuKernels.Variants, modelPath: null));
-    }
-
-    [SkippableFact]
-    public void Heads_of_64_numbers_leave_the_choice_to_llama_cpp()
-    {
-        SkipWithoutVariants();
-        Assert.Same(CpuKernels.Variants[0], CpuVariant.Choose(CpuKernels.Variants, TestModels.SmolLm()));
-    }
-
-    [Fact]
-    public void Where_the_kernels_are_linked_there_is_nothing_to_choose()
-    {
-        LlamaLibrary.EnsureLoaded();
-        Assert.Equal(LlamaLibrary.Layout == LlamaLayout.Ggml018, CpuKernels.For(TestModels.Arithmetic) is null);
-    }
-
     /// <summary>The same numbers as if each were alone in the process, whichever was loaded first; both stay open.</summary>
     [SkippableFact]
     public void Models_with_different_kernels_run_side_by_side_and_do_not_mind_the_order()
@@ -71,7 +47,7 @@ public sealed class CpuVariantTests
             TaskCreationOptions.LongRunning))).WaitAsync(TimeSpan.FromMinutes(1));
     }
 
-    private static void SkipWithoutVariants()
+    internal static void SkipWithoutVariants()
     {
         LlamaLibrary.EnsureLoaded();
         Skip.If(CpuKernels.Variants.Count == 0, "This build has its kernels linked.");

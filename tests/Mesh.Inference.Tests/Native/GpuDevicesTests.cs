@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Native;
 using Mesh.Inference.Tests.Decoding;
 using Microsoft.Extensions.Logging;

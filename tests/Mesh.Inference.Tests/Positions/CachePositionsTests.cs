@@ -1,5 +1,6 @@
 using Mesh.Contracts.Steps;
 using Mesh.Experiments.Positions;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tests.Decoding;
 
 namespace Mesh.Inference.Tests.Positions;

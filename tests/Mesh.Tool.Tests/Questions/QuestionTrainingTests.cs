@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Gating;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Platform.Files;
 using Mesh.Templates;

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Routing;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Questions;
 using Mesh.Testing;

@@ -1,6 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Router.Api.Tests.Workers;

@@ -1,5 +1,5 @@
 using Mesh.Contracts.Experts;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Microsoft.Extensions.Logging.Abstractions;
 using Router.Api.Workers;
 

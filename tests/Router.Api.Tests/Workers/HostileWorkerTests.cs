@@ -4,7 +4,7 @@ using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using static Router.Api.Tests.Workers.HostileWorker;

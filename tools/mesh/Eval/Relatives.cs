@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Inference;
+using Mesh.Inference.Loading;
 
 namespace Mesh.Tool.Eval;
 

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Training.Scores;
 using Microsoft.Extensions.Logging.Abstractions;
 

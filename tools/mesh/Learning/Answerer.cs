@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Tool.Eval;
 using Mesh.Training.Scores;

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Gating;
 using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
 using Mesh.Tool.Eval;

@@ -1,5 +1,5 @@
 using Mesh.Contracts.Experts;
-using Mesh.Inference;
+using Mesh.Inference.Loading;
 
 namespace Mesh.Tool.Questions;
 

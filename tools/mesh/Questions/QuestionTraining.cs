@@ -1,5 +1,6 @@
 using Mesh.Ensemble.Gating;
 using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Templates;
 using Mesh.Tool.Governance;

@@ -7,7 +7,7 @@ using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http.Genesis;
 using Mesh.Governance.Members;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Ledger.Signing;
 using Mesh.Testing;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Experts;
-using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Testing.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -8,6 +8,7 @@ using Mesh.Governance.Acts;
 using Mesh.Governance.Members;
 using Mesh.Governance.State;
 using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Ledger.Signing;
 using Mesh.Platform.Catalog;

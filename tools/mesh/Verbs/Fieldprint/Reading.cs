@@ -3,6 +3,7 @@ using Mesh.Contracts.Steps;
 using Mesh.Fieldprint.Audits;
 using Mesh.Fieldprint.Records;
 using Mesh.Inference;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,13 +1,13 @@
-namespace Mesh.Inference.Anchors;
+namespace Mesh.Inference.PromptCache;
 
-/// <summary>An anchor that is on disk, or on its way there.</summary>
-internal sealed class Anchor(string path, AnchorHead head)
+/// <summary>An entry of the prompt cache that is on disk, or on its way there.</summary>
+internal sealed class PromptCacheEntry(string path, PromptCacheHead head)
 {
     private volatile bool _isOnDisk;
 
     public string Path { get; } = path;
 
-    public AnchorHead Head { get; } = head;
+    public PromptCacheHead Head { get; } = head;
 
     /// <summary>When its file was last marked as used, as a timestamp.</summary>
     public long LastTouch { get; set; }

@@ -1,7 +1,7 @@
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Tokenizer;
 
-namespace Mesh.Inference;
+namespace Mesh.Inference.Loading;
 
 /// <summary>What all models that stem from one base have in common, however they were tuned or quantised. Read from a file's header.</summary>
 /// <param name="OrdinaryTokens">See <see cref="ModelTokenizer.OrdinaryTokens"/>.</param>

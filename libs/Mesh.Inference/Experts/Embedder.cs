@@ -7,14 +7,14 @@ using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.Threads;
 
-namespace Mesh.Inference;
+namespace Mesh.Inference.Experts;
 
 /// <summary>
 /// Normalised embeddings, pooled as the model's file says, in a context of their own, made when first asked for and as long as the texts need. One call at a time.
 /// A decoder reads a text in pieces, which are pooled here; an encoder must see it whole, and llama.cpp pools.
 /// </summary>
-/// <param name="most">Threads that it may get.</param>
-internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int contextLength, int most, ThreadChoice threads) : IDisposable
+/// <param name="maxThreads">Threads that a decode may get.</param>
+internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int contextLength, int maxThreads, ThreadChoice threads) : IDisposable
 {
     /// <summary>llama.cpp computes the logits of every token too: for the largest vocabularies a piece of this length takes 130 MB, twice.</summary>
     private const int Piece = 128;
@@ -131,10 +131,10 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
     private float[] InPieces(ReadOnlySpan<int> tokens, Pooling pooling)
     {
         var vector = new float[model.EmbeddingLength];
-        var most = _context!.BatchTokens;
-        for (var start = 0; start < tokens.Length; start += most)
+        var maxTokens = _context!.BatchTokens;
+        for (var start = 0; start < tokens.Length; start += maxTokens)
         {
-            var piece = tokens[start..Math.Min(start + most, tokens.Length)];
+            var piece = tokens[start..Math.Min(start + maxTokens, tokens.Length)];
             Decode(piece, start);
             for (var i = 0; i < piece.Length; i++)
                 if (Counts(pooling, start + i, tokens.Length))
@@ -176,7 +176,7 @@ internal sealed class Embedder(ModelHandle model, EmbeddingFacts facts, int cont
         var parameters = ContextHandle.DefaultParams();
         parameters.Cells = (uint)room;
         parameters.BatchTokens = parameters.MicroBatchTokens = (uint)(_isWhole ? room : Math.Min(room, Piece));
-        parameters.Threads = parameters.BatchThreads = most;
+        parameters.Threads = parameters.BatchThreads = maxThreads;
         parameters.Embeddings = 1;
         if (Sequences > 1)
             (parameters.MaxSequences, parameters.UnifiedKv) = ((uint)Sequences, 1);

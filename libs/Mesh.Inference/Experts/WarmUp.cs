@@ -1,11 +1,9 @@
 using System.Diagnostics;
 using Mesh.Inference.Decoding;
+using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 
-namespace Mesh.Inference.Loading;
-
-/// <summary>Tokens per second of a prompt, and of one session that generates.</summary>
-internal readonly record struct Speed(float Prompt, float Generated);
+namespace Mesh.Inference.Experts;
 
 /// <summary>
 /// Decodes one token. That shows that the model runs, brings its weights into memory, and gives a first guess of its speed. The guess is low as a rule; real requests
@@ -39,7 +37,7 @@ internal static class WarmUp
         }
     }
 
-    /// <summary>Of an encoder, which only reads.</summary>
+    /// <summary>Warms up an encoder, which only reads.</summary>
     public static Speed Run(Embedder embedder)
     {
         var start = Stopwatch.GetTimestamp();

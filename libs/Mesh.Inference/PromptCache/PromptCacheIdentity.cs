@@ -4,13 +4,13 @@ using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Platform.Catalog;
 
-namespace Mesh.Inference.Anchors;
+namespace Mesh.Inference.PromptCache;
 
 /// <summary>SHA-256 over all that must be equal for a state to be of use: weights, adapters, library, and the shape of the context.</summary>
-internal static class AnchorIdentity
+internal static class PromptCacheIdentity
 {
     /// <summary>
-    /// Weights are compared by samples: reading tens of gigabytes at every start would take longer than computing anchors. What the model says after one shows the
+    /// Weights are compared by samples: reading tens of gigabytes at every start would take longer than computing entries. What the model says after one shows the
     /// rest.
     /// </summary>
     private const int Samples = 256, SampleBytes = 4096;

@@ -1,10 +1,10 @@
-namespace Mesh.Inference.Anchors;
+namespace Mesh.Inference.PromptCache;
 
 /// <summary>The last conversations that began at an expert, to find out what several of them begin with: a system prompt. For one thread at a time.</summary>
 internal sealed class PromptHistory
 {
     /// <summary>Conversations that are remembered; the oldest is forgotten first.</summary>
-    public const int Most = 32;
+    public const int MaxPrompts = 32;
 
     /// <summary>So many others must begin alike.</summary>
     private const int Others = 2;
@@ -35,7 +35,7 @@ internal sealed class PromptHistory
             longest[^1] = common;
             longest.Sort((a, b) => b.CompareTo(a));
         }
-        if (_prompts.Count == Most)
+        if (_prompts.Count == MaxPrompts)
             _prompts.RemoveAt(0);
         _prompts.Add([.. prompt]);
         return longest[^1];

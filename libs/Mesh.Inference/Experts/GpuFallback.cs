@@ -1,19 +1,20 @@
 using Mesh.Contracts.Experts;
+using Mesh.Inference.Gguf;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.Offloading;
 using Microsoft.Extensions.Logging;
 
-namespace Mesh.Inference;
+namespace Mesh.Inference.Experts;
 
 /// <summary>Loads an expert with as many layers on GPUs as work. After a failure it tries fewer, and in the end the CPU.</summary>
-internal static partial class ExpertLoad
+internal static partial class GpuFallback
 {
-    /// <summary>For the first token on a GPU. It is that long because a driver may compile the kernels first.</summary>
+    /// <summary>The limit for the first token on a GPU. The wait is long because a driver may compile the kernels first.</summary>
     public static readonly TimeSpan WarmUpTimeout = TimeSpan.FromMinutes(10);
 
     /// <inheritdoc cref="LlamaExpert.LoadAsync"/>
-    public static async Task<LlamaExpert> RunAsync(ExpertSpec spec, InferenceOptions options, ILogger logger, IProgress<float>? progress, CancellationToken cancellationToken)
+    public static async Task<LlamaExpert> LoadAsync(ExpertSpec spec, InferenceOptions options, ILogger logger, IProgress<float>? progress, CancellationToken cancellationToken)
     {
         var plan = await LlamaModel.OnThreadOfItsOwn(() => ExpertPlan.Make(spec, options), cancellationToken);
         using var work = plan.Wish.Max > 0 ? plan.Crashes?.Enter() ?? default : default;
@@ -43,7 +44,7 @@ internal static partial class ExpertLoad
     }
 
     /// <summary>A call to a GPU cannot be cancelled. The expert is freed if it ever returns.</summary>
-    /// <exception cref="TimeoutException">It took longer than <see cref="WarmUpTimeout"/>.</exception>
+    /// <exception cref="TimeoutException">Opening took longer than <see cref="WarmUpTimeout"/>.</exception>
     internal static async Task<LlamaExpert> WithinAsync(Task<LlamaExpert> opening, TimeProvider time)
     {
         try
@@ -65,10 +66,10 @@ internal static partial class ExpertLoad
             LogFewer(logger, model, offload.GpuLayers, offload.Layers, reason);
     }
 
-    /// <param name="window">As llama.cpp has it.</param>
+    /// <param name="window">The sliding window that llama.cpp uses.</param>
     private static void ReportPlan(ILogger logger, string model, ModelPlan plan, InferenceOptions options, int window)
     {
-        if (plan.KvType != options.KvType && plan.Cache.CellBytes + plan.Cache.SlidingBytes > 0)
+        if (plan.KvType != CacheShape.TypeOf(options.CacheType) && plan.Cache.CellBytes + plan.Cache.SlidingBytes > 0)
             LogPrecise(logger, model, options.CacheType);
         if (plan.Cache.Window > 0 && plan.Cache.Window != window)
             LogOtherWindow(logger, model, plan.Cache.Window, window);

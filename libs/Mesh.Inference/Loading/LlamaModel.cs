@@ -1,15 +1,14 @@
 using Mesh.Contracts.Experts;
-using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.Offloading;
 using Mesh.Platform.Catalog;
 using Microsoft.Extensions.Logging;
 
-namespace Mesh.Inference;
+namespace Mesh.Inference.Loading;
 
 /// <summary>
 /// A model's weights in memory, of which a process has one copy for each file, and what takes time to find out about them. The first expert opened on it shows
-/// that it runs; those after it take milliseconds. Without an open expert it holds no K/V cache. Weights that are mapped from the file are shared with every
+/// that it runs; those after it take milliseconds. Without an open expert it holds no KV cache. Weights that are mapped from the file are shared with every
 /// process that maps it too.
 /// Dispose it after the experts that were opened on it.
 /// </summary>
@@ -21,7 +20,7 @@ public sealed class LlamaModel : IDisposable
 
     private LlamaModel(ExpertPlan plan, GpuLoad gpu, ILogger logger, Func<float, bool> progress)
     {
-        (Spec, Plan, _gpu) = (plan.Spec, plan.Model, gpu);
+        (Spec, Plan, Options, _gpu) = (plan.Spec, plan.Model, plan.Options, gpu);
         try
         {
             LlamaLibrary.EnsureLoaded();
@@ -41,11 +40,11 @@ public sealed class LlamaModel : IDisposable
             gpu.Dispose();
             throw;
         }
+        Plan = Plan with { GpuCache = gpu.Cache };
         var offload = gpu.Describe();
         // The CPU then only looks up the input, and threads that wait for that take cores from others.
         if (offload.IsWhole && Plan.SharesCores)
             Plan = Plan with { Threads = 1, SharesCores = false };
-        Options = plan.Options with { GpuCache = gpu.Cache };
         Card = plan.Card with
         {
             Threads = Math.Max(Plan.Lanes, Plan.Threads),
@@ -55,7 +54,7 @@ public sealed class LlamaModel : IDisposable
 
     public ExpertSpec Spec { get; }
 
-    /// <summary>Of the weights.</summary>
+    /// <summary>The size of the weights.</summary>
     public long Bytes => Plan.File.Length;
 
     internal ModelPlan Plan { get; }
@@ -64,7 +63,7 @@ public sealed class LlamaModel : IDisposable
 
     internal ModelHandle Weights => _weights.Model;
 
-    /// <summary>Without speeds.</summary>
+    /// <summary>The card of its experts, without speeds.</summary>
     internal ModelCard Card { get; }
 
     /// <summary>See <see cref="ExpertSpec.DraftModelPath"/>.</summary>
@@ -74,21 +73,15 @@ public sealed class LlamaModel : IDisposable
     internal Speed? Speed { get; set; }
 
     /// <summary>The card that the expert will have, without speeds. Only headers are read.</summary>
-    /// <exception cref="ModelLoadException">It cannot run here; the message says why.</exception>
+    /// <exception cref="ModelLoadException">The model cannot run here; the message says why.</exception>
     public static ModelCard Inspect(ExpertSpec spec, InferenceOptions options) => ExpertPlan.Make(spec, options).Card;
 
     /// <param name="progress">Share of the file loaded, 0 to 1; called on another thread.</param>
-    /// <exception cref="ModelLoadException">It cannot run here; the message says why.</exception>
+    /// <exception cref="ModelLoadException">The model cannot run here; the message says why.</exception>
     /// <exception cref="OperationCanceledException">Loading was cancelled.</exception>
     public static Task<LlamaModel> LoadAsync(
         ExpertSpec spec, InferenceOptions options, ILogger logger, IProgress<float>? progress = null, CancellationToken cancellationToken = default) =>
         OnThreadOfItsOwn(() => Load(spec, options, logger, progress, cancellationToken), cancellationToken);
-
-    /// <summary>An expert that uses these weights and leaves them here when it is disposed.</summary>
-    /// <param name="isTrial">It is only tried: it takes no place of another one of its name among the phases.</param>
-    /// <exception cref="ModelLoadException">There is no memory for its cache, or the model does not run.</exception>
-    public Task<LlamaExpert> OpenAsync(ILogger logger, bool isTrial = false, CancellationToken cancellationToken = default) =>
-        OnThreadOfItsOwn(() => new LlamaExpert(this, logger, ownsModel: false, joins: !isTrial), cancellationToken);
 
     public void Dispose()
     {
@@ -105,7 +98,7 @@ public sealed class LlamaModel : IDisposable
         return Load(plan, new(plan, plan.Wish, plan.CpuReason), logger, progress, cancellationToken);
     }
 
-    /// <param name="gpu">It ends with the model.</param>
+    /// <param name="gpu">Disposed with the model.</param>
     internal static LlamaModel Load(ExpertPlan plan, GpuLoad gpu, ILogger logger, IProgress<float>? progress, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();

@@ -1,12 +1,12 @@
 using Mesh.Contracts.Steps;
-using Mesh.Inference.Decoding;
 using Mesh.Inference.Native;
+using Mesh.Inference.PromptCache;
 using Mesh.Inference.Sparse;
 
-namespace Mesh.Inference.Anchors;
+namespace Mesh.Inference.Decoding;
 
-/// <summary>What the model says after an anchor: the proof that a state belongs to its tokens. For the decode thread.</summary>
-internal sealed class AnchorProbe(DecodeContext context, SequenceTable sequences, AbortFlag abort, int vocabulary) : IDisposable
+/// <summary>What the model says after an entry of the prompt cache: the proof that a state belongs to its tokens. For the decode thread.</summary>
+internal sealed class PromptCacheProbe(DecodeContext context, SequenceTable sequences, AbortFlag abort, int vocabulary) : IDisposable
 {
     /// <summary>
     /// Nats that log-probabilities may be off by on average. Kernels round differently by the shape of a batch and the machine, which makes less than a tenth;
@@ -20,7 +20,7 @@ internal sealed class AnchorProbe(DecodeContext context, SequenceTable sequences
     private readonly BatchBuffer _batch = new(1);
     private readonly TopTokens _top = new();
 
-    /// <summary>Adds an anchor's last token to a sequence that holds all before it.</summary>
+    /// <summary>Adds an entry's last token to a sequence that holds all before it.</summary>
     /// <returns>The most probable next tokens; null: it could not be computed now.</returns>
     public SparseDistribution? Ask(Sequence sequence, int token)
     {
@@ -34,8 +34,8 @@ internal sealed class AnchorProbe(DecodeContext context, SequenceTable sequences
     }
 
     /// <summary>As <see cref="Ask"/>, and compares.</summary>
-    /// <returns>Whether the model says what it said when the anchor was made; null: it could not be computed now.</returns>
-    public bool? Confirms(Sequence sequence, AnchorHead head)
+    /// <returns>Whether the model says what it said when the entry was made; null: it could not be computed now.</returns>
+    public bool? Confirms(Sequence sequence, PromptCacheHead head)
     {
         var row = Decode(sequence, head.Tokens[^1]);
         if (row.IsEmpty)

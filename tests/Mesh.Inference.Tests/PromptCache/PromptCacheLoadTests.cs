@@ -1,17 +1,17 @@
-using Mesh.Inference.Anchors;
 using Mesh.Inference.Native;
+using Mesh.Inference.PromptCache;
 
-namespace Mesh.Inference.Tests.Decoding;
+namespace Mesh.Inference.Tests.PromptCache;
 
-public sealed class AnchorLoadTests
+public sealed class PromptCacheLoadTests
 {
-    private static readonly Anchor Anchor = new("", new([1], new()));
+    private static readonly PromptCacheEntry Entry = new("", new([1], new()));
 
     [Fact]
     public void Sessions_wait_no_longer_than_computing_would_take()
     {
         var (reading, limit) = (new TaskCompletionSource<NativeBlock?>(), new TaskCompletionSource());
-        var load = new AnchorLoad(Anchor, reading.Task, limit.Task);
+        var load = new PromptCacheLoad(Entry, reading.Task, limit.Task);
         Assert.True(load.IsWorthWaiting);
         limit.SetResult();
         Assert.False(load.IsWorthWaiting);

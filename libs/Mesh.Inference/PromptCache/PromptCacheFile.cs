@@ -3,15 +3,15 @@ using System.Runtime.InteropServices;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Native;
 
-namespace Mesh.Inference.Anchors;
+namespace Mesh.Inference.PromptCache;
 
 /// <summary>
-/// An anchor as bytes, all numbers little-endian. First "MESHANCH", the version (int32), the identity of the model (32 bytes), how many tokens and how many next
+/// An entry as bytes, all numbers little-endian. First "MESHANCH", the version (int32), the identity of the model (32 bytes), how many tokens and how many next
 /// tokens (int32 each), the bytes of the state (int64), the tokens (int32 each), the next tokens' ids (int32 each) and log-probabilities (float32 each), and the
 /// CRC-32C of all this (uint32). A start reads no further. Then the state as llama.cpp writes it, and the CRC-32C of both parts without the first checksum (uint32).
 /// The state of a model with recurrent or sliding layers is that before the last token.
 /// </summary>
-internal static unsafe class AnchorFile
+internal static unsafe class PromptCacheFile
 {
     public const int Version = 1;
     public const int IdentityBytes = 32;
@@ -22,10 +22,10 @@ internal static unsafe class AnchorFile
     private static ReadOnlySpan<byte> Magic => "MESHANCH"u8;
 
     /// <summary>Bytes of the whole file.</summary>
-    public static long LengthOf(AnchorHead head, long stateBytes) =>
+    public static long LengthOf(PromptCacheHead head, long stateBytes) =>
         FixedBytes + sizeof(int) * (long)head.Tokens.Length + (sizeof(int) + sizeof(float)) * head.Next.Count + stateBytes + 2 * sizeof(uint);
 
-    public static void Write(Stream to, ReadOnlySpan<byte> identity, AnchorHead head, NativeBlock state)
+    public static void Write(Stream to, ReadOnlySpan<byte> identity, PromptCacheHead head, NativeBlock state)
     {
         var start = new byte[LengthOf(head, 0) - 2 * sizeof(uint)];
         using (var writer = new BinaryWriter(new MemoryStream(start)))
@@ -52,15 +52,15 @@ internal static unsafe class AnchorFile
     }
 
     /// <summary>All but the state, which is not looked at.</summary>
-    /// <param name="mostTokens">Longest anchor that is of use.</param>
-    /// <exception cref="InvalidDataException">It is no sound anchor of this version and model; the message says why.</exception>
-    public static AnchorHead ReadHead(Stream from, ReadOnlySpan<byte> identity, int mostTokens) => ReadStart(from, identity, mostTokens).Head;
+    /// <param name="maxTokens">Longest entry that is of use.</param>
+    /// <exception cref="InvalidDataException">The file is no sound entry of this version and model; the message says why.</exception>
+    public static PromptCacheHead ReadHead(Stream from, ReadOnlySpan<byte> identity, int maxTokens) => ReadStart(from, identity, maxTokens).Head;
 
     /// <summary>The state, once the checksum has shown that nothing is damaged.</summary>
     /// <inheritdoc cref="ReadHead"/>
-    public static NativeBlock ReadState(Stream from, ReadOnlySpan<byte> identity, int mostTokens)
+    public static NativeBlock ReadState(Stream from, ReadOnlySpan<byte> identity, int maxTokens)
     {
-        var (_, length, sum) = ReadStart(from, identity, mostTokens);
+        var (_, length, sum) = ReadStart(from, identity, maxTokens);
         var state = new NativeBlock((nuint)length);
         try
         {
@@ -80,7 +80,7 @@ internal static unsafe class AnchorFile
         }
     }
 
-    private static (AnchorHead Head, long StateBytes, uint Checksum) ReadStart(Stream from, ReadOnlySpan<byte> identity, int mostTokens)
+    private static (PromptCacheHead Head, long StateBytes, uint Checksum) ReadStart(Stream from, ReadOnlySpan<byte> identity, int maxTokens)
     {
         if (from.Length < FixedBytes)
             throw new InvalidDataException("it is cut short");
@@ -94,7 +94,7 @@ internal static unsafe class AnchorFile
         if (!reader.ReadBytes(IdentityBytes).AsSpan().SequenceEqual(identity))
             throw new InvalidDataException("it belongs to another model");
         var (tokens, next, state) = (reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64());
-        if (tokens < 1 || tokens > mostTokens || next is < 1 or > StepLimits.Entries || state < 1)
+        if (tokens < 1 || tokens > maxTokens || next is < 1 or > StepLimits.Entries || state < 1)
             throw new InvalidDataException("its sizes are out of range");
         var lists = new byte[sizeof(int) * tokens + (sizeof(int) + sizeof(float)) * next];
         if (from.Length - FixedBytes - lists.Length - 2 * sizeof(uint) != state)

@@ -7,7 +7,7 @@ using Mesh.Inference.Tests.Decoding;
 using Mesh.Inference.Tests.Gguf;
 using Mesh.Testing.Models;
 
-namespace Mesh.Inference.Tests.Loading;
+namespace Mesh.Inference.Tests.Experts;
 
 public sealed class EmbeddingTests
 {
@@ -151,7 +151,7 @@ public sealed class EmbeddingTests
 
     private static float[] Reference(string path, int[] text, Pooling pooling)
     {
-        using var model = ModelHandle.Load(path, vocabularyOnly: false, progress: null);
+        using var model = ModelHandle.Load(path, KernelChoice.For(path));
         var parameters = ContextHandle.DefaultParams();
         parameters.Cells = parameters.BatchTokens = parameters.MicroBatchTokens = 512;
         (parameters.Embeddings, parameters.Pooling) = (1, (int)pooling);

@@ -1,6 +1,7 @@
-using Mesh.Inference.Anchors;
+using Mesh.Inference.PromptCache;
 
-namespace Mesh.Inference.Tests.Decoding;
+
+namespace Mesh.Inference.Tests.PromptCache;
 
 public sealed class PromptHistoryTests
 {
@@ -44,7 +45,7 @@ public sealed class PromptHistoryTests
     {
         _history.Add([.. System, .. Question(1)]);
         _history.Add([.. System, .. Question(2)]);
-        for (var n = 0; n < PromptHistory.Most; n++)
+        for (var n = 0; n < PromptHistory.MaxPrompts; n++)
             _history.Add(Question(n + 3));
         Assert.Equal(0, _history.Add([.. System, .. Question(1)]));
     }

@@ -1,13 +1,14 @@
 using Mesh.Contracts.Steps;
-using Mesh.Inference.Anchors;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Native;
+using Mesh.Inference.PromptCache;
 using Mesh.Testing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Mesh.Inference.Tests.Decoding;
 
 /// <summary>What several prompts begin with, kept on disk. Sessions are told apart by the tokens that they decode.</summary>
-public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<SharedCacheFixture>, IDisposable
+public sealed class PromptCacheTests(SharedCacheFixture fixture) : IClassFixture<SharedCacheFixture>, IDisposable
 {
     private static readonly int[] System = Tokens(1, 300);
 
@@ -17,7 +18,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task The_third_prompt_that_begins_alike_makes_an_anchor_that_outlives_the_expert()
+    public async Task The_third_prompt_that_begins_alike_makes_an_entry_that_outlives_the_expert()
     {
         await MakeAsync(System, sessions: 2);
         Assert.Empty(Files());
@@ -43,7 +44,7 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
     }
 
     [Fact, Trait("Tier", "Full")]
-    public async Task Sessions_that_begin_at_once_after_a_restart_share_one_anchor()
+    public async Task Sessions_that_begin_at_once_after_a_restart_share_one_entry()
     {
         await MakeAsync(System);
         await using var expert = await LoadAsync();
@@ -152,11 +153,11 @@ public sealed class AnchorTests(SharedCacheFixture fixture) : IClassFixture<Shar
     private static void Rewrite(string file, string stateOf)
     {
         var (mine, other) = (File.ReadAllBytes(file), File.ReadAllBytes(stateOf));
-        var identity = mine.AsSpan(12, AnchorFile.IdentityBytes);
-        var head = AnchorFile.ReadHead(new MemoryStream(mine), identity, int.MaxValue);
-        using NativeBlock state = AnchorFile.ReadState(new MemoryStream(other), identity, int.MaxValue);
+        var identity = mine.AsSpan(12, PromptCacheFile.IdentityBytes);
+        var head = PromptCacheFile.ReadHead(new MemoryStream(mine), identity, int.MaxValue);
+        using NativeBlock state = PromptCacheFile.ReadState(new MemoryStream(other), identity, int.MaxValue);
         using var stream = File.Create(file);
-        AnchorFile.Write(stream, identity, head, state);
+        PromptCacheFile.Write(stream, identity, head, state);
     }
 
     /// <summary>As <see cref="DecodedAsync"/>, and the answer is as that of a model that shares nothing.</summary>

@@ -1,15 +1,15 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
-using Mesh.Inference.Anchors;
 using Mesh.Inference.Decoding;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
+using Mesh.Inference.PromptCache;
 using Mesh.Inference.Threads;
 using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging;
 
-namespace Mesh.Inference;
+namespace Mesh.Inference.Experts;
 
 /// <summary>
 /// A loaded model that answers steps: the expert itself, in this process. Steps of all sessions share one decode loop; see <see cref="IExpertChannel"/>
@@ -33,7 +33,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     private readonly Embedder _embedder;
     private int _disposed;
 
-    /// <param name="joins">Its lanes are members of the phases.</param>
+    /// <param name="joins">The expert's lanes are members of the phases.</param>
     internal LlamaExpert(LlamaModel model, ILogger logger, bool ownsModel, bool joins = true)
     {
         var (spec, plan, options) = (model.Spec, model.Plan, model.Options);
@@ -56,11 +56,11 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
                 // An architecture that is newer than this code may have a state that its header does not show.
                 IsRecurrent = model.Card.IsRecurrent || model.Weights.IsRecurrent,
             };
-            var anchors = AnchorFolder.Open(model, logger);
+            var promptCache = PromptCacheFolder.Open(model, logger);
             foreach (var lane in _lanes)
             {
                 lane.Context.Speed.Guess(speed);
-                lane.Start(model.Weights, spec, plan, joins ? options : options with { Phases = null }, anchors, CostOf(model), logger);
+                lane.Start(model.Weights, spec, plan, joins ? options : options with { Phases = null }, promptCache, CostOf(model), logger);
             }
         }
         catch
@@ -75,7 +75,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <summary>What was loaded, and a first guess of its speed.</summary>
     public ModelCard Card { get; }
 
-    /// <summary>How fast it has been lately, and with how many threads.</summary>
+    /// <summary>The expert's recent speed and threads.</summary>
     public ExpertSpeed Speed => _lanes.Length == 0
         ? new(Card.TokensPerSecond, Card.PromptTokensPerSecond, Card.Threads)
         : new(_lanes.Average(l => l.Context.Speed.Speed.Generated), _lanes.Average(l => l.Context.Speed.Speed.Prompt), _lanes.Sum(l => l.Context.Threads));
@@ -86,10 +86,10 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <summary>Whether a step is under way.</summary>
     public bool IsStepping => _lanes.Any(lane => !lane.Loop.IsIdle);
 
-    /// <summary>What it reserves, and what its cache, its checkpoints and finished sessions have taken beyond that.</summary>
+    /// <summary>The memory that the expert reserves, and what its cache, its checkpoints and finished sessions have taken beyond that.</summary>
     public long UsedBytes => Card.MemoryBytes + _lanes.Sum(lane => lane.GrownBytes);
 
-    /// <summary>Tokens computed since it was loaded; one read from the cache is none.</summary>
+    /// <summary>Tokens computed since the expert was loaded; one read from the cache is none.</summary>
     public long DecodedTokens => _lanes.Sum(lane => lane.Loop.DecodedTokens);
 
     /// <summary>How long a step has been under way without anything being computed; measured from question to question, so ask every second or so.</summary>
@@ -101,7 +101,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         .OfType<BatchWindow>()
         .Select(window => new WindowState(window.Policy, window.Trial?.Gain ?? 0, window.Trial?.Trials ?? 0, window.MeanBatch));
 
-    /// <summary>For a status page, of the first lane; null where batches begin at once anyway.</summary>
+    /// <summary>The first lane's window and phase, for a status page; null where batches begin at once anyway.</summary>
     public Alignment? Alignment
     {
         get
@@ -129,11 +129,17 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     internal int EmbeddingBatch => _embedder.BatchTokens;
 
     /// <param name="progress">Share of the file loaded, 0 to 1; called on another thread.</param>
-    /// <exception cref="ModelLoadException">It cannot run here; the message says why.</exception>
+    /// <exception cref="ModelLoadException">The model cannot run here; the message says why.</exception>
     /// <exception cref="OperationCanceledException">Loading was cancelled.</exception>
     public static Task<LlamaExpert> LoadAsync(
         ExpertSpec spec, InferenceOptions options, ILogger logger, IProgress<float>? progress = null, CancellationToken cancellationToken = default) =>
-        ExpertLoad.RunAsync(spec, options, logger, progress, cancellationToken);
+        GpuFallback.LoadAsync(spec, options, logger, progress, cancellationToken);
+
+    /// <summary>An expert on a model that is loaded already. Disposing the expert leaves the model loaded.</summary>
+    /// <param name="isTrial">The expert is only tried, and does not replace another of its name among the phases.</param>
+    /// <exception cref="ModelLoadException">There is no memory for its cache, or the model does not run.</exception>
+    public static Task<LlamaExpert> OpenAsync(LlamaModel model, ILogger logger, bool isTrial = false, CancellationToken cancellationToken = default) =>
+        LlamaModel.OnThreadOfItsOwn(() => new LlamaExpert(model, logger, ownsModel: false, joins: !isTrial), cancellationToken);
 
     /// <summary>An encoder refuses every step: it has no next token (<see cref="ModelCard.EmbeddingsOnly"/>).</summary>
     public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
