@@ -34,12 +34,12 @@ internal sealed class Reader : IAsyncDisposable
 
     private string Clone => Path.Combine(_folder.Path, "clone");
 
-    /// <summary>Runs the command and compares its output with the page's. A new mesh takes the place of the one before it.</summary>
-    /// <returns>The exit code; 0 for a mesh that is up.</returns>
-    public async Task<int> TypeAsync(Example example)
+    /// <summary>Runs the command, which must succeed and print what the page shows. A new mesh takes the place of the one before it.</summary>
+    public async Task TypeAsync(Example example)
     {
         var command = OnOwnPort(example.Command);
         var (code, output) = command.StartsWith(Start, StringComparison.Ordinal) ? (0, await StartAsync(command)) : await RunAsync(command);
+        Assert.True(code == 0, $"Exit code {code}:\n$ {command}\n{output}");
         var rest = output.AsSpan();
         foreach (var shown in OnOwnPort(example.Output ?? "").Split(["...", "\n"], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
@@ -47,7 +47,6 @@ internal sealed class Reader : IAsyncDisposable
             Assert.True(at >= 0, $"The page shows '{shown}', but:\n$ {command}\n{output}");
             rest = rest[(at + shown.Length)..];
         }
-        return code;
     }
 
     public async ValueTask DisposeAsync()
