@@ -118,13 +118,15 @@ public static class RouterApi
         app.MapGrpc();
     }
 
-    /// <summary>Every request for text passes these filters, from the first to the last.</summary>
+    /// <summary>Every request for text passes these filters, from the first to the last. Each part of a question passes the second list again.</summary>
     private static ModelServer CreateServer(IServiceProvider provider) => new(
         provider.GetRequiredService<ModelDirectory>(),
         [
             ActivatorUtilities.CreateInstance<ReceiptFilter>(provider),
             ActivatorUtilities.CreateInstance<LabelFilter>(provider),
             ActivatorUtilities.CreateInstance<ObservationFilter>(provider),
+        ],
+        [
             ActivatorUtilities.CreateInstance<GovernanceFilter>(provider),
             new GateFilter(),
             provider.GetRequiredService<Guide>(),

@@ -8,35 +8,21 @@ using Mesh.Serving.Running;
 
 namespace Mesh.Serving;
 
-/// <summary>Makes a plan of a request: leases its model, writes and checks its prompts, and has the model loaded.</summary>
-/// <param name="defaultTokens">Most tokens of an answer whose request names no limit.</param>
-internal sealed class AnswerPlanner(ModelDirectory models, IAnswerFilter[] filters, int defaultTokens)
+/// <summary>Begins the run of a request: leases its model, writes and checks its prompts, and has the model loaded.</summary>
+/// <param name="defaultTokens">The token limit of an answer whose request names none.</param>
+internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filters, int defaultTokens)
 {
     /// <summary>Memory is set aside for an answer of so many tokens. For a longer one the workers report that their caches have grown.</summary>
     private const int UsualAnswer = 256;
 
-    /// <summary>Of one request with several prompts. Those that have no place in the queue follow the others.</summary>
+    /// <summary>The limit for one request with several prompts. Answers that have no place in the queue follow the others.</summary>
     private const int MaxAnswers = 256;
 
-    /// <summary>Hands a plan to the next step, and then ends its lease.</summary>
-    public static async Task RunAsync(AnswerPlan plan, AnswerStep next, IAnswerSink sink, CancellationToken cancellationToken)
-    {
-        using var model = plan.Model;
-        try
-        {
-            await next(plan, sink, cancellationToken);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && model.StopReason is { } reason)
-        {
-            throw reason;
-        }
-    }
-
-    /// <summary>The caller disposes the plan's lease.</summary>
+    /// <summary>The caller disposes the run's lease.</summary>
     /// <param name="sink">Is told that the model is being loaded; null where the answer has begun.</param>
     /// <param name="handedOver">The id of the answer that the request is a part of, and the only experts that may write it. Null for a request of its own.</param>
-    /// <exception cref="ApiException">It is refused.</exception>
-    public async Task<AnswerPlan> PlanAsync(
+    /// <exception cref="ApiException">The request is refused.</exception>
+    public async Task<AnswerRun> PlanAsync(
         AnswerRequest request, IAnswerSink? sink, CancellationToken cancellationToken, (string Id, IReadOnlyList<string> Experts)? handedOver = null)
     {
         var settings = request.Settings;
@@ -51,10 +37,10 @@ internal sealed class AnswerPlanner(ModelDirectory models, IAnswerFilter[] filte
             var prompts = PromptWriter.Write(request, model);
             Check(request, model, prompts);
             if (model.NeedsDraw)
-                model.Draw(prompts.MaxBy(prompt => prompt.Length)!, settings.Sampling.Seed, Options(request, model), await FavouritesAsync(request, model.Pool, cancellationToken));
+                model.Draw(prompts.MaxBy(p => p.Length)!, settings.Sampling.Seed, Options(request, model), await FavouritesAsync(request, model.Pool, cancellationToken));
             var maxTokens = request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens);
             var overflow = await AwaitModelAsync(LoadAsync(request, model, prompts, maxTokens, cancellationToken), sink, cancellationToken);
-            return new(request, model, prompts, maxTokens, handedOver?.Id) { Overflow = overflow };
+            return new(new(request, model, prompts, maxTokens, handedOver?.Id), model) { Overflow = overflow };
         }
         catch
         {
@@ -96,12 +82,12 @@ internal sealed class AnswerPlanner(ModelDirectory models, IAnswerFilter[] filte
 
     private static void Check(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts)
     {
-        var (settings, field, size, most) = (request.Settings, request.Input.Field, model.Tokenizer.VocabularySize, model.Pool.Queue.Limits.MaxConcurrent);
+        var (settings, field, size, maxConcurrent) = (request.Settings, request.Input.Field, model.Tokenizer.VocabularySize, model.Pool.Queue.Limits.MaxConcurrent);
         if (prompts.Any(p => p.Length == 0))
             throw ApiErrors.Invalid(field, $"Invalid '{field}': it has no tokens.", "empty_prompt");
         PromptLimits.CheckTokens(prompts, field, model.Cards);
         var (answers, count) = (prompts.Count * settings.Candidates, settings.Candidates > settings.Choices ? "best_of" : "n");
-        if ((prompts.Count > 1 ? Math.Max(most, MaxAnswers) : most) is var allowed && answers > allowed)
+        if ((prompts.Count > 1 ? Math.Max(maxConcurrent, MaxAnswers) : maxConcurrent) is var allowed && answers > allowed)
             throw ApiErrors.Invalid(count, $"Invalid '{count}': {answers} completions in one request. Expected at most {allowed}.", "integer_above_max_value");
         if (settings.Sampling.LogitBias?.Keys.FirstOrDefault(t => t >= size, -1) is >= 0 and var unknown)
             throw ApiErrors.Invalid("logit_bias", $"Invalid key in 'logit_bias': {unknown}. Expected token ids from 0 to {size - 1}.");

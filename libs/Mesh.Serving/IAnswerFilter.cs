@@ -5,28 +5,25 @@ using Mesh.Serving.Requests;
 
 namespace Mesh.Serving;
 
-/// <summary>The rest of a request's way: the later filters, and then the token loop.</summary>
-public delegate Task AnswerStep(AnswerPlan plan, IAnswerSink sink, CancellationToken cancellationToken);
+/// <summary>The rest of a request's way: the later filters, and then the answer.</summary>
+public delegate Task AnswerStep(AnswerRun run, IAnswerSink sink, CancellationToken cancellationToken);
 
-/// <summary>Stands around the generation of every answer. One instance serves all requests and all pools.</summary>
+/// <summary>Stands around every answer, once, however many parts it has. One instance serves all requests and all pools.</summary>
 public interface IAnswerFilter
 {
-    /// <summary>
-    /// It has a say in who answers, so it runs again for each part of a question, with the same <see cref="AnswerPlan.Id"/>. So do all filters behind it.
-    /// Its observers are told of the start and the end only in the first part.
-    /// </summary>
-    bool Routes => false;
-
-    /// <summary>Calls <paramref name="next"/> once, or refuses with an <see cref="ApiException"/>. It may write events of its own before and after that.</summary>
-    Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken);
-
-    /// <summary>The experts that this request must consider when it draws from a large ensemble. Asked before <see cref="RunAsync"/>, and only then.</summary>
-    ValueTask<IEnumerable<string>> FavouritesAsync(AnswerRequest request, ModelPool pool, CancellationToken cancellationToken) => new([]);
+    /// <summary>Calls <paramref name="next"/> once, or refuses with an <see cref="ApiException"/>. The filter may write events of its own before and after that.</summary>
+    Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken);
 }
 
-internal static class FilterChain
+/// <summary>Has a say in who answers: for the whole question, and again for each part. Runs inside all <see cref="IAnswerFilter"/>s, and serves all requests.</summary>
+public interface IRoutingFilter
 {
-    /// <summary>The filters in their order, and then <paramref name="last"/>.</summary>
-    public static AnswerStep Before(this IEnumerable<IAnswerFilter> filters, AnswerStep last) =>
-        filters.Reverse().Aggregate(last, (next, filter) => (plan, sink, cancellationToken) => filter.RunAsync(plan, sink, next, cancellationToken));
+    /// <summary>
+    /// Sets the run's routing and adds observers, or refuses with an <see cref="ApiException"/>. Where a question has parts, only the observers added for the first part
+    /// are told of the start and the end.
+    /// </summary>
+    ValueTask RouteAsync(AnswerRun run, CancellationToken cancellationToken);
+
+    /// <summary>The experts that this request must consider when it draws from a large ensemble. Asked before <see cref="RouteAsync"/>, and only for such a draw.</summary>
+    ValueTask<IEnumerable<string>> FavouritesAsync(AnswerRequest request, ModelPool pool, CancellationToken cancellationToken) => new([]);
 }

@@ -2,28 +2,64 @@ using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Mesh.Serving.Running;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Serving;
 
-/// <summary>The one way of a request for text: a lease on its model, its prompts, the filters, the token loop. Safe for concurrent use.</summary>
+/// <summary>The one way of a request for text: a lease on its model, its prompts, the filters, the source of the answer. Safe for concurrent use.</summary>
 public sealed class ModelServer
 {
     private readonly AnswerPlanner _planner;
-    private readonly AnswerStep _answer;
+    private readonly IRoutingFilter[] _routing;
+    private readonly CompletionRunner _runner;
+    private readonly AnswerStep _filtered;
+    private readonly ILogger _log;
 
     /// <param name="filters">The first is the outermost.</param>
-    /// <param name="maxTokens">Most tokens of an answer whose request names no limit, 1 or more.</param>
-    public ModelServer(ModelDirectory models, IEnumerable<IAnswerFilter> filters, int maxTokens, TimeProvider time, ILogger<ModelServer> log)
+    /// <param name="routing">The routing filters, in their order.</param>
+    /// <param name="maxTokens">The token limit of an answer whose request names none, 1 or more.</param>
+    public ModelServer(ModelDirectory models, IEnumerable<IAnswerFilter> filters, IEnumerable<IRoutingFilter> routing, int maxTokens, TimeProvider time, ILogger<ModelServer> log)
+        : this(models, filters, routing, new TokenLoopSource(time, log), maxTokens, time, log)
     {
-        IAnswerFilter[] all = [.. filters];
-        _planner = new(models, all, maxTokens);
-        var parts = new PartRouter(_planner, [.. all.SkipWhile(filter => !filter.Routes)], new(time, log), log);
-        _answer = all.TakeWhile(filter => !filter.Routes).Before(parts.RunAsync);
+    }
+
+    internal ModelServer(
+        ModelDirectory models, IEnumerable<IAnswerFilter> filters, IEnumerable<IRoutingFilter> routing, IAnswerSource source, int maxTokens, TimeProvider time, ILogger log)
+    {
+        _routing = [.. routing];
+        (_planner, _runner, _log) = (new(models, _routing, maxTokens), new(source, time), log);
+        _filtered = filters.Reverse().Aggregate((AnswerStep)RouteAndRunAsync, (next, filter) => (run, sink, stop) => filter.RunAsync(run, sink, next, stop));
     }
 
     /// <summary>Writes the request's events to <paramref name="sink"/>, and ends after the last one.</summary>
-    /// <exception cref="ApiException">It is refused or has failed, before or after the first event.</exception>
-    public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken) =>
-        await AnswerPlanner.RunAsync(await _planner.PlanAsync(request, sink, cancellationToken), _answer, sink, cancellationToken);
+    /// <exception cref="ApiException">The request is refused or has failed, before or after the first event.</exception>
+    public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
+    {
+        var whole = await _planner.PlanAsync(request, sink, cancellationToken);
+        using var model = whole.Model;
+        try
+        {
+            await _filtered(whole, sink, cancellationToken);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && model.StopReason is { } reason)
+        {
+            throw reason;
+        }
+    }
+
+    private async Task RouteAndRunAsync(AnswerRun whole, IAnswerSink sink, CancellationToken cancellationToken)
+    {
+        using var parts = new PartRouter(whole, _planner, _routing, _log);
+        try
+        {
+            await parts.RouteFirstAsync(sink, cancellationToken);
+            await _runner.RunAsync(parts, sink, cancellationToken);
+        }
+        // Only the lease that has entered the queue knows of a halt, and the first part may have its own.
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && parts.First.Model.StopReason is { } reason)
+        {
+            throw reason;
+        }
+    }
 }

@@ -67,7 +67,7 @@ public sealed class RoomTests
 
     [Fact]
     public void Filters_and_workers_know_no_HTTP_request() => Assert.Empty(RouterFiles()
-        .Where(file => Top(file.Path) == "Workers" || file.Lines.Any(line => line.Contains(": IAnswerFilter", StringComparison.Ordinal)))
+        .Where(file => Top(file.Path) == "Workers" || file.Lines.Any(line => line.Contains(": IAnswerFilter") || line.Contains(": IRoutingFilter")))
         .Where(file => file.Lines.Any(line => line.Contains("HttpContext", StringComparison.Ordinal))).Select(file => file.Path));
 
     private static string Top(string path) => path.Split('/')[0];

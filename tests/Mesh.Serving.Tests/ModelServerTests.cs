@@ -31,7 +31,7 @@ public sealed class ModelServerTests : IDisposable
         int[] running = [];
         _sink.OnGrown = () => running = [.. _mesh.Models.Pools.Select(pool => pool.Queue.Running)];
         await AnswerAsync(Ask() with { Model = model, Stream = true });
-        Assert.Equal(prompt, _sink.Completion.Tokenizer.Decode(_sink.Completion.Prompts[0]));
+        Assert.Equal(prompt, _sink.Completion.Tokenizer.Decode(_sink.Completion.Prompts[0].AsSpan()));
         Assert.Equal(model == "mesh" ? [1, 0] : [0, 1], running);
     }
 
@@ -46,10 +46,10 @@ public sealed class ModelServerTests : IDisposable
         await Assert.ThrowsAsync<ApiException>(() => AnswerAsync(Ask(), Noting("outer"), new Filter((_, _) => throw ApiErrors.Halted()), Noting("inner")));
         Assert.Equal(["outer"], calls);
 
-        Filter Noting(string name) => new(async (plan, next) =>
+        Filter Noting(string name) => new(async (run, next) =>
         {
             calls.Add(name);
-            await next(plan);
+            await next(run);
             calls.Add($"{name} done");
         });
     }
@@ -60,9 +60,12 @@ public sealed class ModelServerTests : IDisposable
         IRoutingSource? routing = null;
         await AnswerAsync(
             Ask() with { Ensemble = new() { Settings = new() { ["gate"] = "evidence" } } },
-            new Filter((plan, next) => next(plan.Amended(r => r with { Options = r.Options with { Gate = GateKind.Uniform, K = 1 } }))),
-            new GateFilter(),
-            new Filter((plan, next) => next(plan.RoutedBy(routing = plan.Routing))));
+            [],
+            [
+                new Routing(run => run.AmendRouting(r => r with { Options = r.Options with { Gate = GateKind.Uniform, K = 1 } })),
+                new GateFilter(),
+                new Routing(run => routing = run.Routing),
+            ]);
         Assert.Equal((GateKind.Evidence, 1), (routing!.Current.Options.Gate, routing.Current.Options.K));
         Assert.Same(routing.Current, routing.Current);
     }
@@ -84,7 +87,11 @@ public sealed class ModelServerTests : IDisposable
     public async Task Observers_hear_how_it_ended_and_a_halt_is_told_as_one()
     {
         var observer = new Observer();
-        var observing = new Filter((plan, next) => next(plan.ObservedBy(observer)));
+        var observing = new Filter((run, next) =>
+        {
+            run.AddObserver(observer);
+            return next(run);
+        });
         await AnswerAsync(Ask(), observing);
         Assert.Equal((3, Ending.Finished), (observer.Tokens, observer.Ending));
 
@@ -97,7 +104,7 @@ public sealed class ModelServerTests : IDisposable
     public async Task A_text_that_the_model_cannot_read_is_blamed_on_its_field(int count, int token, string code)
     {
         var text = new AnswerInput.Text("words", [new("words", [.. Enumerable.Repeat(((string?)null, token), count)])]);
-        var error = await Assert.ThrowsAsync<ApiException>(() => Server().AnswerAsync(new("id-", text, Ask()), _sink, default).WaitAsync(Limit));
+        var error = await Assert.ThrowsAsync<ApiException>(() => Server([], []).AnswerAsync(new("id-", text, Ask()), _sink, default).WaitAsync(Limit));
         Assert.Equal(code, error.Code);
         Assert.StartsWith("words", error.Parameter);
     }
@@ -106,14 +113,26 @@ public sealed class ModelServerTests : IDisposable
 
     private static CompletionSettings Ask() => new() { Model = "mesh", MaxTokens = 3, LeastTokens = 3, Sampling = new() { Seed = 1 } };
 
-    private ModelServer Server(params IAnswerFilter[] filters) => new(_mesh.Models, filters, 100, TimeProvider.System, NullLogger<ModelServer>.Instance);
+    private ModelServer Server(IAnswerFilter[] filters, IRoutingFilter[] routing) =>
+        new(_mesh.Models, filters, routing, 100, TimeProvider.System, NullLogger<ModelServer>.Instance);
 
-    private Task AnswerAsync(CompletionSettings settings, params IAnswerFilter[] filters) =>
-        Server(filters).AnswerAsync(new("id-", new AnswerInput.Chat("messages", [new("user", "Hi")]), settings), _sink, default).WaitAsync(Limit);
+    private Task AnswerAsync(CompletionSettings settings, params IAnswerFilter[] filters) => AnswerAsync(settings, filters, []);
 
-    private sealed class Filter(Func<AnswerPlan, Func<AnswerPlan, Task>, Task> run) : IAnswerFilter
+    private Task AnswerAsync(CompletionSettings settings, IAnswerFilter[] filters, IRoutingFilter[] routing) =>
+        Server(filters, routing).AnswerAsync(new("id-", new AnswerInput.Chat("messages", [new("user", "Hi")]), settings), _sink, default).WaitAsync(Limit);
+
+    private sealed class Filter(Func<AnswerRun, Func<AnswerRun, Task>, Task> around) : IAnswerFilter
     {
-        public Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken) => run(plan, later => next(later, sink, cancellationToken));
+        public Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken) => around(run, later => next(later, sink, cancellationToken));
+    }
+
+    private sealed class Routing(Action<AnswerRun> route) : IRoutingFilter
+    {
+        public ValueTask RouteAsync(AnswerRun run, CancellationToken cancellationToken)
+        {
+            route(run);
+            return default;
+        }
     }
 
     private sealed class Observer : IAnswerObserver, IChoiceObserver

@@ -29,7 +29,7 @@ public sealed class PartsTests : IDisposable
         var (completion, _) = await AnswerAsync(question);
         Assert.Equal([expert], WritersOf(completion));
         Assert.Empty(completion.Choices[0].Parts);
-        Assert.StartsWith(expert == "stars" ? "B[user]" : "A[user]", completion.Tokenizer.Decode(completion.Prompts[0]));
+        Assert.StartsWith(expert == "stars" ? "B[user]" : "A[user]", completion.Tokenizer.Decode(completion.Prompts[0].AsSpan()));
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class PartsTests : IDisposable
         var form = new AnswerForm(Tools: new([tool], ToolMode.Auto, Parallel: false));
         var (completion, _) = await AnswerAsync($"{Garden} beans? {Stars} Mars?", settings => settings with { Form = form });
         Assert.Empty(completion.Choices[0].Parts);
-        Assert.Contains($"{Garden} beans? {Stars} Mars?", completion.Tokenizer.Decode(completion.Prompts[0]));
+        Assert.Contains($"{Garden} beans? {Stars} Mars?", completion.Tokenizer.Decode(completion.Prompts[0].AsSpan()));
     }
 
     [Fact]
@@ -141,18 +141,18 @@ public sealed class PartsTests : IDisposable
     private async Task<(Completion Completion, string Text)> AnswerAsync(string question, Func<CompletionSettings, CompletionSettings>? change = null)
     {
         var (settings, sink) = (new CompletionSettings { Model = "mesh", MaxTokens = 12, Trace = true, Sampling = new() { Temperature = 0 } }, new Sink());
-        var server = new ModelServer(_mesh.Models, [new GateFilter(), new Noting(_prompts)], 100, TimeProvider.System, NullLogger<ModelServer>.Instance);
+        var server = new ModelServer(_mesh.Models, [], [new GateFilter(), new Noting(_prompts)], 100, TimeProvider.System, NullLogger<ModelServer>.Instance);
         await server.AnswerAsync(new("id-", new AnswerInput.Chat("messages", [new("user", question)]), change?.Invoke(settings) ?? settings), sink, default)
             .WaitAsync(TimeSpan.FromMinutes(2));
         return (sink.Completion!, Encoding.UTF8.GetString([.. sink.Streamed, .. sink.Completion!.Choices[0].Text]));
     }
 
-    private sealed class Noting(List<(string, string)> prompts) : IAnswerFilter
+    private sealed class Noting(List<(string, string)> prompts) : IRoutingFilter
     {
-        public Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
+        public ValueTask RouteAsync(AnswerRun run, CancellationToken cancellationToken)
         {
-            prompts.Add((plan.Model.Pool.Family, plan.Model.Tokenizer.Decode(plan.Prompts[0])));
-            return next(plan, sink, cancellationToken);
+            prompts.Add((run.Model.Pool.Family, run.Model.Tokenizer.Decode(run.Plan.Prompts[0].AsSpan())));
+            return default;
         }
     }
 

@@ -10,14 +10,15 @@ namespace Router.Api.Features.Audits;
 /// <summary>Ends an answer with its receipt, where the request asks for one and people govern. It stands outside the filter of labels, whose event it reads.</summary>
 internal sealed class ReceiptFilter(ReceiptDesk receipts) : IAnswerFilter
 {
-    public Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken) =>
-        plan.Settings.Receipt ? WithReceiptAsync(plan, sink, next, cancellationToken) : next(plan, sink, cancellationToken);
+    public Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken) =>
+        run.Plan.Settings.Receipt ? WithReceiptAsync(run, sink, next, cancellationToken) : next(run, sink, cancellationToken);
 
-    private async Task WithReceiptAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
+    private async Task WithReceiptAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
     {
-        var notes = new Notes(sink, new(plan.Settings));
-        await next(plan.ObservedBy(notes), notes, cancellationToken);
-        using var stop = plan.Model.StopWith(cancellationToken);
+        var notes = new Notes(sink, new(run.Plan.Settings));
+        run.AddObserver(notes);
+        await next(run, notes, cancellationToken);
+        using var stop = run.Model.StopWith(cancellationToken);
         if (await receipts.MakeAsync(notes.Completion!, notes.Label, notes.TextHashes(), notes.Weights, stop.Token) is { } receipt)
             await sink.WriteAsync(new AnswerEvent.Receipt(receipt.ToJson()), stop.Token);
     }

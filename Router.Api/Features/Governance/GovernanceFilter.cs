@@ -9,25 +9,27 @@ using Router.Api.Features.Governance.Routing;
 namespace Router.Api.Features.Governance;
 
 /// <summary>Gives a user's request its session, which follows people's decisions, and brings the gate file that a request names for itself.</summary>
-internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts gates, PairedQuestions pairs) : IAnswerFilter
+internal sealed class GovernanceFilter(PoolGovernance governance, GateArtifacts gates, PairedQuestions pairs) : IRoutingFilter
 {
     private const string Parameter = "mesh.gate_hash";
 
-    public bool Routes => true;
-
-    public async Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
+    public async ValueTask RouteAsync(AnswerRun run, CancellationToken cancellationToken)
     {
-        var gate = plan.Settings.Ensemble?.GateHash is { } hash ? await BringAsync(hash, plan.Model.Pool.Tokenizers.Fingerprint, cancellationToken) : null;
-        if (plan.Settings.Kind == RequestKind.User)
+        var gate = run.Plan.Settings.Ensemble?.GateHash is { } hash ? await BringAsync(hash, run.Model.Pool.Tokenizers.Fingerprint, cancellationToken) : null;
+        if (run.Plan.Settings.Kind == RequestKind.User)
         {
-            var pool = governance.Of(plan.Model.Pool);
-            var session = pool.Begin(plan, isTried: governance.Tried == plan.Model.Pool);
+            var pool = governance.Of(run.Model.Pool);
+            var session = pool.Begin(run, isTried: governance.Tried == run.Model.Pool);
             // The question is taken before the session is counted, so no report has enough sessions and misses that a pair is waiting.
-            plan = (session.TriesCandidate ? pairs.Watch(plan, pool) : plan).RoutedBy(session).ObservedBy(session);
+            if (session.TriesCandidate)
+                pairs.Watch(run, pool);
+            run.RouteBy(session);
+            run.AddObserver(session);
         }
-        else if (plan.Request.Canary is { } side)
-            plan = pairs.Route(plan, side);
-        await next(gate is null ? plan : plan.Amended(routing => routing with { GateModel = gate }), sink, cancellationToken);
+        else if (run.Plan.Request.Canary is { } side)
+            pairs.Route(run, side);
+        if (gate is not null)
+            run.AmendRouting(routing => routing with { GateModel = gate });
     }
 
     public async ValueTask<IEnumerable<string>> FavouritesAsync(AnswerRequest request, ModelPool pool, CancellationToken cancellationToken) =>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Threading.Channels;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Answers;
@@ -26,27 +27,27 @@ internal sealed class PairedQuestions(PoolGovernance governance)
     public ChannelReader<PairedQuestion> Waiting => _waiting.Reader;
 
     /// <summary>Has the question of a candidate's session taken once it is answered, if it may be repeated.</summary>
-    public AnswerPlan Watch(AnswerPlan plan, MeshSessions pool)
+    public void Watch(AnswerRun run, MeshSessions pool)
     {
         var mesh = pool.Routing.Current;
         // Quarantined text is answered only with an override, which allows it once. Ratings have no say in background work, so pairs would miss a change of learning.
-        return plan is { Prompts: [{ Length: <= MaxPromptTokens } prompt], MaxTokens: > 0, Settings.Labels.Override: null }
-            && mesh.Candidate?.Learning == mesh.Control.Learning && pool.Meter.Pairs is { } counts
-            ? plan.ObservedBy(new Taker(_waiting.Writer, new(Repeated(plan), counts), prompt))
-            : plan;
+        if (run.Plan is { Prompts: [{ Length: <= MaxPromptTokens } prompt], MaxTokens: > 0, Settings.Labels.Override: null }
+            && mesh.Candidate?.Learning == mesh.Control.Learning && pool.Meter.Pairs is { } counts)
+            run.AddObserver(new Taker(_waiting.Writer, new(Repeated(run.Plan), counts), prompt));
     }
 
     /// <summary>The next request with a <see cref="AnswerRequest.Canary"/> is measured into the result. They run one at a time.</summary>
     public Measurement Begin() => _running = new();
 
     /// <summary>Gives a repeated question its side. It counts as no session, and leaves the experts' standings alone.</summary>
-    /// <exception cref="ApiException">Unavailable: that canary does not run in the plan's pool now.</exception>
-    public AnswerPlan Route(AnswerPlan plan, CanarySide side)
+    /// <exception cref="ApiException">Unavailable: that canary does not run in the request's pool now.</exception>
+    public void Route(AnswerRun run, CanarySide side)
     {
-        var pool = governance.Of(plan.Model.Pool);
-        return governance.Tried == plan.Model.Pool && pool.Meter.Pairs?.Proposal == side.Proposal && _running is { } measurement
-            ? plan.RoutedBy(new MeshSession(side.IsCandidate ? Arm.Candidate : Arm.Control, null, pool, plan.Model.Wanted)).ObservedBy(measurement)
-            : throw new ApiException(ErrorKind.Unavailable, "The canary is over, or runs in another pool.");
+        var pool = governance.Of(run.Model.Pool);
+        if (governance.Tried != run.Model.Pool || pool.Meter.Pairs?.Proposal != side.Proposal || _running is not { } measurement)
+            throw new ApiException(ErrorKind.Unavailable, "The canary is over, or runs in another pool.");
+        run.RouteBy(new MeshSession(side.IsCandidate ? Arm.Candidate : Arm.Control, null, pool, run.Model.Wanted));
+        run.AddObserver(measurement);
     }
 
     /// <summary>
@@ -98,11 +99,11 @@ internal sealed class PairedQuestions(PoolGovernance governance)
     }
 
     /// <summary>An answer that has finished was refused by no filter.</summary>
-    private sealed class Taker(ChannelWriter<PairedQuestion> waiting, PairedQuestion question, int[] prompt) : IAnswerObserver
+    private sealed class Taker(ChannelWriter<PairedQuestion> waiting, PairedQuestion question, ImmutableArray<int> prompt) : IAnswerObserver
     {
         public void OnEnd(Completion completion, Ending ending, TimeSpan held)
         {
-            if (ending == Ending.Finished && question.Counts.TryTake(prompt))
+            if (ending == Ending.Finished && question.Counts.TryTake(prompt.AsSpan()))
                 waiting.TryWrite(question);
         }
     }

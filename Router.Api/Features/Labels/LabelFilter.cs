@@ -10,26 +10,26 @@ namespace Router.Api.Features.Labels;
 internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, IMeshNode node, TimeProvider time) : IAnswerFilter
 {
     /// <exception cref="QuarantinedException">A part is quarantined, and the request names no override that allows it.</exception>
-    public async Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
+    public async Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
     {
-        if (plan.Settings.Kind != RequestKind.Preview)
+        if (run.Plan.Settings.Kind != RequestKind.Preview)
         {
-            var (label, before) = await LabelAsync(plan, cancellationToken);
+            var (label, before) = await LabelAsync(run, cancellationToken);
             await sink.WriteAsync(new AnswerEvent.Labelled(label), cancellationToken);
             // Nobody sends the mesh's own answers back, and there are many.
-            if (plan.Settings.Kind == RequestKind.User)
-                plan = plan.ObservedBy(new Remembering(answers, new(plan.Settings), label, before));
+            if (run.Plan.Settings.Kind == RequestKind.User)
+                run.AddObserver(new Remembering(answers, new(run.Plan.Settings), label, before));
         }
-        await next(plan, sink, cancellationToken);
+        await next(run, sink, cancellationToken);
     }
 
     /// <returns>With the label, the last value of the request that is no answer.</returns>
-    private async ValueTask<(AnswerLabel Label, string? Before)> LabelAsync(AnswerPlan plan, CancellationToken cancellationToken)
+    private async ValueTask<(AnswerLabel Label, string? Before)> LabelAsync(AnswerRun run, CancellationToken cancellationToken)
     {
-        var fields = plan.Settings.Labels;
-        var parts = plan.Request.Input is AnswerInput.Chat
-            ? plan.Request.Parts
-            : plan.Request.Parts.Concat(plan.Prompts.Select(prompt => RequestPart.Of(PartSource.People, plan.Model.Tokenizer.Decode(prompt))));
+        var fields = run.Plan.Settings.Labels;
+        var parts = run.Plan.Request.Input is AnswerInput.Chat
+            ? run.Plan.Request.Parts
+            : run.Plan.Request.Parts.Concat(run.Plan.Prompts.Select(prompt => RequestPart.Of(PartSource.People, run.Model.Tokenizer.Decode(prompt.AsSpan()))));
         var label = fields.Named.Join(Label.Derived);
         var quarantined = new Dictionary<string, string>();   // hashes and reasons
         string? before = null;
@@ -42,7 +42,7 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
             if (part.Source != PartSource.Answer)
                 before = part.Hash;
         }
-        return (new(label, quarantined.Count == 0 ? null : await AllowAsync(plan.Id, fields.Override, quarantined, cancellationToken)), before);
+        return (new(label, quarantined.Count == 0 ? null : await AllowAsync(run.Plan.Id, fields.Override, quarantined, cancellationToken)), before);
     }
 
     private KnownLabel LabelOf(RequestPart part, string? before, string? purpose)

@@ -14,10 +14,14 @@ namespace Router.Api.Features.Observations;
 /// <summary>Tells the window what users' answers were like, and the meter how much work they and the mesh's own requests were.</summary>
 internal sealed class ObservationFilter(ObservationWindow window, RouterMeter meter, HomeAnswers atHome, IMeshNode node, TimeProvider time) : IAnswerFilter, IAnswerObserver
 {
-    private volatile Strangers _strangers = new(null, false);
+    private volatile UntrustedMachines _untrusted = new(null, false);
 
-    public Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken) =>
-        next(plan.Settings.Kind == RequestKind.Preview ? plan : plan.ObservedBy(this), sink, cancellationToken);
+    public Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
+    {
+        if (run.Plan.Settings.Kind != RequestKind.Preview)
+            run.AddObserver(this);
+        return next(run, sink, cancellationToken);
+    }
 
     public void OnStart(Completion completion)
     {
@@ -53,13 +57,13 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
             return true;
         if (settings is { Model: ModelDirectory.Mixture, Ensemble: null or { Experts: null } })
             return false;
-        var (now, known) = (node.Configuration, _strangers);
+        var (now, known) = (node.Configuration, _untrusted);
         if (!ReferenceEquals(known.Configuration, now))
-            _strangers = known = new(now, now?.Machines?.Any(machine => !machine.Own) == true);
+            _untrusted = known = new(now, now?.Machines?.Any(machine => !machine.Own) == true);
         return known.AreThere;
     }
 
-    private sealed record Strangers(MeshConfiguration? Configuration, bool AreThere);
+    private sealed record UntrustedMachines(MeshConfiguration? Configuration, bool AreThere);
 
     private sealed class ChoiceObserver(ObservationWindow window, Completion completion, CompletionChoice choice, bool showsText, TimeProvider time) : IChoiceObserver
     {

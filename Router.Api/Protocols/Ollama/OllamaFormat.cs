@@ -122,7 +122,7 @@ internal sealed class OllamaFormat(CompletionSettings asked, bool isChat, bool h
         if (hasContext)
         {
             json.WriteStartArray("context"u8);
-            foreach (var token in completion.PromptOf(choice).Concat(_tokens))
+            foreach (var token in completion.PromptOf(choice).ToArray().Concat(_tokens))
                 json.WriteNumberValue(token);
             json.WriteEndArray();
         }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
 using Mesh.Ensemble.TokenLoop;
@@ -6,19 +7,19 @@ using Mesh.Templates;
 
 namespace Mesh.Serving.Answers;
 
-/// <summary>The answer to one request: what all its chunks repeat, and its choices. Only the runner changes it.</summary>
+/// <summary>The answer to one request: what all its chunks repeat, and its choices. Only the runner and the source change it.</summary>
 public sealed class Completion
 {
-    private readonly AnswerPlan _plan;
+    private readonly AnswerRun _run;
 
-    /// <param name="plan">Of the answer, or of its first part.</param>
-    internal Completion(AnswerPlan plan, IReadOnlyList<int[]> prompts, TimeProvider time)
+    /// <param name="run">The run of the answer, or of its first part.</param>
+    internal Completion(AnswerRun run, ImmutableArray<ImmutableArray<int>> prompts, TimeProvider time)
     {
-        (_plan, Prompts, Created, CreatedAt, SystemFingerprint) = (plan, prompts, time.GetUtcNow().ToUnixTimeSeconds(), time.GetTimestamp(), Fingerprint(plan));
-        Choices = [.. Enumerable.Range(0, Prompts.Count * Settings.Candidates).Select(i => new CompletionChoice(i, plan.Model.Tokenizer, plan.Settings, plan.Thoughts))];
+        (_run, Prompts, Created, CreatedAt, SystemFingerprint) = (run, prompts, time.GetUtcNow().ToUnixTimeSeconds(), time.GetTimestamp(), Fingerprint(run));
+        Choices = [.. Enumerable.Range(0, Prompts.Length * Settings.Candidates).Select(i => new CompletionChoice(i, run.Model.Tokenizer, Settings, run.Plan.Reasoning))];
     }
 
-    public string Id => _plan.Id;
+    public string Id => _run.Plan.Id;
 
     /// <summary>Unix seconds.</summary>
     public long Created { get; }
@@ -32,22 +33,22 @@ public sealed class Completion
     /// <summary>Changes when what answers changes: the tokenizer, the experts, how they are mixed, or the feedback that counts.</summary>
     public string SystemFingerprint { get; }
 
-    public CompletionSettings Settings => _plan.Settings;
-    public ITokenizer Tokenizer => _plan.Model.Tokenizer;
+    public CompletionSettings Settings => _run.Plan.Settings;
+    public ITokenizer Tokenizer => _run.Model.Tokenizer;
 
     /// <inheritdoc cref="Pools.ModelPool.Family"/>
-    public string Family => _plan.Model.Pool.Family;
+    public string Family => _run.Model.Pool.Family;
 
     /// <inheritdoc cref="AnswerPlan.Prompts"/>
-    public IReadOnlyList<int[]> Prompts { get; }
+    public ImmutableArray<ImmutableArray<int>> Prompts { get; }
 
     public IReadOnlyList<CompletionChoice> Choices { get; }
 
     /// <summary>Whether thoughts can come before its text.</summary>
-    public bool MayThink => _plan.Thoughts is not null;
+    public bool MayThink => _run.Plan.Reasoning is not null;
 
     /// <inheritdoc cref="Pools.ModelLease.Halted"/>
-    public CancellationToken Halted => _plan.Model.Halted;
+    public CancellationToken Halted => _run.Model.Halted;
 
     /// <summary>The answers to send: of each prompt's candidates the most probable ones.</summary>
     public IEnumerable<CompletionChoice> Best => Settings.Candidates == Settings.Choices ? Choices
@@ -68,13 +69,13 @@ public sealed class Completion
     /// <summary>Of <see cref="CompletionTokens"/>, those of thoughts.</summary>
     public int ThoughtTokens => Choices.Sum(c => c.ThoughtTokens);
 
-    public int[] PromptOf(CompletionChoice choice) => Prompts[choice.Index / Settings.Candidates];
+    public ReadOnlySpan<int> PromptOf(CompletionChoice choice) => Prompts[choice.Index / Settings.Candidates].AsSpan();
 
-    private static string Fingerprint(AnswerPlan plan)
+    private static string Fingerprint(AnswerRun run)
     {
-        var (model, options, gate) = (plan.Model, plan.Routing.Current.Options, plan.Routing.Current.GateModel);
-        var peers = string.Join('|', plan.Writers.Select(p => $"{p.Id}={p.Card.Name}"));
+        var (model, options, gate) = (run.Model, run.Routing.Current.Options, run.Routing.Current.GateModel);
+        var peers = string.Join('|', run.Writers.Select(p => $"{p.Id}={p.Card.Name}"));
         var facts = $"{model.Tokenizer.Fingerprint}|{model.Only}|{options.K},{options.Gate},{options.Mix},{options.EvidenceDecay},{options.EvidenceWeight},{gate?.Hash}|{peers}";
-        return "fp_" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts + plan.Basis)).AsSpan(0, 5));
+        return "fp_" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts + run.Basis)).AsSpan(0, 5));
     }
 }

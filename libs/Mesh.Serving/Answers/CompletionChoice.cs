@@ -99,11 +99,11 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     }
 
     /// <summary>The next tokens are of another part. A stop string in the gap between two parts sets <see cref="Finish"/>.</summary>
-    internal void BeginPart(WrittenPart part, AnswerPlan plan)
+    internal void BeginPart(WrittenPart part, AnswerRun run)
     {
-        PartFamily = plan.Model.Pool.Family;
-        var gap = settings.Trace ? new TokenTrace(0, [], "gap", plan.Routing.Current) : null;
-        Enter((_parts ??= new()).Add(new(part, _added?.Count ?? 0, plan.Model.Tokenizer, plan.Thoughts, gap)));
+        PartFamily = run.Model.Pool.Family;
+        var gap = settings.Trace ? new TokenTrace(0, [], "gap", run.Routing.Current) : null;
+        Enter((_parts ??= new()).Add(new(part, _added?.Count ?? 0, run.Model.Tokenizer, run.Plan.Reasoning, gap)));
     }
 
     /// <summary>Becomes what it would be without its newest tokens, which <see cref="CompletionSettings.TakesBack"/> allows.</summary>

@@ -17,6 +17,9 @@ public sealed class WrittenPart(string question) : IChoiceObserver
     /// <summary>Where it ends, likewise. A stop string may have cut the text before that.</summary>
     public int To { get; internal set; }
 
+    /// <summary>The part used up its share of the tokens, so the answer ends with <see cref="FinishReason.Length"/>.</summary>
+    internal bool IsCut { get; set; }
+
     /// <summary>The one that weighed most in it; null before its first token.</summary>
     public ExpertId? Expert => _weights.Count == 0 ? null : _weights.MaxBy(weight => weight.Value).Key;
 

@@ -5,7 +5,7 @@ using Mesh.Serving.Answers;
 namespace Mesh.Serving.Running;
 
 /// <summary>Lets the choices of a stream take turns at its sink, and gives up the request's places in the queue while the reader is behind.</summary>
-internal sealed class StreamOutlet(AnswerPlan plan, Completion completion, IAnswerSink sink, QueueSlot slot) : IDisposable
+internal sealed class StreamOutlet(AnswerRun run, Completion completion, IAnswerSink sink, QueueSlot slot) : IDisposable
 {
     private readonly SemaphoreSlim _turn = new(1, 1);
 
@@ -18,7 +18,7 @@ internal sealed class StreamOutlet(AnswerPlan plan, Completion completion, IAnsw
             var choice = grown.Choice;
             if (choice.TakeWithdrawal() is { IsEmpty: false } withdrawal)
                 grown = grown with { Withdrawal = withdrawal };
-            foreach (var observer in plan.Observers)
+            foreach (var observer in run.Observers)
                 observer.OnGrown(grown);
             await HandOver(grown, cancellationToken);
             if (choice.HasNews)

@@ -29,13 +29,13 @@ internal sealed class MeshSessions
 
     /// <summary>A user's session. Its side follows from the name that the request gives it, else from <c>user</c>, else from the answer's id.</summary>
     /// <param name="isTried">The canary, if there is one, runs in this pool.</param>
-    public MeshSession Begin(AnswerPlan plan, bool isTried)
+    public MeshSession Begin(AnswerRun run, bool isTried)
     {
         var (mesh, peers) = (Routing.Current, Experts.Peers);
         if (!isTried || mesh.Candidate is null)
-            return Peek(plan.Model.Wanted);
-        var arm = mesh.ArmOf(plan.Request.Session ?? plan.Settings.User ?? plan.Id, id => PeerIndex.Of(peers).ReplicasOf(id).Length > 0);
-        return new(arm, IsMeasured(plan, mesh) ? Meter.Begin(plan.Id, mesh.Canary!.Proposal, arm) : null, this, plan.Model.Wanted);
+            return Peek(run.Model.Wanted);
+        var arm = mesh.ArmOf(run.Plan.Request.Session ?? run.Plan.Settings.User ?? run.Plan.Id, id => PeerIndex.Of(peers).ReplicasOf(id).Length > 0);
+        return new(arm, IsMeasured(run, mesh) ? Meter.Begin(run.Plan.Id, mesh.Canary!.Proposal, arm) : null, this, run.Model.Wanted);
     }
 
     /// <summary>What a request would be answered with that is no user's session.</summary>
@@ -62,9 +62,9 @@ internal sealed class MeshSessions
     /// Who names settings has the same ones on both sides. In the default pool, neither do experts that a request names say anything of the mixture. Other pools
     /// are mostly asked that way, so there it counts, unless the change is about who may answer. One expert alone counts only where it is the whole pool.
     /// </summary>
-    private bool IsMeasured(AnswerPlan plan, MeshRouting mesh) => mesh.Pool.IsDefault || mesh.ChangesExperts
-        ? plan.Model.Only is null && plan.Settings.Ensemble is null or { IsEmpty: true }
-        : (plan.Settings.Ensemble is not { } own || (own with { Experts = null }).IsEmpty) && (plan.Model.Only is null || HasOneWriter);
+    private bool IsMeasured(AnswerRun run, MeshRouting mesh) => mesh.Pool.IsDefault || mesh.ChangesExperts
+        ? run.Model.Only is null && run.Plan.Settings.Ensemble is null or { IsEmpty: true }
+        : (run.Plan.Settings.Ensemble is not { } own || (own with { Experts = null }).IsEmpty) && (run.Model.Only is null || HasOneWriter);
 
     private bool HasOneWriter => !Experts.Peers.Where(p => p.Writes).Select(p => p.Id).Concat(_unloaded().Select(_directory.ExpertOf)).Distinct().Skip(1).Any();
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
@@ -18,7 +19,7 @@ using Router.Api.Features.Learning.Teaching;
 namespace Router.Api.Features.Learning.Answers;
 
 /// <summary>Asks the learner before an answer, and keeps the decision after it.</summary>
-internal sealed class Guide(Learners learners, Regressions regressions, DecisionLog decisions) : IAnswerFilter
+internal sealed class Guide(Learners learners, Regressions regressions, DecisionLog decisions) : IRoutingFilter
 {
     private long _answers, _changed;
 
@@ -34,26 +35,25 @@ internal sealed class Guide(Learners learners, Regressions regressions, Decision
         : null;
 
     /// <summary>Gives the answer its guidance. Where feedback has no say that is neutral, and the decision is kept all the same: feedback on it counts later.</summary>
-    public async Task RunAsync(AnswerPlan plan, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
+    public async ValueTask RouteAsync(AnswerRun run, CancellationToken cancellationToken)
     {
-        if (plan is { Question: { } text, Settings: { Kind: not RequestKind.Background, Ensemble: null or { SkipsLearning: false } } settings })
+        if (run.Plan is { Question: { } text, Settings: { Kind: not RequestKind.Background, Ensemble: null or { SkipsLearning: false } } settings })
         {
-            var question = QuestionReader.Read(text, settings.Form.Tools is not null) with { State = StateSketch.Of(plan.Routing.Current.Question?.State) };
-            var guidance = await AdviseAsync(plan, question, cancellationToken);
+            var question = QuestionReader.Read(text, settings.Form.Tools is not null) with { State = StateSketch.Of(run.Routing.Current.Question?.State) };
+            var guidance = await AdviseAsync(run, question, cancellationToken);
             if (!guidance.IsNeutral)
-                plan = plan.Amended(guidance.AddTo);
+                run.AmendRouting(guidance.AddTo);
             if (settings.Kind == RequestKind.User)
-                plan = plan.ObservedBy(new Observer(this, guidance), guidance.Basis);
+                run.AddObserver(new Observer(this, guidance), guidance.Basis);
         }
-        await next(plan, sink, cancellationToken);
     }
 
-    private async ValueTask<Guidance> AdviseAsync(AnswerPlan plan, Question question, CancellationToken cancellationToken)
+    private async ValueTask<Guidance> AdviseAsync(AnswerRun run, Question question, CancellationToken cancellationToken)
     {
-        var (routing, prompt) = ((SessionSnapshot)plan.Routing.Current, plan.Prompts[0]);
+        var (routing, prompt) = ((SessionSnapshot)run.Routing.Current, run.Plan.Prompts[0]);
         // A preview tries nothing out: every expert gets the bonus that is expected.
-        var sampling = plan.Settings.Kind == RequestKind.Preview ? null : plan.Settings.Sampling;
-        var peers = plan.Writers.ToArray();
+        var sampling = run.Plan.Settings.Kind == RequestKind.Preview ? null : run.Plan.Settings.Sampling;
+        var peers = run.Writers.ToArray();
         var experts = Candidates(peers, routing, prompt);
         var method = learners.MethodOf(routing);
         if (WhyIdle(method, routing) is not null)
@@ -87,7 +87,7 @@ internal sealed class Guide(Learners learners, Regressions regressions, Decision
             Interlocked.Increment(ref _changed);
     }
 
-    private static Candidate[] Candidates(ExpertPeer[] peers, SessionSnapshot routing, int[] prompt)
+    private static Candidate[] Candidates(ExpertPeer[] peers, SessionSnapshot routing, ImmutableArray<int> prompt)
     {
         if (routing.Options.Gate != GateKind.Learned)
             return Array.ConvertAll(peers, peer => new Candidate(peer.Id.Value));
@@ -98,7 +98,7 @@ internal sealed class Guide(Learners learners, Regressions regressions, Decision
     }
 
     /// <summary>A request with a seed, or at temperature 0, gets the same answer as long as the feedback is the same: its noise follows from its prompt.</summary>
-    private static Random NoiseOf(SamplingOptions sampling, int[] prompt, Candidate expert) => sampling is { Seed: null, Temperature: > 0 }
+    private static Random NoiseOf(SamplingOptions sampling, ImmutableArray<int> prompt, Candidate expert) => sampling is { Seed: null, Temperature: > 0 }
         ? Random.Shared
         : new(BinaryPrimitives.ReadInt32LittleEndian(SHA256.HashData([.. MemoryMarshal.AsBytes(prompt.AsSpan()), .. Encoding.UTF8.GetBytes($"{sampling.Seed}/{expert.Expert}")])));
 

@@ -4,43 +4,44 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Grammar.Tokens;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
-using Microsoft.Extensions.Logging;
+using Mesh.Serving.Running;
 
-namespace Mesh.Serving.Running;
+namespace Mesh.Serving;
 
 /// <summary>
-/// The last step of a request: waits for its places in the queue and runs the token loop, once for each choice. A place belongs to the work. It is given back when
+/// The last step of a request: waits for its places in the queue and has the source write each choice. A place belongs to the work. It is given back when
 /// all is generated, and while a reader is so far behind that the work has to wait for it.
 /// </summary>
-internal sealed class CompletionRunner(TimeProvider time, ILogger log)
+internal sealed class CompletionRunner(IAnswerSource source, TimeProvider time)
 {
-    /// <param name="later">Null unless the plan is that of the first of several parts. They all have its places in the queue.</param>
-    public async Task RunAsync(AnswerPlan plan, LaterParts? later, IAnswerSink sink, CancellationToken cancellationToken)
+    /// <param name="parts">Has routed its first run.</param>
+    public async Task RunAsync(PartRouter parts, IAnswerSink sink, CancellationToken cancellationToken)
     {
-        var completion = new Completion(plan, (later?.Whole ?? plan).Prompts, time);
-        CompletionSpan.Begin(plan);
-        var slot = await plan.Model.EnterAsync(completion.Choices.Count, plan.Settings.Kind == RequestKind.Background, cancellationToken);
+        var run = parts.First;
+        var completion = new Completion(run, parts.Prompts, time);
+        CompletionSpan.Begin(run.Plan);
+        var slot = await run.Model.EnterAsync(completion.Choices.Count, run.Plan.Settings.Kind == RequestKind.Background, cancellationToken);
         CompletionSpan.OnSlot();
         // One choice that fails ends the others; a client that leaves, a router that stops and a mesh that is halted end all.
-        using var stop = plan.Model.StopWith(cancellationToken);
+        using var stop = run.Model.StopWith(cancellationToken);
         await sink.WriteAsync(new AnswerEvent.Started(completion), stop.Token);
-        using var outlet = plan.Settings.Stream ? new StreamOutlet(plan, completion, sink, slot) : null;
+        using var outlet = run.Plan.Settings.Stream ? new StreamOutlet(run, completion, sink, slot) : null;
         var ending = Ending.Abandoned;
-        foreach (var observer in plan.Observers)
+        foreach (var observer in run.Observers)
             observer.OnStart(completion);
-        foreach (var reader in plan.GateReaders)
-            plan.OnRead(reader);
+        foreach (var reader in run.GateReaders)
+            run.OnRead(reader);
         try
         {
-            if (plan.Overflow is { } overflow)
+            if (run.Overflow is { } overflow)
                 throw overflow;
-            foreach (var choices in completion.Choices.Chunk(plan.Model.Pool.Queue.Limits.MaxConcurrent))
-                await AllAsync([.. choices.Select(choice => new ChoiceWriter(completion, choice, outlet, time, log).WriteAsync(plan, later, stop.Token))], stop);
+            foreach (var choices in completion.Choices.Chunk(run.Model.Pool.Queue.Limits.MaxConcurrent))
+                await AllAsync([.. choices.Select(choice => parts.WriteAsync(new(source, completion, choice, outlet, time), stop.Token))], stop);
             ending = Ending.Finished;
         }
         catch (Exception fault) when (fault is not OperationCanceledException)
         {
-            var error = Describe(fault, plan);
+            var error = Describe(fault, run);
             if (error is null or { Kind: ErrorKind.Unavailable or ErrorKind.Internal })
                 ending = Ending.Failed;
             if (error is null || error == fault)
@@ -51,7 +52,7 @@ internal sealed class CompletionRunner(TimeProvider time, ILogger log)
         {
             slot.Dispose();
             CompletionSpan.End(completion);
-            foreach (var observer in plan.Observers)
+            foreach (var observer in run.Observers)
                 observer.OnEnd(completion, ending, slot.Held);
         }
         await sink.WriteAsync(new AnswerEvent.Finished(completion), stop.Token);
@@ -72,13 +73,13 @@ internal sealed class CompletionRunner(TimeProvider time, ILogger log)
         }
     }
 
-    /// <summary>What a failure of the token loop is to the client; null when it is a defect.</summary>
-    private static ApiException? Describe(Exception fault, AnswerPlan plan) => fault switch
+    /// <summary>What a failure of the source is to the client; null when it is a defect.</summary>
+    private static ApiException? Describe(Exception fault, AnswerRun run) => fault switch
     {
         ApiException api => api,
         NoExpertException none => ApiErrors.NoExperts(none.Message),
         ContextLengthException length => ApiErrors.ContextLength(
-            plan.Request.Input.Field, length.PromptTokens, length.Limit, PromptLimits.CauseOf(plan.Writers)),
+            run.Plan.Request.Input.Field, length.PromptTokens, length.Limit, PromptLimits.CauseOf(run.Writers)),
         ConstraintException => new(ErrorKind.Internal, "Failed to generate an answer in the requested format.", code: "constraint_failed"),
         _ => null,
     };

@@ -1,0 +1,98 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Grammar.Tokens;
+using Mesh.Pools.Queueing;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+using Microsoft.Extensions.Logging;
+
+namespace Mesh.Serving.Running;
+
+/// <summary>Writes a choice token by token, from the token loop of its model's pool.</summary>
+internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerSource
+{
+    public async IAsyncEnumerable<AnswerEvent.Grown> WriteAsync(ChoiceRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var (run, choice, grown) = (request.Run, request.Choice, new AnswerEvent.Grown(request.Choice));
+        var (pool, pace, wasCut) = (run.Model.Pool, PaceOf(run), choice.Parts.Any(part => part.IsCut));
+        await foreach (var drawn in pool.Loop.RunAsync(GenerationOf(request, pace), cancellationToken))
+        {
+            cancellationToken.ThrowIfCancellationRequested();   // whatever the loop makes of it
+            if (!request.IsLast && drawn.Finish == FinishReason.Stop)
+                yield break;
+            var cutsPart = !request.IsLast && drawn.Finish == FinishReason.Length && choice.TokenCount + 1 < run.Plan.MaxTokens;
+            var token = cutsPart ? drawn with { Finish = FinishReason.None } : drawn;
+            if (cutsPart)
+                choice.Parts[^1].IsCut = true;
+            if (token.TakenBack > 0)
+                choice.TakeBack(token.TakenBack);
+            else
+            {
+                choice.Add(token);
+                if (pace is null)
+                    pool.Queue.Background.OnUserToken();
+            }
+            if (wasCut && token.Finish != FinishReason.None)
+                choice.EndCut();
+            request.Observer.OnToken(token);
+            yield return grown;
+            if (choice.Finish != FinishReason.None || cutsPart)
+                yield break;
+        }
+        throw new InvalidOperationException("The token loop ended without saying why.");
+    }
+
+    public async Task EchoAsync(AnswerRun run, CompletionChoice choice, CancellationToken cancellationToken)
+    {
+        int[] prompt = [.. PromptOf(run.Plan, choice)];
+        choice.Echo(prompt, run.Plan.Settings.LogProbabilities is null ? null : await ScoreAsync(run, prompt, cancellationToken));
+    }
+
+    private static BackgroundPace? PaceOf(AnswerRun run) => run.Plan.Settings.Kind == RequestKind.Background ? run.Model.Pool.Queue.Background : null;
+
+    private static ImmutableArray<int> PromptOf(AnswerPlan plan, CompletionChoice choice) => plan.Prompts[choice.Index / plan.Settings.Candidates];
+
+    private GenerationRequest GenerationOf(ChoiceRequest request, IGenerationPace? pace)
+    {
+        var (run, completion, choice, observer, maxTokens, _) = request;
+        var (plan, model) = (run.Plan, run.Model);
+        var (settings, sampling, tokenizer, prompt) = (plan.Settings, plan.Settings.Sampling, model.Tokenizer, PromptOf(plan, choice));
+        var room = Math.Min(maxTokens, PromptLimits.WindowOf(run.Writers) - prompt.Length);
+        return new()
+        {
+            Prompt = prompt.AsMemory(),
+            Vocabulary = tokenizer,
+            OwnPrompts = plan.Request.Input is AnswerInput.Chat chat && model.Only is null ? new PromptWriter(chat, settings, model, log) : null,
+            // Answers to one prompt must differ though they share a seed.
+            Sampling = sampling.Seed is { } seed ? sampling with { Seed = unchecked(seed + choice.Index % settings.Candidates) } : sampling,
+            MaxTokens = maxTokens,
+            EndTokens = settings.StopTokens.Count == 0 ? tokenizer.EndTokens : tokenizer.EndTokens.Union(settings.StopTokens).ToHashSet(),
+            Only = model.Only,
+            Routing = run.Routing,
+            NewConstraint = () => settings.LeastTokens > 0 ? new LateEndConstraint(tokenizer, settings.LeastTokens) : settings.Form.Constrain(tokenizer, plan.Reasoning, room),
+            Hold = settings.Stream ? settings.Hold : 0,
+            TakesBack = settings.TakesBack,
+            Answer = plan.Id,
+            Observer = observer,
+            Readers = run.Readers,
+            // A prompt that is scored first was computed by this very request.
+            OnCached = settings is { Echo: true, LogProbabilities: not null } || choice.Parts.Count > 1
+                ? null
+                : tokens => choice.CachedTokens = Math.Min(tokens, completion.PromptOf(choice).Length),
+            Pace = pace,
+            Trace = settings.Trace,
+            TopLogProbabilities = settings.LogProbabilities ?? 0,
+        };
+    }
+
+    private async Task<float[]> ScoreAsync(AnswerRun run, int[] prompt, CancellationToken cancellationToken)
+    {
+        var (routing, pace) = (run.Routing.Current, PaceOf(run));
+        var readers = run.Writers.OrderByDescending(peer => (peer.Card.ContextLength >= prompt.Length, peer.Standing.Proven)).Take(routing.Options.MaxReaders).ToList();
+        run.Readers.Experts ??= readers.ConvertAll(peer => peer.Id);
+        using (pace is null ? null : await pace.EnterAsync(prompt.Length, cancellationToken))
+            return await new PromptScorer(time, run.OnRead)
+                .ScoreAsync(prompt, routing, [.. readers.Select(peer => run.Model.Pool.Readiest(peer, routing))], cancellationToken);
+    }
+}
