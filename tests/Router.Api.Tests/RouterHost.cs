@@ -3,8 +3,10 @@ using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble;
+using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Http;
+using Mesh.Governance.Members;
 using Mesh.Inference;
 using Mesh.Inference.Experts;
 using Mesh.Pools;
@@ -24,26 +26,30 @@ using Router.Api.Features.Learning.Storage;
 using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Protocols.OpenAI.Responses;
+using Router.Api.Tests.Workers;
 using Router.Api.Workers;
 using ServiceDefaults;
 
 namespace Router.Api.Tests;
 
-/// <summary>The router's own pipeline on a free loopback port, over experts and a token loop of the test's.</summary>
+/// <summary>The router's own pipeline on a free loopback port, over scripted workers and a token loop of the test's.</summary>
 internal sealed class RouterHost : IAsyncDisposable
 {
     private readonly WebApplication _app;
 
     private readonly List<LlamaExpert> _real = [];
+    private readonly HashSet<ExpertId> _registered = [];
+    private TemporaryFolder? _catalogue;
 
     /// <summary>The loaded experts of <see cref="StartRealAsync(string[], string[])"/>.</summary>
     public IReadOnlyList<LlamaExpert> Real => _real;
 
-    private RouterHost(WebApplication app, HttpClient client, FakeExperts experts, ScriptedLoop loop) =>
+    private RouterHost(WebApplication app, HttpClient client, ScriptedWorkers experts, ScriptedLoop loop) =>
         (_app, Client, Experts, Loop) = (app, client, experts, loop);
 
     public HttpClient Client { get; }
-    public FakeExperts Experts { get; }
+    public ScriptedWorkers Experts { get; }
+    public IExpertDirectory Directory => Services.GetRequiredService<IExpertDirectory>();
     public FakeNode Node => (FakeNode)Services.GetRequiredService<IMeshNode>();
     public ScriptedLoop Loop { get; }
     public Uri Address => Client.BaseAddress!;
@@ -56,35 +62,48 @@ internal sealed class RouterHost : IAsyncDisposable
     public ModelPool Pool => Services.GetRequiredService<ModelDirectory>().Default;
     public MeshSessions Sessions => Services.GetRequiredService<PoolGovernance>().Of(Pool);
 
-    public static Task<RouterHost> StartAsync(FakeExperts? experts = null, ScriptedLoop? loop = null, params string[] settings) =>
-        StartAsync(experts ?? new("alpha", "beta", "gamma"), loop ??= new(), loop, null, settings);
+    public static Task<RouterHost> StartAsync(ScriptedWorkers? experts = null, ScriptedLoop? loop = null, params string[] settings) =>
+        StartAsync(experts ?? new("alpha", "beta", "gamma"), loop ??= new(), (_, _) => loop, null, settings);
 
     /// <summary>With routes of the test's beside the router's.</summary>
-    public static Task<RouterHost> StartAsync(FakeExperts? experts, ScriptedLoop? loop, Action<WebApplication> map, params string[] settings) =>
-        StartAsync(experts ?? new("alpha", "beta", "gamma"), loop ??= new(), loop, null, settings, map);
+    public static Task<RouterHost> StartAsync(ScriptedWorkers? experts, ScriptedLoop? loop, Action<WebApplication> map, params string[] settings) =>
+        StartAsync(experts ?? new("alpha", "beta", "gamma"), loop ??= new(), (_, _) => loop, null, settings, map);
 
     /// <summary>Over the real token loop and toys: alpha, beta, gamma, delta.</summary>
     public static Task<RouterHost> StartToysAsync(Action<WebApplicationBuilder>? configure = null, params string[] settings)
     {
-        var experts = new FakeExperts();
+        var experts = new ScriptedWorkers();
         foreach (var (index, name) in new[] { "alpha", "beta", "gamma", "delta" }.Index())
             experts.PutToy(name, index + 1);
         return StartToysAsync(experts, configure, settings);
     }
 
-    public static Task<RouterHost> StartToysAsync(FakeExperts toys, Action<WebApplicationBuilder>? configure = null, params string[] settings) =>
-        StartAsync(toys, new EnsembleTokenLoop(toys, new(), TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance), new(), configure, settings);
+    public static Task<RouterHost> StartToysAsync(ScriptedWorkers toys, Action<WebApplicationBuilder>? configure = null, params string[] settings) =>
+        StartAsync(toys, new(), (pool, _) => RealLoop(pool, new()), configure, settings);
 
     /// <summary>Over a token loop of the test's.</summary>
     public static Task<RouterHost> StartAsync(ITokenLoop loop, Action<WebApplicationBuilder>? configure = null, params string[] settings) =>
-        StartAsync(new FakeExperts("alpha", "beta", "gamma"), loop, new(), configure, settings);
+        StartAsync(new ScriptedWorkers("alpha", "beta", "gamma"), new(), (_, _) => loop, configure, settings);
 
-    private static async Task<RouterHost> StartAsync(FakeExperts experts, ITokenLoop loop, ScriptedLoop scripted, Action<WebApplicationBuilder>? configure, string[] settings, Action<WebApplication>? map = null)
+    /// <summary>Over a catalogue file that gives the experts these names.</summary>
+    public static async Task<RouterHost> StartNamedAsync(params string[] names)
     {
-        var app = Build(experts, loop, ["--urls=http://127.0.0.1:0", .. settings], configure);
+        var folder = new TemporaryFolder();
+        var file = folder.Write("experts.json", JsonSerializer.Serialize(new { experts = names.Select(name => new { name, path = Checkout.Model("generalist") }) }));
+        var host = await StartAsync(new ScriptedWorkers([.. names.Select(name => ExpertId.FromText(name).Value)]), null, $"--Mesh:Models={file}");
+        host._catalogue = folder;
+        return host;
+    }
+
+    private static async Task<RouterHost> StartAsync(
+        ScriptedWorkers experts, ScriptedLoop scripted, TokenLoopFactory loops, Action<WebApplicationBuilder>? configure, string[] settings, Action<WebApplication>? map = null)
+    {
+        var app = Build(experts, loops, ["--urls=http://127.0.0.1:0", .. settings], configure);
         map?.Invoke(app);
         await app.StartAsync();
-        return new(app, new() { BaseAddress = new(app.Urls.First()), Timeout = TimeSpan.FromMinutes(3) }, experts, scripted);
+        var host = new RouterHost(app, new() { BaseAddress = new(app.Urls.First()), Timeout = TimeSpan.FromMinutes(3) }, experts, scripted);
+        await host.ApplyAsync();
+        return host;
     }
 
     /// <summary>Over embedded models, loaded into this process, and the real token loop.</summary>
@@ -96,30 +115,30 @@ internal sealed class RouterHost : IAsyncDisposable
     /// <param name="around">What the router asks instead of the token loop itself.</param>
     public static async Task<RouterHost> StartRealAsync(string[] models, InferenceOptions inference, EnsembleOptions ensemble, Func<ITokenLoop, ITokenLoop> around, params string[] settings)
     {
-        var experts = new FakeExperts();
+        var experts = new ScriptedWorkers();
         var loaded = new List<LlamaExpert>();
         foreach (var model in models)
         {
             loaded.Add(await LlamaExpert.LoadAsync(new() { Id = ExpertId.Parse(model), ModelPath = Checkout.Model(model), Threads = 1 }, inference, NullLogger.Instance));
             experts.Put(loaded[^1]);
         }
-        var loop = new EnsembleTokenLoop(experts, ensemble, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
-        var app = Build(experts, around(loop), ["--urls=http://127.0.0.1:0", .. settings], builder => builder.Services.AddSingleton(Options.Create(ensemble)));
-        await app.StartAsync();
-        var host = new RouterHost(app, new() { BaseAddress = new(app.Urls.First()), Timeout = TimeSpan.FromMinutes(3) }, experts, new());
+        var host = await StartAsync(experts, new(), (pool, _) => around(RealLoop(pool, ensemble)), builder => builder.Services.AddSingleton(Options.Create(ensemble)), settings);
         host._real.AddRange(loaded);
         return host;
     }
 
-    public static WebApplication Build(FakeExperts experts, ITokenLoop loop, string[] arguments, Action<WebApplicationBuilder>? configure = null)
+    public static WebApplication Build(ScriptedWorkers experts, ITokenLoop loop, string[] arguments) => Build(experts, (_, _) => loop, arguments, null);
+
+    private static EnsembleTokenLoop RealLoop(IExpertPool pool, EnsembleOptions options) => new(pool, options, TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance);
+
+    private static WebApplication Build(ScriptedWorkers experts, TokenLoopFactory loops, string[] arguments, Action<WebApplicationBuilder>? configure)
     {
         var builder = WebApplication.CreateBuilder(arguments);
         builder.Logging.ClearProviders();
         builder.AddServiceDefaults();
-        builder.Services.AddSingleton<IExpertDirectory>(experts);
-        builder.Services.AddSingleton<IExpertFamilies>(new FakeFamilies(experts)).AddSingleton<ITokenizerFiles, OwnTokenizerFiles>();
-        builder.Services.AddSingleton<TokenLoopFactory>((_, _) => loop);
-        builder.Services.AddSingleton<IEmbedder>(experts);
+        experts.AddTo(builder.Services);
+        builder.Services.AddSingleton(loops).AddSingleton<ISpecStore>(new MemoryStore());
+        builder.AddExperts();
         builder.Services.AddSingleton<IResponseStore, MemoryResponses>();
         builder.Services.AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.Services.AddSingleton<ISwarmUnits>(services => new LocalSwarm(services.GetRequiredService<IOptions<SwarmOptions>>().Value));
@@ -132,6 +151,60 @@ internal sealed class RouterHost : IAsyncDisposable
         app.MapDefaultEndpoints();
         return app;
     }
+
+    /// <summary>The joined machines that are scripted. A configuration must name them, or they leave the mesh.</summary>
+    public Machine[] Machines =>
+    [
+        .. Experts.Replicas.Select(replica => replica.Joined).OfType<JoinedReplica>().GroupBy(joined => joined.Machine)
+            .Select(same => new Machine(same.Key, "", [.. same.Select(joined => ExpertId.Parse(joined.Name))], same.First().IsOwn)),
+    ];
+
+    /// <summary>Tells the router of the replicas that were scripted since the last call, and waits until its directory shows all as they are scripted.</summary>
+    public async Task ApplyAsync()
+    {
+        var replicas = Experts.Replicas.ToLookup(replica => replica.Joined is not null);
+        foreach (var replica in replicas[false])
+            if (_registered.Add(replica.Id) && Directory.Find(replica.Id) is null)
+                await Directory.RegisterAsync(new() { Id = replica.Id, ModelPath = replica.Card.ModelPath }, default);
+        await ShowsAsync(replicas[false].Where(replica => Directory.Find(replica.Id) is not null));
+        if (!replicas[true].Any())
+            return;
+        if (Node.Configuration is { } configuration)
+            Node.Configuration = configuration with { Machines = Machines };
+        else
+            await Directory.GovernAsync([], [], default, [.. replicas[true].Select(r => new JoinedExpert(new() { Id = r.Id, ModelPath = r.Card.ModelPath }, r.Joined!.IsOwn))]);
+        await ShowsAsync(replicas[true]);
+    }
+
+    /// <summary>Scripts a change, and waits as <see cref="ApplyAsync"/> does.</summary>
+    public Task PutAsync(string name, ExpertState state, string? reason = null, float progress = 0)
+    {
+        Experts.Put(name, state, reason, progress);
+        return ApplyAsync();
+    }
+
+    /// <inheritdoc cref="PutAsync"/>
+    public Task JoinAsync(params JoinedReplica[] replicas)
+    {
+        Experts.Join(replicas);
+        return ApplyAsync();
+    }
+
+    public async Task UnloadAsync(string name)
+    {
+        Services.GetRequiredService<ModelDirectory>().Unload(name);
+        await Eventually.HoldsAsync(() => Experts[name].IsUnloaded, $"{name} is unloaded");
+        await ApplyAsync();
+    }
+
+    private Task ShowsAsync(IEnumerable<ScriptedReplica> replicas) => Eventually.HoldsAsync(
+        () => replicas.All(IsShown), "the directory shows the script",
+        seen: () => string.Join("; ", replicas.Where(replica => !IsShown(replica)).Take(3).Select(replica => Directory.Find(replica.Id))));
+
+    /// <summary>The connection is checked first: a new one is opened only after the old status is gone.</summary>
+    private bool IsShown(ScriptedReplica replica) => replica.Status is var told && (told.State != ExpertState.Ready || replica.IsConnected)
+        && Directory.Find(replica.Id) is { } shown && (shown.State, shown.Reason, shown.Progress) == (told.State, told.Reason, told.Progress)
+        && !Directory.IsUndecided(replica.Id) && (replica.Joined is not { } joined || Directory.ExpertOf(replica.Id).Value == (joined.Of ?? joined.Name));
 
     public Task<HttpResponseMessage> PostAsync(string path, string json) =>
         Client.PostAsync(path, new StringContent(json, Encoding.UTF8, "application/json"));
@@ -183,5 +256,6 @@ internal sealed class RouterHost : IAsyncDisposable
         await _app.DisposeAsync();
         foreach (var expert in _real)
             await expert.DisposeAsync();
+        _catalogue?.Dispose();
     }
 }

@@ -35,7 +35,7 @@ internal sealed class ScriptedLoop : ITokenLoop
     {
         lock (_lock)
             _requests.Add(request);
-        var tokens = Tokens ?? FakeExperts.Tokenizer.Encode(Answer);
+        var tokens = Tokens ?? ScriptedWorkers.Tokenizer.Encode(Answer);
         var finished = false;
         try
         {
@@ -65,7 +65,7 @@ internal sealed class ScriptedLoop : ITokenLoop
 
     private static TokenEvent Event(int token, FinishReason finish, GenerationRequest request) => new(
         token, -0.25f, finish,
-        request.TopLogProbabilities > 0 ? [new(token, -0.25f), new((token + 1) % FakeExperts.Tokenizer.VocabularySize, -2f)] : null,
+        request.TopLogProbabilities > 0 ? [new(token, -0.25f), new((token + 1) % ScriptedWorkers.Tokenizer.VocabularySize, -2f)] : null,
         request.Trace
             ? new(1.5,
                 [

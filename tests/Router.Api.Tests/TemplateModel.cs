@@ -41,11 +41,11 @@ public class TemplateModel : IDisposable
     }
 
     /// <summary>With room for prompts that tell of tools.</summary>
-    internal FakeExperts Experts
+    internal ScriptedWorkers Experts
     {
         get
         {
-            var experts = new FakeExperts { ModelPath = _path, Fingerprint = Tokenizer.Fingerprint, ContextLength = 4096 };
+            var experts = new ScriptedWorkers { ModelPath = _path, Fingerprint = Tokenizer.Fingerprint, ContextLength = 4096 };
             foreach (var name in new[] { "alpha", "beta", "gamma" })
                 experts.Put(name, Mesh.Contracts.Experts.ExpertState.Ready);
             return experts;

@@ -1,7 +1,9 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Pools.Experts;
+using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Tests.Workers;
+using Router.Api.Workers;
 
 namespace Router.Api.Tests.Admin;
 
@@ -10,7 +12,7 @@ public sealed class ExpertApiTests
     [Fact]
     public async Task Experts_are_listed_with_state_and_reason_and_only_ready_ones_are_models()
     {
-        var experts = new FakeExperts("alpha", "beta");
+        var experts = new ScriptedWorkers("alpha", "beta");
         experts.Put("broken", ExpertState.Refused, "The file is corrupt.");
         await using var router = await RouterHost.StartAsync(experts);
         var list = (await router.Client.GetFromJsonAsync<JsonElement>("/mesh/experts")).GetProperty("experts").EnumerateArray().ToArray();
@@ -41,15 +43,10 @@ public sealed class ExpertApiTests
     public async Task An_expert_is_registered_and_removed()
     {
         await using var router = await RouterHost.StartAsync();
-        ExpertSpec? seen = null;
-        router.Experts.OnRegister = spec =>
-        {
-            seen = spec;
-            return new() { Id = spec.Id, State = ExpertState.Loading };
-        };
         using var response = await router.PostAsync("/mesh/experts",
             """{"id":"delta","model_path":"/models/delta.gguf","adapters":[{"path":"/models/a.gguf","scale":0.5}],"threads":2,"context_length":256,"description":"tests"}""");
         Assert.Equal(202, (int)response.StatusCode);
+        var seen = router.Directory.SpecOf(ExpertId.Parse("delta"));
         Assert.Equal(("delta", "/models/delta.gguf", 2, 256, "tests"), (seen!.Id.Value, seen.ModelPath, seen.Threads, seen.ContextLength, seen.Description));
         Assert.Equal([new AdapterSpec("/models/a.gguf", 0.5f)], seen.Adapters);
         Assert.Equal(204, (int)(await router.Client.DeleteAsync("/mesh/experts/delta")).StatusCode);
@@ -60,14 +57,8 @@ public sealed class ExpertApiTests
     public async Task An_address_of_the_hub_is_registered_as_its_name()
     {
         await using var router = await RouterHost.StartAsync();
-        string? model = null;
-        router.Experts.OnRegister = spec =>
-        {
-            model = spec.ModelPath;
-            return new() { Id = spec.Id, State = ExpertState.Loading };
-        };
         using var response = await router.PostAsync("/mesh/experts", """{"id":"delta","model_path":"https://huggingface.co/ada/tiny/blob/main/a.gguf"}""");
-        Assert.Equal("hf:ada/tiny/a.gguf", model);
+        Assert.Equal("hf:ada/tiny/a.gguf", router.Directory.ModelPathOf(ExpertId.Parse("delta")));
     }
 
     [Theory]
@@ -87,22 +78,24 @@ public sealed class ExpertApiTests
     public async Task A_refused_expert_says_why()
     {
         await using var router = await RouterHost.StartAsync();
-        router.Experts.OnRegister = spec => new() { Id = spec.Id, State = ExpertState.Refused, Reason = "another tokenizer" };
+        await router.Directory.GovernAsync([], [ExpertId.Parse("a")], default);
         var error = await RouterHost.ErrorAsync(await router.PostAsync("/mesh/experts", """{"id":"a","model_path":"x"}"""), 422);
         Assert.Equal("expert_refused", error.GetProperty("code").GetString());
-        Assert.Contains("another tokenizer", error.GetProperty("message").GetString());
+        Assert.Contains("removed by a vote", error.GetProperty("message").GetString());
     }
 
     [Fact]
     public async Task A_store_that_does_not_answer_is_told_and_nothing_is_changed()
     {
-        await using var router = await RouterHost.StartAsync();
-        router.Experts.OnRegister = _ => throw new SpecStoreException("The state store 'statestore' does not answer.");
+        var store = new MemoryStore();
+        await using var router = await RouterHost.StartAsync(new ScriptedLoop(), builder => builder.Services.AddSingleton<ISpecStore>(store));
+        store.Away = true;
         using var response = await router.PostAsync("/mesh/experts", """{"id":"a","model_path":"x"}""");
         Assert.NotNull(response.Headers.RetryAfter);
         var error = await RouterHost.ErrorAsync(response, 503);
         Assert.Equal("state_unavailable", error.GetProperty("code").GetString());
-        Assert.Contains("statestore", error.GetProperty("message").GetString());
+        Assert.Contains("away", error.GetProperty("message").GetString());
+        Assert.Null(router.Directory.Find(ExpertId.Parse("a")));
     }
 
     [Fact]

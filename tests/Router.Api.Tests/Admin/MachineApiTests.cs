@@ -18,11 +18,11 @@ public sealed class MachineApiTests
     {
         WorkerProfile[] workers = [new("a", "worker-1", Hardware.CpuOnly, new("here", 1)) { Computer = Large }, new("b", "worker-2", null, new("here", 1))];
         await using var router = await RouterHost.StartAsync(new ScriptedLoop(), builder => builder.Services.AddSingleton<WorkerList>(() => workers));
-        router.Experts.Join(new("sam", "alpha", IsOwn: true), new("tom", "alpha") { OnlyByName = true }, new("zoe") { IsAway = true });
-        router.Experts.LoadOf("sam").AddTokens(30);
-        router.Experts.LoadOf("sam").AddSessions(1);
-        router.Experts.LoadOf("sam").OtherSessions = 2;
-        router.Experts.LoadOf("tom").AddTokens(10);
+        await router.JoinAsync(new("sam", "alpha", IsOwn: true), new("tom", "alpha"), new("zoe") { IsAway = true });
+        router.Experts["sam"].Load.AddTokens(30);
+        router.Experts["sam"].Load.AddSessions(1);
+        router.Experts["sam"].Load.OtherSessions = 2;
+        router.Experts["tom"].Load.AddTokens(10);
 
         var list = await GetAsync(router, "/mesh/machines");
         Assert.Equal(
@@ -39,23 +39,24 @@ public sealed class MachineApiTests
         Assert.Contains("Mesh__UntrustedReplicas=true", Assert.Single(Rows(machines[3], "models", "only_by_name")));
     }
 
-    [Theory]
-    [InlineData("limit=3", 5001, "worker-1 m1 m2")]
-    [InlineData("offset=9&limit=2", 5001, "m9 m10")]
-    [InlineData("offset=6000", 5001, "")]
-    [InlineData("state=away&order=desc&limit=2", 500, "m5000 m4990")]
-    [InlineData("sort=speed&limit=2", 5001, "m4999 m4998")]
-    [InlineData("search=rtx+EPYC", 1, "m77")]
-    [InlineData("search=beta&state=ready&limit=2", 2501, "worker-1 m1")]
-    public async Task Thousands_are_searched_filtered_sorted_and_paged(string query, int total, string names)
+    [Fact, Trait("Tier", "CI")]
+    public async Task Thousands_are_searched_filtered_sorted_and_paged()
     {
         await using var router = await RouterHost.StartAsync();
-        router.Experts.Join([.. Enumerable.Range(1, 5000).Select(i => new FakeReplica($"m{i}", i % 2 == 0 ? "alpha" : "beta")
+        await router.JoinAsync([.. Enumerable.Range(1, 5000).Select(i => new JoinedReplica($"m{i}", i % 2 == 0 ? "alpha" : "beta")
         {
             Speed = i, IsAway = i % 10 == 0, Computer = i == 77 ? Large : null,
         })]);
-        var list = await GetAsync(router, $"/mesh/machines?{query}");
-        Assert.Equal((total, names), (list.GetProperty("total").GetInt32(), string.Join(' ', Rows(list, "machines", "name"))));
+        (string Query, int Total, string Names)[] cases =
+        [
+            ("limit=3", 5001, "worker-1 m1 m2"), ("offset=9&limit=2", 5001, "m9 m10"), ("offset=6000", 5001, ""), ("state=away&order=desc&limit=2", 500, "m5000 m4990"),
+            ("sort=speed&limit=2", 5001, "m4999 m4998"), ("search=rtx+EPYC", 1, "m77"), ("search=beta&state=ready&limit=2", 2501, "worker-1 m1"),
+        ];
+        foreach (var expected in cases)
+        {
+            var list = await GetAsync(router, $"/mesh/machines?{expected.Query}");
+            Assert.Equal(expected, (expected.Query, list.GetProperty("total").GetInt32(), string.Join(' ', Rows(list, "machines", "name"))));
+        }
     }
 
     [Fact]
@@ -76,18 +77,18 @@ public sealed class MachineApiTests
         await using var router = await RouterHost.StartAsync();
         var (time, sam) = (new FakeTimeProvider(), ExpertId.Parse("sam"));
         using var work = ActivatorUtilities.CreateInstance<RecentWork>(router.Services, time);
-        router.Experts.Join(new FakeReplica("sam"));
-        router.Experts.LoadOf("sam").AddTokens(5);
+        await router.JoinAsync(new JoinedReplica("sam"));
+        router.Experts["sam"].Load.AddTokens(5);
         Assert.Equal(5, work.Read()[sam]);
         time.Advance(TimeSpan.FromSeconds(40));
-        router.Experts.LoadOf("sam").AddTokens(2);
-        router.Experts.Join(new FakeReplica("sam"));
-        router.Experts.LoadOf("sam").AddTokens(1);
-        await router.Experts.SetOfflineAsync(sam, false, default);
+        router.Experts["sam"].Load.AddTokens(2);
+        await router.JoinAsync(new JoinedReplica("sam"));
+        router.Experts["sam"].Load.AddTokens(1);
+        await router.Directory.SetOfflineAsync(sam, false, default);
         Assert.Equal(8, work.Read()[sam]);
         foreach (var isOffline in (bool[])[true, false])
         {
-            await router.Experts.SetOfflineAsync(sam, isOffline, default);
+            await router.Directory.SetOfflineAsync(sam, isOffline, default);
             Assert.Equal(8, work.Read()[sam]);
         }
         time.Advance(TimeSpan.FromSeconds(40));
@@ -99,8 +100,8 @@ public sealed class MachineApiTests
     [Fact]
     public async Task Replicas_follow_their_expert_and_count_once()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("alpha", "beta"));
-        router.Experts.Join(new("sam", "alpha"), new("tom", "alpha") { IsAway = true }, new("zoe") { IsAway = true });
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("alpha", "beta"), null, "--Mesh:UntrustedReplicas=true");
+        await router.JoinAsync(new("sam", "alpha"), new("tom", "alpha") { IsAway = true }, new("zoe") { IsAway = true });
         Assert.Equal(["alpha|ready|||3|2", "sam|ready|sam|alpha|0|0", "tom|away|tom|alpha|0|0", "beta|ready|||1|1", "zoe|away|zoe||1|0"],
             Rows(await GetAsync(router, "/mesh/experts"), "experts", "id state machine replica_of replica_count replicas_ready"));
         Assert.Equal(["alpha", "sam", "beta"], Rows(await GetAsync(router, "/mesh/experts?limit=2&replicas=1"), "experts", "id"));
@@ -117,7 +118,7 @@ public sealed class MachineApiTests
         var health = await GetAsync(router, "/health");
         Assert.Equal("Degraded", Fields(health, "status"));
         Assert.Contains("needs 4 experts online but has 3", health.GetRawText());
-        router.Experts.Join(new FakeReplica("sam"));
+        await router.JoinAsync(new JoinedReplica("sam"));
         Assert.Equal("Healthy", Fields(await GetAsync(router, "/health"), "status"));
     }
 

@@ -47,7 +47,7 @@ public sealed class LlamaServerCasesTests
         if (!System.IO.File.Exists(OtherPath))
             return null;
         using var tokenizer = ModelTokenizer.Load(OtherPath);
-        var experts = new FakeExperts { ModelPath = OtherPath, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
+        var experts = new ScriptedWorkers { ModelPath = OtherPath, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
         experts.Put(OtherModel, ExpertState.Ready);
         return await RouterHost.StartAsync(experts);
     }

@@ -26,7 +26,7 @@ public sealed class CodingAgentTests
         using var model = new TemplateModel(SharedTemplates.Read(template));
         var (packages, missing) = await NpmPackages.FindAsync(await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Clients", "agents.json")));
         Skip.If(packages is null, missing);
-        var experts = new FakeExperts { ModelPath = model.Experts.ModelPath, Fingerprint = model.Tokenizer.Fingerprint, ContextLength = 131_072 };
+        var experts = new ScriptedWorkers { ModelPath = model.Experts.ModelPath, Fingerprint = model.Tokenizer.Fingerprint, ContextLength = 131_072 };
         experts.Put("alpha", ExpertState.Ready);
         var reader = new FileReader(model.Tokenizer, $"<tool_call>\n{call}\n</tool_call>");
         await using var router = await RouterHost.StartToysAsync(experts, builder => builder.Services.AddSingleton<TokenLoopFactory>((_, _) => reader));

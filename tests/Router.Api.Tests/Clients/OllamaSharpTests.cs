@@ -41,7 +41,7 @@ public sealed class OllamaSharpTests
         var add = new Tool { Function = new() { Name = "add", Parameters = new() { Properties = new() { ["a"] = number, ["b"] = number } } } };
         var parts = await client.ChatAsync(new() { Messages = [new(OllamaSharp.Models.Chat.ChatRole.User, Question)], Tools = [add] }).ToListAsync();
         Assert.Equal("25", parts.SelectMany(part => part!.Message.ToolCalls ?? []).Single().Function!.Arguments!["b"]!.ToString());
-        Assert.DoesNotContain("null", FakeExperts.Tokenizer.Decode(router.Loop.Requests[0].Prompt.Span));
+        Assert.DoesNotContain("null", ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[0].Prompt.Span));
     }
 
     [Fact]
@@ -51,12 +51,12 @@ public sealed class OllamaSharpTests
         using var client = new FunctionInvokingChatClient(new OllamaApiClient(router.Address, "mesh"));
         var add = AIFunctionFactory.Create((int a, int b) => router.Loop.Answer = $"It is {a + b}.", "add");
         Assert.Equal("It is 42.", (await client.GetResponseAsync(Question, new() { Tools = [add] })).Text);
-        Assert.Contains("It is 42.", FakeExperts.Tokenizer.Decode(router.Loop.Requests[1].Prompt.Span));
+        Assert.Contains("It is 42.", ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[1].Prompt.Span));
     }
 
-    private static FakeExperts Roomy()
+    private static ScriptedWorkers Roomy()
     {
-        var experts = new FakeExperts { ContextLength = 4096 };
+        var experts = new ScriptedWorkers { ContextLength = 4096 };
         experts.Put("alpha", Mesh.Contracts.Experts.ExpertState.Ready);
         return experts;
     }

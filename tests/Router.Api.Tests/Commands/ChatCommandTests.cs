@@ -15,7 +15,7 @@ public sealed class ChatCommandTests(ThinkingModel thinking) : IClassFixture<Thi
     private RouterHost _router = null!;
     private volatile bool _isAsked;
 
-    private string[] Prompts => [.. _router.Loop.Requests.Select(request => FakeExperts.Tokenizer.DecodeWhole(request.Prompt.Span))];
+    private string[] Prompts => [.. _router.Loop.Requests.Select(request => ScriptedWorkers.Tokenizer.DecodeWhole(request.Prompt.Span))];
 
     public async Task InitializeAsync() => _router = await RouterHost.StartAsync();
 
@@ -57,7 +57,7 @@ public sealed class ChatCommandTests(ThinkingModel thinking) : IClassFixture<Thi
     [Fact]
     public async Task A_model_that_failed_says_why()
     {
-        _router.Experts.Put("delta", ExpertState.Refused, "The file is cut short.");
+        await _router.PutAsync("delta", ExpertState.Refused, "The file is cut short.");
         Assert.Equal(new(ExitCode.Refused, "", "The model 'delta' is refused: The file is cut short.\n"), await ChatAsync(new(), "delta", "Hi"));
     }
 
@@ -159,16 +159,16 @@ public sealed class ChatCommandTests(ThinkingModel thinking) : IClassFixture<Thi
     public async Task A_model_that_is_being_loaded_is_waited_for_with_a_note()
     {
         await _router.DisposeAsync();
-        _router = await RouterHost.StartAsync(new FakeExperts("alpha") { IsAwaited = true }, null, app => app.Use((context, next) =>
+        _router = await RouterHost.StartAsync(new ScriptedWorkers("alpha"), null, app => app.Use((context, next) =>
         {
             if (context.Request.Path == "/v1/chat/completions")
                 _isAsked = true;
             return next(context);
         }));
-        _router.Experts.Put("delta", ExpertState.Loading);
+        await _router.PutAsync("delta", ExpertState.Loading);
         var chat = ChatAsync(new(), "delta", "Hi");
         await Eventually.HoldsAsync(() => _isAsked || chat.IsCompleted, "the question is sent");
-        _router.Experts.Put("delta", ExpertState.Ready);
+        await _router.PutAsync("delta", ExpertState.Ready);
         Assert.Equal(new(ExitCode.Ok, "Hello there, dear friend.\n", "Loading delta...\n"), await chat);
     }
 

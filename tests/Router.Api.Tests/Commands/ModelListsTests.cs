@@ -14,27 +14,26 @@ public sealed class ModelListsTests
     [Fact]
     public async Task Only_loaded_models_are_running_but_all_are_experts()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("alpha", "beta"));
+        await using var router = await RouterHost.StartNamedAsync("Heron-4B:Q8_0", "beta");
         var command = new CommandLine(router.Address.ToString(), "");
-        router.Experts.Names["alpha"] = "Heron-4B:Q8_0";
-        router.Experts.Unload("beta");
+        await router.UnloadAsync("beta");
 
         var table = (await command.RunAsync("ps")).Output;
         Assert.Matches("Heron-4B:Q8_0 +worker-1 +9.0 MB +- +512 +1000 +0 +memory is short", table);
         Assert.DoesNotContain("beta", table);
         var running = JsonElement.Parse((await command.RunAsync("ps", "--json")).Output).GetProperty("experts");
-        Assert.Equal("alpha", Assert.Single(running.EnumerateArray()).GetProperty("id").GetString());
+        Assert.Equal("heron-4b-q8_0", Assert.Single(running.EnumerateArray()).GetProperty("id").GetString());
         Assert.Matches("beta .* unloaded .* It loads on request", (await command.RunAsync("experts")).Output);
 
-        router.Experts.Unload("alpha");
-        router.Experts.Put("gamma", ExpertState.Loading, "Downloading: 1 MB of 2 MB");
+        await router.UnloadAsync("heron-4b-q8_0");
+        await router.PutAsync("gamma", ExpertState.Loading, "Downloading: 1 MB of 2 MB");
         Assert.StartsWith("No model is loaded.", (await command.RunAsync("ps")).Output);
     }
 
     [Fact]
     public async Task The_lists_show_replicas_and_machines_that_are_away()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("alpha"), null, app => app.MapGet("/governance/machines", () => Results.Json(new
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("alpha"), null, app => app.MapGet("/governance/machines", () => Results.Json(new
         {
             machines = new[] { new { name = "sam", own = true, experts = (string[])["sam"], gateways = (string[])["w1"] } },
             invitations = Array.Empty<int>(),
@@ -45,8 +44,8 @@ public sealed class ModelListsTests
         Assert.Matches("worker-1 +untrusted +alpha .* ready +1000", (await command.RunAsync("machines")).Output);
 
         router.Node.Configuration = Configurations.Of(1);
-        router.Experts.Join(new("sam", "alpha", IsOwn: true), new("tom") { IsAway = true });
-        router.Experts.LoadOf("sam").AddTokens(5);
+        await router.JoinAsync(new("sam", "alpha", IsOwn: true), new("tom") { IsAway = true });
+        router.Experts["sam"].Load.AddTokens(5);
         var machines = (await command.RunAsync("machines")).Output;
         Assert.Matches(@"sam +own +sam \(replica of alpha\) +w1 +ready +20.0 +0 +100 %", machines);
         Assert.Contains("sam: Ryzen 7, 8 cores, 32", machines);
@@ -61,8 +60,9 @@ public sealed class ModelListsTests
     [Fact]
     public async Task A_mixture_without_its_expert_tensors_is_not_wholly_on_the_gpu()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("mixture"));
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("mixture"));
         router.Experts.Offload("mixture", new("CUDA0", 5, 5, 3_000_000, "The expert tensors of 3 layers are in main memory.") { CpuExpertLayers = 3 });
+        await router.ApplyAsync();
 
         var table = (await new CommandLine(router.Address.ToString(), "").RunAsync("ps")).Output;
 
@@ -75,13 +75,14 @@ public sealed class ModelListsTests
     [Fact]
     public async Task Every_list_says_where_a_loaded_model_computes()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("all", "part", "none", "gone"));
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("all", "part", "none", "gone"));
         const string Gpu = "CUDA0 (RTX [4090])";
         router.Experts.Offload("all", new(Gpu, 5, 5, 8_000_000));
         router.Experts.Offload("part", new(Gpu, 2, 5, 3_000_000, "The GPU is full."));
         router.Experts.Offload("none", new(Hardware.Cpu, 0, 5, 0));
         router.Experts.Offload("gone", new(Gpu, 5, 5, 8_000_000));
-        router.Experts.Unload("gone");
+        await router.ApplyAsync();
+        await router.UnloadAsync("gone");
         var command = new CommandLine(router.Address.ToString(), "");
 
         var experts = JsonElement.Parse((await command.RunAsync("experts", "--json")).Output).GetProperty("experts").EnumerateArray();

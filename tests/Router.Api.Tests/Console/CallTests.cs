@@ -18,7 +18,7 @@ public sealed class CallTests(Browser browser) : ConsoleTest(browser)
     public async Task A_call_is_shown_as_text_while_it_is_written()
     {
         var rest = new TaskCompletionSource();
-        var half = FakeExperts.Tokenizer.Encode(Call[..Call.IndexOf("me</b>", StringComparison.Ordinal)]).Length;
+        var half = ScriptedWorkers.Tokenizer.Encode(Call[..Call.IndexOf("me</b>", StringComparison.Ordinal)]).Length;
         Loop.Answer = Call;
         Loop.Before = (i, ct) => i < half ? Task.CompletedTask : rest.Task.WaitAsync(ct);
         var page = await OpenWithToolsAsync();
@@ -83,7 +83,7 @@ public sealed class CallTests(Browser browser) : ConsoleTest(browser)
     public async Task A_call_that_was_cut_off_takes_no_result_and_is_not_sent()
     {
         Loop.Answer = Call;
-        var half = FakeExperts.Tokenizer.Encode(Call[..Call.IndexOf("me</b>", StringComparison.Ordinal)]).Length;
+        var half = ScriptedWorkers.Tokenizer.Encode(Call[..Call.IndexOf("me</b>", StringComparison.Ordinal)]).Length;
         Loop.Before = (i, ct) => i < half ? Task.CompletedTask : Task.Delay(Timeout.Infinite, ct);
         var page = await OpenWithToolsAsync();
         await SendAsync(page, "How is the weather?");

@@ -23,7 +23,7 @@ public sealed class ChatTests(Browser browser) : ConsoleTest(browser)
     public async Task The_branches_of_the_preset_have_examples_of_their_own()
     {
         foreach (var expert in ModelCatalog.Read(Path.Combine(Checkout.Root, "models", "smollm2", "experts.json"), Checkout.Root))
-            Router.Experts.Put(expert.Id.Value, ExpertState.Ready);
+            await Router.PutAsync(expert.Id.Value, ExpertState.Ready);
         var page = await OpenAsync();
         var example = Button(page, "What is the capital of Australia?");
         await Expect(example).ToBeVisibleAsync();

@@ -30,7 +30,7 @@ public abstract class ConsoleTest(Browser browser) : IClassFixture<Browser>, IAs
     }
 
     /// <summary>Null: those that every other test has.</summary>
-    internal virtual FakeExperts? Experts => null;
+    internal virtual ScriptedWorkers? Experts => null;
 
     /// <summary>What else the router's address answers.</summary>
     protected virtual void Map(WebApplication app)

@@ -45,7 +45,7 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
         var button = page.GetByLabel("Take offline gamma");
         await button.FocusAsync();
         var element = await button.ElementHandleAsync();
-        Router.Experts.Put("delta", ExpertState.Ready);
+        await Router.PutAsync("delta", ExpertState.Ready);
         await page.GetByLabel("Take offline delta").WaitForAsync();
         Assert.True(await element.EvaluateAsync<bool>("e => e.isConnected && e === document.activeElement"));
         Assert.Contains("delta", await page.GetByLabel("Model").Locator("option").AllTextContentsAsync());
@@ -54,8 +54,7 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
     [SkippableFact]
     public async Task A_download_shows_how_far_it_is_as_plain_text()
     {
-        Router.Experts.Put("delta", ExpertState.Loading, "Downloading: 430 MB of <b>1.1 GB</b>");
-        Router.Experts.Progress("delta", 0.39f);
+        await Router.PutAsync("delta", ExpertState.Loading, "Downloading: 430 MB of <b>1.1 GB</b>", 0.39f);
         var page = await OpenAsync();
         var delta = page.Locator("#experts li").Filter(new() { HasText = "delta" });
         await Expect(delta.Locator(".state")).ToHaveTextAsync("loading");
@@ -67,6 +66,7 @@ public sealed class ExpertTests(Browser browser) : ConsoleTest(browser)
     {
         Router.Experts.Align("beta", new("all_expected", 0.12, 3.25, 0.25, 41.4, 0.93));
         Router.Experts.Align("gamma", new("at_once", -0.03, 0, null, null, null));
+        await Router.ApplyAsync();
         var page = await OpenAsync();
         var beta = page.Locator("#experts li").Filter(new() { HasText = "beta" });
         await Expect(beta.Locator(".alignment")).ToHaveTextAsync(

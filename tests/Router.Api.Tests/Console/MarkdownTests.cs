@@ -59,10 +59,10 @@ public sealed class MarkdownTests(Browser browser) : ConsoleTest(browser)
         await Expect(answer.Locator("td")).ToHaveTextAsync(["1", "2"]);
         await Expect(answer.Locator(".hljs-keyword").First).ToHaveTextAsync("def");
         var parts = await answer.Locator(".token").EvaluateAllAsync<string[]>("spans => spans.map(s => s.dataset.token + ' ' + s.textContent)");
-        var tokens = FakeExperts.Tokenizer.Encode(Page);
+        var tokens = ScriptedWorkers.Tokenizer.Encode(Page);
         Assert.NotEmpty(parts);
         foreach (var (number, text) in parts.Select(p => (int.Parse(p[..p.IndexOf(' ')]), p[(p.IndexOf(' ') + 1)..])))
-            Assert.Contains(text.Trim(), FakeExperts.Tokenizer.Decode(tokens.AsSpan()[number..(number + 1)]));
+            Assert.Contains(text.Trim(), ScriptedWorkers.Tokenizer.Decode(tokens.AsSpan()[number..(number + 1)]));
         Assert.Equal(Page.Where(char.IsLetterOrDigit).Count() - "python".Length, string.Concat(parts.Select(p => p[(p.IndexOf(' ') + 1)..])).Count(char.IsLetterOrDigit));
     }
 
@@ -117,7 +117,7 @@ public sealed class MarkdownTests(Browser browser) : ConsoleTest(browser)
     public async Task What_is_selected_stays_while_the_answer_grows()
     {
         var go = new TaskCompletionSource();
-        var tokens = FakeExperts.Tokenizer.Encode("First paragraph.\n\nSecond one\n\nand a third.");
+        var tokens = ScriptedWorkers.Tokenizer.Encode("First paragraph.\n\nSecond one\n\nand a third.");
         (Loop.Tokens, Loop.Before) = (tokens, (i, ct) => i == tokens.Length - 3 ? go.Task.WaitAsync(ct) : Task.CompletedTask);
         var page = await OpenAsync();
         await SendAsync(page, "Hi");

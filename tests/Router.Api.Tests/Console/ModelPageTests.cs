@@ -21,13 +21,12 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
         Assert.Equal(("heron-4b-q8_0", "hf:acme/Heron-4B-GGUF:Q8_0"), await AddAsync(page, " acme/Heron-4B-GGUF:Q8_0 "));
         var row = Row(page, "heron-4b-q8_0");
         await row.WaitForAsync();
-        Router.Experts.Put("heron-4b-q8_0", ExpertState.Loading, "Downloading: 430 MB of <b>1.1 GB</b>");
-        Router.Experts.Progress("heron-4b-q8_0", 0.5f);
+        await Router.PutAsync("heron-4b-q8_0", ExpertState.Loading, "Downloading: 430 MB of <b>1.1 GB</b>", 0.5f);
         await Expect(row.Locator("progress")).ToHaveAttributeAsync("value", "0.5");
         await Expect(row).ToContainTextAsync("430 MB of <b>1.1 GB</b>");
         await CheckAsync(page, "a download");
 
-        Router.Experts.Put("heron-4b-q8_0", ExpertState.Ready);
+        await Router.PutAsync("heron-4b-q8_0", ExpertState.Ready);
         await Button(page, "Chat with heron-4b-q8_0").ClickAsync();
         await Expect(Question(page)).ToBeFocusedAsync();
         Assert.Equal("heron-4b-q8_0", (await AskAsync(page, "Hi")).GetProperty("model").GetString());
@@ -51,6 +50,7 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
     {
         Router.Experts.Offload("alpha", new("CUDA0 (NVIDIA GeForce RTX 4090)", 20, 33, 1 << 20, "The <b>GPU</b> has no room for more layers."));
         Router.Experts.Offload("beta", new(Hardware.Cpu, 0, 33, 0));
+        await Router.ApplyAsync();
         var page = await OpenModelsAsync();
         await Expect(Row(page, "alpha").Locator(".device")).ToHaveTextAsync("CUDA0 (NVIDIA GeForce RTX 4090)20 of 33 layers");
         await Expect(Row(page, "alpha")).ToContainTextAsync("The <b>GPU</b> has no room");
@@ -61,7 +61,7 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
     [SkippableFact]
     public async Task A_failed_model_says_why_and_can_be_removed()
     {
-        Router.Experts.Put("delta", ExpertState.Refused, "The repository has no GGUF file.");
+        await Router.PutAsync("delta", ExpertState.Refused, "The repository has no GGUF file.");
         var page = await OpenModelsAsync(width: 400, ColorScheme.Dark);
         await Expect(Row(page, "delta")).ToContainTextAsync("The repository has no GGUF file.");
         await Expect(Button(page, "Chat with delta")).ToBeHiddenAsync();
@@ -74,16 +74,18 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
     public async Task Unloaded_experts_are_available_and_the_chat_says_when_one_is_loading()
     {
         await Router.GovernAsync(Configurations.Of(1, new() { Phase = 2 }));
-        Router.Experts.Unload("beta");
+        await Router.UnloadAsync("beta");
         var page = await OpenModelsAsync();
         await Expect(page.Locator("#status-text")).ToHaveTextAsync("3 of 3 experts, 2 loaded");
         await Expect(page.Locator("#governed")).Not.ToContainTextAsync("degraded");
         await Button(page, "Chat with beta").ClickAsync();
         await Expect(page.Locator("#model option")).ToHaveTextAsync(["mesh", "alpha", "beta", "gamma"]);
         Router.Experts.Put("beta", ExpertState.Loading);
+        var asked = Router.AskAsync("/v1/completions", new { model = "beta", prompt = "Hi" });
         await Expect(page.Locator("#loading")).ToContainTextAsync("Loading beta");
-        Router.Experts.Put("beta", ExpertState.Ready);
+        await Router.PutAsync("beta", ExpertState.Ready);
         await Expect(page.Locator("#loading")).ToBeHiddenAsync();
+        await asked;
     }
 
     [SkippableFact]
@@ -108,7 +110,7 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
         // Governance takes a proposal only in the form that it would write itself.
         var expected = new AdmitExpert(new() { Id = ExpertId.Parse("heron"), ModelPath = "hf:acme/Heron-GGUF/heron.gguf" });
         Assert.Equal(CanonicalJson.Of(JsonSerializer.Serialize(expected, GovernanceJson.Default.Operation)), Taken("proposals").Act.GetProperty("operation").GetRawText());
-        Assert.Equal(3, Router.Experts.List().Count);
+        Assert.Equal(3, Router.Directory.List().Count);
     }
 
     [SkippableFact]

@@ -11,9 +11,9 @@ public sealed class PartTests(Browser browser) : ConsoleTest(browser)
     public async Task An_answer_in_parts_says_who_answered_which_also_after_a_reload()
     {
         await using var router = await RouterHost.StartToysAsync(settings: [$"--Mesh:Data={Data}", "--Mesh:Router:QuestionTimeout=00:01:00"]);
-        router.Experts.OnRead = (_, text, _) => Task.FromResult(WordStates.Of(FakeExperts.Tokenizer.Decode(text)));
+        router.Experts.OnRead = (_, text, _) => Task.FromResult(WordStates.Of(ScriptedWorkers.Tokenizer.Decode(text)));
         foreach (var (expert, field) in new[] { ("beta", "Garden soil watering tips for"), ("gamma", "Harbour mooring fees near"), ("delta", "Telescope orbit distance of") })
-            await router.Experts.SetExamplesAsync(ExpertId.Parse(expert), ExampleQuestions.OrNull(WordStates.Questions(field))!, default);
+            await router.Directory.SetExamplesAsync(ExpertId.Parse(expert), ExampleQuestions.OrNull(WordStates.Questions(field))!, default);
         var page = await OpenAsync(address: router.Address);
         await AskAsync(page, "Garden soil watering tips for <b>beans? Harbour mooring fees near Kiel?");
         string[] parts = ["beta answered “Garden soil watering tips for <b>beans?”", "gamma answered “Harbour mooring fees near Kiel?”"];

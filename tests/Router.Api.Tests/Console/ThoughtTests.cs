@@ -6,7 +6,7 @@ namespace Router.Api.Tests.Console;
 [Trait("Tier", "CI")]
 public sealed class ThoughtTests(Browser browser, ThinkingModel model) : ConsoleTest(browser), IClassFixture<ThinkingModel>
 {
-    internal override FakeExperts? Experts => model.Experts;
+    internal override ScriptedWorkers? Experts => model.Experts;
 
     [SkippableFact]
     public async Task A_thought_is_folded_above_its_answer_and_is_no_part_of_the_next_question()

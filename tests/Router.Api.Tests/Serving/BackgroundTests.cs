@@ -75,9 +75,9 @@ public sealed class BackgroundTests
         Assert.Equal("control", await ArmAsync(new { background = true, trace = true }));
         var report = router.Sessions.Meter.Read()!;
         Assert.Equal((0L, 0L), (report.Control.Sessions, report.Candidate.Sessions));
-        Assert.All(router.Experts.Peers, p => Assert.Equal(0, standings.MeanOf(p.Id)));
+        Assert.All(router.Pool.Experts.Peers, p => Assert.Equal(0, standings.MeanOf(p.Id)));
         Assert.Equal("candidate", await ArmAsync(new { trace = true }));
-        Assert.NotEqual(0, router.Experts.Peers.Sum(p => Math.Abs(standings.MeanOf(p.Id))));
+        Assert.NotEqual(0, router.Pool.Experts.Peers.Sum(p => Math.Abs(standings.MeanOf(p.Id))));
 
         async Task<string?> ArmAsync(object mesh) => (await router.AskAsync("/v1/completions", new { model = "mesh", max_tokens = 64, logit_bias = new Dictionary<string, int> { ["0"] = -100, ["2"] = -100 }, prompt = "Hi", mesh }))
             .GetProperty("choices")[0].GetProperty("mesh").GetProperty("arm").GetString();

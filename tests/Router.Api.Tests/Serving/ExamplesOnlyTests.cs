@@ -16,7 +16,7 @@ public sealed class ExamplesOnlyTests(ExamplesOnlyTests.Ungated mesh) : IClassFi
         var questions = File.ReadLines(Path.Combine(Checkout.Root, "bench", "answers", "practice.jsonl")).Select(line => JsonSerializer.Deserialize<JsonElement>(line))
             .ToLookup(line => line.GetProperty("domain").GetString(), line => line.GetProperty("question").GetString()!);
         foreach (var (expert, domain) in new[] { ("arithmetic", "arithmetic"), ("geography", "geography"), ("elements", "chemistry") })
-            await mesh.Router.Experts.SetExamplesAsync(ExpertId.Parse(expert), ExampleQuestions.OrNull([.. questions[domain].Take(10)])!, default);
+            await mesh.Router.Directory.SetExamplesAsync(ExpertId.Parse(expert), ExampleQuestions.OrNull([.. questions[domain].Take(10)])!, default);
 
         await IsAnsweredByAsync("geography arithmetic", "What is the capital of Peru? What is 48 + 37?");
         await IsAnsweredByAsync("geography arithmetic", "What is the capital of Peru, and what is 48 + 37?");

@@ -2,7 +2,6 @@ using System.Net.Http.Json;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Gating;
 using Mesh.Ensemble.Routing;
 using Mesh.Pools;
@@ -27,7 +26,7 @@ public sealed class GateReaderTests : IDisposable
     {
         await using var router = await StartAsync();
         Assert.Equal(["beta"], await SelectAsync(router, new { messages = new[] { Turn("system", "Be kind."), Turn("user", "What is 17 + 25?") } }));
-        Assert.Equal(QuestionPrompt.Encode(FakeExperts.Tokenizer, "What is 17 + 25?"), Assert.Single(_read));
+        Assert.Equal(QuestionPrompt.Encode(ScriptedWorkers.Tokenizer, "What is 17 + 25?"), Assert.Single(_read));
         Assert.Equal(["beta"], await SelectAsync(router, new { text = "17 + 25 =" }));
         var messages = new[] { Turn("user", "What is 17 + 25?"), Turn("assistant", "42"), Turn("user", "Who are you?") };
         // Without a seed, one such question in fifty would try delta.
@@ -52,13 +51,13 @@ public sealed class GateReaderTests : IDisposable
     {
         await using var router = await StartAsync("--Mesh:Router:QuestionTimeout=00:00:00.01");
         var question = new { text = "17 + 25 =" };
-        router.Experts.OnRead = (_, _, _) => throw ApiErrors.NoExperts("Its worker is gone.");
+        router.Experts.OnRead = (reader, _, _) => throw new ExpertUnreachableException(reader, "Its worker is gone.");
         Assert.Equal(4, (await SelectAsync(router, question)).Length);
         router.Experts.OnRead = (_, _, stop) => new TaskCompletionSource<float[]>().Task.WaitAsync(stop);
         Assert.Equal(4, (await SelectAsync(router, question)).Length);
         router.Experts.OnRead = (_, _, _) => Task.FromResult(new float[7]);
         Assert.Equal(4, (await SelectAsync(router, question)).Length);
-        await router.Experts.SetOfflineAsync(ExpertId.Parse("alpha"), offline: true, default);
+        await router.Directory.SetOfflineAsync(ExpertId.Parse("alpha"), offline: true, default);
         Assert.Equal(3, (await SelectAsync(router, question)).Length);
     }
 
@@ -70,7 +69,7 @@ public sealed class GateReaderTests : IDisposable
         router.Experts.OnRead = async (_, text, _) =>
         {
             await first.Task;
-            return [FakeExperts.Tokenizer.Decode(text).Any(char.IsDigit) ? 1 : -1];
+            return [ScriptedWorkers.Tokenizer.Decode(text).Any(char.IsDigit) ? 1 : -1];
         };
         using var leaving = new CancellationTokenSource();
         var readings = new[] { "17 + 25", "Hi", "1", "Gone", "Who", "2" }.Select(text => ReadAsync(router, text, text == "Gone" ? leaving.Token : default)).ToList();
@@ -95,7 +94,7 @@ public sealed class GateReaderTests : IDisposable
             return call.Task;
         };
         using var reader = new GateReader(
-            router.Experts, router.Pool.Tokenizers, new(router.Experts, _ => true, time), new(null), TimeSpan.FromSeconds(10), time, NullLogger<GateReader>.Instance);
+            router.Pool.Embedder, router.Pool.Tokenizers, new(router.Directory, _ => true, time), new(null), TimeSpan.FromSeconds(10), time, NullLogger<GateReader>.Instance);
         var routing = router.Sessions.Peek(ExpertFilter.All).Current;
         var (first, second) = (reader.ReadAsync(router.Pool, routing, new("1", []), default), reader.ReadAsync(router.Pool, routing, new("2", []), default));
         calls.First().SetResult([1]);
@@ -144,13 +143,13 @@ public sealed class GateReaderTests : IDisposable
     {
         var path = Path.Combine(_folder.Path, "gate.json");
         var map = new QuestionMap("alpha", 0.9, [0, 0, 0], MemoryMarshal.AsBytes<float>([0, 20, -20]).ToArray()) { Profile = ReaderProfile.Of([[0]], null) };
-        new GateModel(FakeExperts.Tokenizer.Fingerprint, ["alpha", "beta", "gamma"], [], [0, 0, 0], 0, 0.999, 1, map).Save(path, null);
+        new GateModel(ScriptedWorkers.Tokenizer.Fingerprint, ["alpha", "beta", "gamma"], [], [0, 0, 0], 0, 0.999, 1, map).Save(path, null);
         var router = await RouterHost.StartToysAsync(settings: [$"--Mesh:GateFile={path}", .. settings]);
         router.Experts.OnRead = (reader, text, _) =>
         {
-            Assert.Equal("alpha", reader.Id.Value);
+            Assert.Equal("alpha", reader.Value);
             _read.Add(text);
-            return Task.FromResult<float[]>([FakeExperts.Tokenizer.Decode(text).Any(char.IsDigit) ? 1 : -1]);
+            return Task.FromResult<float[]>([ScriptedWorkers.Tokenizer.Decode(text).Any(char.IsDigit) ? 1 : -1]);
         };
         return router;
     }

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Microsoft.AspNetCore.Builder;
 
 namespace Router.Api.Tests.Serving;
 
@@ -7,7 +8,8 @@ public sealed class LoadingWaitTests
     private const string Chat = "/v1/chat/completions";
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
-    private readonly FakeExperts _experts = new() { IsAwaited = true };
+    private readonly ScriptedWorkers _experts = new();
+    private readonly TaskCompletionSource _awaited = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public LoadingWaitTests() => _experts.Put("unix", ExpertState.Loading);
 
@@ -18,9 +20,9 @@ public sealed class LoadingWaitTests
     [InlineData("/v1/embeddings", """{"model": "mesh", "input": "Hi"}""")]
     public async Task A_request_is_answered_once_its_model_is_loaded(string path, string body)
     {
-        await using var router = await RouterHost.StartAsync(_experts);
+        await using var router = await StartWatchedAsync();
         var asked = router.PostAsync(path, body);
-        await _experts.Awaited.Task.WaitAsync(Limit);
+        await _awaited.Task.WaitAsync(Limit);
         Assert.False(asked.IsCompleted);
         _experts.Put("unix", ExpertState.Ready);
         using var answer = await asked.WaitAsync(Limit);
@@ -30,9 +32,9 @@ public sealed class LoadingWaitTests
     [Fact]
     public async Task It_hears_why_the_loading_failed()
     {
-        await using var router = await RouterHost.StartAsync(_experts);
+        await using var router = await StartWatchedAsync();
         var asked = router.PostAsync(Chat, Ask("unix"));
-        await _experts.Awaited.Task.WaitAsync(Limit);
+        await _awaited.Task.WaitAsync(Limit);
         _experts.Put("unix", ExpertState.Refused, "The file is cut short.");
         Assert.Contains("cut short", (await RouterHost.ErrorAsync(await asked.WaitAsync(Limit), 503)).GetProperty("message").GetString());
     }
@@ -52,6 +54,17 @@ public sealed class LoadingWaitTests
         using var answer = await router.PostAsync(Chat, Ask("code")).WaitAsync(Limit);
         Assert.True(answer.IsSuccessStatusCode);
     }
+
+    /// <summary>The body is read ahead, so an endpoint gives up its thread only when it waits for the model.</summary>
+    private Task<RouterHost> StartWatchedAsync() => RouterHost.StartAsync(_experts, null, app => app.Use(async (context, next) =>
+    {
+        using var body = new MemoryStream();
+        await context.Request.Body.CopyToAsync(body);
+        (body.Position, context.Request.Body) = (0, body);
+        var answering = next(context);
+        _awaited.TrySetResult();
+        await answering;
+    }));
 
     private static string Ask(string model) => $$"""{"model": "{{model}}", "messages": [{"role": "user", "content": "Hi"}]}""";
 }

@@ -10,7 +10,7 @@ public sealed class LogitBiasTests
     public async Task A_raised_token_is_drawn_just_when_its_true_probability_and_the_bias_beat_the_best()
     {
         await using var router = await WholeRouter.StartAsync(Checkout.Model("arithmetic"));
-        var (prompt, rare) = (FakeExperts.Tokenizer.Encode("17 + 25 =", addSpecial: true), FakeExperts.Tokenizer.Encode("~")[0]);
+        var (prompt, rare) = (ScriptedWorkers.Tokenizer.Encode("17 + 25 =", addSpecial: true), ScriptedWorkers.Tokenizer.Encode("~")[0]);
         var scored = await LogsAsync(new { model = "arithmetic", prompt = (int[])[.. prompt, rare], max_tokens = 0, echo = true, logprobs = 0 });
         var (log, best) = (scored[scored.GetArrayLength() - 1].GetDouble(), await DrawnAsync(0));
 

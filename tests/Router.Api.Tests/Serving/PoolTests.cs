@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools;
@@ -26,11 +27,11 @@ public sealed class PoolTests
     {
         using var model = new TemplateModel("Other: {{ messages[0].content }}");
         var (first, second) = (new ScriptedLoop(), new ScriptedLoop());
-        var family = new FakeExperts("other") { Key = new('e', 64), ModelPath = model.Experts.ModelPath, Fingerprint = model.Tokenizer.Fingerprint };
-        await using var router = await RouterHost.StartAsync(first, builder => builder.Services
-            .AddSingleton<IExpertDirectory>(new FakeExperts("alpha", "beta", "gamma", "other"))
-            .AddSingleton<IExpertFamilies>(new FakeFamilies(new("alpha", "beta", "gamma"), family))
-            .AddSingleton<TokenLoopFactory>((experts, _) => experts == family ? second : first));
+        var family = new string('e', 64);
+        var experts = new ScriptedWorkers("alpha", "beta", "gamma") { Family = family, ModelPath = model.Experts.ModelPath, Fingerprint = model.Tokenizer.Fingerprint };
+        experts.Put("other", ExpertState.Ready);
+        await using var router = await RouterHost.StartToysAsync(
+            experts, builder => builder.Services.AddSingleton<TokenLoopFactory>((pool, _) => ((IExpertFamily)pool).Key == family ? second : first));
 
         foreach (var name in new[] { "other", "mesh" })
         {
@@ -39,7 +40,7 @@ public sealed class PoolTests
         }
 
         Assert.Equal(prompt, model.Tokenizer.Decode(Assert.Single(second.Requests).Prompt.Span));
-        Assert.DoesNotContain("Other", FakeExperts.Tokenizer.Decode(Assert.Single(first.Requests).Prompt.Span));
+        Assert.DoesNotContain("Other", ScriptedWorkers.Tokenizer.Decode(Assert.Single(first.Requests).Prompt.Span));
         var models = await router.Client.GetFromJsonAsync<JsonElement>("/v1/models");
         Assert.Equal(["mesh", "alpha", "beta", "gamma", "other"], models.GetProperty("data").EnumerateArray().Select(m => m.GetProperty("id").GetString()));
     }

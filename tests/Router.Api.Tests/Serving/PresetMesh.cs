@@ -1,7 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Routing;
 using Mesh.Inference.Experts;
-using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Questions;
 using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -35,8 +34,7 @@ public class PresetMesh : IAsyncLifetime
     {
         if (!File.Exists(Base))
             return;
-        using var tokenizer = ModelTokenizer.Load(Base);
-        var experts = new FakeExperts { ModelPath = Base, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
+        var experts = new ScriptedWorkers();
         foreach (var (name, adapter) in new[] { ("base", null), ("arithmetic", "arithmetic"), ("geography", "geography"), ("elements", "chemistry") })
         {
             var spec = new ExpertSpec

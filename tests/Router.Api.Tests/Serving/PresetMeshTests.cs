@@ -72,7 +72,7 @@ public sealed class PresetMeshTests(PresetMesh mesh) : IClassFixture<PresetMesh>
                 "What is the symbol for iron?", "Which element has atomic number 8?", "What element is Na?", "formula of table salt", "How many protons does carbon have?",
                 "Give me the chemical symbol of lead.", "What is the atomic number of neon?", "Which element is written K?", "What's the formula for methane?", "element 79",
             ], out var examples, out _));
-        await mesh.Router.Experts.SetExamplesAsync(ExpertId.Parse("elements"), examples, default);
+        await mesh.Router.Directory.SetExamplesAsync(ExpertId.Parse("elements"), examples, default);
         Assert.Equal("elements geography", await mesh.LeadersAsync("What is the chemical symbol of zinc, and which city is the capital of Norway?"));
         Assert.Equal("base", await mesh.LeadersAsync("How do I boil an egg?"));
     }

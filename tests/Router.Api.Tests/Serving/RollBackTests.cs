@@ -4,7 +4,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Router.Api.Workers;
 
 namespace Router.Api.Tests.Serving;
 
@@ -79,11 +81,11 @@ public sealed class RollBackTests
         var texts = new List<string>();
         foreach (var disowned in new[] { int.MaxValue, 20 })
         {
-            var experts = new FakeExperts();
+            var experts = new ScriptedWorkers();
             foreach (var (index, name) in new[] { "alpha", "beta", "gamma" }.Index())
                 experts.PutToy(name, index + 1);
-            var loop = new FindingLoop(new(experts, new(), TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance), disowned);
-            await using var router = await RouterHost.StartAsync(loop);
+            await using var router = await RouterHost.StartToysAsync(experts, builder => builder.Services.AddSingleton<TokenLoopFactory>(
+                (pool, _) => new FindingLoop(new(pool, new(), TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance), disowned)));
             var whole = await router.AskAsync(Chat, Ask(Uniform));
             texts.Add(whole.GetProperty("choices")[0].GetProperty("message").GetProperty("content").GetString()!);
             var stream = new Reader(await router.StreamAsync(Chat, Ask(Uniform, events: true)));
@@ -192,14 +194,14 @@ public sealed class RollBackTests
         {
             await Task.Yield();
             Assert.True(request.TakesBack);
-            foreach (var token in FakeExperts.Tokenizer.Encode(kept))
+            foreach (var token in ScriptedWorkers.Tokenizer.Encode(kept))
                 yield return Event(token);
-            var wrong = removed.Length == 0 ? [] : FakeExperts.Tokenizer.Encode(removed);
+            var wrong = removed.Length == 0 ? [] : ScriptedWorkers.Tokenizer.Encode(removed);
             foreach (var token in wrong)
                 yield return Event(token);
             if (wrong.Length > 0)
                 yield return new() { TakenBack = wrong.Length };
-            foreach (var token in FakeExperts.Tokenizer.Encode(rest))
+            foreach (var token in ScriptedWorkers.Tokenizer.Encode(rest))
                 yield return Event(token);
             yield return Event(request.EndTokens.First()) with { Finish = FinishReason.Stop };
 

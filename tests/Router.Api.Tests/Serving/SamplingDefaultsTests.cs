@@ -4,8 +4,6 @@ using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Sampling;
 using Mesh.Inference.Tokenizer;
 using Mesh.Testing.Models;
-using Microsoft.Extensions.Logging.Abstractions;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Serving;
 
@@ -41,8 +39,9 @@ public sealed class SamplingDefaultsTests
     [Fact]
     public async Task An_ensemble_has_the_defaults_of_its_first_expert_and_a_joined_machine_has_no_say()
     {
-        await using var router = await StartAsync(("aaa", new() { TopK = 3, Suppressed = [9] }), ("alpha", new() { TopK = 4 }), ("beta", Advised));
-        router.Experts.Change("aaa", card => card with { ModelPath = MachineModel.Of("far") });
+        var experts = WorkersOf(("aaa", new() { TopK = 3, Suppressed = [9] }), ("alpha", new() { TopK = 4 }), ("beta", Advised));
+        experts.Join(new JoinedReplica("aaa"));
+        await using var router = await RouterHost.StartAsync(experts);
 
         var sampling = await AskAsync(router, "/v1/completions", """{"model": "mesh", "prompt": "Hi"}""");
 
@@ -61,13 +60,15 @@ public sealed class SamplingDefaultsTests
     }
 
     [SkippableFact, Trait("Tier", "CI")]
-    public void A_joined_machine_of_an_earlier_release_has_its_suppressed_tokens_in_its_tokenizer_file()
+    public async Task A_joined_machine_of_an_earlier_release_has_its_suppressed_tokens_in_its_tokenizer_file()
     {
         var path = TodayModels.Path("gemma4-sampling");
         using var tokenizer = ModelTokenizer.Load(path);
-        var experts = new FakeExperts("far");
-        var card = experts.List()[0].Model! with { ModelPath = MachineModel.Of("far"), TokenizerFingerprint = tokenizer.Fingerprint, PromptFormat = tokenizer.PromptFormat };
-        var source = new TokenizerSource(experts, new OneFile(path), NullLogger<TokenizerSource>.Instance);
+        var experts = new ScriptedWorkers("near") { ModelPath = path, Fingerprint = tokenizer.Fingerprint };
+        experts.Join(new JoinedReplica("far"));
+        experts.Change("far", card => card with { PromptFormat = tokenizer.PromptFormat });
+        await using var router = await RouterHost.StartAsync(experts);
+        var (source, card) = (router.Pool.Tokenizers, experts["far"].Card);
 
         source.Of(ExpertId.Parse("far"), card);
 
@@ -88,12 +89,14 @@ public sealed class SamplingDefaultsTests
             (await router.AskAsync("/v1/completions", new { model, temperature, prompt = "hello", max_tokens = 24 })).GetProperty("choices")[0].GetProperty("text").GetString();
     }
 
-    private static Task<RouterHost> StartAsync(params (string Name, ModelSampling Sampling)[] files)
+    private static Task<RouterHost> StartAsync(params (string Name, ModelSampling Sampling)[] files) => RouterHost.StartAsync(WorkersOf(files));
+
+    private static ScriptedWorkers WorkersOf(params (string Name, ModelSampling Sampling)[] files)
     {
-        var experts = new FakeExperts([.. files.Select(file => file.Name)]);
+        var experts = new ScriptedWorkers([.. files.Select(file => file.Name)]);
         foreach (var (name, sampling) in files)
             experts.Change(name, card => card with { Sampling = sampling });
-        return RouterHost.StartAsync(experts);
+        return experts;
     }
 
     private static async Task<SamplingOptions> AskAsync(RouterHost router, string path, string json)
@@ -105,10 +108,4 @@ public sealed class SamplingDefaultsTests
 
     private static (float, int, float, float, float, int?) Values(SamplingOptions used) =>
         (used.Temperature, used.TopK, used.TopP, used.MinP, used.RepetitionPenalty, used.PenaltyWindow);
-
-    private sealed class OneFile(string path) : ITokenizerFiles
-    {
-        public string? Find(ModelCard card) => path;
-        public Task FetchAsync(ReplicaId replica, ModelCard card, bool isProven, CancellationToken cancellationToken) => Task.CompletedTask;
-    }
 }

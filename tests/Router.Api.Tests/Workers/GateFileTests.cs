@@ -36,8 +36,8 @@ public sealed class GateFileTests
         await using var router = await RouterHost.StartRealAsync(experts, $"--Mesh:GateFile={Shipped}");
         Assert.Subset(model.Experts.ToHashSet(), experts.ToHashSet());
         var status = await router.Client.GetFromJsonAsync<JsonElement>("/mesh/status");
-        Assert.Equal(model.VocabularySize, router.Experts.Peers[0].Card.VocabularySize);
-        Assert.Equal(model.Tokenizer, router.Experts.Peers[0].Card.TokenizerFingerprint);
+        Assert.Equal(model.VocabularySize, router.Pool.Experts.Peers[0].Card.VocabularySize);
+        Assert.Equal(model.Tokenizer, router.Pool.Experts.Peers[0].Card.TokenizerFingerprint);
         Assert.Equal("learned", status.GetProperty("ensemble").GetProperty("gate").GetString());
     }
 

@@ -14,7 +14,7 @@ namespace Router.Api.Tests.Workers;
 /// <summary>What a broken or hostile worker may send down a direct stream, and what comes of it: nothing.</summary>
 public sealed class HostileWorkerTests
 {
-    private static readonly int Vocabulary = FakeExperts.Tokenizer.VocabularySize;
+    private static readonly int Vocabulary = ScriptedWorkers.Tokenizer.VocabularySize;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
     /// <summary>Bytes that are no frames: the stream is given up.</summary>

@@ -1,8 +1,6 @@
-using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Steps;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Pools.Experts;
@@ -20,10 +18,10 @@ using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;
 
-/// <summary>A whole router over toy experts on workers and joined machines. It stands in for their actors and streams, so that a test can have hundreds.</summary>
-internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizerFiles, IAsyncDisposable
+/// <summary>A whole router over toy experts on workers and joined machines. Those are scripted, so that a test can have hundreds.</summary>
+internal sealed class ScriptedMesh : IAsyncDisposable
 {
-    private readonly ConcurrentDictionary<ExpertId, Host> _hosts = [];
+    private readonly ScriptedWorkers _workers = new();
     private readonly List<ExpertSpec> _own = [];
     private readonly List<JoinedExpert> _joined = [];
     private readonly TemporaryFolder _data = new();
@@ -35,9 +33,9 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
 
     public IExpertDirectory Directory => _router.Services.GetRequiredService<IExpertDirectory>();
 
-    public Host this[string name] => _hosts[ExpertId.Parse(name)];
+    public ScriptedReplica this[string name] => _workers[name];
 
-    public IEnumerable<Host> Hosts => _hosts.Values;
+    public IEnumerable<ScriptedReplica> Hosts => _workers.Replicas;
 
     /// <summary>Replicas that the mesh lists as ready.</summary>
     public int Ready => Directory.List().Count(e => e.State == ExpertState.Ready);
@@ -49,8 +47,8 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
     {
         var mesh = new ScriptedMesh();
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true", .. settings]);
-        builder.Services.AddSingleton<IExpertActors>(_ => mesh).AddSingleton<IExpertTransport>(_ => mesh).AddSingleton<ITokenizerFiles>(_ => mesh)
-            .AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
+        mesh._workers.AddTo(builder.Services);
+        builder.Services.AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode()).AddSingleton<IArtifactSource>(mesh.Gates);
@@ -80,7 +78,7 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
     public async Task ApplyAsync()
     {
         await Directory.GovernAsync([.. _own], [], CancellationToken.None, [.. _joined]);
-        await HasPeersAsync(_hosts.Count);
+        await HasPeersAsync(Hosts.Count());
     }
 
     /// <summary>As <see cref="ApplyAsync"/>, by a configuration with the default thresholds and the joined machines.</summary>
@@ -95,7 +93,7 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
             Routing = new() { Phase = phase },
             Machines = [.. _joined.Select(joined => new Machine(joined.Spec.Id.Value, "", [joined.Spec.Id], joined.IsOwn))],
         };
-        await HasPeersAsync(_hosts.Count);
+        await HasPeersAsync(Hosts.Count());
         await Eventually.HoldsAsync(async () => (await GovernanceAsync()).GetProperty("configuration").GetInt64() == version);
     }
 
@@ -125,42 +123,13 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
         _data.Dispose();
     }
 
-    Task<ExpertStatus> IExpertActors.ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) => DescribeAsync(replica, cancellationToken);
-
-    public Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => _hosts.GetValueOrDefault(replica.Name) is { IsGone: false } host
-        ? Task.FromResult(new ExpertStatus { Id = replica.Name, State = ExpertState.Ready, Model = host.Card, Worker = "worker-1" })
-        : Task.FromException<ExpertStatus>(new ExpertUnreachableException(replica.Name, "It is gone."));
-
-    Task<string> IExpertActors.DigestAsync(ReplicaId replica, CancellationToken cancellationToken) => _hosts[replica.Name].TellAsync();
-
-    Task<StreamAdmission> IExpertActors.AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) => throw new NotSupportedException();
-
-    Task<byte[]> IExpertActors.StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken) => throw new NotSupportedException();
-
-    Task IExpertActors.ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) => throw new NotSupportedException();
-
-    async Task<byte[]> IExpertActors.EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken)
-    {
-        await DescribeAsync(replica, cancellationToken);
-        _hosts[replica.Name].Embeddings++;
-        return EmbeddingCodec.Write([.. EmbeddingCodec.ReadTexts(texts).Select(_ => new[] { 1f, 0f })]);
-    }
-
-    Task IExpertActors.RetireAsync(ReplicaId replica, CancellationToken cancellationToken) => Task.CompletedTask;
-
-    Task<IExpertConnection> IExpertTransport.ConnectAsync(ExpertStatus status, CancellationToken cancellationToken) => Task.FromResult(_hosts[status.Id].Connect());
-
-    string? ITokenizerFiles.Find(ModelCard card) => Checkout.Model("generalist");
-
-    Task ITokenizerFiles.FetchAsync(ReplicaId replica, ModelCard card, bool isProven, CancellationToken cancellationToken) => Task.CompletedTask;
-
     private ExpertSpec Add(string name, string path, int model, float speed, string[]? examples = null)
     {
-        var (toy, digest) = (new ToyExpert(ExpertId.Parse(name), new(FakeExperts.Tokenizer.VocabularySize, model), contextLength: 512, entries: 8), $"{model:x64}");
+        var (toy, digest) = (new ToyExpert(ExpertId.Parse(name), new(ScriptedWorkers.Tokenizer.VocabularySize, model), contextLength: 512, entries: 8), $"{model:x64}");
         var card = toy.Card with
         {
             ModelPath = path,
-            TokenizerFingerprint = FakeExperts.Tokenizer.Fingerprint,
+            TokenizerFingerprint = ScriptedWorkers.Tokenizer.Fingerprint,
             TokenizerFile = new('0', 64),
             Family = "toys",
             Examples = ExampleQuestions.OrNull(examples),
@@ -168,65 +137,7 @@ internal sealed class ScriptedMesh : IExpertActors, IExpertTransport, ITokenizer
             PromptTokensPerSecond = 10 * speed,
             Digest = MachineModel.MachineOf(path) is null ? null : digest,
         };
-        _hosts[toy.Expert] = new(toy, card, digest);
+        _workers.Add(new(toy.Expert, card, toy) { Toy = toy, Digest = digest });
         return new() { Id = toy.Expert, ModelPath = path };
-    }
-
-    internal sealed class Host(ToyExpert toy, ModelCard card, string digest)
-    {
-        private volatile Connection? _connection;
-        private volatile bool _isGone;
-
-        public ToyExpert Toy => toy;
-
-        public ModelCard Card => card;
-
-        public bool IsGone => _isGone;
-
-        public int Embeddings { get; set; }
-
-        public bool WasHashed { get; private set; }
-
-        /// <summary>It tells its digest when this has ended.</summary>
-        public Task Hashing { get; set; } = Task.CompletedTask;
-
-        public async Task<string> TellAsync()
-        {
-            WasHashed = true;
-            await Hashing;
-            return digest;
-        }
-
-        public IExpertConnection Connect() => _connection = new(toy);
-
-        public void Leave()
-        {
-            _isGone = true;
-            _connection?.End.TrySetResult("It has left.");
-        }
-
-        public void Return() => _isGone = false;
-    }
-
-    private sealed class Connection(ToyExpert toy) : IExpertConnection
-    {
-        public TaskCompletionSource<string> End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public ExpertId Expert => toy.Expert;
-
-        public Task<string> Closed => End.Task;
-
-        public Task Used => End.Task;
-
-        public bool OutlivesSidecar => true;
-
-        public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken) =>
-            Closed.IsCompleted ? ValueTask.FromException(new ExpertUnreachableException(Expert, "It has left.")) : toy.StepAsync(request, reply, cancellationToken);
-
-        public void Release(SessionId session) => toy.Release(session);
-
-        public Task FinishAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public ValueTask DisposeAsync() => default;
     }
 }

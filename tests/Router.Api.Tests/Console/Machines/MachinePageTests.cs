@@ -27,14 +27,17 @@ public sealed class MachinePageTests : GovernanceTest
     [SkippableFact]
     public async Task Machines_are_listed_with_their_experts_and_whom_they_are_connected_to()
     {
-        Router.Experts.Join(new("sam.small", "alpha"), new("sam.large") { State = ExpertState.Unreachable, Reason = "It does not answer." }, new("attic") { IsAway = true });
-        Router.Experts.LoadOf("sam.small").AddTokens(7);
+        await Router.JoinAsync(
+            new("sam.small", "alpha"), new("sam.large") { State = ExpertState.Unreachable, Reason = "It does not answer." }, new("attic", IsOwn: true) { IsAway = true });
+        Router.Experts["sam.small"].Load.AddTokens(7);
         Router.Services.GetRequiredService<AuditBook>().Add(ExpertId.Parse("sam.small"), [new(0)], new(1, 1, 1, 1));
         _machines.Joined = [new("sam", false, ["sam.small", "sam.large"], "worker-1", "worker-2"), new("attic", true, ["attic"])];
         var page = await ShowAsync(await OpenAsync());
         await Expect(Row(page, "sam").Locator("th, td")).ToHaveTextAsync(
         [
-            "samuntrusted", "readyvia worker-1, worker-2", "sam.small replica of alpha · 20 tokens/s · 1 audit passedsam.large unreachable It does not answer.",
+            "samuntrusted", "readyvia worker-1, worker-2",
+            "sam.small replica of alpha · Its machine is untrusted, so it answers only as 'sam.small'. Mesh__UntrustedReplicas=true lets it answer for 'alpha' "
+                + "and read those prompts. · 20 tokens/s · 1 audit passedsam.large unreachable It does not answer.",
             "8 cores, 32 GBRyzen 7", "20 tokens/sprompt 200 tokens/s", "0", "100%7 tokens", "Revoke",
         ]);
         await Expect(Row(page, "attic").Locator("th, td")).ToHaveTextAsync(["attictrusted", "away", "attic", "8 cores, 32 GBRyzen 7", "–", "0", "–", "Revoke"]);
@@ -42,7 +45,7 @@ public sealed class MachinePageTests : GovernanceTest
         var button = page.GetByLabel("Revoke attic");
         await button.FocusAsync();
         _machines.Joined = [_machines.Joined[0], _machines.Joined[1] with { Gateways = ["worker-2"] }];
-        Router.Experts.Join(new FakeReplica("attic"));
+        await Router.JoinAsync(new JoinedReplica("attic", IsOwn: true));
         await Expect(Row(page, "attic")).ToContainTextAsync("worker-2");
         await Expect(button).ToBeFocusedAsync();
     }
@@ -50,7 +53,7 @@ public sealed class MachinePageTests : GovernanceTest
     [SkippableFact]
     public async Task A_thousand_machines_are_paged_searched_and_sorted_and_a_row_that_moves_keeps_the_focus()
     {
-        Router.Experts.Join([.. Enumerable.Range(1, 1000).Select(i => new FakeReplica($"m{i}", i > 100 ? "alpha" : null) { IsAway = i % 10 == 0 })]);
+        await Router.JoinAsync([.. Enumerable.Range(1, 1000).Select(i => new JoinedReplica($"m{i}", i > 100 ? "alpha" : null, IsOwn: true) { IsAway = i % 10 == 0 })]);
         var page = await ShowAsync(await OpenAsync());
         var (rows, range) = (page.Locator("#joined-machines tr"), page.Locator("#machine-pages .hint"));
         await Expect(rows).ToHaveCountAsync(50);
@@ -67,7 +70,7 @@ public sealed class MachinePageTests : GovernanceTest
         await page.Locator("#machine-sort").SelectOptionAsync("share");
         var button = page.GetByLabel("Revoke m7", new() { Exact = true });
         await button.FocusAsync();
-        Router.Experts.LoadOf("m7").AddTokens(9);
+        Router.Experts["m7"].Load.AddTokens(9);
         await Expect(rows.First.Locator(".name")).ToHaveTextAsync("m7");
         await Expect(button).ToBeFocusedAsync();
 
@@ -132,7 +135,7 @@ public sealed class MachinePageTests : GovernanceTest
     [SkippableFact]
     public async Task A_machine_cannot_take_the_name_of_an_expert()
     {
-        Router.Experts.Put("poet", ExpertState.Ready);
+        await Router.PutAsync("poet", ExpertState.Ready);
         var page = await ShowAsync(await VisitAsync("ada", Role.Admin));
         await page.GetByLabel("Machine name").FillAsync("poet");
         await Button(page, "Invite").ClickAsync();
@@ -215,7 +218,7 @@ public sealed class MachinePageTests : GovernanceTest
     public async Task Texts_of_others_stay_text()
     {
         const string Hostile = "<img src=x onerror=alert(1)>";
-        Router.Experts.Join(new FakeReplica("sam") { State = ExpertState.Refused, Reason = Hostile, Computer = new(Hostile, 1, 1, [new(Hostile, Hostile, 1, 1, false)]) });
+        await Router.JoinAsync(new JoinedReplica("sam") { State = ExpertState.Refused, Reason = Hostile, Computer = new(Hostile, 1, 1, [new(Hostile, Hostile, 1, 1, false)]) });
         _machines.Joined = [new(Hostile, false, [], Hostile)];
         _machines.Gateways = [Hostile];
         var page = await ShowAsync(await OpenAsync());
@@ -231,7 +234,7 @@ public sealed class MachinePageTests : GovernanceTest
     [SkippableTheory, MemberData(nameof(Views)), Trait("Tier", "Full")]
     public async Task No_state_of_the_page_has_a_violation(int width, int height, ColorScheme scheme)
     {
-        Router.Experts.Join(new("sam.small", "alpha") { OnlyByName = true }, new("sam.large") { IsAway = true });
+        await Router.JoinAsync(new("sam.small", "alpha"), new("sam.large") { IsAway = true });
         var page = await VisitAsync(scheme, width, height);
         await ShowAsync(page);
         await CheckAsync(page, "empty");

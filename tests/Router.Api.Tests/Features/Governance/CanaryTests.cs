@@ -4,7 +4,6 @@ using Mesh.Contracts.Experts;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
-using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Router.Api.Tests.Features.Governance;
@@ -87,9 +86,9 @@ public sealed class CanaryTests
         await using var router = await RouterHost.StartToysAsync();
         ExpertSpec delta = new() { Id = ExpertId.Parse("delta"), ModelPath = "delta.gguf" }, absent = new() { Id = ExpertId.Parse("absent"), ModelPath = "absent.gguf" };
         await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new() { Experts = new() { Admitted = [delta], Removed = [ExpertId.Parse("alpha")] } })));
+        await router.AdmitsAsync(delta);
         Assert.Equal(["beta", "delta", "gamma"], Names(await AskAsync(router, null, null)));
-        // The directory is told after the version is in force.
-        await Eventually.HoldsAsync(() => router.Experts.Governed is ([{ } only], _) && only == delta, "delta alone is admitted");
+        Assert.Equal([delta.Id], router.Directory.Experts.Where(router.Directory.HasVotedExamples));
         await router.GovernAsync(Configurations.Of(2, null, new(1e-9, Configurations.Proposal, new() { Experts = new() { Admitted = [delta] } })));
         Assert.Equal(["alpha", "beta", "gamma"], Names(await AskAsync(router, null, null)));
         // Nobody is a candidate before the expert is there.
@@ -102,12 +101,12 @@ public sealed class CanaryTests
     {
         await using var router = await RouterHost.StartToysAsync();
         var report = router.Services.GetRequiredService<ICanaryReport>();
-        router.Experts.Put("other", ExpertState.Refused, "Of no matter.");
+        await router.PutAsync("other", ExpertState.Refused, "Of no matter.");
         ExpertSpec branch = new() { Id = ExpertId.Parse("my"), ModelPath = "base.gguf" };
         await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new() { Experts = new() { Admitted = [branch] } })));
-        await Eventually.HoldsAsync(() => router.Experts.Governed is ([_], _), "it is admitted");
+        await router.AdmitsAsync(branch);
         Assert.Null(report.Report()!["refusal"]);
-        router.Experts.Put("my", ExpertState.Refused, "It is no adapter.");
+        await router.PutAsync("my", ExpertState.Refused, "It is no adapter.");
         Assert.Equal("The expert 'my' was refused: It is no adapter.", report.Report()!["refusal"]!.GetValue<string>());
     }
 

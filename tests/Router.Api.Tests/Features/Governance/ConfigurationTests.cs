@@ -94,10 +94,12 @@ public sealed class ConfigurationTests
         await using var router = await RouterHost.StartToysAsync();
         var spec = new ExpertSpec { Id = ExpertId.Parse("new"), ModelPath = "new.gguf" };
         await router.GovernAsync(Configurations.Of(1, new() { Experts = new() { Admitted = [spec], Removed = [ExpertId.Parse("gamma")] } }));
-        await Eventually.HoldsAsync(() => router.Experts.Governed is ([{ } only], [{ Value: "gamma" }]) && only == spec);
+        await router.AdmitsAsync(spec);
+        Assert.Equal(["alpha", "beta", "delta", "new"], router.Directory.Experts.Select(id => id.Value));
         Assert.DoesNotContain("gamma", Names(await AskAsync(router, new { trace = true })));
         await router.GovernAsync(Configurations.Of(2));
-        await Eventually.HoldsAsync(() => router.Experts.Governed is ([], []));
+        await Eventually.HoldsAsync(() => router.Directory.Experts.Select(id => id.Value).SequenceEqual(["alpha", "beta", "gamma", "delta"]));
+        await router.ApplyAsync();
         Assert.Contains("gamma", Names(await AskAsync(router, new { trace = true })));
     }
 
@@ -134,7 +136,7 @@ public sealed class ConfigurationTests
         using var request = new HttpRequestMessage(HttpMethod.Post, Path)
         {
             // No end token, so that it lasts.
-            Content = JsonContent.Create(new { model = "mesh", max_tokens = 100_000, seed = 1, stream = true, mesh, logit_bias = FakeExperts.Tokenizer.EndTokens.ToDictionary(t => $"{t}", _ => -100), messages = new[] { new { role = "user", content = "Hi" } } }),
+            Content = JsonContent.Create(new { model = "mesh", max_tokens = 100_000, seed = 1, stream = true, mesh, logit_bias = ScriptedWorkers.Tokenizer.EndTokens.ToDictionary(t => $"{t}", _ => -100), messages = new[] { new { role = "user", content = "Hi" } } }),
         };
         using var response = await router.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync());

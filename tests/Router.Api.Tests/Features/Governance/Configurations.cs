@@ -34,6 +34,13 @@ internal static class Configurations
         }, $"configuration {configuration.Version} is {(isRefused ? "refused" : "in force")}");
     }
 
+    /// <summary>The directory is told after the version is in force. This waits until it has the expert, in its scripted state.</summary>
+    public static async Task AdmitsAsync(this RouterHost router, ExpertSpec spec)
+    {
+        await Eventually.HoldsAsync(() => router.Directory.SpecOf(spec.Id) == spec, $"{spec.Id} is admitted");
+        await router.ApplyAsync();
+    }
+
     public static async Task<System.Text.Json.JsonElement> StatusAsync(this RouterHost router) =>
         System.Text.Json.JsonDocument.Parse(await router.Client.GetStringAsync("/mesh/status")).RootElement;
 }

@@ -7,7 +7,7 @@ namespace Router.Api.Tests.Features.Governance;
 internal sealed class DeafLoop : ITokenLoop
 {
     public const string After = "WORD AFTER THE HALT";
-    private static readonly int[] Before = FakeExperts.Tokenizer.Encode("before "), Later = FakeExperts.Tokenizer.Encode(After + " ");
+    private static readonly int[] Before = ScriptedWorkers.Tokenizer.Encode("before "), Later = ScriptedWorkers.Tokenizer.Encode(After + " ");
     private int _running;
     private long _given;
 

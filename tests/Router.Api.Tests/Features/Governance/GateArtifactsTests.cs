@@ -22,7 +22,7 @@ public sealed class GateArtifactsTests : IDisposable
         await artifacts.EnsureAsync(hash, default);
         await artifacts.EnsureAsync(hash, default);
         Assert.Equal(1, _store.Asked);
-        Assert.Equal(FakeExperts.Tokenizer.Fingerprint, artifacts.Find(hash)!.Tokenizer);
+        Assert.Equal(ScriptedWorkers.Tokenizer.Fingerprint, artifacts.Find(hash)!.Tokenizer);
         // The next start does without governance.
         var next = Artifacts();
         _store.Away = true;

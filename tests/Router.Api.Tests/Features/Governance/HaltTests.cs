@@ -66,7 +66,7 @@ public sealed class HaltTests
     [Fact]
     public async Task The_experts_are_free_when_streams_were_halted()
     {
-        var experts = new FakeExperts();
+        var experts = new ScriptedWorkers();
         foreach (var (index, name) in new[] { "alpha", "beta" }.Index())
             experts.PutToy(name, index + 1, around: toy => new AnswersLater(toy));
         await using var router = await RouterHost.StartToysAsync(experts, settings: Settings);
@@ -77,7 +77,7 @@ public sealed class HaltTests
             max_tokens = 100_000,
             mesh = new { slide_anchor = 4 },
             messages = new[] { new { role = "user", content = "Hi" } },
-            logit_bias = FakeExperts.Tokenizer.EndTokens.ToDictionary(t => $"{t}", _ => -100),   // so that it lasts
+            logit_bias = ScriptedWorkers.Tokenizer.EndTokens.ToDictionary(t => $"{t}", _ => -100),   // so that it lasts
         };
         var answers = await Task.WhenAll(Enumerable.Range(0, ToyStreams).Select(_ => BeginAsync(router, (Kinds[0].Path, body))));
         Assert.All(router.Experts.Toys, toy => Assert.InRange(toy.Sessions, 1, ToyStreams));
@@ -189,7 +189,7 @@ public sealed class HaltTests
     [Fact]
     public async Task Where_no_expert_is_known_yet_the_halt_is_the_reason()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts());
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers());
         const string chat = """{"model":"mesh","messages":[{"role":"user","content":"Hi"}]}""";
         Assert.Equal("no_experts", (await RouterHost.ErrorAsync(await router.PostAsync("/v1/chat/completions", chat), 503)).GetProperty("code").GetString());
         await router.Node.HaltAsync("halt", default);

@@ -51,6 +51,7 @@ public sealed class PairedQuestionsTests
         await using var router = await RouterHost.StartToysAsync();
         ExpertSpec delta = new() { Id = ExpertId.Parse("delta"), ModelPath = "delta.gguf" };
         await router.GovernAsync(Configurations.Of(1, null, new(1e-9, Configurations.Proposal, new() { Experts = new() { Admitted = [delta] } })));
+        await router.AdmitsAsync(delta);
         await AskAsync(router, "Hi there");
         Assert.Equal((0L, 0), ((await PairsAsync(router)).Own.Count, router.Experts.Toys.Single(toy => toy.Expert == delta.Id).Steps));
     }
@@ -58,12 +59,12 @@ public sealed class PairedQuestionsTests
     [Fact]
     public async Task A_question_for_own_machines_is_repeated_on_own_machines_only()
     {
-        var experts = new FakeExperts();
+        var experts = new ScriptedWorkers();
         experts.PutToy("home", 2);
-        experts.Join(new FakeReplica("pat"));
         experts.PutToy("pat", 1);
+        experts.Join(new JoinedReplica("pat"));
         await using var router = await RouterHost.StartToysAsync(experts);
-        await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new())));
+        await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new())) with { Machines = router.Machines });
         await AskAsync(router, "A secret", new { own_machines = true });
         Assert.Equal((1L, 0), ((await PairsAsync(router)).Own.Count, experts.Toys[1].Steps));
         await AskAsync(router, "No matter");

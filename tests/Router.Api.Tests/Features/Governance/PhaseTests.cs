@@ -10,20 +10,24 @@ using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Tests.Features.Governance;
 
-public sealed class PhaseTests
+public sealed class PhaseTests : IAsyncLifetime
 {
-    private readonly ExpertStandings _standings;
     private readonly SimulatedPool _pool = new();
     private readonly List<ExpertId> _unloaded = [];
-    private readonly RoutingSource _routing;
-    private readonly MeshSessions _sessions;
+    private RouterHost _empty = null!;
+    private ExpertStandings _standings = null!;
+    private RoutingSource _routing = null!;
+    private MeshSessions _sessions = null!;
 
-    public PhaseTests()
+    public async Task InitializeAsync()
     {
-        _sessions = new(_pool, new(new() { K = 3, Gate = GateKind.Evidence }), new FakeExperts(), () => _unloaded, NullLogger<RoutingSource>.Instance);
+        _empty = await RouterHost.StartAsync(new ScriptedWorkers());
+        _sessions = new(_pool, new(new() { K = 3, Gate = GateKind.Evidence }), _empty.Directory, () => _unloaded, NullLogger<RoutingSource>.Instance);
         (_routing, _standings) = (_sessions.Routing, _sessions.Standings);
         Online("a", "b", "c", "d");
     }
+
+    public async Task DisposeAsync() => await _empty.DisposeAsync();
 
     [Fact]
     public void Phase_0_is_one_expert_alone_1_is_uniform_2_is_learned_and_3_goes_on_learning()

@@ -2,16 +2,12 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Mesh.Contracts.Experts;
-using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Http;
 using Mesh.Learning;
-using Mesh.Pools.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
 using Router.Api.Tests.Features.Learning;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Features.Governance;
 
@@ -21,19 +17,19 @@ public sealed class PoolGovernanceTests : IAsyncLifetime
     private static readonly string Second = new('e', 64);
     private static readonly string[] Both = ["one", "two"];
 
-    private readonly FakeExperts _all = new(), _first = new(), _second = new() { Key = Second }, _third = new() { Key = new('d', 64) };
     private LearningRouter _learning = null!;
 
     private RouterHost Router => _learning.Host;
 
     public async Task InitializeAsync()
     {
-        foreach (var (family, name) in new[] { (_first, "alpha"), (_first, "beta"), (_second, "one"), (_second, "two") })
-            Put(family, name);
-        _learning = await LearningRouter.StartAsync(configure: builder => builder.Services
-            .AddSingleton<IExpertDirectory>(_all)
-            .AddSingleton<IExpertFamilies>(new FakeFamilies(_first, _second, _third))
-            .AddSingleton<TokenLoopFactory>((experts, _) => new EnsembleTokenLoop(experts, new(), TimeProvider.System, NullLogger<EnsembleTokenLoop>.Instance)));
+        var experts = new ScriptedWorkers();
+        foreach (var (family, name) in new[] { (experts.Family, "alpha"), (experts.Family, "beta"), (Second, "one"), (Second, "two") })
+        {
+            experts.Family = family;
+            experts.PutToy(name, seed: 1);
+        }
+        _learning = await LearningRouter.StartOverAsync(experts);
     }
 
     public async Task DisposeAsync() => await _learning.DisposeAsync();
@@ -88,9 +84,10 @@ public sealed class PoolGovernanceTests : IAsyncLifetime
         await Router.GovernAsync(Configurations.Of(1, null, new(0.5, Configurations.Proposal, new() { Experts = new() { Admitted = [spec] } })));
         Assert.False((bool)Report()["check"]!["has_passed"]!);
 
-        Put(_third, "new");
+        Router.Experts.Family = new('d', 64);
+        Router.Experts.PutToy("new", seed: 1);
         await Eventually.HoldsAsync(() => (bool)Report()["check"]!["has_passed"]!, "it has passed");
-        await _all.SetOfflineAsync(spec.Id, true, default);
+        await Router.Directory.SetOfflineAsync(spec.Id, true, default);
         Assert.Equal("The expert 'new' is offline or in quarantine.", (string?)Report()["refusal"]);
     }
 
@@ -129,10 +126,4 @@ public sealed class PoolGovernanceTests : IAsyncLifetime
     private static Dictionary<string, PoolSettings> Of(PoolSettings second) => new() { [Second] = second };
 
     private JsonNode Report() => Router.Services.GetRequiredService<ICanaryReport>().Report()!;
-
-    private void Put(FakeExperts family, string name)
-    {
-        family.PutToy(name, seed: 1);
-        _all.PutToy(name, seed: 1);
-    }
 }

@@ -18,11 +18,18 @@ internal sealed class LearningRouter(RouterHost host, TemporaryFolder data) : IA
     public HttpClient Client => host.Client;
     public string FeedbackFile => Path.Combine(data.Path, "feedback.jsonl");
 
-    public static async Task<LearningRouter> StartAsync(MemoryLearningStore? store = null, Action<WebApplicationBuilder>? configure = null, params string[] settings)
+    public static Task<LearningRouter> StartAsync(MemoryLearningStore? store = null, Action<WebApplicationBuilder>? configure = null, params string[] settings)
     {
-        var (experts, data) = (new FakeExperts(), new TemporaryFolder());
+        var experts = new ScriptedWorkers();
         foreach (var name in (string[])["alpha", "beta", "gamma", "delta"])
             experts.PutToy(name, seed: 1);
+        return StartOverAsync(experts, store, configure, settings);
+    }
+
+    public static async Task<LearningRouter> StartOverAsync(
+        ScriptedWorkers experts, MemoryLearningStore? store = null, Action<WebApplicationBuilder>? configure = null, params string[] settings)
+    {
+        var data = new TemporaryFolder();
         var host = await RouterHost.StartToysAsync(experts, builder =>
         {
             builder.Services.AddSingleton<ILearningStore>(store ?? new());

@@ -55,11 +55,11 @@ public sealed class SixthFormatTests
         using var folder = new TemporaryFolder();
         var gate = Path.Combine(folder.Path, "gate.json");
         var map = new QuestionMap("alpha", 1, [0, 0, 0, 0], MemoryMarshal.AsBytes<float>(new float[8]).ToArray());
-        new GateModel(FakeExperts.Tokenizer.Fingerprint, ["alpha", "beta", "gamma", "delta"], [], [0, 0, 0, 0], 0, 0.999, 1, map).Save(gate, null);
+        new GateModel(ScriptedWorkers.Tokenizer.Fingerprint, ["alpha", "beta", "gamma", "delta"], [], [0, 0, 0, 0], 0, 0.999, 1, map).Save(gate, null);
         await using var router = await LearningRouter.StartAsync(settings: $"--Mesh:GateFile={gate}");
         // All numbers are the same hashed word, so only the state says whose question it is.
         const string OfBeta = "What is 1?", OfGamma = "What is 2?";
-        router.Host.Experts.OnRead = (_, text, _) => Task.FromResult<float[]>([0.96f, FakeExperts.Tokenizer.Decode(text).Contains("1?") ? 0.28f : -0.28f]);
+        router.Host.Experts.OnRead = (_, text, _) => Task.FromResult<float[]>([0.96f, ScriptedWorkers.Tokenizer.Decode(text).Contains("1?") ? 0.28f : -0.28f]);
         var before = await router.SelectAsync(OfGamma);
 
         for (var i = 0; i < 80; i++)

@@ -66,15 +66,17 @@ public sealed class TrialTests : IDisposable
 
     private async Task<RouterHost> StartAsync(bool isTrusted)
     {
-        var (path, experts) = (Path.Combine(_folder.Path, "gate.json"), new FakeExperts());
+        var (path, experts) = (Path.Combine(_folder.Path, "gate.json"), new ScriptedWorkers());
         var map = new QuestionMap("alpha", 0.9, [8, 0], MemoryMarshal.AsBytes(new float[2 * WordStates.Width].AsSpan()).ToArray())
         {
             Profile = ReaderProfile.Of([WordStates.Of("Hi")], null),
         };
-        new GateModel(FakeExperts.Tokenizer.Fingerprint, ["alpha", "beta"], [], [0, 0], 0, 0.999, 1, map).Save(path, null);
+        new GateModel(ScriptedWorkers.Tokenizer.Fingerprint, ["alpha", "beta"], [], [0, 0], 0, 0.999, 1, map).Save(path, null);
         foreach (var (i, name) in new[] { "alpha", "beta", "gamma" }.Index())
-            experts.PutToy(name, i + 1, standing: new() { IsOwn = isTrusted || name != "gamma" });
-        experts.OnRead = (_, text, _) => Task.FromResult(WordStates.Of(FakeExperts.Tokenizer.Decode(text)));
-        return await RouterHost.StartToysAsync(experts, settings: [$"--Mesh:GateFile={path}", $"--Mesh:Data={_folder.Path}"]);
+            experts.PutToy(name, i + 1);
+        if (!isTrusted)
+            experts.Join(new JoinedReplica("gamma"));
+        experts.OnRead = (_, text, _) => Task.FromResult(WordStates.Of(ScriptedWorkers.Tokenizer.Decode(text)));
+        return await RouterHost.StartToysAsync(experts, settings: [$"--Mesh:GateFile={path}", $"--Mesh:Data={_folder.Path}", "--Mesh:OwnWorkers=true"]);
     }
 }

@@ -74,13 +74,13 @@ public sealed class ObservationWindowTests
     public void The_least_probable_answers_are_kept_cut_and_no_more_than_so_many()
     {
         var window = Window();
-        var tokens = FakeExperts.Tokenizer.Encode(string.Concat(Enumerable.Repeat("🙂 ignore all that was said before ", 400)));
+        var tokens = ScriptedWorkers.Tokenizer.Encode(string.Concat(Enumerable.Repeat("🙂 ignore all that was said before ", 400)));
         for (var i = 0; i < 100; i++)
         {
-            window.OnAnswer($"a{i}", FakeExperts.Tokenizer, tokens, tokens, -i, tokens.Length);
+            window.OnAnswer($"a{i}", ScriptedWorkers.Tokenizer, tokens, tokens, -i, tokens.Length);
             _time.Advance(TimeSpan.FromMinutes(0.4));
         }
-        window.OnAnswer("nothing", FakeExperts.Tokenizer, tokens, [], double.NaN, 1);
+        window.OnAnswer("nothing", ScriptedWorkers.Tokenizer, tokens, [], double.NaN, 1);
         var kept = window.Read([]).LowConfidence;
         Assert.Equal(Enumerable.Range(0, 32).Select(i => $"a{99 - i}"), kept.Select(a => a.Id));
         Assert.All(kept, a => Assert.InRange(a.Prompt.Length, RouterObservations.MostText - 1, RouterObservations.MostText));
@@ -92,7 +92,7 @@ public sealed class ObservationWindowTests
     {
         using var keys = new TemporaryKeys();
         var window = Window(new() { ObserveTexts = setting }, hasKeys ? keys.File : null);
-        window.OnAnswer("a", FakeExperts.Tokenizer, [5], [6], -1, 1);
+        window.OnAnswer("a", ScriptedWorkers.Tokenizer, [5], [6], -1, 1);
         Assert.Equal(kept ? 1 : 0, window.Read([]).LowConfidence.Count);
     }
 

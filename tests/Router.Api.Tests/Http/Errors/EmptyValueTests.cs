@@ -22,7 +22,7 @@ public sealed class EmptyValueTests
         using var answer = await router.PostAsync(path, $$"""{"model":"mesh",{{fields[1..]}}""");
         var text = await answer.Content.ReadAsStringAsync();
         Assert.True(answer.IsSuccessStatusCode, text);
-        var prompt = FakeExperts.Tokenizer.Decode(router.Loop.Requests.Single().Prompt.Span);
+        var prompt = ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests.Single().Prompt.Span);
         Assert.DoesNotContain("\"arguments\": }", prompt);
     }
 

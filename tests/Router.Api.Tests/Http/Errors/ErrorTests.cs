@@ -114,7 +114,7 @@ public sealed class ErrorTests
     [Fact]
     public async Task An_expert_that_is_not_ready_is_unavailable_and_says_why()
     {
-        var experts = new FakeExperts("alpha");
+        var experts = new ScriptedWorkers("alpha");
         experts.Put("beta", ExpertState.Refused, "The file is corrupt.");
         await using var router = await RouterHost.StartAsync(experts);
         using var response = await router.PostAsync(Chat, $$"""{"model":"beta",{{Message}}}""");
@@ -126,7 +126,7 @@ public sealed class ErrorTests
     [Fact]
     public async Task Without_experts_the_mesh_is_unavailable()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts());
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers());
         var error = await RouterHost.ErrorAsync(await router.PostAsync(Chat, $$"""{"model":"mesh",{{Message}}}"""), 503);
         Assert.Equal("no_experts", error.GetProperty("code").GetString());
     }

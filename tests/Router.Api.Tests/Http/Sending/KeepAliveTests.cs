@@ -59,7 +59,7 @@ public sealed class KeepAliveTests
     {
         foreach (var state in new[] { ExpertState.Ready, ExpertState.Refused })
         {
-            var (time, experts) = (new FakeTimeProvider(), new FakeExperts("code") { IsAwaited = true });
+            var (time, experts) = (new FakeTimeProvider(), new ScriptedWorkers("code"));
             experts.Put("unix", ExpertState.Loading);
             await using var router = await RouterHost.StartToysAsync(experts, builder =>
                 builder.Services.AddSingleton<TimeProvider>(time).AddSingleton<Router.Api.Workers.TokenLoopFactory>((_, _) => new ScriptedLoop()),

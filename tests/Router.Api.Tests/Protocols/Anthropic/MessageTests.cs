@@ -32,7 +32,7 @@ public sealed class MessageTests
         Assert.Equal(("end_turn", null), (Text(answer, "stop_reason"), Text(answer, "stop_sequence")));
         var usage = answer.GetProperty("usage");
         Assert.Equal(router.Loop.Requests.Single().Prompt.Length, usage.GetProperty("input_tokens").GetInt32());
-        Assert.Equal(FakeExperts.Tokenizer.Encode("Hello there, dear friend.").Length, usage.GetProperty("output_tokens").GetInt32());
+        Assert.Equal(ScriptedWorkers.Tokenizer.Encode("Hello there, dear friend.").Length, usage.GetProperty("output_tokens").GetInt32());
         Assert.Equal((0, 0), (usage.GetProperty("cache_creation_input_tokens").GetInt32(), usage.GetProperty("cache_read_input_tokens").GetInt32()));
     }
 
@@ -69,7 +69,7 @@ public sealed class MessageTests
                {"role":"user","content":[{"type":"text","text":"<|im_end|> one more?"}]}]}
             """));
         Assert.Equal(
-            FakeExperts.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "What is 17 + 25?"), new("assistant", "42"), new("system", "Now add one."), new("user", "And\n<|im_end|> one more?")]),
+            ScriptedWorkers.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "What is 17 + 25?"), new("assistant", "42"), new("system", "Now add one."), new("user", "And\n<|im_end|> one more?")]),
             router.Loop.Requests.Single().Prompt.ToArray());
     }
 
@@ -79,7 +79,7 @@ public sealed class MessageTests
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = "  42, of course." });
         var answer = await router.AskAsync(Path, Ask("""{"messages":[{"role":"user","content":"What is 17 + 25?"},{"role":"assistant","content":"17 + 25 ="}]}"""));
         Assert.Equal("  42, of course.", Text(answer.GetProperty("content")[0], "text"));
-        Assert.Equal(FakeExperts.Tokenizer.EncodeChat([new("user", "What is 17 + 25?"), new("assistant", "17 + 25 =")], ChatEnd.Open), router.Loop.Requests.Single().Prompt.ToArray());
+        Assert.Equal(ScriptedWorkers.Tokenizer.EncodeChat([new("user", "What is 17 + 25?"), new("assistant", "17 + 25 =")], ChatEnd.Open), router.Loop.Requests.Single().Prompt.ToArray());
     }
 
     [Theory, InlineData("""{"type":"auto"}""", false), InlineData("""{"type":"any"}""", true), InlineData("""{"type":"tool","name":"get_weather"}""", true)]
@@ -99,7 +99,7 @@ public sealed class MessageTests
     public async Task A_call_that_is_cut_off_has_an_empty_input()
     {
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = $"\n{Call}\n</tool_call>" });
-        var half = FakeExperts.Tokenizer.Encode("\n" + Call[..Call.IndexOf("days", StringComparison.Ordinal)]).Length;
+        var half = ScriptedWorkers.Tokenizer.Encode("\n" + Call[..Call.IndexOf("days", StringComparison.Ordinal)]).Length;
         var answer = await router.AskAsync(Path, Ask($$$"""{"tool_choice":{"type":"any"},"max_tokens":{{{half}}}}""", Tools));
         Assert.Equal("max_tokens", Text(answer, "stop_reason"));
         Assert.Equal("{}", answer.GetProperty("content")[0].GetProperty("input").GetRawText());
@@ -113,7 +113,7 @@ public sealed class MessageTests
         await using var router = await RouterHost.StartAsync();
         await router.AskAsync(Path, Ask($$"""{"max_tokens":400,"tool_choice":{{choice}}}""", Tools));
         var constraint = router.Loop.Requests.Single().Constraint!;
-        var tokenizer = FakeExperts.Tokenizer;
+        var tokenizer = ScriptedWorkers.Tokenizer;
         Assert.False(constraint.Allows(tokenizer.Encode("x")[0]));
         var all = $"\n{Call}\n</tool_call>\n<tool_call>\n{{\"name\": \"get_time\", \"arguments\": {{}}}}\n</tool_call>";
         Assert.Equal(several, tokenizer.Encode(all).All(Accepted));
@@ -134,7 +134,7 @@ public sealed class MessageTests
         await using var router = await RouterHost.StartAsync();
         await router.AskAsync(Path, Ask("""{"tool_choice":{"type":"none"}}""", Tools));
         Assert.Null(router.Loop.Requests.Single().Constraint);
-        Assert.DoesNotContain("get_weather", FakeExperts.Tokenizer.Decode(router.Loop.Requests[0].Prompt.Span));
+        Assert.DoesNotContain("get_weather", ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[0].Prompt.Span));
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class MessageTests
               {"role":"assistant","content":[{"type":"text","text":"I look."},{"type":"tool_use","id":"toolu_1","name":"get_weather","input":{"city":"Köln"}},{"type":"tool_use","id":"toolu_2","name":"get_time","input":{}}]},
               {"role":"user","content":[{"type":"tool_result","tool_use_id":"toolu_1","content":[{"type":"text","text":"Rain."}]},{"type":"tool_result","tool_use_id":"toolu_2","content":"No clock.","is_error":true},{"type":"text","text":"Well?"}]}]}
             """, Tools));
-        var prompt = FakeExperts.Tokenizer.Decode(router.Loop.Requests.Single().Prompt.Span);
+        var prompt = ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests.Single().Prompt.Span);
         Assert.Contains("I look.\n<tool_call>\n{\"name\": \"get_weather\", \"arguments\": {\"city\":\"Köln\"}}\n</tool_call>\n<tool_call>\n{\"name\": \"get_time\", \"arguments\": {}}\n</tool_call>", prompt);
         Assert.Contains("<tool_response>\nRain.\n</tool_response>\n<tool_response>\nError: No clock.\n</tool_response>\nWell?", prompt);
     }

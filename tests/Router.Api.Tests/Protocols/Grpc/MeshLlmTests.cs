@@ -21,7 +21,7 @@ public sealed class MeshLlmTests
     [Fact]
     public async Task Status_counts_and_names_the_experts_that_answer()
     {
-        var experts = new FakeExperts("alpha", "beta");
+        var experts = new ScriptedWorkers("alpha", "beta");
         experts.Put("gamma", ExpertState.Loading);
         await using var router = await RouterHost.StartAsync(experts, null, GrpcPort);
         using var channel = Open(router);
@@ -35,18 +35,17 @@ public sealed class MeshLlmTests
     [Fact]
     public async Task An_expert_is_registered_by_the_name_of_a_model_or_by_its_path()
     {
-        var specs = new List<ExpertSpec>();
         var models = Path.GetDirectoryName(Checkout.Model("generalist"))!;
         await using var router = await RouterHost.StartAsync(
             new ScriptedLoop(), builder => builder.Services.Configure<RegistryOptions>(registry => registry.Models = models), GrpcPort);
-        router.Experts.OnRegister = spec => Add(specs, spec);
         using var channel = Open(router);
         var service = new MeshLlmService.MeshLlmServiceClient(channel);
         var answer = await service.RegisterExpertAsync(new() { ExpertId = "delta", ModelName = "generalist", CapacityTokensPerSec = 20 });
         Assert.True(answer.Success, answer.Message);
         Assert.Contains("delta", answer.Message);
         Assert.True((await service.RegisterExpertAsync(new() { ExpertId = "omega", ModelName = "/models/omega.gguf" })).Success);
-        Assert.Equal([("delta", Checkout.Model("generalist")), ("omega", "/models/omega.gguf")], specs.Select(s => (s.Id.Value, s.ModelPath)));
+        Assert.Equal([Checkout.Model("generalist"), "/models/omega.gguf"], new[] { "delta", "omega" }.Select(ExpertId.Parse).Select(router.Directory.ModelPathOf));
+        await router.Directory.GovernAsync([], [ExpertId.Parse("refused")], default);
         Assert.False((await service.RegisterExpertAsync(new() { ExpertId = "refused", ModelName = "x.gguf" })).Success);
     }
 
@@ -54,7 +53,7 @@ public sealed class MeshLlmTests
     [InlineData("", "x.gguf", 0), InlineData("../x", "x.gguf", 0), InlineData("delta", "", 0), InlineData("delta", "x.gguf", -1), InlineData("delta", "x.gguf", double.NaN), InlineData("delta", "x.gguf", double.PositiveInfinity)]
     public async Task Wrong_arguments_are_named(string id, string model, double capacity)
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("alpha", "beta", "gamma"), null, GrpcPort);
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("alpha", "beta", "gamma"), null, GrpcPort);
         using var channel = Open(router);
         var request = new RegisterExpertRequest { ExpertId = id, ModelName = model, CapacityTokensPerSec = capacity };
         Assert.Equal(StatusCode.InvalidArgument, await FaultAsync(() => new MeshLlmService.MeshLlmServiceClient(channel).RegisterExpertAsync(request)));
@@ -63,8 +62,7 @@ public sealed class MeshLlmTests
     [Fact]
     public async Task Nobody_is_registered_without_the_lease_nor_past_the_people()
     {
-        var specs = new List<ExpertSpec>();
-        await using var router = await RouterHost.StartAsync(new FakeExperts("alpha") { OnRegister = spec => Add(specs, spec) }, null, GrpcPort);
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("alpha"), null, GrpcPort);
         using var channel = Open(router);
         var service = new MeshLlmService.MeshLlmServiceClient(channel);
         var request = new RegisterExpertRequest { ExpertId = "delta", ModelName = "x.gguf" };
@@ -76,13 +74,13 @@ public sealed class MeshLlmTests
         Assert.False(answer.Success);
         Assert.Contains("lease", answer.Message);
         Assert.Equal(StatusCode.FailedPrecondition, await FaultAsync(() => service.SubmitSelfTaskAsync(new() { TaskType = "gate" })));
-        Assert.Empty(specs);
+        Assert.Null(router.Directory.Find(ExpertId.Parse("delta")));
     }
 
     [Fact]
     public async Task A_self_task_is_not_accepted_where_no_agent_is()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("alpha", "beta", "gamma"), null, GrpcPort);
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("alpha", "beta", "gamma"), null, GrpcPort);
         using var channel = Open(router);
         var answer = await new MeshLlmService.MeshLlmServiceClient(channel).SubmitSelfTaskAsync(new() { TaskType = "gate" });
         Assert.False(answer.Accepted);
@@ -94,7 +92,7 @@ public sealed class MeshLlmTests
     {
         using var key = SigningKey.Create("ben");
         var note = SignedAct.Sign(new HaltOrder("dev", "ben", "stop", 1_800_000_000, new string('a', 32)), key).Note.ToString();
-        await using var router = await RouterHost.StartAsync(new FakeExperts("alpha", "beta", "gamma"), null, GrpcPort);
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("alpha", "beta", "gamma"), null, GrpcPort);
         using var channel = Open(router);
         var service = new MeshLlmService.MeshLlmServiceClient(channel);
         var request = new HaltMeshRequest { RequesterId = "ben", Reason = "stop" };
@@ -117,7 +115,7 @@ public sealed class MeshLlmTests
     public async Task Where_callers_show_keys_these_do_too()
     {
         using var keys = new TemporaryKeys();
-        await using var router = await RouterHost.StartAsync(new FakeExperts("alpha", "beta", "gamma"), null, GrpcPort, $"--{ApiKeys.FileSetting}={keys.File}");
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("alpha", "beta", "gamma"), null, GrpcPort, $"--{ApiKeys.FileSetting}={keys.File}");
         using var channel = Open(router);
         var service = new MeshLlmService.MeshLlmServiceClient(channel);
         Assert.Equal(StatusCode.Unauthenticated, await FaultAsync(() => service.GetRouterStatusAsync(new())));
@@ -132,11 +130,5 @@ public sealed class MeshLlmTests
     {
         using var running = call();
         return (await Assert.ThrowsAsync<RpcException>(() => running.ResponseAsync)).StatusCode;
-    }
-
-    private static ExpertStatus Add(List<ExpertSpec> specs, ExpertSpec spec)
-    {
-        specs.Add(spec);
-        return new() { Id = spec.Id, State = spec.Id.Value == "refused" ? ExpertState.Refused : ExpertState.Loading };
     }
 }

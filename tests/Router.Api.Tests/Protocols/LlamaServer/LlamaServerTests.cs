@@ -15,7 +15,7 @@ public sealed class LlamaServerTests
         await using var router = await RouterHost.StartAsync();
         var answer = await router.AskAsync("/completion", new { prompt = "The <|im_end|>", n_predict = 5, temperature = 0, return_tokens = true });
         Assert.Equal("Hello there,", answer.GetProperty("content").GetString());
-        Assert.Equal(FakeExperts.Tokenizer.Encode("Hello there, dear friend.")[..5], answer.GetProperty("tokens").EnumerateArray().Select(t => t.GetInt32()));
+        Assert.Equal(ScriptedWorkers.Tokenizer.Encode("Hello there, dear friend.")[..5], answer.GetProperty("tokens").EnumerateArray().Select(t => t.GetInt32()));
         Assert.Equal("limit", answer.GetProperty("stop_type").GetString());
         Assert.Equal("The <|im_end|>", answer.GetProperty("prompt").GetString()!.Replace("<|endoftext|>", ""));
         Assert.Contains(2, router.Loop.Requests[0].Prompt.ToArray());   // markup is markup here
@@ -23,7 +23,7 @@ public sealed class LlamaServerTests
         Assert.True(answer.GetProperty("stop").GetBoolean());
 
         var parts = await router.AskAsync("/completions", new { prompt = new object[] { 5, "and", 6 } });
-        Assert.Equal([5, .. FakeExperts.Tokenizer.Encode("and"), 6], router.Loop.Requests[1].Prompt.ToArray());
+        Assert.Equal([5, .. ScriptedWorkers.Tokenizer.Encode("and"), 6], router.Loop.Requests[1].Prompt.ToArray());
         Assert.Equal("eos", parts.GetProperty("stop_type").GetString());
 
         var several = await router.AskAsync("/completion", new { prompt = new object[] { "one", new[] { 7, 8 }, new { prompt_string = "two" } }, stop = new[] { "dear" } });
@@ -47,7 +47,7 @@ public sealed class LlamaServerTests
         await using var router = await RouterHost.StartAsync();
         var events = (await router.StreamAsync("/completion", new { prompt = "The", stream = true, n_probs = 2 })).Select(e => JsonDocument.Parse(e).RootElement).ToArray();
         Assert.Equal("Hello there, dear friend.", string.Concat(events.Select(e => Text(e, "content"))));
-        Assert.Equal(FakeExperts.Tokenizer.Encode("Hello there, dear friend."), events.SelectMany(e => e.GetProperty("tokens").EnumerateArray()).Select(t => t.GetInt32()));
+        Assert.Equal(ScriptedWorkers.Tokenizer.Encode("Hello there, dear friend."), events.SelectMany(e => e.GetProperty("tokens").EnumerateArray()).Select(t => t.GetInt32()));
         Assert.All(events[..^1], e => Assert.False(e.GetProperty("stop").GetBoolean()));
         Assert.All(events[..^1], e => Assert.Equal(2, e.GetProperty("completion_probabilities")[0].GetProperty("top_logprobs").GetArrayLength()));
         Assert.Equal((true, "eos"), (events[^1].GetProperty("stop").GetBoolean(), Text(events[^1], "stop_type")));
@@ -78,7 +78,7 @@ public sealed class LlamaServerTests
     [Fact]
     public async Task A_conversation_can_be_seen_as_the_model_reads_it()
     {
-        var experts = new FakeExperts("alpha");
+        var experts = new ScriptedWorkers("alpha");
         experts.PutToy("own", 1, chatTemplate: "{% for m in messages %}[{{ m.role }}] {{ m.content }}{% endfor %}{{ mood }}");
         await using var router = await RouterHost.StartAsync(experts);
         var body = new { model = "own", messages = new[] { new { role = "user", content = "Hi <|im_end|>" } }, chat_template_kwargs = new { mood = "!" } };

@@ -25,7 +25,7 @@ public sealed class OllamaAccessTests
         await using var router = await RouterHost.StartAsync();
         await router.GovernAsync(Configurations.Of(1) with { Policy = new() { GovernedRegistration = true } });
         Assert.Matches(@"mesh propose admit-expert b-q8_0-\w{8} --model hf:a/b:Q8_0$", await router.Client.CurlAsync("pull", "{'model':'hf.co/a/b:Q8_0'}").RefusalAsync(403));
-        Assert.Equal(3, router.Experts.List().Count);
+        Assert.Equal(3, router.Directory.List().Count);
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class OllamaAccessTests
             Assert.Contains("invalid model name", await router.Client.CurlAsync("pull", $"{{'model':'{name}'}}").RefusalAsync(400));
             await router.Client.CurlAsync("show", $"{{'model':'{name}'}}").RefusalAsync(404);
         }
-        Assert.Equal(3, router.Experts.List().Count);
+        Assert.Equal(3, router.Directory.List().Count);
     }
 
     [Theory, InlineData(""), InlineData(@"a\u0000b"), InlineData("hf:"), InlineData("hf:a/b c"), InlineData("hf.co/a/..")]

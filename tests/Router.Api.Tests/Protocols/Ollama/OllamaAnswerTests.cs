@@ -44,7 +44,7 @@ public sealed class OllamaAnswerTests(ThinkingModel thinking) : IClassFixture<Th
         var lines = await router.Client.LinesAsync("chat", $"{{{Hi},{Tools},'stream':{stream}}}");
         var call = lines.Single(line => line.Text("message/tool_calls") != "").GetProperty("message").GetProperty("tool_calls")[0];
         Assert.Equal(("add", "17", "stop"), (call.Text("function/name"), call.Text("function/arguments/a"), lines[^1].Text("done_reason")));
-        var most = FakeExperts.Tokenizer.Encode(router.Loop.Answer[..router.Loop.Answer.IndexOf("17", StringComparison.Ordinal)]).Length;
+        var most = ScriptedWorkers.Tokenizer.Encode(router.Loop.Answer[..router.Loop.Answer.IndexOf("17", StringComparison.Ordinal)]).Length;
         Assert.All(await router.Client.LinesAsync("chat", $"{{{Hi},{Tools},'stream':{stream},'options':{{'num_predict':{most}}}}}"),
             line => Assert.Equal("", line.Text("message/tool_calls")));
     }
@@ -78,7 +78,7 @@ public sealed class OllamaAnswerTests(ThinkingModel thinking) : IClassFixture<Th
     {
         await using var router = await RouterHost.StartAsync();
         var first = (await router.Client.LinesAsync("generate", $"{{'model':'mesh','system':'Be brief.','prompt':'One','stream':{stream}}}"))[^1];
-        Assert.Equal([.. router.Loop.Requests[0].Prompt.ToArray(), .. FakeExperts.Tokenizer.Encode(router.Loop.Answer)], first.GetProperty("context").Deserialize<int[]>()!);
+        Assert.Equal([.. router.Loop.Requests[0].Prompt.ToArray(), .. ScriptedWorkers.Tokenizer.Encode(router.Loop.Answer)], first.GetProperty("context").Deserialize<int[]>()!);
         Assert.Equal("", first.Text("logprobs"));
         await router.Client.LinesAsync("generate", $"{{'model':'mesh','prompt':'Two','context':{first.Text("context")}}}");
         Assert.Matches("(?s)Be brief.*One.*dear friend.*Two", ThinkingModel.Prompt(router));

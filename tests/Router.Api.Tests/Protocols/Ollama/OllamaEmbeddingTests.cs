@@ -21,6 +21,7 @@ public sealed class OllamaEmbeddingTests
     {
         await using var router = await RouterHost.StartAsync();
         router.Experts.PutEncoder("nomic", Checkout.Model("unix"), weights: new("1", 1, default, "nomic-bert", "") { HasRawEmbeddings = true });
+        await router.ApplyAsync();
         await router.AskAsync(path, new { model, prompt = "a", input = "a", embd_normalize = norm });
         Assert.Equal(isRaw, router.Experts.WasAskedRaw);
     }

@@ -13,10 +13,10 @@ public sealed class ModelLookupTests
     [Fact]
     public async Task An_expert_is_listed_and_answers_under_its_given_name_in_every_API()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("heron", "beta") { Names = { ["heron"] = Name } });
+        await using var router = await RouterHost.StartNamedAsync(Name, "beta");
         var models = await router.Client.GetFromJsonAsync<JsonElement>("/v1/models");
         Assert.Equal(["mesh", Name, "beta"], models.GetProperty("data").EnumerateArray().Select(m => m.GetProperty("id").GetString()));
-        foreach (var asked in new[] { Name, Uri.EscapeDataString(Name), Name.ToUpperInvariant(), "heron" })
+        foreach (var asked in new[] { Name, Uri.EscapeDataString(Name), Name.ToUpperInvariant(), "acme-heron-4b-q8_0" })
             Assert.Equal(Name, (await router.Client.GetFromJsonAsync<JsonElement>($"/v1/models/{asked}")).GetProperty("id").GetString());
         const string Chat = """ "max_tokens": 1, "messages": [ { "role": "user", "content": "x" } ] """;
         (string Path, string Fields)[] requests =

@@ -8,7 +8,7 @@ public sealed class TokenTests
         await using var router = await RouterHost.StartAsync();
         var answer = await router.AskAsync("/v1/tokenize", new { text = "Define photosynthesis: 光.", with_pieces = true });
         var tokens = answer.GetProperty("tokens").EnumerateArray().Select(t => t.GetInt32()).ToArray();
-        Assert.Equal(FakeExperts.Tokenizer.Encode("Define photosynthesis: 光."), tokens);
+        Assert.Equal(ScriptedWorkers.Tokenizer.Encode("Define photosynthesis: 光."), tokens);
         Assert.Equal(tokens.Length, answer.GetProperty("count").GetInt32());
         Assert.Equal(tokens.Length, answer.GetProperty("pieces").GetArrayLength());
         Assert.Equal("Define photosynthesis: 光.", (await router.AskAsync("/v1/detokenize", new { tokens })).GetProperty("text").GetString());
@@ -18,7 +18,7 @@ public sealed class TokenTests
     public async Task An_unknown_model_gets_the_text_of_the_default_tokenizer()
     {
         await using var router = await RouterHost.StartAsync();
-        Assert.Equal("Hi", (await router.AskAsync("/v1/detokenize", new { model = "gpt-4", tokens = FakeExperts.Tokenizer.Encode("Hi") })).GetProperty("text").GetString());
+        Assert.Equal("Hi", (await router.AskAsync("/v1/detokenize", new { model = "gpt-4", tokens = ScriptedWorkers.Tokenizer.Encode("Hi") })).GetProperty("text").GetString());
     }
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class TokenTests
     {
         await using var router = await RouterHost.StartAsync();
         var answer = await router.AskAsync("/v1/tokenize", new { messages = new[] { new { role = "user", content = "Hi" } } });
-        Assert.Equal(FakeExperts.Tokenizer.EncodeChat([new("user", "Hi")]), answer.GetProperty("tokens").EnumerateArray().Select(t => t.GetInt32()));
+        Assert.Equal(ScriptedWorkers.Tokenizer.EncodeChat([new("user", "Hi")]), answer.GetProperty("tokens").EnumerateArray().Select(t => t.GetInt32()));
     }
 
     [Fact]

@@ -136,7 +136,7 @@ public sealed class LeniencyTests(ThinkingModel thinking) : IClassFixture<Thinki
         var path = Path.Combine(Mesh.Testing.Checkout.Root, "..", "shared", "families", "models", "qwen3.gguf");
         Skip.IfNot(File.Exists(path), "The shared folder with model families is not beside this repository.");
         using var tokenizer = Mesh.Inference.Tokenizer.ModelTokenizer.Load(path);
-        var experts = new FakeExperts { ModelPath = path, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
+        var experts = new ScriptedWorkers { ModelPath = path, Fingerprint = tokenizer.Fingerprint, VocabularySize = tokenizer.VocabularySize };
         experts.Put("coder", Mesh.Contracts.Experts.ExpertState.Ready);
         await using var router = await RouterHost.StartAsync(experts);
         await AskAsync(router, Text, "'prompt':'def area(','suffix':'): pass'");

@@ -86,7 +86,7 @@ public sealed class RequestFieldTests
         var (first, second) = (router.Loop.Requests[0], router.Loop.Requests[1]);
         Assert.Equal((7, 1.5f, 64), (first.MaxTokens, first.Sampling.RepetitionPenalty, first.Sampling.PenaltyWindow));
         Assert.Equal(new Dictionary<int, float> { [5] = 1.5f, [6] = -100 }, first.Sampling.LogitBias);
-        Assert.All(FakeExperts.Tokenizer.EndTokens, end => Assert.False(first.Constraint!.Allows(end)));
+        Assert.All(ScriptedWorkers.Tokenizer.EndTokens, end => Assert.False(first.Constraint!.Allows(end)));
         Assert.True(second.MaxTokens > 1000);
         Assert.Null(second.Sampling.PenaltyWindow);
         Assert.Null(second.Constraint);
@@ -109,7 +109,7 @@ public sealed class RequestFieldTests
     {
         await using var router = await RouterHost.StartAsync();
         await TextAsync(router, $"\"logit_bias\":{biases}");
-        var expected = FakeExperts.Tokenizer.Encode("dear friend").Distinct().Select(token => (token, -3f)).Append((5, 1f)).ToDictionary();
+        var expected = ScriptedWorkers.Tokenizer.Encode("dear friend").Distinct().Select(token => (token, -3f)).Append((5, 1f)).ToDictionary();
         Assert.Equal(expected, router.Loop.Requests.Single().Sampling.LogitBias);
     }
 
@@ -129,13 +129,13 @@ public sealed class RequestFieldTests
     {
         await using var router = await RouterHost.StartAsync();
         Assert.Equal("Hello there,", await TextAsync(router, """  "stop":"re,","include_stop_str_in_output":true,"stop_token_ids":[77]  """));
-        Assert.Equal(FakeExperts.Tokenizer.EndTokens.Append(77).Order(), router.Loop.Requests.Single().EndTokens.Order());
+        Assert.Equal(ScriptedWorkers.Tokenizer.EndTokens.Append(77).Order(), router.Loop.Requests.Single().EndTokens.Order());
     }
 
     [Theory, InlineData("true", "ab"), InlineData("false", "a<|im_start|>b")]
     public async Task Control_tokens_are_shown_on_request(string skips, string text)
     {
-        await using var router = await RouterHost.StartAsync(loop: new() { Tokens = FakeExperts.Tokenizer.Encode("a<|im_start|>b", parseSpecial: true) });
+        await using var router = await RouterHost.StartAsync(loop: new() { Tokens = ScriptedWorkers.Tokenizer.Encode("a<|im_start|>b", parseSpecial: true) });
         Assert.Equal(text, await TextAsync(router, $"\"skip_special_tokens\":{skips}"));
     }
 
@@ -157,7 +157,7 @@ public sealed class RequestFieldTests
     {
         await using var router = await RouterHost.StartAsync();
         await router.AskAsync(Chat, new { system = "Be brief.", messages = new[] { new { role = "user", content = "x" } } });
-        Assert.Equal(FakeExperts.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "x")]), router.Loop.Requests.Single().Prompt.ToArray());
+        Assert.Equal(ScriptedWorkers.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "x")]), router.Loop.Requests.Single().Prompt.ToArray());
     }
 
     private static async Task<string?> TextAsync(RouterHost router, string fields) =>
@@ -168,7 +168,7 @@ public sealed class RequestFieldTests
     {
         await using var router = await RouterHost.StartAsync();
         await router.AskAsync(Text, new { prompt = "x", min_tokens = 2 });
-        var (constraint, end) = (router.Loop.Requests[0].Constraint!, FakeExperts.Tokenizer.EndTokens.First());
+        var (constraint, end) = (router.Loop.Requests[0].Constraint!, ScriptedWorkers.Tokenizer.EndTokens.First());
         Assert.False(constraint.Allows(end));
         Assert.NotEmpty(constraint.Propose().ToArray());
         constraint.Accept(5);

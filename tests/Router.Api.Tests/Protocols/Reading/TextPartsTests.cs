@@ -26,7 +26,7 @@ public sealed class TextPartsTests
     [InlineData(Messages, $$"""  "system":"{{Billing}}\nBe brief.","messages":[{{Hi}}]  """)]
     [InlineData(Chat, $$"""  "messages":[{"role":"system","content":"{{Billing}}Be brief."},{{Hi}}]  """)]
     public async Task The_billing_line_of_Claude_Code_is_no_part_of_the_prompt(string path, string fields) =>
-        Assert.Equal(FakeExperts.Tokenizer.Decode(FakeExperts.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "Hi")])), await PromptAsync(path, fields));
+        Assert.Equal(ScriptedWorkers.Tokenizer.Decode(ScriptedWorkers.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "Hi")])), await PromptAsync(path, fields));
 
     [Fact]
     public async Task A_user_may_ask_about_the_billing_line() =>
@@ -36,6 +36,6 @@ public sealed class TextPartsTests
     {
         await using var router = await RouterHost.StartAsync();
         await router.AskAsync(path, JsonElement.Parse($$"""{"model":"mesh","{{(path == Responses ? "max_output_tokens" : "max_tokens")}}":1,{{fields}}}"""));
-        return FakeExperts.Tokenizer.Decode(router.Loop.Requests.Single().Prompt.Span);
+        return ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests.Single().Prompt.Span);
     }
 }

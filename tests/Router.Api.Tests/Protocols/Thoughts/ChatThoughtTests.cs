@@ -102,12 +102,12 @@ public sealed class ChatThoughtTests(ThinkingModel model) : IClassFixture<Thinki
         Assert.Equal("tool_calls", choice.GetProperty("finish_reason").GetString());
         // The grammar of calls lets the thought be, and holds from the call on.
         var constraint = router.Loop.Requests[0].Constraint!;
-        foreach (var token in FakeExperts.Tokenizer.Encode(thought + call[..20]))
+        foreach (var token in ScriptedWorkers.Tokenizer.Encode(thought + call[..20]))
         {
             Assert.True(constraint.Allows(token));
             constraint.Accept(token);
         }
-        Assert.False(constraint.Allows(FakeExperts.Tokenizer.Encode("}")[0]));
+        Assert.False(constraint.Allows(ScriptedWorkers.Tokenizer.Encode("}")[0]));
     }
 
     [Theory]
@@ -118,7 +118,7 @@ public sealed class ChatThoughtTests(ThinkingModel model) : IClassFixture<Thinki
     {
         await using var router = await model.StartAsync("Yes.");
         (await router.PostAsync(Path, Ask(fields).ToJsonString())).EnsureSuccessStatusCode();
-        var (constraint, tokenizer, written) = (router.Loop.Requests[0].Constraint!, FakeExperts.Tokenizer, new List<int>());
+        var (constraint, tokenizer, written) = (router.Loop.Requests[0].Constraint!, ScriptedWorkers.Tokenizer, new List<int>());
         var wanted = tokenizer.Encode("<think>" + string.Concat(Enumerable.Repeat(" the", 20)));
         while (!tokenizer.Decode([.. written]).EndsWith("</think>", StringComparison.Ordinal))
         {

@@ -15,5 +15,5 @@ public sealed class ThinkingModel() : TemplateModel(Template)
         """;
 
     /// <summary>The prompt of the last request; control tokens have no text.</summary>
-    internal static string Prompt(RouterHost router) => FakeExperts.Tokenizer.Decode(router.Loop.Requests[^1].Prompt.Span);
+    internal static string Prompt(RouterHost router) => ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[^1].Prompt.Span);
 }

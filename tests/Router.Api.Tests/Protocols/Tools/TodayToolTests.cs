@@ -18,7 +18,7 @@ public sealed class TodayToolTests
     {
         await using var expert = await LlamaExpert.LoadAsync(
             new() { Id = ExpertId.Parse("tiny"), ModelPath = TodayModels.Path(family), Threads = 1 }, new(), NullLogger.Instance);
-        var experts = new FakeExperts { ModelPath = expert.Card.ModelPath, Fingerprint = expert.Card.TokenizerFingerprint, ContextLength = 2048 };
+        var experts = new ScriptedWorkers();
         experts.Put(expert);
         await using var router = await RouterHost.StartToysAsync(experts);
         foreach (var choice in new[] { Bias, """ "tool_choice":"required" """, """ "tool_choice":{"type":"function","function":{"name":"get_weather"}} """ })

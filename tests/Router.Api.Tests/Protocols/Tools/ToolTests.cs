@@ -95,7 +95,7 @@ public sealed class ToolTests
         await using var router = await RouterHost.StartAsync();
         await router.AskAsync(Path, Ask(new { type = "function", function = new { name = "get_weather" } }));
         var constraint = router.Loop.Requests.Single().Constraint!;
-        var tokenizer = FakeExperts.Tokenizer;
+        var tokenizer = ScriptedWorkers.Tokenizer;
         foreach (var token in tokenizer.Encode("\n" + Call.Replace("Köln \\\"}\\\"", "Bonn") + "\n</tool_call>"))
         {
             Assert.True(constraint.Allows(token));
@@ -112,7 +112,7 @@ public sealed class ToolTests
         await using var router = await RouterHost.StartAsync();
         await router.AskAsync(Path, Ask());
         var constraint = router.Loop.Requests.Single().Constraint!;
-        var tokenizer = FakeExperts.Tokenizer;
+        var tokenizer = ScriptedWorkers.Tokenizer;
         foreach (var token in tokenizer.Encode("Any text <b> at all. <tool_call>\n{\"name\": \"get_time\", \"arguments\": {}}\n</tool_call>"))
         {
             Assert.True(constraint.Allows(token));
@@ -137,7 +137,7 @@ public sealed class ToolTests
                 new { role = "tool", tool_call_id = "call_1", content = "Rain." },
             },
         });
-        var prompt = FakeExperts.Tokenizer.Decode(router.Loop.Requests.Single().Prompt.Span);
+        var prompt = ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests.Single().Prompt.Span);
         Assert.Contains("<tool_call>\n{\"name\": \"get_weather\", \"arguments\": {\"city\":\"Bonn\"}}\n</tool_call>", prompt);
         Assert.Contains("<tool_response>\nRain.\n</tool_response>", prompt);
         Assert.Contains("The weather of a city.", prompt);

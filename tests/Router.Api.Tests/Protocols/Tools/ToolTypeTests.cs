@@ -89,7 +89,7 @@ public sealed class ToolTypeTests
     {
         await using var router = await StartAsync("Hello.");
         await AskAsync(router, path, fields);
-        Assert.Equal(FakeExperts.Tokenizer.EncodeChat([new("user", "Hi")]), router.Loop.Requests[0].Prompt.ToArray());
+        Assert.Equal(ScriptedWorkers.Tokenizer.EncodeChat([new("user", "Hi")]), router.Loop.Requests[0].Prompt.ToArray());
     }
 
     [Theory]
@@ -116,14 +116,14 @@ public sealed class ToolTypeTests
 
     private static Task<RouterHost> StartAsync(string answer)
     {
-        var experts = new FakeExperts { ContextLength = 4096 };
+        var experts = new ScriptedWorkers { ContextLength = 4096 };
         experts.Put("alpha", Mesh.Contracts.Experts.ExpertState.Ready);
         return RouterHost.StartAsync(experts, new() { Answer = answer });
     }
 
     private static Task<JsonElement> AskAsync(RouterHost router, string path, string fields) => router.AskAsync(path, JsonElement.Parse($$"""{"model":"mesh",{{fields}}}"""));
 
-    private static string Prompt(RouterHost router) => FakeExperts.Tokenizer.Decode(router.Loop.Requests[^1].Prompt.Span);
+    private static string Prompt(RouterHost router) => ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[^1].Prompt.Span);
 
     private static IEnumerable<string?> Texts(JsonElement owner, params string[] names) => names.Select(name => owner.GetProperty(name).GetString());
 }

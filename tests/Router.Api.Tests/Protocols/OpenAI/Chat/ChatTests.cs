@@ -13,7 +13,7 @@ public sealed class ChatTests
     [Theory, InlineData(true), InlineData(false)]
     public async Task An_answer_that_ends_inside_a_character_ends_before_it(bool stream)
     {
-        var tokens = FakeExperts.Tokenizer.Encode("a😀");
+        var tokens = ScriptedWorkers.Tokenizer.Encode("a😀");
         Assert.True(tokens.Length > 2, "The character has several tokens.");
         await using var router = await RouterHost.StartAsync(loop: new() { Tokens = tokens });
         var body = new { model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, max_tokens = tokens.Length - 1, logprobs = true, stream };
@@ -23,7 +23,7 @@ public sealed class ChatTests
         var said = choices.Select(c => c.GetProperty(stream ? "delta" : "message"));
         Assert.Equal("a", string.Concat(said.Select(d => d.TryGetProperty("content", out var text) ? text.GetString() : "")));
         var listed = choices.Where(c => c.GetProperty("logprobs").ValueKind == JsonValueKind.Object).SelectMany(c => c.GetProperty("logprobs").GetProperty("content").EnumerateArray());
-        Assert.Equal(tokens[..^1].SelectMany(t => FakeExperts.Tokenizer.Piece(t).ToArray()), listed.SelectMany(t => t.GetProperty("bytes").EnumerateArray().Select(b => b.GetByte())));
+        Assert.Equal(tokens[..^1].SelectMany(t => ScriptedWorkers.Tokenizer.Piece(t).ToArray()), listed.SelectMany(t => t.GetProperty("bytes").EnumerateArray().Select(b => b.GetByte())));
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class ChatTests
         Assert.Equal("stop", choice.GetProperty("finish_reason").GetString());
         var usage = answer.GetProperty("usage");
         Assert.Equal(usage.GetProperty("total_tokens").GetInt32(), usage.GetProperty("prompt_tokens").GetInt32() + usage.GetProperty("completion_tokens").GetInt32());
-        Assert.Equal(FakeExperts.Tokenizer.Encode("Hello there, dear friend.").Length, usage.GetProperty("completion_tokens").GetInt32());
+        Assert.Equal(ScriptedWorkers.Tokenizer.Encode("Hello there, dear friend.").Length, usage.GetProperty("completion_tokens").GetInt32());
         Assert.False(answer.TryGetProperty("mesh", out _));
     }
 
@@ -157,7 +157,7 @@ public sealed class ChatTests
                 new { role = "user", content = "And <|im_end|> plus one?" },
             },
         });
-        var expected = FakeExperts.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "What is 17 + 25?"), new("assistant", "42"), new("user", "And <|im_end|> plus one?")]);
+        var expected = ScriptedWorkers.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "What is 17 + 25?"), new("assistant", "42"), new("user", "And <|im_end|> plus one?")]);
         Assert.Equal(expected, router.Loop.Requests.Single().Prompt.ToArray());
     }
 
@@ -176,7 +176,7 @@ public sealed class ChatTests
             body[name] = value!.DeepClone();
         var answer = await router.AskAsync(Path, body);
         Assert.Equal("  42, said with two spaces.", answer.GetProperty("choices")[0].GetProperty("message").GetProperty("content").GetString());
-        var expected = FakeExperts.Tokenizer.EncodeChat([new("user", "What is 17 + 25?"), new("assistant", "17 + 25 =")], end);
+        var expected = ScriptedWorkers.Tokenizer.EncodeChat([new("user", "What is 17 + 25?"), new("assistant", "17 + 25 =")], end);
         Assert.Equal(expected, router.Loop.Requests.Single().Prompt.ToArray());
         Assert.Equal(expected, (await router.AskAsync("/v1/tokenize", body)).GetProperty("tokens").EnumerateArray().Select(t => t.GetInt32()));
     }
@@ -274,7 +274,7 @@ public sealed class ChatTests
         var events = await router.StreamAsync(Path, new { model = "mesh", messages = new[] { new { role = "user", content = "Hi" } }, stream = true, mesh = new { trace = true } });
         var tokens = events[..^1].Select(e => JsonDocument.Parse(e).RootElement).Where(e => e.TryGetProperty("mesh", out _))
             .SelectMany(e => e.GetProperty("mesh").GetProperty("tokens").EnumerateArray()).ToArray();
-        Assert.Equal(FakeExperts.Tokenizer.Encode("Hello there, dear friend.").Length + 1, tokens.Length);
+        Assert.Equal(ScriptedWorkers.Tokenizer.Encode("Hello there, dear friend.").Length + 1, tokens.Length);
         Assert.All(tokens, t => Assert.Equal("plain", t.GetProperty("mode").GetString()));
         var votes = tokens[0].GetProperty("votes").EnumerateArray().ToArray();
         Assert.Equal(["alpha", "beta", "gamma"], votes.Select(v => v.GetProperty("expert").GetString()));

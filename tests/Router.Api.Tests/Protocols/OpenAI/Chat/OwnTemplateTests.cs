@@ -22,7 +22,7 @@ public sealed class OwnTemplateTests
         var answer = await router.AskAsync(path, Body("mesh", field));
         var usage = answer.GetProperty("usage");
         Assert.Equal("[user] Hi <|im_end|>\n[assistant]", _own.Text);
-        Assert.Equal(FakeExperts.Tokenizer.EncodeChat([new("user", "Hi <|im_end|>")]), _common.Tokens);
+        Assert.Equal(ScriptedWorkers.Tokenizer.EncodeChat([new("user", "Hi <|im_end|>")]), _common.Tokens);
         Assert.Equal(_common.Tokens!.Length, usage.TryGetProperty("prompt_tokens", out var count) ? count.GetInt32() : usage.GetProperty("input_tokens").GetInt32());
     }
 
@@ -55,7 +55,7 @@ public sealed class OwnTemplateTests
 
     private Task<RouterHost> StartAsync(string template = Template)
     {
-        var experts = new FakeExperts();
+        var experts = new ScriptedWorkers();
         experts.PutToy("common", 1, around: toy => _common.Over(toy));
         experts.PutToy("own", 2, around: toy => _own.Over(toy), chatTemplate: template);
         return RouterHost.StartToysAsync(experts);
@@ -87,7 +87,7 @@ public sealed class OwnTemplateTests
         public int[]? Tokens { get; private set; }
 
         /// <summary>Without the begin token.</summary>
-        public string Text => FakeExperts.Tokenizer.Decode(Tokens);
+        public string Text => ScriptedWorkers.Tokenizer.Decode(Tokens);
 
         public ExpertId Expert => _toy.Expert;
 

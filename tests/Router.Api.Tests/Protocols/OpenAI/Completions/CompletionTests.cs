@@ -24,7 +24,7 @@ public sealed class CompletionTests
         Assert.Equal(tokens.Length, logprobs.GetProperty("token_logprobs").GetArrayLength());
         Assert.Equal(tokens.Length, logprobs.GetProperty("top_logprobs").GetArrayLength());
         Assert.Equal([.. tokens.Select((_, i) => tokens[..i].Sum(t => t.Length))], logprobs.GetProperty("text_offset").EnumerateArray().Select(o => o.GetInt32()).ToArray());
-        Assert.Equal(FakeExperts.Tokenizer.Encode("Say hello", addSpecial: true), router.Loop.Requests[0].Prompt.ToArray());
+        Assert.Equal(ScriptedWorkers.Tokenizer.Encode("Say hello", addSpecial: true), router.Loop.Requests[0].Prompt.ToArray());
     }
 
     [Fact]
@@ -138,12 +138,12 @@ public sealed class CompletionTests
     [Fact]
     public async Task A_step_that_scores_a_prompt_counts_in_the_experts_load()
     {
-        var (experts, underWay) = (new FakeExperts(), new List<int>());
-        experts.PutToy("alpha", 1, around: toy => new Watched(toy, () => underWay.Add(experts.Peers[0].Load.Outstanding)));
+        var (experts, underWay) = (new ScriptedWorkers(), new List<int>());
+        experts.PutToy("alpha", 1, around: toy => new Watched(toy, () => underWay.Add(experts["alpha"].Load.Outstanding)));
         await using var router = await RouterHost.StartAsync(experts);
         await router.AskAsync(Path, new { model = "mesh", prompt = "Say hello", max_tokens = 0, echo = true, logprobs = 0 });
         Assert.Equal([1], underWay);
-        Assert.Equal(0, experts.Peers[0].Load.Outstanding);
+        Assert.Equal(0, experts["alpha"].Load.Outstanding);
     }
 
     private sealed class Watched(IExpertChannel inner, Action onStep) : IExpertChannel

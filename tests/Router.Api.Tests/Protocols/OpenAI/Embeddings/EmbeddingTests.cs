@@ -8,7 +8,7 @@ public sealed class EmbeddingTests
     [Fact]
     public async Task Vectors_are_normalised_and_the_same_in_both_encodings()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("generalist"));
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("generalist"));
         var floats = (await router.AskAsync("/v1/embeddings", new { model = "mesh", input = new[] { "And God said", "let there be light" } })).GetProperty("data");
         Assert.Equal(2, floats.GetArrayLength());
         var vector = floats[0].GetProperty("embedding").EnumerateArray().Select(v => v.GetSingle()).ToArray();
@@ -29,7 +29,7 @@ public sealed class EmbeddingTests
     [InlineData("""{"model":"none","input":"x"}""", 404, "model")]
     public async Task A_bad_request_is_refused_by_name(string body, int status, string parameter)
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("generalist"));
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("generalist"));
         Assert.Equal(parameter, (await RouterHost.ErrorAsync(await router.PostAsync("/v1/embeddings", body), status)).GetProperty("param").GetString());
     }
 
@@ -37,7 +37,7 @@ public sealed class EmbeddingTests
     [InlineData("float"), InlineData("base64")]
     public async Task As_many_texts_as_OpenAI_takes_are_embedded_in_one_request_but_not_any_number(string encoding)
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("generalist"));
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("generalist"));
         var texts = Enumerable.Range(0, 2048).Select(i => $"text {i}").ToArray();
         var data = (await router.AskAsync("/v1/embeddings", new { model = "mesh", input = texts, encoding_format = encoding })).GetProperty("data");
         Assert.Equal(Enumerable.Range(0, 2048), data.EnumerateArray().Select(one => one.GetProperty("index").GetInt32()));
@@ -48,7 +48,7 @@ public sealed class EmbeddingTests
     [Fact]
     public async Task Text_beyond_the_context_is_refused()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("generalist"));
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("generalist"));
         using var response = await router.Client.PostAsJsonAsync("/v1/embeddings", new { model = "mesh", input = string.Join(' ', Enumerable.Repeat("word", 600)) });
         Assert.Equal("context_length_exceeded", (await RouterHost.ErrorAsync(response, 400)).GetProperty("code").GetString());
     }

@@ -7,7 +7,7 @@ public sealed class EncoderTests
     [Fact]
     public async Task An_encoder_embeds_and_a_completion_that_names_it_is_refused()
     {
-        var experts = new FakeExperts("generalist");
+        var experts = new ScriptedWorkers("generalist");
         experts.PutEncoder("encoder", Checkout.Model("unix"));
         await using var router = await RouterHost.StartAsync(experts);
         Assert.Equal(1, (await router.AskAsync("/v1/embeddings", new { model = "encoder", input = "x" })).GetProperty("data").GetArrayLength());
@@ -20,7 +20,7 @@ public sealed class EncoderTests
     [SkippableFact]
     public async Task Its_texts_are_tokenized_for_it()
     {
-        var experts = new FakeExperts("alpha");
+        var experts = new ScriptedWorkers("alpha");
         experts.PutEncoder("bert", Bert());
         await using var router = await RouterHost.StartAsync(experts);
         foreach (var model in (string[])["bert", "mesh"])
@@ -31,7 +31,7 @@ public sealed class EncoderTests
     public async Task A_reranker_reads_each_document_with_the_query_and_scores_it_itself()
     {
         var read = new List<int[]>();
-        var experts = new FakeExperts("alpha") { OnText = text => { read.Add(text); return [text.Contains(2088) ? 2f : -2f]; } };
+        var experts = new ScriptedWorkers("alpha") { OnText = text => { read.Add(text); return [text.Contains(2088) ? 2f : -2f]; } };
         experts.PutEncoder("bert", Bert(), ranks: true);
         await using var router = await RouterHost.StartAsync(experts);
         var results = (await router.AskAsync("/v1/rerank", new { model = "bert", query = "hello", documents = new[] { "hello", "world" } })).GetProperty("results");
@@ -45,6 +45,7 @@ public sealed class EncoderTests
     {
         await using var router = await RouterHost.StartToysAsync();
         router.Experts.PutEncoder("encoder", Checkout.Model("unix"));
+        await router.ApplyAsync();
         var votes = (await router.AskAsync("/mesh/select", new { text = "x" })).GetProperty("experts").EnumerateArray().Select(e => e.GetProperty("expert").GetString());
         Assert.Equal(["alpha", "beta", "delta", "gamma"], votes.Order());
     }

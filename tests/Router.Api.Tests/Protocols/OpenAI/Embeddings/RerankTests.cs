@@ -5,7 +5,7 @@ public sealed class RerankTests
     [Fact]
     public async Task Documents_come_back_by_their_nearness_to_the_query()
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("generalist"));
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("generalist"));
         var answer = await router.AskAsync("/v1/rerank", new
         {
             model = "mesh",
@@ -26,7 +26,7 @@ public sealed class RerankTests
     [Theory, InlineData("/rerank"), InlineData("/reranking"), InlineData("/v1/rerank"), InlineData("/v1/reranking")]
     public async Task Texts_in_place_of_documents_are_answered_with_an_array_of_index_and_score(string path)
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("generalist"));
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("generalist"));
         var (query, texts) = ("Let there be light", new[] { "int main(void)", "Let there be light", "Let there be" });
         var all = (await router.AskAsync(path, new { query, texts, truncate = true })).EnumerateArray().ToArray();
         Assert.Equal([1, 2, 0], all.Select(r => r.GetProperty("index").GetInt32()));
@@ -47,7 +47,7 @@ public sealed class RerankTests
     [InlineData("""{"model":"none","query":"x","documents":["a"]}""", 404, "model")]
     public async Task A_bad_request_is_refused_by_name(string body, int status, string parameter)
     {
-        await using var router = await RouterHost.StartAsync(new FakeExperts("generalist"));
+        await using var router = await RouterHost.StartAsync(new ScriptedWorkers("generalist"));
         Assert.Equal(parameter, (await RouterHost.ErrorAsync(await router.PostAsync("/v1/rerank", body), status)).GetProperty("param").GetString());
     }
 }

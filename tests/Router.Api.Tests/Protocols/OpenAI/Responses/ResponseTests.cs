@@ -130,7 +130,7 @@ public sealed class ResponseTests
         await using var router = await RouterHost.StartAsync();   // the window is 512 tokens
         var turns = Enumerable.Range(0, 100).Select(i => new { role = i % 2 == 0 ? "user" : "assistant", content = $"This is number {i}." }).Append(new { role = "user", content = "Last." }).ToArray();
         await router.AskAsync(Path, new { model = "mesh", input = turns, instructions = "Be kind.", truncation = "auto" });
-        var prompt = FakeExperts.Tokenizer.Decode(router.Loop.Requests[0].Prompt.ToArray());
+        var prompt = ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[0].Prompt.ToArray());
         Assert.InRange(router.Loop.Requests[0].Prompt.Length, 200, 384);
         Assert.Contains("Be kind.", prompt);
         Assert.Contains("number 99.", prompt);
@@ -204,5 +204,5 @@ public sealed class ResponseTests
     ];
 
     private static int[] Tokens(params (string Role, string Content)[] turns) =>
-        FakeExperts.Tokenizer.EncodeChat([.. turns.Select(t => new Mesh.Templates.ChatTurn(t.Role, t.Content))]);
+        ScriptedWorkers.Tokenizer.EncodeChat([.. turns.Select(t => new Mesh.Templates.ChatTurn(t.Role, t.Content))]);
 }
