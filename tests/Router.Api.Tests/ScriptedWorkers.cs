@@ -78,9 +78,15 @@ internal sealed class ScriptedWorkers : IExpertActors, IExpertTransport, ITokeni
     }
 
     /// <summary>Adds an expert that computes no steps, or changes the state of any.</summary>
-    public void Put(string name, ExpertState state, string? reason = null, float progress = 0) =>
-        (_replicas.GetValueOrDefault(ExpertId.Parse(name)) ?? Add(new(ExpertId.Parse(name), Card(name))))
-        .Change(status => status with { State = state, Reason = reason, Progress = progress });
+    public void Put(string name, ExpertState state, string? reason = null, float progress = 0)
+    {
+        var known = _replicas.GetValueOrDefault(ExpertId.Parse(name));
+        var replica = known ?? new(ExpertId.Parse(name), Card(name));
+        replica.Change(status => status with { State = state, Reason = reason, Progress = progress });
+        // Added last, because the router may be asking for it already.
+        if (known is null)
+            Add(replica);
+    }
 
     /// <summary>An expert that was loaded into this process.</summary>
     public void Put(LlamaExpert expert) => Add(new(expert.Expert, expert.Card, expert));

@@ -1,4 +1,5 @@
 using System.Text;
+using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
 using Mesh.Governance.Members;
@@ -25,7 +26,8 @@ internal sealed class FakeMachines(FakeGovernance governance)
         set
         {
             field = value;
-            _node!.Configuration = Configurations.Of(++_version) with { Machines = [.. value.Select(m => new Machine(m.Name, "", [], m.Own))] };
+            Machine[] machines = [.. value.Select(m => new Machine(m.Name, "", [.. m.Experts.Select(ExpertId.Parse)], m.Own))];
+            _node!.Configuration = Configurations.Of(++_version) with { Machines = machines };
         }
     } = [];
 

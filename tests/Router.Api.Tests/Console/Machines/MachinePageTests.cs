@@ -219,7 +219,7 @@ public sealed class MachinePageTests : GovernanceTest
     {
         const string Hostile = "<img src=x onerror=alert(1)>";
         await Router.JoinAsync(new JoinedReplica("sam") { State = ExpertState.Refused, Reason = Hostile, Computer = new(Hostile, 1, 1, [new(Hostile, Hostile, 1, 1, false)]) });
-        _machines.Joined = [new(Hostile, false, [], Hostile)];
+        _machines.Joined = [new(Hostile, false, [], Hostile), new("sam", false, ["sam"])];
         _machines.Gateways = [Hostile];
         var page = await ShowAsync(await OpenAsync());
         await Expect(Row(page, "sam").Locator(".hosts, .hardware")).ToContainTextAsync([Hostile, Hostile]);
