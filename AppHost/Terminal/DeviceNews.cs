@@ -5,22 +5,17 @@ namespace AppHost.Terminal;
 /// <summary>What the terminal says of this machine's GPUs: each fact once, however many experts it concerns. For one thread at a time.</summary>
 internal sealed class DeviceNews(Action<string> write)
 {
-    private const string Downloading = "Downloading ";
     private const int MaxReasonsAtOnce = 4, MaxRemembered = 4096;
 
     private readonly HashSet<string> _said = [];
 
-    /// <summary>What is downloaded, if that is not the expert's model: its reason then is "Downloading WHAT: 1 MB of 2 MB".</summary>
-    public static string? LibrariesOf(StatusLine status) =>
-        status is { State: "downloading", Reason: { } reason } && reason.StartsWith(Downloading, StringComparison.Ordinal) ? reason[Downloading.Length..].Split(':')[0] : null;
-
     /// <param name="isTerminal">There the status line shows the progress.</param>
     public void SayDownloads(IEnumerable<StatusLine> pending, bool isTerminal)
     {
-        foreach (var download in pending.GroupBy(LibrariesOf).Where(download => download.Key is not null))
+        foreach (var download in pending.GroupBy(status => status.Libraries).Where(download => download.Key is not null))
         {
             var progress = isTerminal ? "." : $", {Math.Min(download.Max(status => status.Percent), 99) / 25 * 25} %";
-            if ($"  {Downloading}{download.Key}{progress}" is var line && IsNew(line))
+            if ($"  Downloading {download.Key}{progress}" is var line && IsNew(line))
                 write(line);
         }
     }

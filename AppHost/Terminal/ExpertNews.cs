@@ -42,7 +42,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
     /// <summary>As "geography (downloading, 40 %)".</summary>
     public static string Describe(StatusLine status) => status switch
     {
-        { State: "downloading" } => $"{DeviceNews.LibrariesOf(status) ?? status.Expert} (downloading, {status.Percent} %)",
+        { State: "downloading" } => $"{status.Libraries ?? status.Expert} (downloading, {status.Percent} %)",
         { Reason: { } reason } => $"{status.Expert} ({reason.ReplaceLineEndings(" ").TrimEnd('.')})",
         _ => $"{status.Expert} (loading{(status.Percent > 0 ? $", {status.Percent} %" : "")})",
     };
@@ -91,7 +91,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
                 _ when !isListed => null,
                 { State: "unloaded", Reason: { } reason } when hasStarted => $"not loaded: {reason}",
                 { State: "ready" or "offline" or "quarantined" or "canary" } => status.State,
-                { State: "downloading" } when !isTerminal && DeviceNews.LibrariesOf(status) is null => $"downloading, {Math.Min(status.Percent, 99) / 25 * 25} %",
+                { State: "downloading" } when !isTerminal && status.Libraries is null => $"downloading, {Math.Min(status.Percent, 99) / 25 * 25} %",
                 _ => null,
             };
             if (IsNew(expert, text) && (isListed || _listed++ < MaxListed))

@@ -35,7 +35,7 @@ internal sealed class MeshNews
                     null => ["router"],
                     "halted" => [],
                     "paused" => ["governance"],
-                    _ => [.. _experts.Pending.DistinctBy(status => DeviceNews.LibrariesOf(status) ?? status.Expert).Select(ExpertNews.Describe)],
+                    _ => [.. _experts.Pending.DistinctBy(status => status.Libraries ?? status.Expert).Select(ExpertNews.Describe)],
                 };
         }
     }

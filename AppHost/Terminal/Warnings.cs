@@ -15,7 +15,7 @@ internal sealed partial class Warnings(TimeProvider time)
     private static readonly string[] Reported =
     [
         "GovernedNode.LogHalted", "GovernedNode.LogResumed", "GovernedNode.LogStartsHalted", "GovernedNode.LogLease", "HaltOffice.LogHalted",
-        "ExpertSupervisor.LogRefused", "ExpertSupervisor.LogLost", "ExpertHost.LogRefused", "HubModels.LogWaiting",
+        "ReplicaTable.LogRefused", "ReplicaTable.LogLost", "ExpertHost.LogRefused", "HubModels.LogWaiting",
     ];
 
     /// <summary>Each expert logs these under its own name. <see cref="DeviceNews"/> says their reason once.</summary>

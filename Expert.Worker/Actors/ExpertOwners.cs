@@ -8,7 +8,11 @@ internal sealed class ExpertOwners
 {
     private readonly ConcurrentDictionary<ExpertId, string> _types = [];
 
-    public readonly record struct Owner(ExpertId Expert, string ActorType);
+    public readonly record struct Owner(ExpertId Expert, string ActorType)
+    {
+        /// <summary>The actor is of the type that all workers have, which Dapr places.</summary>
+        public bool IsShared => ActorType == ExpertActorContract.ActorType;
+    }
 
     public IEnumerable<ExpertId> Experts => _types.Keys;
 

@@ -26,7 +26,7 @@ internal sealed partial class ExpertHost
         }
         try
         {
-            if (MachineModel.MachineOf(expert.Spec.ModelPath) is { } machine)
+            if (expert.Spec.Source.Machine is { } machine)
             {
                 await ConnectAsync(expert, machine);
                 return;
@@ -59,7 +59,7 @@ internal sealed partial class ExpertHost
         catch (Exception fault)
         {
             budget.Free(id);
-            expert.Refuse(fault.Message);
+            expert.Refuse(fault.Message, isTooLarge: fault is ExpertRefusedException { IsTooLarge: true } or Mesh.Inference.ModelLoadException { NeededBytes: > 0 });
             LogRefused(id, fault.Message, fault is ExpertRefusedException or Mesh.Inference.ModelLoadException ? null : fault);
         }
         finally
@@ -114,7 +114,8 @@ internal sealed partial class ExpertHost
         var (most, setting) = own > 0 && own < shared ? (own, "Mesh__Inference__MemoryBudget") : (shared, "Mesh__Worker__MemoryBudget");
         if (bytes > most)
             throw new ExpertRefusedException(
-                $"It was not downloaded: its weights alone need {Sizes.Of(bytes)} of memory, but the memory budget is {Sizes.Of(most)}. Raise {setting}, or use a smaller model.");
+                $"It was not downloaded: its weights alone need {Sizes.Of(bytes)} of memory, but the memory budget is {Sizes.Of(most)}. Raise {setting}, or use a smaller model.",
+                isTooLarge: true);
     }
 
     private async Task<IExpertBackend> LoadAsync(HostedExpert expert, ExpertSpec spec, long mostBytes)

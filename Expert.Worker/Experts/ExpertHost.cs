@@ -98,8 +98,8 @@ internal sealed partial class ExpertHost(
         var expert = _experts[spec.Id] = new HostedExpert(spec, time, old)
         {
             IsWanted = isWanted,
-            Memory = MachineModel.MachineOf(spec.ModelPath) is null ? old?.Memory ?? new(SystemMemory.Here.Id, budget.Bytes) : null,
-            Computer = MachineModel.MachineOf(spec.ModelPath) is null ? old?.Computer ?? OwnComputer.With(null) : null,
+            Memory = spec.Source.Machine is null ? old?.Memory ?? new(SystemMemory.Here.Id, budget.Bytes) : null,
+            Computer = spec.Source.Machine is null ? old?.Computer ?? OwnComputer.With(null) : null,
             KeepAlive = spec.KeepAlive ?? options.Value.ParseKeepAlive(),
         };
         if (_draining)
@@ -185,7 +185,7 @@ internal sealed partial class ExpertHost(
                 orphans = [.. _experts.Values.Where(e => e.Unused > options.Value.OrphanTimeout)];
             foreach (var orphan in orphans)
             {
-                if (MachineModel.MachineOf(orphan.Spec.ModelPath) is null)
+                if (orphan.Spec.Source.Machine is null)
                     LogOrphan(orphan.Spec.Id, orphan.Unused);
                 await RemoveAsync(orphan.Spec.Id);
             }

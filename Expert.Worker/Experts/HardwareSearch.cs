@@ -7,6 +7,7 @@ namespace Expert.Worker.Experts;
 /// <summary>Finds the GPUs of this worker while it starts. Its experts wait for that, and show the download of the libraries meanwhile.</summary>
 internal sealed partial class HardwareSearch : IHardwareSource
 {
+    private const string Libraries = "llama.cpp for the GPU";
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
 
     // Static, because a process loads one build of llama.cpp however many workers it runs.
@@ -35,9 +36,9 @@ internal sealed partial class HardwareSearch : IHardwareSource
         {
             if (s_download is { } download)
             {
-                expert.Download = new(download.Done, download.Total);
+                expert.Download = new(download.Done, download.Total) { Libraries = Libraries };
                 var done = (download.Done > 0 ? $": {Sizes.Of(download.Done)}" : "") + (download.Total > 0 ? $" of {Sizes.Of(download.Total)}" : "");
-                expert.Fetches($"Downloading llama.cpp for the GPU{done}", download.Total > 0 ? (float)download.Done / download.Total : null);
+                expert.Fetches($"Downloading {Libraries}{done}", download.Total > 0 ? (float)download.Done / download.Total : null);
             }
             await ((Task)Found).WaitAsync(Poll, _time, expert.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             expert.Stopping.ThrowIfCancellationRequested();

@@ -24,7 +24,7 @@ internal sealed class HostedExpert : IProgress<float>
     private volatile IExpertBackend? _backend;
     private volatile ModelCard? _card;
     private volatile string? _refusal, _fetching, _shortage, _modelFile;
-    private volatile bool _draining, _unloaded, _freeing;
+    private volatile bool _draining, _unloaded, _freeing, _isTooLarge;
     private float _progress;
     private long _touched, _stepped;
     private int _streams, _embeddings;
@@ -133,6 +133,7 @@ internal sealed class HostedExpert : IProgress<float>
             Id = Spec.Id,
             State = state,
             Reason = _refusal ?? (_draining ? Stops : _fetching ?? _shortage),
+            IsTooLarge = _isTooLarge,
             Progress = _backend is null ? progress : 1f,
             Download = IsFetching ? Download : null,
             Model = state == ExpertState.Refused || IsFetching ? null : Card,
@@ -222,7 +223,7 @@ internal sealed class HostedExpert : IProgress<float>
 
     public void Loaded(IExpertBackend backend) => _backend = backend;
 
-    public void Refuse(string reason) => _refusal = reason;
+    public void Refuse(string reason, bool isTooLarge = false) => (_isTooLarge, _refusal) = (isTooLarge, reason);
 
     void IProgress<float>.Report(float value) => Volatile.Write(ref _progress, Math.Clamp(value, 0f, 1f));
 

@@ -65,8 +65,7 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
         public void Report(HubProgress value)
         {
             lines.Report(value);
-            if (value.Pause is null)
-                expert.Download = new(value.Done, value.Total);
+            expert.Download = value.Pause is null ? new(value.Done, value.Total) : null;
             if (value.Pause is { } pause)
                 expert.Fetches($"The download failed. Retrying in {pause.TotalSeconds:0} s.");
             else

@@ -148,7 +148,8 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
                 continue;
             }
             if (status?.State == ExpertState.Refused)
-                throw new ExpertRefusedException(status.Reason ?? $"The machine '{machine}' failed to load it.");
+                throw new ExpertRefusedException(status.Reason ?? $"The machine '{machine}' failed to load it.", status.IsTooLarge);
+            expert.Download = status?.Download;
             expert.Fetches(status?.Reason ?? $"The machine '{machine}' is loading it.", status?.Progress);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(expert.Stopping, tunnel.Ended);
             await tunnel.WaitForNewsAsync(told, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -46,7 +46,7 @@ internal sealed class MemoryBudget(long limit)
 
     /// <summary>For a model that does not fit even alone.</summary>
     public static ExpertRefusedException Exceeded(long needed, long budget) =>
-        new($"It needs {Sizes.Of(needed)} of memory, but the memory budget is {Sizes.Of(budget)}. Raise Mesh__Worker__MemoryBudget, or use a smaller model.");
+        new($"It needs {Sizes.Of(needed)} of memory, but the memory budget is {Sizes.Of(budget)}. Raise Mesh__Worker__MemoryBudget, or use a smaller model.", isTooLarge: true);
 
     /// <summary>Sets what <paramref name="expert"/> holds.</summary>
     /// <param name="needed">With its weights.</param>
@@ -103,4 +103,8 @@ internal sealed record Weights(string File, int GpuLayers, long Bytes)
 }
 
 /// <summary>The expert cannot run here; the message says why, to people.</summary>
-public sealed class ExpertRefusedException(string message) : Exception(message);
+public sealed class ExpertRefusedException(string message, bool isTooLarge = false) : Exception(message)
+{
+    /// <inheritdoc cref="ExpertStatus.IsTooLarge"/>
+    public bool IsTooLarge => isTooLarge;
+}

@@ -10,9 +10,6 @@ namespace Expert.Worker.Joining;
 /// <summary>The experts that this machine brings: named after it, and after their models where it has several.</summary>
 internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> specs, ExpertHost host, ModelIdentities identities)
 {
-    /// <summary>The reason in the status of an expert whose digest is not known yet.</summary>
-    public const string Hashing = "Its machine is computing the hash of its files.";
-
     private readonly ConcurrentDictionary<ExpertId, string> _rejected = [];
     private volatile bool _isOrdered;
 
@@ -63,7 +60,7 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
             return status with { Model = card with { Digest = digest.Result, Examples = ExampleQuestions.OrNull(expert.Spec.Examples) ?? card.Examples } };
         return digest.Exception is { } fault
             ? status with { State = ExpertState.Refused, Reason = $"Its files cannot be read: {fault.GetBaseException().Message}", Model = null }
-            : status with { State = ExpertState.Loading, Reason = Hashing, Model = null };
+            : status with { State = ExpertState.Loading, Reason = "Its machine is computing the hash of its files.", Model = null };
     }
 
     /// <param name="examples">Of its only model, in place of a catalogue's.</param>

@@ -4,7 +4,6 @@ using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
 using Mesh.Governance.Http;
-using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Http.Joining;
 using Mesh.Governance.Members;
@@ -203,7 +202,7 @@ public static class JoinedWorker
                     { State: ExpertState.Ready } when asked.Contains(status.Id) => $"{status.Id} is waiting for the mesh.",
                     { State: ExpertState.Ready } => $"{status.Id} is loaded.",
                     { State: ExpertState.Unloaded } when hadLease => $"{status.Id} is available in the mesh '{mesh}' and is loaded on demand. Press Ctrl+C to leave.",
-                    { Reason: JoinedExperts.Hashing } when time.GetElapsedTime(started) > TimeSpan.FromSeconds(2) =>
+                    { State: ExpertState.Loading, Model: null } when expert.Digest is { IsCompleted: false } && time.GetElapsedTime(started) > TimeSpan.FromSeconds(2) =>
                         $"Computing the hash of the files of {status.Id}. This is done only once for each file.",
                     { State: ExpertState.Loading, Model: not null } when told.ContainsKey(status.Id) => $"{status.Id} is loading.",
                     _ => null,

@@ -23,7 +23,11 @@ internal static class MachineStatus
             _ => ExpertState.Loading,
         },
         Reason = Line(told.Reason, MostReasonLength),
+        IsTooLarge = told.IsTooLarge,
         Progress = Clamp(told.Progress, 1),
+        Download = told.Download is { Failure: null } download
+            ? new(Math.Clamp(download.Done, 0, MostBytes), Math.Clamp(download.Total, 0, MostBytes)) { Libraries = Line(download.Libraries, MostNameLength) }
+            : null,
         Model = told.Model is { } card ? Clean(card, machine) : null,
         ActiveSessions = Math.Clamp(told.ActiveSessions, 0, MostCount),
         Speed = told.Speed is { } speed
@@ -38,7 +42,7 @@ internal static class MachineStatus
     /// <summary>A path on somebody else's machine is nobody's business here.</summary>
     private static ModelCard Clean(ModelCard card, string machine) => card with
     {
-        ModelPath = MachineModel.Of(machine),
+        ModelPath = ModelSource.OnMachine(machine).ModelPath,
         Digest = card.Digest is { Length: 64 } digest && digest.All(char.IsAsciiHexDigit) ? digest.ToLowerInvariant() : null,
         Weights = card.Weights is { } weights ? weights with { Bytes = Math.Clamp(Math.Min(weights.Bytes, card.MemoryBytes), 0, MostBytes) } : null,
         VocabularySize = Math.Clamp(card.VocabularySize, 1, StepLimits.Vocabulary),
@@ -59,7 +63,7 @@ internal static class MachineStatus
     private static MachineMemory Clean(MachineMemory memory, string machine)
     {
         var budget = Math.Clamp(memory.BudgetBytes, 1, MostBytes);
-        return new(MachineModel.Of(machine), budget, Math.Clamp(memory.GpuBytes, 0, budget));
+        return new(ModelSource.OnMachine(machine).ModelPath, budget, Math.Clamp(memory.GpuBytes, 0, budget));
     }
 
     private static Computer Clean(Computer computer) => new(

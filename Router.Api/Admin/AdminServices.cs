@@ -1,4 +1,3 @@
-using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Router.Api.Admin;
@@ -10,7 +9,6 @@ internal static class AdminServices
     {
         services.AddSingleton<ExpertViews>().AddSingleton<MachineViews>().AddSingleton<PhaseHealth>();
         services.AddSingleton<RecentWork>().AddHostedService(provider => provider.GetRequiredService<RecentWork>());
-        services.TryAddSingleton<WorkerList>(() => []);
         services.AddHealthChecks().AddCheck<PhaseHealth>("phase");
     }
 }

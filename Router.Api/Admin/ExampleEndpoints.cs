@@ -19,7 +19,7 @@ internal static class ExampleEndpoints
     public static void MapExamples(this RouteGroupBuilder experts, string tag)
     {
         const string Route = "{id}/examples";
-        experts.MapGet(Route, (string id, IExpertDirectory directory) => Show(ExpertOf(id, directory), directory))
+        experts.MapGet(Route, (string id, ExpertDirectory directory) => Show(ExpertOf(id, directory), directory))
             .Produces<ExamplesView>().Describe(tag, "Shows an expert's example questions.", StatusCodes.Status404NotFound).ForAdmins();
         experts.MapPut(Route, SetAsync).Accepts<SetExamplesRequest>("application/json").Produces<ExamplesView>()
             .Describe(tag, "Replaces or clears an expert's example questions. Its model is not reloaded.", StatusCodes.Status403Forbidden, StatusCodes.Status404NotFound)
@@ -31,7 +31,7 @@ internal static class ExampleEndpoints
         : ExampleQuestions.TryCreate([.. given.EnumerateArray().Select((question, i) => JsonFields.TextOf(question, $"examples[{i}]"))], out var examples, out var fault) ? examples
         : throw ApiErrors.Invalid("examples", $"'examples' {fault}");
 
-    private static async Task<JsonHttpResult<ExamplesView>> SetAsync(string id, HttpRequest request, IExpertDirectory experts, CancellationToken cancellationToken)
+    private static async Task<JsonHttpResult<ExamplesView>> SetAsync(string id, HttpRequest request, ExpertDirectory experts, CancellationToken cancellationToken)
     {
         ExampleQuestions examples;
         using (var document = await RequestBody.ReadAsync(request, cancellationToken))
@@ -42,10 +42,10 @@ internal static class ExampleEndpoints
         return await ExpertEndpoints.ReachAsync(() => experts.SetExamplesAsync(expert, examples, cancellationToken)) ? Show(expert, experts) : throw ExpertEndpoints.Unknown(id);
     }
 
-    private static JsonHttpResult<ExamplesView> Show(ExpertId expert, IExpertDirectory experts) =>
+    private static JsonHttpResult<ExamplesView> Show(ExpertId expert, ExpertDirectory experts) =>
         TypedResults.Json(new ExamplesView(expert.Value, experts.ExamplesOf(expert)), MeshJson.Default.ExamplesView);
 
-    private static ExpertId ExpertOf(string name, IExpertDirectory experts) => experts.ExpertOf(ExpertEndpoints.IdOf(name, experts) ?? throw ExpertEndpoints.Unknown(name));
+    private static ExpertId ExpertOf(string name, ExpertDirectory experts) => experts.ExpertOf(ExpertEndpoints.IdOf(name, experts) ?? throw ExpertEndpoints.Unknown(name));
 
     private static string Command(string expert) => $"mesh propose examples {expert} --examples <file>";
 }

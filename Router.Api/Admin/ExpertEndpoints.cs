@@ -29,18 +29,18 @@ internal static class ExpertEndpoints
             .ForAdmins().RegistersExperts(_ => "mesh propose admit-expert <name> --model <path>");
         group.MapDelete("{id}", RemoveAsync).Describe(tag, "Unloads and removes an expert.", StatusCodes.Status403Forbidden, StatusCodes.Status404NotFound)
             .ForAdmins().RegistersExperts(context => $"mesh propose remove-expert {(ExpertId.TryParse(context.Request.RouteValues["id"] as string ?? "", out var id) ? id.Value : "<name>")}");
-        group.MapPost("{id}/offline", (string id, IExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, true, experts, views, ct))
+        group.MapPost("{id}/offline", (string id, ExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, true, experts, views, ct))
             .Produces<ExpertView>().Describe(tag, "Takes an expert offline. It leaves the mixture but stays loaded.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
-        group.MapPost("{id}/online", (string id, IExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, false, experts, views, ct))
+        group.MapPost("{id}/online", (string id, ExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, false, experts, views, ct))
             .Produces<ExpertView>().Describe(tag, "Brings an expert back online.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
         group.MapExamples(tag);
     }
 
-    private static JsonHttpResult<ExpertList> List([AsParameters] ExpertQuery query, IExpertDirectory experts, ExpertViews views) =>
+    private static JsonHttpResult<ExpertList> List([AsParameters] ExpertQuery query, ExpertDirectory experts, ExpertViews views) =>
         TypedResults.Json(query.Run(experts, views), MeshJson.Default.ExpertList);
 
     private static async Task<JsonHttpResult<ExpertView>> RegisterAsync(
-        HttpRequest request, IExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken)
+        HttpRequest request, ExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken)
     {
         ExpertSpec spec;
         using (var document = await RequestBody.ReadAsync(request, cancellationToken))
@@ -51,11 +51,11 @@ internal static class ExpertEndpoints
             : throw new HttpException(StatusCodes.Status422UnprocessableEntity, $"The expert '{spec.Id}' was refused: {status.Reason}", code: "expert_refused");
     }
 
-    private static async Task<NoContent> RemoveAsync(string id, IExpertDirectory experts, CancellationToken cancellationToken) =>
+    private static async Task<NoContent> RemoveAsync(string id, ExpertDirectory experts, CancellationToken cancellationToken) =>
         IdOf(id, experts) is { } expert && await ReachAsync(() => experts.RemoveAsync(expert, cancellationToken)) ? TypedResults.NoContent() : throw Unknown(id);
 
     private static async Task<JsonHttpResult<ExpertView>> SetOfflineAsync(
-        string id, bool offline, IExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken)
+        string id, bool offline, ExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken)
     {
         if (IdOf(id, experts) is not { } expert || !await ReachAsync(() => experts.SetOfflineAsync(expert, offline, cancellationToken)))
             throw Unknown(id);
@@ -64,7 +64,7 @@ internal static class ExpertEndpoints
     }
 
     /// <summary>By its id or by any of its names. The server leaves an escaped slash as it came.</summary>
-    public static ExpertId? IdOf(string name, IExpertDirectory experts) => experts.Named(name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase))?.Expert?.Id;
+    public static ExpertId? IdOf(string name, ExpertDirectory experts) => experts.Named(name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase))?.Expert?.Id;
 
     private static ExpertSpec ReadSpec(in JsonFields body)
     {

@@ -23,7 +23,7 @@ internal sealed class ExpertQuery
     [FromQuery(Name = "replicas"), Description("Maximum number of further replicas listed after each expert. Default: all.")]
     public string? Replicas { get; set; }
 
-    public ExpertList Run(IExpertDirectory experts, ExpertViews views)
+    public ExpertList Run(ExpertDirectory experts, ExpertViews views)
     {
         var (words, offset) = (ListQuery.Words(Search), ListQuery.Number("offset", Offset) ?? 0);
         var (limit, replicas) = (ListQuery.Number("limit", Limit) ?? int.MaxValue, ListQuery.Number("replicas", Replicas) ?? int.MaxValue);

@@ -8,16 +8,16 @@ using Router.Api.Features.Governance.Routing;
 
 namespace Router.Api.Admin;
 
-/// <summary>Says of an expert what the registry, people and audits know of it.</summary>
-internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory models, PoolGovernance governance, Residency residency, IMeshNode node, AuditBook audits)
+/// <summary>Says of an expert what the directory, people and audits know of it.</summary>
+internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models, PoolGovernance governance, Residency residency, IMeshNode node, AuditBook audits)
 {
     private const int MaxReplicaNames = 16;
     private static readonly Dictionary<ExpertState, string> StateNames = Enum.GetValues<ExpertState>().ToDictionary(state => state, state => state.ToString().ToLowerInvariant());
 
     /// <inheritdoc cref="ExpertView.Machine"/>
-    public string? MachineOf(ExpertId id) => experts.ModelPathOf(id) is { } path ? MachineModel.MachineOf(path) : null;
+    public string? MachineOf(ExpertId id) => experts.SpecOf(id)?.Source.Machine;
 
-    public string? SourceOf(ExpertId id) => experts.ModelPathOf(id) is { } path ? ModelSource.Of(path, experts.NameOf(id)) : null;
+    public string? SourceOf(ExpertId id) => experts.SpecOf(id)?.ModelPath is { } path ? ModelOrigin.Of(path, experts.NameOf(id)) : null;
 
     /// <summary>For the terminal, which has the notes of the Modelfiles from the folder itself.</summary>
     public string? NoteOf(ExpertStatus status) =>
@@ -34,7 +34,8 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
             : node.IsHalted && status is { State: ExpertState.Loading, Progress: 0, Model: not null } ? ("halted", "The mesh is halted; it will be loaded afterwards.")
             : status.State is ExpertState.Ready or ExpertState.Unloaded && !routing.Current.Control.Experts.Admits(status.Id)
             ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "It serves only canary sessions.")
-                : ("quarantined", "It was quarantined by a vote. " + (experts.ServingReplicasOf(status.Id).Count > 1 ? "Its other replicas go on." : "It answers nothing."))
+                : ("quarantined", "It was quarantined by a vote. "
+                    + (experts.Now.Groups.ServingReplicasOf(status.Id).Count > 1 ? "Its other replicas go on." : "It answers nothing."))
             : (StateNames[status.State], status.Reason);
     }
 
@@ -47,7 +48,7 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
         var offload = IsLoaded(status) ? status.Model?.Offload : null;
         return new(
             status.Id.Value, state, reason,
-            status.Progress, status.Worker, status.ActiveSessions, status.Model is { } card ? ModelView.Of(ModelSource.Named(card, name), status.Speed) : null, status.Alignment,
+            status.Progress, status.Worker, status.ActiveSessions, status.Model is { } card ? ModelView.Of(ModelOrigin.Named(card, name), status.Speed) : null, status.Alignment,
             SourceOf(status.Id), audits.Of(status.Id) is { Sessions: > 0 } known ? AuditView.Of(status.Id, known, audits) : null)
         {
             Name = name,
@@ -60,7 +61,7 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
             ReplicaCount = replicas.Count,
             ReplicasReady = replicas.Count(replica => !experts.IsOnlyByName(replica) && experts.Find(replica) is { } found && StateOf(found).State == "ready"),
             OnlyByName = !experts.IsOnlyByName(status.Id) ? null
-                : experts.IsUndecided(status.Id) ? $"It answers only as '{status.Id}' until the mesh knows whether it has the same files as '{expert}'."
+                : experts.Now.Groups.IsUndecided(status.Id) ? $"It answers only as '{status.Id}' until the mesh knows whether it has the same files as '{expert}'."
                 : $"Its machine is untrusted, so it answers only as '{status.Id}'. Mesh__UntrustedReplicas=true lets it answer for '{expert}' and read those prompts.",
             Pool = status.Model is null || status.State == ExpertState.Refused ? null : models.PoolOf(status.Id).Family,
             Loaded = IsLoaded(status),
@@ -72,7 +73,7 @@ internal sealed class ExpertViews(IExpertDirectory experts, ModelDirectory model
             Layers = offload?.Layers,
             CpuExpertLayers = offload?.CpuExpertLayers,
             GpuBytes = offload?.GpuBytes,
-            DeviceReason = offload?.Reason is { } why ? ModelSource.WithoutFolders(why) : null,
+            DeviceReason = offload?.Reason is { } why ? ModelOrigin.WithoutFolders(why) : null,
         };
     }
 

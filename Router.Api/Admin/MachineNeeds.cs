@@ -9,7 +9,7 @@ using Router.Api.Settings;
 namespace Router.Api.Admin;
 
 /// <summary>Answers the questions of <see cref="NeedsContract"/>.</summary>
-internal sealed class MachineNeeds(IExpertDirectory experts, IMeshNode node, IOptions<RegistryOptions> options, TimeProvider time)
+internal sealed class MachineNeeds(ExpertDirectory experts, IMeshNode node, IOptions<RegistryOptions> options, TimeProvider time)
 {
     /// <summary>A ranking looks at every expert, so machines that join together share one.</summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
@@ -44,9 +44,9 @@ internal sealed class MachineNeeds(IExpertDirectory experts, IMeshNode node, IOp
     {
         if (experts.SpecOf(id) is not { } spec)
             return new(id, Rejection: node.Configuration?.Routing.Experts.Removed.Contains(id) == true ? "It was removed by a vote." : null);
-        if (MachineModel.MachineOf(spec.ModelPath) != machine)
+        if (spec.Source.Machine != machine)
             return new(id, Rejection: $"The mesh already has an expert named '{id}'. Ask for an invitation with another name.");
-        return experts.ExpertOf(id) is var expert && expert != id && !experts.IsUndecided(id) ? new(id, experts.NameOf(expert), experts.IsOnlyByName(id)) : new(id);
+        return experts.ExpertOf(id) is var expert && expert != id && !experts.Now.Groups.IsUndecided(id) ? new(id, experts.NameOf(expert), experts.IsOnlyByName(id)) : new(id);
     }
 
     /// <summary>By missing replicas, then by sessions for each ready replica, then in the given order.</summary>
@@ -63,7 +63,7 @@ internal sealed class MachineNeeds(IExpertDirectory experts, IMeshNode node, IOp
             return null;
         var names = experts.ReplicasOf(name);
         var replicas = names.Where(replica => !experts.IsOffline(replica) && !experts.IsOnlyByName(replica)).Select(experts.Find).OfType<ExpertStatus>().ToArray();
-        if (replicas.All(replica => replica.State == ExpertState.Refused && replica.Reason?.Contains(" of memory", StringComparison.Ordinal) != true))
+        if (replicas.All(replica => replica is { State: ExpertState.Refused, IsTooLarge: false }))
             return null;
         var ready = Array.FindAll(replicas, replica => replica.State == ExpertState.Ready);
         // What a joined machine says of sizes is only a claim.
@@ -73,7 +73,7 @@ internal sealed class MachineNeeds(IExpertDirectory experts, IMeshNode node, IOp
             Math.Max(0, names.Count(IsOfWorker) - ready.Length), ready.Sum(replica => (double)replica.ActiveSessions) / Math.Max(1, ready.Length));
     }
 
-    private bool IsOfWorker(ExpertId name) => experts.ModelPathOf(name) is { } path && MachineModel.MachineOf(path) is null;
+    private bool IsOfWorker(ExpertId name) => experts.SpecOf(name) is { Source.Machine: null };
 
     private static IEnumerable<ExpertId> Ids(IEnumerable<string?> names)
     {

@@ -10,7 +10,7 @@ namespace Router.Api.Admin;
 
 /// <summary>Says of each machine what the ledger, the workers' list, its replicas and their connections know of it.</summary>
 internal sealed class MachineViews(
-    IExpertDirectory experts, ModelDirectory models, ExpertViews views, RecentWork work, WorkerList workers, IMeshNode node, IOptions<RegistryOptions> options)
+    ExpertDirectory experts, ModelDirectory models, ExpertViews views, RecentWork work, IMeshNode node, IOptions<RegistryOptions> options)
 {
     private const int MaxModels = 16;
 
@@ -20,7 +20,7 @@ internal sealed class MachineViews(
         var (rows, tokens, loads) = (new Dictionary<(string Name, bool IsJoined), MachineRow>(), work.Read(), new Dictionary<ExpertId, ExpertLoad>());
         foreach (var peer in models.Ready)
             loads[peer.Replica.Name] = peer.Load;
-        foreach (var worker in workers())
+        foreach (var worker in experts.Workers)
             rows[(worker.Name, false)] = new(worker.Name, isJoined: false, options.Value.OwnWorkers) { Profile = worker };
         foreach (var machine in node.Configuration?.Machines ?? [])
             rows[(machine.Name, true)] = new(machine.Name, isJoined: true, machine.Own);

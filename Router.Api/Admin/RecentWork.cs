@@ -7,7 +7,7 @@ using Router.Api.Features.Observations;
 namespace Router.Api.Admin;
 
 /// <summary>The tokens that each replica has lately computed for this router. While nothing is asked, no replica is looked at. Safe for concurrent use.</summary>
-internal sealed class RecentWork(IExpertDirectory experts, ModelDirectory models, RouterMeter meter, TimeProvider time) : BackgroundService
+internal sealed class RecentWork(ExpertDirectory experts, ModelDirectory models, RouterMeter meter, TimeProvider time) : BackgroundService
 {
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);

@@ -22,7 +22,7 @@ internal static class StatusEndpoints
         app.MapGet("/mesh/pool", GetPool).Produces<PoolView>().Describe("Mesh", "Shows the pool that a model belongs to.", StatusCodes.Status404NotFound);
     }
 
-    private static JsonHttpResult<PoolView> GetPool(string? model, IExpertDirectory experts, ModelDirectory models, PoolGovernance pools)
+    private static JsonHttpResult<PoolView> GetPool(string? model, ExpertDirectory experts, ModelDirectory models, PoolGovernance pools)
     {
         var member = models.Describe(models.Find(model ?? ModelDirectory.Mixture)).Members.FirstOrDefault(e => e is { Model: not null, State: not ExpertState.Refused })
             ?? throw ApiErrors.NotFound("The model is in no pool, because none of its experts can answer. GET /mesh/experts says why.", "model", "pool_not_found");
@@ -31,7 +31,7 @@ internal static class StatusEndpoints
 
     /// <summary>Counts are of all pools; limits, tokenizer, gate and phase are those of the mixture's.</summary>
     private static JsonHttpResult<MeshStatus> Get(
-        IExpertDirectory experts, ModelDirectory models, ExpertViews views, PoolGovernance pools, IMeshNode node, IOptions<GovernanceOptions> governance, RouterClock clock)
+        ExpertDirectory experts, ModelDirectory models, ExpertViews views, PoolGovernance pools, IMeshNode node, IOptions<GovernanceOptions> governance, RouterClock clock)
     {
         var (pool, peers, known) = (models.Default, models.Ready.ToList(), experts.List());
         var (ready, members) = (peers.Where(peer => !peer.OnlyByName).Select(peer => peer.Id).ToHashSet(), MembersOf(known, models));

@@ -12,10 +12,10 @@ namespace Router.Api.Admin;
 
 /// <summary>Prints a <see cref="StatusLine"/> for each change of the experts and the mesh.</summary>
 internal sealed class StatusReporter(
-    IExpertDirectory experts, ModelDirectory models, ExpertViews views, PhaseHealth phase, IMeshNode node, IOptions<GovernanceOptions> governance, TimeProvider time)
-    : BackgroundService
+    ExpertDirectory experts, ModelDirectory models, ExpertViews views, PhaseHealth phase, IPoolRules rules, IMeshNode node, IOptions<GovernanceOptions> governance,
+    TimeProvider time) : BackgroundService
 {
-    private static readonly TimeSpan WhileLoading = TimeSpan.FromMilliseconds(250), AtRest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The more replicas there are, the more rarely they are looked at, so the cost stays the same. A halt or a lost lease is told at once.</summary>
     private static readonly TimeSpan PausePerReplica = TimeSpan.FromMilliseconds(2);
@@ -30,12 +30,14 @@ internal sealed class StatusReporter(
     {
         while (true)
         {
-            var (standing, began) = (Standing, time.GetTimestamp());
+            var (change, revision, standing) = (rules.WaitForChangeAsync(stoppingToken), node.Revision, Standing);
             await ReportAsync(stoppingToken);
-            var pause = experts.IsLoading(null) ? WhileLoading : AtRest;
-            do
-                await Task.Delay(pause, time, stoppingToken);
-            while (standing == Standing && time.GetElapsedTime(began) < PausePerReplica * _reported.Count);
+            using var pause = new CancellationTokenSource(MinPause + PausePerReplica * _reported.Count, time);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(pause.Token, stoppingToken);
+            for (; standing == Standing && !stop.IsCancellationRequested; revision = node.Revision)
+                await ((Task)node.WaitForChangeAsync(revision, stop.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await change;
+            stoppingToken.ThrowIfCancellationRequested();
         }
     }
 
@@ -68,6 +70,7 @@ internal sealed class StatusReporter(
         return new(status.Id.Value, state == "loading" && status.IsDownloading ? "downloading" : state, reason)
         {
             Percent = state == "loading" ? (int)(status.Progress * 100) : 0,
+            Libraries = state == "loading" && status.IsDownloading ? status.Download!.Libraries : null,
             IsRemote = views.MachineOf(status.Id) is not null,
             Note = views.NoteOf(status),
             Gpu = offload?.GpuLayers > 0 ? offload.Device : null,

@@ -4,6 +4,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Replicas;
 
 namespace Router.Api.Workers;
 

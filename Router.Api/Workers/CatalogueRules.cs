@@ -1,10 +1,11 @@
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
+using Mesh.Pools.Experts;
 
 namespace Router.Api.Workers;
 
 /// <summary>A model that comes or goes in a folder is held to the rules of <c>POST /mesh/experts</c>. For one caller at a time.</summary>
-internal sealed partial class CatalogueRules(ExpertRegistry registry, IMeshNode node, ILogger<CatalogueRules> log)
+internal sealed partial class CatalogueRules(ExpertDirectory experts, IMeshNode node, ILogger<CatalogueRules> log)
 {
     private HashSet<ExpertSpec> _announced = [];
 
@@ -17,15 +18,15 @@ internal sealed partial class CatalogueRules(ExpertRegistry registry, IMeshNode 
             revision = await node.WaitForChangeAsync(revision, cancellationToken);
         if (isStart || node is not { IsGoverned: true, Configuration.Policy.GovernedRegistration: true })
         {
-            await registry.SetCatalogueAsync(found, cancellationToken);
+            await experts.SetCatalogueAsync(found, cancellationToken);
             return;
         }
-        var known = registry.Catalogue!;
-        var waiting = found.Experts.Except(known.Experts).Where(spec => registry.ModelPathOf(spec.Id) != spec.ModelPath).ToHashSet();
+        var known = experts.Catalogue!;
+        var waiting = found.Experts.Except(known.Experts).Where(spec => experts.SpecOf(spec.Id)?.ModelPath != spec.ModelPath).ToHashSet();
         foreach (var spec in waiting.Except(_announced))
             LogNeedsVote(spec.Id, spec.ModelPath);
         _announced = waiting;
-        await registry.SetCatalogueAsync(known with { Stamps = found.Stamps }, cancellationToken);
+        await experts.SetCatalogueAsync(known with { Stamps = found.Stamps }, cancellationToken);
     }
 
     [LoggerMessage(LogLevel.Warning, "Found a new model, but this mesh adds experts by vote. To propose it: mesh propose admit-expert {Expert} --model \"{Path}\"")]

@@ -4,6 +4,7 @@ using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Replicas;
 
 namespace Router.Api.Workers;
 

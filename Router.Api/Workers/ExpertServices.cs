@@ -1,13 +1,17 @@
 using Mesh.Contracts.Experts;
-using Mesh.Governance.Http;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Replicas;
+using Mesh.Pools.Table;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 using Router.Api.Settings;
+using Router.Api.Workers.Actors;
+using Router.Api.Workers.Gateways;
 
 namespace Router.Api.Workers;
 
-/// <summary>The experts, as one line of <c>Program.cs</c>: <see cref="IExpertDirectory"/> and <see cref="IExpertFamilies"/>.</summary>
+/// <summary>The experts, as one line of <c>Program.cs</c>: the directory, the table of replicas, and its hosts.</summary>
 internal static class ExpertServices
 {
     public static void AddExperts(this IHostApplicationBuilder builder)
@@ -16,18 +20,13 @@ internal static class ExpertServices
         services.AddOptions<RegistryOptions>().BindConfiguration(RegistryOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         services.TryAddSingleton(TimeProvider.System);
         services.AddDaprClient();
-        services.AddSingleton<ExpertMetrics>().AddSingleton<IdlePace>();
         services.TryAddSingleton<ISpecStore, DaprSpecStore>();
-        services.TryAddSingleton<IExpertActors, DaprExpertActors>();
         services.TryAddSingleton<IEmbedder, ActorEmbedder>();
-        services.AddSingleton<DirectTransport>().AddSingleton<ActorTransport>().AddSingleton<ChosenTransport>();
-        services.TryAddSingleton<IExpertTransport>(provider => new GovernedTransport(provider.GetRequiredService<ChosenTransport>(), provider.GetRequiredService<IMeshNode>()));
         services.TryAddSingleton<ITokenizerFiles, TokenizerFiles>();
-        services.AddSingleton<ExpertSet>().AddSingleton<ExpertRegistry>();
-        services.AddSingleton<IExpertDirectory>(provider => provider.GetRequiredService<ExpertRegistry>());
-        services.AddSingleton<IExpertFamilies>(provider => provider.GetRequiredService<ExpertSet>().Families);
-        services.AddSingleton<WorkerList>(provider => provider.GetRequiredService<ExpertSet>().Workers);
-        services.AddHostedService(provider => provider.GetRequiredService<ExpertRegistry>());
+        services.AddSingleton(provider => OptionsOf(provider.GetRequiredService<IOptions<RegistryOptions>>().Value));
+        services.AddSingleton<ReplicaTable>().AddSingleton<ExpertDirectory>().AddHostedService<DirectoryService>();
+        if (services.All(service => service.ServiceType != typeof(IReplicaHost)))
+            AddActorHosts(services, builder.Configuration);
         services.AddSingleton<CatalogueRules>();
         if (ModelName.IsOfWorkers(builder.Configuration["Mesh:Models"]))
             services.AddHostedService(provider => ActivatorUtilities.CreateInstance<WorkerCatalogue>(
@@ -35,4 +34,25 @@ internal static class ExpertServices
         else
             services.AddHostedService<FolderCatalogue>();
     }
+
+    /// <summary>The hosts read the table, which is made of them, so they get it only when they first need it.</summary>
+    private static void AddActorHosts(IServiceCollection services, IConfiguration configuration)
+    {
+        services.TryAddSingleton<IActorCalls, DaprActorCalls>();
+        services.AddSingleton<ExpertMetrics>().AddSingleton<LiveWorkers>().AddSingleton<LiveGateways>().AddSingleton<MachineRoutes>();
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ReplicaActors>(
+            provider, (ReplicaId id) => Now(provider).Find(id), configuration["Mesh:Instance"] ?? configuration["OTEL_SERVICE_NAME"] ?? $"router on {Environment.MachineName}"));
+        services.AddSingleton<IExpertActors>(provider => provider.GetRequiredService<ReplicaActors>());
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ExpertTransport>(provider, () => Now(provider).Wanted.Specs.Count));
+        services.AddSingleton<IReplicaHost, WorkerReplicaHost>().AddSingleton<IReplicaHost, MachineReplicaHost>();
+
+        static ReplicaSnapshot Now(IServiceProvider provider) => provider.GetRequiredService<ReplicaTable>().Now;
+    }
+
+    private static ReplicaOptions OptionsOf(RegistryOptions options) =>
+        new(options.WatchInterval, options.CallTimeout, options.MaxRetryDelay, options.MoveGrace, options.TokenizerGrace)
+        {
+            OwnWorkers = options.OwnWorkers,
+            UntrustedReplicas = options.UntrustedReplicas,
+        };
 }

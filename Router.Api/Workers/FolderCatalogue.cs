@@ -1,4 +1,5 @@
 using Mesh.Platform.Catalog;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 
@@ -6,14 +7,14 @@ namespace Router.Api.Workers;
 
 /// <summary>For a router that reads <c>Mesh:Models</c> itself. Follows its folders and catalogue files.</summary>
 internal sealed partial class FolderCatalogue(
-    ExpertRegistry registry, CatalogueRules rules, IOptions<RegistryOptions> options, IHostEnvironment environment, TimeProvider time, ILogger<FolderCatalogue> log)
+    ExpertDirectory experts, CatalogueRules rules, IOptions<RegistryOptions> options, IHostEnvironment environment, TimeProvider time, ILogger<FolderCatalogue> log)
     : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (options.Value.Models is not { Length: > 0 } models)
             return;
-        await foreach (var (catalogue, news) in new LiveCatalogue(models, environment.ContentRootPath, time).ChangesAsync(registry.Catalogue!, stoppingToken))
+        await foreach (var (catalogue, news) in new LiveCatalogue(models, environment.ContentRootPath, time).ChangesAsync(experts.Catalogue!, stoppingToken))
         {
             foreach (var line in news)
                 LogNews(line);

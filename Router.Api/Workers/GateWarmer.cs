@@ -7,14 +7,17 @@ using Mesh.Templates.Refusals;
 namespace Router.Api.Workers;
 
 /// <summary>Has the examples of a new expert placed in the gate of <c>mesh</c> before anybody asks. It loads no model for that.</summary>
-internal sealed class GateWarmer(IExpertDirectory experts, IPoolSource pools, IPoolRules rules, TimeProvider time) : BackgroundService
+internal sealed class GateWarmer(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, TimeProvider time) : BackgroundService
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(3);
+    /// <summary>Changes come in bursts, and a new tokenizer takes a moment to load.</summary>
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(PollInterval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        for (var change = Task.CompletedTask; ; await change)
+        {
+            await Task.Delay(SettleTime, time, stoppingToken);
+            change = rules.WaitForChangeAsync(stoppingToken);
             try
             {
                 if (!experts.IsStarting && rules.MaySpeak && pools.All[0] is var pool)
@@ -24,5 +27,6 @@ internal sealed class GateWarmer(IExpertDirectory experts, IPoolSource pools, IP
             {
                 // The first request meets it again, and logs it.
             }
+        }
     }
 }

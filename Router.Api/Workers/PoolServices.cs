@@ -9,6 +9,8 @@ using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
 using Mesh.Pools.Questions;
 using Mesh.Pools.Queueing;
+using Mesh.Pools.Replicas;
+using Mesh.Pools.Table;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
@@ -19,7 +21,7 @@ namespace Router.Api.Workers;
 /// <param name="settings">For requests that bring none.</param>
 internal delegate ITokenLoop TokenLoopFactory(IExpertPool experts, RoutingSnapshot settings);
 
-/// <summary>The directory of models, with a pool for each <see cref="IExpertFamily"/>. No part of a pool is a service of its own.</summary>
+/// <summary>The directory of models, with a pool for each <see cref="ExpertFamily"/>. No part of a pool is a service of its own.</summary>
 internal static class PoolServices
 {
     private const string Section = "Mesh:Ensemble";
@@ -28,7 +30,7 @@ internal static class PoolServices
     {
         services.AddOptions<EnsembleOptions>().BindConfiguration(Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<EnsembleOptions>, ValidateEnsembleOptions>();
-        services.AddSingleton<GateSource>().AddHostedService<GateWarmer>();
+        services.AddSingleton<GateSource>().AddHostedService<GateWarmer>().AddHostedService<TokenizerWarmer>();
         services.AddSingleton(provider => new ProfileFolder(Path.Combine(GovernanceOptions.DataFolder(provider.GetRequiredService<IConfiguration>()), "readers")));
         services.TryAddSingleton<TokenLoopFactory>(provider => (experts, settings) => new EnsembleTokenLoop(
             experts, settings.Options, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<EnsembleTokenLoop>>(),
@@ -38,7 +40,7 @@ internal static class PoolServices
             Limits(provider).ShutdownGrace, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
         services.AddSingleton<Residency>().AddSingleton<IPoolSource>(CreatePools);
         services.AddSingleton(provider => new ModelDirectory(
-            provider.GetRequiredService<IExpertDirectory>(), provider.GetRequiredService<IPoolSource>(), provider.GetRequiredService<IPoolRules>(),
+            provider.GetRequiredService<ExpertDirectory>(), provider.GetRequiredService<IPoolSource>(), provider.GetRequiredService<IPoolRules>(),
             provider.GetRequiredService<Residency>(), Limits(provider).LoadTimeout, provider.GetRequiredService<TimeProvider>()));
     }
 
@@ -55,12 +57,13 @@ internal static class PoolServices
         // The pools share their machines, so the mesh's own work gives way to the users of any of them.
         var background = new BackgroundPace(limits, provider.GetRequiredService<TimeProvider>(), () => pools!.All[0].Queue.Limits);
         var (ensemble, gate) = (provider.GetRequiredService<IOptions<EnsembleOptions>>().Value, provider.GetRequiredService<GateSource>());
-        return pools = new(provider.GetRequiredService<IExpertFamilies>(), family => CreatePool(provider, family, new(ensemble, gate.Model), limits, background));
+        return pools = new(provider.GetRequiredService<ReplicaTable>(), family => CreatePool(provider, family, new(ensemble, gate.Model), limits, background));
     }
 
-    private static ModelPool CreatePool(IServiceProvider provider, IExpertFamily family, RoutingSnapshot settings, QueueLimits limits, BackgroundPace background)
+    private static ModelPool CreatePool(IServiceProvider provider, ExpertFamily family, RoutingSnapshot settings, QueueLimits limits, BackgroundPace background)
     {
         var (options, time, embedder) = (Limits(provider), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IEmbedder>());
+        var experts = provider.GetRequiredService<ExpertDirectory>();
         var tokenizers = new TokenizerSource(family, provider.GetRequiredService<ITokenizerFiles>(), provider.GetRequiredService<ILogger<TokenizerSource>>());
         return new()
         {
@@ -69,7 +72,7 @@ internal static class PoolServices
             Tokenizers = tokenizers,
             Settings = settings,
             GateReader = new(
-                embedder, tokenizers, new(provider.GetRequiredService<IExpertDirectory>(), expert => provider.GetRequiredService<IExpertFamilies>().Of(expert) == family, time),
+                embedder, tokenizers, new(experts, expert => experts.Now.Families.Of(expert) == family, time),
                 provider.GetRequiredService<ProfileFolder>(), options.QuestionTimeout, time, provider.GetRequiredService<ILogger<GateReader>>()),
             Loop = provider.GetRequiredService<TokenLoopFactory>()(family, settings),
             Embedder = embedder,

@@ -4,6 +4,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Inference;
 using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Replicas;
 using Mesh.Templates;
 using Mesh.Templates.Refusals;
 
@@ -12,7 +13,7 @@ namespace Router.Api.Workers;
 /// <summary>
 /// The tokenizers of a family. The common one is its leader's. An expert that reads conversations in a markup of its own, or only embeds, also has its own.
 /// </summary>
-internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFiles files, ILogger<TokenizerSource> log) : ITokenizerSource
+internal sealed partial class TokenizerSource(ExpertFamily family, ITokenizerFiles files, ILogger<TokenizerSource> log) : ITokenizerSource
 {
     /// <summary>A joined machine can come back with another template any number of times.</summary>
     private const int MaxLoaded = 32;
@@ -25,10 +26,6 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
     public ITokenizer Current => Load(Leader.Id, Leader.Model!, "The tokenizer of the mesh");
 
     private ExpertStatus Leader => family.Leader ?? throw new NotReadyException("No expert is ready yet. GET /mesh/experts says why.", null);
-
-    /// <summary>Whether llama.cpp has accepted the expert's vocabulary in a worker of this mesh.</summary>
-    public static bool IsProven(ExpertStatus expert) =>
-        expert is { Model: { } card } and ({ State: ExpertState.Ready } or { State: ExpertState.Loading, Reason: null, Progress: > 0 }) && !card.IsJoined;
 
     public ITokenizer Of(ExpertId expert, ModelCard card) =>
         HasOwn(card) && (_loaded.ContainsKey(Key.Of(card)) || card.EmbeddingsOnly && !card.Ranks || files.Find(card) is not null)
@@ -44,7 +41,7 @@ internal sealed partial class TokenizerSource(IExpertFamily family, ITokenizerFi
         var source = expert is not null && (HasOwn(expert.Model!) || Key.Of(expert.Model!) == Key.Of(Leader.Model!)) ? expert : Leader;
         try
         {
-            await files.FetchAsync(ReplicaId.FirstOf(source.Id), source.Model!, IsProven(source), cancellationToken);
+            await files.FetchAsync(ReplicaId.FirstOf(source.Id), source.Model!, source.HasProvenVocabulary, cancellationToken);
         }
         catch (Exception fault) when (fault is ExpertUnreachableException or InvalidDataException)
         {

@@ -21,7 +21,7 @@ internal sealed record ModelChoice(ModelPool Pool, IReadOnlyList<ExpertStatus> M
 
 /// <summary>Turns a model's name into a pool and its experts, by their headers and by what people have decided. It loads nothing and waits for nothing.</summary>
 /// <param name="ownMachines">It chooses for requests that keep off untrusted machines.</param>
-internal sealed class ModelChooser(IExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines)
+internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines)
 {
     private static readonly ExpertId Generalist = ExpertId.Parse("generalist");
 

@@ -8,7 +8,7 @@ namespace Mesh.Pools;
 
 /// <summary>Has the experts of one request loaded, and keeps them so until it is disposed. It waits for one replica of each; the others come along as they can.</summary>
 internal sealed class ModelClaim(
-    ModelChoice choice, ModelChooser chooser, TimeSpan? keepAlive, IExpertDirectory experts, IPoolRules rules, Residency residency, LoadingWait wait) : IDisposable
+    ModelChoice choice, ModelChooser chooser, TimeSpan? keepAlive, ExpertDirectory experts, IPoolRules rules, Residency residency, LoadingWait wait) : IDisposable
 {
     /// <summary>Further replicas of an expert that one request keeps loaded. Where there are more, requests take turns with them.</summary>
     private const int MaxSpares = 8;
@@ -16,6 +16,7 @@ internal sealed class ModelClaim(
     private readonly long _began = wait.Now;
     private readonly ReplicaLookup _replicas = chooser.Replicas;
     private readonly List<Hold> _ofSpares = [];
+    private List<ExpertStatus> _held = [];
     private Hold? _hold, _ofJoined;
 
     public ModelChoice Choice { get; private set; } = choice;
@@ -69,7 +70,7 @@ internal sealed class ModelClaim(
     {
         Members = Residency.Fitting([.. Members.OrderBy(e => e.Model!.ContextLength <= longest)], tokens);
         await HoldAsync(tokens, cancellationToken);
-        var isLoaded = await wait.WhileAsync(() => IsLoading, Only, Choice.Pool.Queue, _began, cancellationToken);
+        var isLoaded = await wait.WhileAsync(() => IsLoading || !Members.All(HoldsReady), Only, Choice.Pool.Queue, _began, cancellationToken);
         if (Only is { } only && (Current().FirstOrDefault() ?? throw ApiErrors.ModelNotFound(only.Value)) is { State: not ExpertState.Ready } expert)
             throw ModelChooser.NotReady(expert);
         if (!isLoaded)
@@ -88,7 +89,7 @@ internal sealed class ModelClaim(
         if (!rules.MaySpeak)
             throw ApiErrors.Halted();
         // A joined machine can keep its memory for ever, so an ensemble that has members of its own does not wait for it.
-        var best = Current();
+        var best = _held = Current();
         var joined = best.Where(e => e.Model is { IsJoined: true }).Select(e => e.Id).ToList();
         if (joined.Count == best.Count)
             joined.Clear();
@@ -96,14 +97,14 @@ internal sealed class ModelClaim(
             _ofJoined = residency.Hold(joined, tokens, keepAlive, _ofJoined);
         var hold = _hold = residency.Hold(best.Select(e => e.Id).Except(joined), tokens, keepAlive, _hold);
         HoldSpares(best);
-        if (!await wait.WhileAsync(() => !hold.IsGranted, Only, Choice.Pool.Queue, _began, cancellationToken))
+        if (!await wait.ForAsync(hold, Only, Choice.Pool.Queue, _began, cancellationToken))
             throw new NotReadyException("Other models are still using the memory that this one needs. Please try again later. `mesh ps` shows what is loaded.", Only);
     }
 
     /// <summary>They are loaded only into memory that is free, and nobody waits for them.</summary>
     private void HoldSpares(List<ExpertStatus> best)
     {
-        var spares = Members.Select(e => (e.Id, experts.ServingReplicasOf(e.Id).Count)).Where(expert => expert.Count > 1 && _ofSpares.Count == 0)
+        var spares = Members.Select(e => (e.Id, experts.Now.Groups.ServingReplicasOf(e.Id).Count)).Where(expert => expert.Count > 1 && _ofSpares.Count == 0)
             .SelectMany(expert => _replicas.Of(expert.Id, Random.Shared.Next(expert.Count)).Where(e => !best.Exists(held => held.Id == e.Id)).Take(MaxSpares)).ToList();
         foreach (var spare in spares)
             if (spare.State == ExpertState.Ready)
@@ -113,14 +114,20 @@ internal sealed class ModelClaim(
     }
 
     /// <summary>A hold that waits would later push another model out, for a replica that the request does not need.</summary>
-    private void HoldAtOnce(ExpertId spare)
+    private bool HoldAtOnce(ExpertId spare)
     {
         var hold = residency.Hold([spare], 0, keepAlive);
         if (hold.IsGranted)
             _ofSpares.Add(hold);
         else
             hold.Dispose();
+        return hold.IsGranted;
     }
+
+    /// <summary>While the held replica loads, another may become ready. The answer would begin there, so that one must be held too, or the request waits.</summary>
+    private bool HoldsReady(ExpertStatus member) => _replicas.Best(member.Id) is not { State: ExpertState.Ready, Id: var ready }
+        || _held.Exists(held => held.Id == ready) || _ofSpares.Exists(hold => hold.Experts.Any(spare => spare.Id == ready)) || HoldAtOnce(ready)
+        || !_held.Exists(held => experts.IsLoading(held.Id) && experts.ExpertOf(held.Id) == experts.ExpertOf(ready));
 
     /// <summary>The best replica of each member, under its own name.</summary>
     private List<ExpertStatus> Current() => [.. Members.Select(e => _replicas.Best(e.Id) ?? experts.Find(e.Id)).OfType<ExpertStatus>()];
@@ -130,6 +137,6 @@ internal sealed class ModelClaim(
     {
         var isAnyReady = members.Exists(e => e.State == ExpertState.Ready);
         return members.Exists(e => e.State != ExpertState.Ready && experts.IsLoading(e.Id)
-            && (!isAnyReady || (e is not { State: ExpertState.Loading, Reason: not null } && experts.IsCold(e.Id) && rules.Admits(Choice.Pool, e.Id))));
+            && (!isAnyReady || (e.ReplicaState != ReplicaState.Downloading && experts.Now.Find(new(e.Id)) is { IsCold: true } && rules.Admits(Choice.Pool, e.Id))));
     }
 }

@@ -29,21 +29,14 @@ public readonly record struct ModelNeeds(ModelUse Use, IReadOnlyList<string>? Ex
 
 /// <summary>All models that clients can name: the default ensemble, the ensembles of the catalogue, and each expert. Safe for concurrent use.</summary>
 /// <param name="loadTimeout">Longest wait for a model that is being loaded.</param>
-public sealed class ModelDirectory(IExpertDirectory experts, IPoolSource pools, IPoolRules rules, Residency residency, TimeSpan loadTimeout, TimeProvider time)
+public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, Residency residency, TimeSpan loadTimeout, TimeProvider time)
 {
     /// <inheritdoc cref="ModelLookup.Mixture"/>
     public const string Mixture = ModelLookup.Mixture;
 
     private readonly ModelChooser _chooser = new(experts, pools, rules, ownMachines: false), _atHome = new(experts, pools, rules, ownMachines: true);
-    private readonly LoadingWait _loading = new(rules, loadTimeout, time);
+    private readonly LoadingWait _loading = new(experts, rules, loadTimeout, time);
     private readonly ConcurrentDictionary<ExpertId, string> _lastTags = [];
-
-    /// <inheritdoc cref="IPoolSource.Changed"/>
-    public event Action? Changed
-    {
-        add => pools.Changed += value;
-        remove => pools.Changed -= value;
-    }
 
     /// <inheritdoc cref="IPoolSource.All"/>
     public IReadOnlyList<ModelPool> Pools => pools.All;

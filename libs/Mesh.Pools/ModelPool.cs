@@ -47,9 +47,6 @@ public sealed class ModelPool : IDisposable
 /// <summary>The pools, which come and go with their experts.</summary>
 public interface IPoolSource
 {
-    /// <summary>A pool has come or gone, has other experts, or has become the default one. Handlers must be quick and must not throw.</summary>
-    event Action? Changed;
-
     /// <summary>At least one; the first is the default one.</summary>
     IReadOnlyList<ModelPool> All { get; }
 
@@ -72,4 +69,7 @@ public interface IPoolRules : IHaltSwitch
     /// <summary>What a request is answered with that is no user's session. It follows later decisions.</summary>
     /// <param name="wanted">The experts that the request allows.</param>
     IRoutingSource RoutingOf(ModelPool pool, ExpertFilter wanted);
+
+    /// <summary>Completes with the next change of these rules, of the node's standing, or of the table of replicas. Call it before you read them.</summary>
+    Task WaitForChangeAsync(CancellationToken cancellationToken);
 }

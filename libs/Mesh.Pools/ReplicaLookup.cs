@@ -1,11 +1,12 @@
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Memory;
 
 namespace Mesh.Pools;
 
 /// <summary>Which replicas could answer for a name, by their states and by what people have decided.</summary>
 /// <param name="ownMachines">Those on untrusted machines are left out.</param>
-internal sealed class ReplicaLookup(IExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines)
+internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines)
 {
     public bool OwnMachines => ownMachines;
 
@@ -15,7 +16,7 @@ internal sealed class ReplicaLookup(IExpertDirectory experts, IPoolSource pools,
     /// <param name="from">Where in the list of replicas it begins, 0 or more.</param>
     public IEnumerable<ExpertStatus> Of(ExpertId name, int from = 0)
     {
-        var all = experts.ServingReplicasOf(name);
+        var all = experts.Now.Groups.ServingReplicasOf(name);
         for (var i = 0; i < all.Count; i++)
             if (all[(from + i) % all.Count] is var replica && !(ownMachines && experts.IsUntrusted(replica))
                 && !experts.IsOffline(replica) && rules.MayAnswer(PoolOf(replica), replica) && experts.Find(replica) is { } status)
@@ -44,7 +45,8 @@ internal sealed class ReplicaLookup(IExpertDirectory experts, IPoolSource pools,
     /// <summary>Whether a replica answers when the name is asked for, at once or after a load.</summary>
     public bool CanAnswer(ExpertId name) => Best(name) is { } best && IsAvailable(best) && rules.Admits(PoolOf(best.Id), best.Id);
 
-    /// <summary>Whether it answers at once or after a load. One that waits for a worker has a reason and no memory.</summary>
+    /// <summary>Whether it answers at once or after a load.</summary>
     public bool IsAvailable(ExpertStatus replica) =>
-        replica is { State: ExpertState.Ready } or ({ State: ExpertState.Unloaded } and not { Memory: null, Reason: not null }) || experts.IsLoading(replica.Id);
+        replica.State == ExpertState.Ready || (replica.State == ExpertState.Unloaded && experts.Now.Find(new(replica.Id)) is not { Obstacle: Obstacle.NoWorker })
+        || experts.IsLoading(replica.Id);
 }

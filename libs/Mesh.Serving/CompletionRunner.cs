@@ -1,7 +1,6 @@
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Tokens;
 using Mesh.Ensemble.TokenLoop;
-using Mesh.Grammar.Tokens;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Running;

@@ -139,7 +139,7 @@ public sealed class MeshNewsTests
     public void The_download_of_a_GPUs_libraries_is_shown_once_for_all_experts()
     {
         foreach (var percent in (int[])[3, 10, 60])
-            Report("waiting", [.. "abc".Select(name => new StatusLine($"{name}", "downloading", $"Downloading llama.cpp for CUDA: {percent} MB of 100 MB") { Percent = percent })]);
+            Report("waiting", [.. "abc".Select(name => new StatusLine($"{name}", "downloading", "It fetches.") { Percent = percent, Libraries = "llama.cpp for CUDA" })]);
         Assert.Equal(["llama.cpp for CUDA (downloading, 60 %)"], _news.Awaited);
         Assert.Equal(["Loading 3 experts.", "  Downloading llama.cpp for CUDA, 0 %", "  Downloading llama.cpp for CUDA, 50 %"], _lines);
     }

@@ -15,7 +15,7 @@ public sealed class RoomTests
         ["Mesh.Chat"] = ["Mesh.Grammar", "Mesh.Templates"],
         ["Mesh.Inference"] = ["Mesh.Platform", "Mesh.Templates"],
         ["Mesh.Ensemble"] = ["Mesh.Contracts"],
-        ["Mesh.Pools"] = ["Mesh.Ensemble", "Mesh.Training", "Mesh.Chat"],
+        ["Mesh.Pools"] = ["Mesh.Ensemble", "Mesh.Training", "Mesh.Chat", "Mesh.Platform"],
         ["Mesh.Serving"] = ["Mesh.Pools"],
         ["Mesh.Ledger"] = ["Mesh.Platform"],
     };

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Json;
-using Dapr.Actors;
 using Dapr.Actors.Runtime;
 using Expert.Worker.Actors;
 using Expert.Worker.Streams;
@@ -98,6 +97,5 @@ public sealed class HaltTests : IAsyncLifetime
         return response.StatusCode;
     }
 
-    private ExpertActor Actor() => ActivatorUtilities.CreateInstance<ExpertActor>(
-        _worker.Services, ActorHost.CreateForTest<ExpertActor>(new ActorTestOptions { ActorId = new ActorId("unix") }), _worker.Services.GetRequiredService<WorkerIdentity>());
+    private ExpertHandler Actor() => ExpertHandler.Create(_worker.Services, new(Unix.Id, ExpertActorContract.ActorType), null, _ => Task.CompletedTask);
 }

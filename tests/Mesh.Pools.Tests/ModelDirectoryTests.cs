@@ -4,7 +4,7 @@ using Mesh.Pools.Experts;
 
 namespace Mesh.Pools.Tests;
 
-public sealed class ModelDirectoryTests : IDisposable
+public sealed class ModelDirectoryTests : IAsyncLifetime
 {
     private static readonly ModelNeeds Write = new(ModelUse.Write);
 
@@ -67,12 +67,16 @@ public sealed class ModelDirectoryTests : IDisposable
     [Fact]
     public async Task A_lease_waits_for_a_model_that_is_being_loaded_unless_told_not_to()
     {
-        _mesh.Set("other", ExpertState.Loading);
+        var loaded = new TaskCompletionSource();
+        _mesh.Hosts.Load = _ => loaded.Task;
+        _mesh.Models.Unload("other");
+        await _mesh.UntilAsync(() => _mesh.Row("other").State == ReplicaState.Inspected);
+        _mesh.Residency.Preload(ExpertId.Parse("other"), evicts: false);
         await Assert.ThrowsAsync<NotReadyException>(() => LeaseAsync("other", Write with { Waits = false }));
         using var lease = await LeaseAsync("other", Write);
         var waiting = lease.LoadAsync(1, 1, default).AsTask();
         Assert.False(waiting.IsCompleted);
-        _mesh.Set("other", ExpertState.Ready);
+        loaded.SetResult();
         await waiting;
         Assert.Equal("other", lease.Only?.Value);
     }
@@ -85,6 +89,7 @@ public sealed class ModelDirectoryTests : IDisposable
     {
         _mesh.Ensembles = [Ensemble("pair", "alpha", "beta") with { Aliases = ["two"] }, Ensemble("far", "other"), Ensemble("mesh") with { Aliases = ["gpt-4o"] }];
         _mesh.Aliases["other"] = ["llama3:latest"];
+        await _mesh.ApplyAsync();
 
         using var lease = await LeaseAsync(model, Write);
 
@@ -96,6 +101,7 @@ public sealed class ModelDirectoryTests : IDisposable
     public async Task Experts_of_two_families_cannot_answer_together()
     {
         _mesh.Ensembles = [Ensemble("mixed", "alpha", "other")];
+        await _mesh.ApplyAsync();
 
         var ofCatalogue = await Assert.ThrowsAsync<ApiException>(() => LeaseAsync("mixed", Write));
         var ofRequest = await Assert.ThrowsAsync<ApiException>(() => LeaseAsync("mesh", Write with { Experts = ["alpha", "other"] }));
@@ -109,6 +115,7 @@ public sealed class ModelDirectoryTests : IDisposable
     {
         _mesh.Ensembles = [Ensemble("pair", "alpha", "beta")];
         _mesh.Quarantined.Add("alpha");
+        await _mesh.ApplyAsync();
 
         using var lease = await LeaseAsync("pair", Write);
 
@@ -118,7 +125,9 @@ public sealed class ModelDirectoryTests : IDisposable
 
     private static EnsembleSpec Ensemble(string name, params string[] experts) => new(name, [.. experts.Select(ExpertId.Parse)]);
 
-    public void Dispose() => _mesh.Dispose();
+    public Task InitializeAsync() => _mesh.ApplyAsync();
+
+    public Task DisposeAsync() => _mesh.StopAsync();
 
     private Task<ModelLease> LeaseAsync(string model, ModelNeeds needs) => _mesh.Models.LeaseAsync(model, needs, default).AsTask();
 }

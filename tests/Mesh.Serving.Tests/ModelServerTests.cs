@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Mesh.Serving.Tests;
 
-public sealed class ModelServerTests : IDisposable
+public sealed class ModelServerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
@@ -109,7 +109,9 @@ public sealed class ModelServerTests : IDisposable
         Assert.StartsWith("words", error.Parameter);
     }
 
-    public void Dispose() => _mesh.Dispose();
+    public Task InitializeAsync() => _mesh.ApplyAsync();
+
+    public Task DisposeAsync() => _mesh.StopAsync();
 
     private static CompletionSettings Ask() => new() { Model = "mesh", MaxTokens = 3, LeastTokens = 3, Sampling = new() { Seed = 1 } };
 

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Mesh.Serving.Tests;
 
 /// <summary>The question's first part goes to another family, and its second stays with the request's own experts.</summary>
-public sealed class PartRouterTests : IDisposable
+public sealed class PartRouterTests : IAsyncLifetime
 {
     private const string Stars = "Telescope orbit distance of", First = Stars + " Mars?", Second = "Who wrote Dracula?";
     private const string Turns = "{% for m in messages %}[{{ m.role }}] {{ m.content }}{% endfor %}";
@@ -62,7 +62,9 @@ public sealed class PartRouterTests : IDisposable
         Assert.NotEqual(0, _watcher.Completion.FirstTokenAt);
     }
 
-    public void Dispose() => _mesh.Dispose();
+    public Task InitializeAsync() => _mesh.ApplyAsync();
+
+    public Task DisposeAsync() => _mesh.StopAsync();
 
     private Task AnswerAsync(Func<CompletionSettings, CompletionSettings> change)
     {

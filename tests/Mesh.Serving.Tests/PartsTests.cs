@@ -1,7 +1,6 @@
 using System.Text;
 using Mesh.Chat;
 using Mesh.Chat.Tools;
-using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Grammar.Rules;
 using Mesh.Pools.Tests;
@@ -13,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Mesh.Serving.Tests;
 
 /// <summary>No gate is trained: base reads, garden is of its family, and stars is of another.</summary>
-public sealed class PartsTests : IDisposable
+public sealed class PartsTests : IAsyncLifetime
 {
     private const string Garden = "Garden soil watering tips for", Stars = "Telescope orbit distance of", Boats = "Harbour mooring fees near";
     private const string Turns = "{% for m in messages %}[{{ m.role }}] {{ m.content }}{% endfor %}";
@@ -37,8 +36,10 @@ public sealed class PartsTests : IDisposable
     {
         Assert.Equal(["base"], WritersOf((await AnswerAsync(Boats + " Kiel?")).Completion));
         _mesh.Examples["guest"] = WordStates.Questions(Boats, 5);
+        await _mesh.ApplyAsync();
         Assert.Equal(["guest"], WritersOf((await AnswerAsync(Boats + " Kiel?")).Completion));
         _mesh.Examples.Remove("guest");
+        await _mesh.ApplyAsync();
         await Eventually.AnswersAsync(async () => WritersOf((await AnswerAsync(Boats + " Kiel?")).Completion) is ["base"], "the examples are placed");
     }
 
@@ -113,7 +114,7 @@ public sealed class PartsTests : IDisposable
         _mesh.Quarantined.Add("stars");
         await AssertStaysAsync(settings => settings);
         _mesh.Quarantined.Clear();
-        _mesh.Set("stars", ExpertState.Refused);
+        await _mesh.RefuseAsync("stars");
         await AssertStaysAsync(settings => settings);
     }
 
@@ -122,15 +123,19 @@ public sealed class PartsTests : IDisposable
     {
         _mesh.Untrusted.UnionWith(["guest", "stars"]);
         _mesh.Examples["guest"] = WordStates.Questions(Boats);
+        await _mesh.ApplyAsync();
         await Eventually.AnswersAsync(async () => WritersOf((await AnswerAsync(Boats + " Kiel?")).Completion) is ["guest"], "the examples are placed");
         await AssertStaysAsync(settings => settings);
 
         _mesh.Examples["guest"] = [.. WordStates.Questions(Garden + " beans", 5), .. WordStates.Questions(Boats + " Ulm", 5)];
+        await _mesh.ApplyAsync();
         await Eventually.AnswersAsync(async () => WritersOf((await AnswerAsync(Boats + " Ulm oak?")).Completion) is ["guest"] or ["base"], "the examples are placed");
         Assert.Equal(["garden"], WritersOf((await AnswerAsync(Garden + " beans oak?")).Completion));
     }
 
-    public void Dispose() => _mesh.Dispose();
+    public Task InitializeAsync() => _mesh.ApplyAsync();
+
+    public Task DisposeAsync() => _mesh.StopAsync();
 
     private static string[] WritersOf(Completion completion) =>
         [.. completion.Choices[0].Tokens.SelectMany(token => token.Event.Trace?.Votes ?? []).Select(vote => vote.Expert.Value).Distinct()];

@@ -49,7 +49,7 @@ internal sealed class RouterHost : IAsyncDisposable
 
     public HttpClient Client { get; }
     public ScriptedWorkers Experts { get; }
-    public IExpertDirectory Directory => Services.GetRequiredService<IExpertDirectory>();
+    public ExpertDirectory Directory => Services.GetRequiredService<ExpertDirectory>();
     public FakeNode Node => (FakeNode)Services.GetRequiredService<IMeshNode>();
     public ScriptedLoop Loop { get; }
     public Uri Address => Client.BaseAddress!;
@@ -172,7 +172,8 @@ internal sealed class RouterHost : IAsyncDisposable
         if (Node.Configuration is { } configuration)
             Node.Configuration = configuration with { Machines = Machines };
         else
-            await Directory.GovernAsync([], [], default, [.. replicas[true].Select(r => new JoinedExpert(new() { Id = r.Id, ModelPath = r.Card.ModelPath }, r.Joined!.IsOwn))]);
+            await Directory.GovernAsync(
+                new([], []) { Joined = [.. replicas[true].Select(r => new JoinedExpert(new() { Id = r.Id, ModelPath = r.Card.ModelPath }, r.Joined!.IsOwn))] }, default);
         await ShowsAsync(replicas[true]);
     }
 
@@ -204,7 +205,7 @@ internal sealed class RouterHost : IAsyncDisposable
     /// <summary>The connection is checked first: a new one is opened only after the old status is gone.</summary>
     private bool IsShown(ScriptedReplica replica) => replica.Status is var told && (told.State != ExpertState.Ready || replica.IsConnected)
         && Directory.Find(replica.Id) is { } shown && (shown.State, shown.Reason, shown.Progress) == (told.State, told.Reason, told.Progress)
-        && !Directory.IsUndecided(replica.Id) && (replica.Joined is not { } joined || Directory.ExpertOf(replica.Id).Value == (joined.Of ?? joined.Name));
+        && !Directory.Now.Groups.IsUndecided(replica.Id) && (replica.Joined is not { } joined || Directory.ExpertOf(replica.Id).Value == (joined.Of ?? joined.Name));
 
     public Task<HttpResponseMessage> PostAsync(string path, string json) =>
         Client.PostAsync(path, new StringContent(json, Encoding.UTF8, "application/json"));

@@ -14,6 +14,8 @@ internal sealed class ScriptedReplica(ExpertId id, ModelCard card, IExpertChanne
     private volatile bool _isGone, _isUnloaded;
     private int _embeddings;
 
+    public event Action? Changed;
+
     public ExpertId Id => id;
 
     public IExpertChannel? Channel => channel;
@@ -34,7 +36,7 @@ internal sealed class ScriptedReplica(ExpertId id, ModelCard card, IExpertChanne
     {
         State = _isUnloaded ? ExpertState.Unloaded : _script.State,
         Model = _script.State is ExpertState.Loading or ExpertState.Refused && !_isUnloaded ? null : Card,
-        Memory = new(MachineModel.MachineOf(Card.ModelPath) ?? "here", 1L << 40),
+        Memory = new(new ModelSource(Card.ModelPath).Machine ?? "here", 1L << 40),
     };
 
     public bool IsGone => _isGone;
@@ -61,6 +63,7 @@ internal sealed class ScriptedReplica(ExpertId id, ModelCard card, IExpertChanne
     {
         _script = change(_script);
         _connection?.TrySetResult("It has changed.");
+        Changed?.Invoke();
     }
 
     /// <returns>Ends the connection, with the reason.</returns>
@@ -76,7 +79,11 @@ internal sealed class ScriptedReplica(ExpertId id, ModelCard card, IExpertChanne
         _connection?.TrySetResult("It has left.");
     }
 
-    public void Return() => _isGone = false;
+    public void Return()
+    {
+        _isGone = false;
+        Changed?.Invoke();
+    }
 }
 
 /// <summary>A model on a machine that joined.</summary>

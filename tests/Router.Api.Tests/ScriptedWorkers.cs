@@ -6,6 +6,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Inference.Experts;
 using Mesh.Inference.Tokenizer;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Replicas;
 using Mesh.Simulation.Experts;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -17,7 +18,7 @@ namespace Router.Api.Tests;
 /// Stands in for the workers and joined machines of a router. Its directory, families, pools and residency are the real ones. A replica that no test has scripted
 /// loads for ever. <see cref="RouterHost.ApplyAsync"/> tells the router of what was scripted.
 /// </summary>
-internal sealed class ScriptedWorkers : IExpertActors, IExpertTransport, ITokenizerFiles
+internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerFiles
 {
     private readonly ConcurrentDictionary<ExpertId, ScriptedReplica> _replicas = [];
     private readonly ConcurrentQueue<ExpertId> _order = [];
@@ -27,6 +28,8 @@ internal sealed class ScriptedWorkers : IExpertActors, IExpertTransport, ITokeni
         foreach (var name in ready)
             Put(name, ExpertState.Ready);
     }
+
+    public event Action<string?>? Changed;
 
     /// <summary>The tokenizer of the bundled models.</summary>
     public static ModelTokenizer Tokenizer { get; } = ModelTokenizer.Load(Checkout.Model("generalist"));
@@ -65,15 +68,20 @@ internal sealed class ScriptedWorkers : IExpertActors, IExpertTransport, ITokeni
     /// <summary>How many texts each call of a gate's reader had.</summary>
     public ConcurrentQueue<int> ReadBatches { get; } = new();
 
+    public IReadOnlyList<WorkerProfile> Workers { get; set; } = [];
+
+    bool IReplicaHost.IsSuspended => false;
+
     public ScriptedReplica this[string name] => _replicas[ExpertId.Parse(name)];
 
     /// <summary>Call it before <c>AddExperts</c>.</summary>
-    public void AddTo(IServiceCollection services) => services.AddSingleton<IExpertActors>(this).AddSingleton<IExpertTransport>(this).AddSingleton<ITokenizerFiles>(this);
+    public void AddTo(IServiceCollection services) => services.AddSingleton<IExpertActors>(this).AddSingleton<IReplicaHost>(this).AddSingleton<ITokenizerFiles>(this);
 
     public ScriptedReplica Add(ScriptedReplica replica)
     {
         Assert.True(_replicas.TryAdd(replica.Id, replica), $"'{replica.Id}' is scripted already.");
         _order.Enqueue(replica.Id);
+        replica.Changed += () => Changed?.Invoke(new ModelSource(replica.Card.ModelPath).Machine);
         return replica;
     }
 
@@ -138,7 +146,7 @@ internal sealed class ScriptedWorkers : IExpertActors, IExpertTransport, ITokeni
                 Model = status.Model! with
                 {
                     Name = joined.Name,
-                    ModelPath = MachineModel.Of(joined.Machine),
+                    ModelPath = ModelSource.OnMachine(joined.Machine).ModelPath,
                     Digest = replica.Digest,
                     TokensPerSecond = joined.Speed,
                     PromptTokensPerSecond = 10 * joined.Speed,
@@ -153,19 +161,34 @@ internal sealed class ScriptedWorkers : IExpertActors, IExpertTransport, ITokeni
 
     public void Align(string name, Alignment? alignment) => this[name].Change(status => status with { Alignment = alignment });
 
-    Task<ExpertStatus> IExpertActors.InspectAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) => TellAsync(replica);
+    bool IReplicaHost.Runs(ModelSource source) => true;
 
-    Task<ExpertStatus> IExpertActors.DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => TellAsync(replica);
+    Task<ExpertStatus> IReplicaHost.InspectAsync(Replica replica, CancellationToken cancellationToken) => TellAsync(replica.Id);
 
-    Task<ExpertStatus> IExpertActors.ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) => TellAsync(replica, isUnloaded: false);
+    Task<ExpertStatus> IReplicaHost.DescribeAsync(Replica replica, CancellationToken cancellationToken) => TellAsync(replica.Id);
 
-    Task<ExpertStatus> IExpertActors.UnloadAsync(ReplicaId replica, CancellationToken cancellationToken) => TellAsync(replica, isUnloaded: true);
+    Task<ExpertStatus> IReplicaHost.LoadAsync(Replica replica, CancellationToken cancellationToken) => TellAsync(replica.Id, isUnloaded: false);
 
-    Task IExpertActors.RetireAsync(ReplicaId replica, CancellationToken cancellationToken) => Task.CompletedTask;
+    Task<ExpertStatus> IReplicaHost.UnloadAsync(Replica replica, CancellationToken cancellationToken) => TellAsync(replica.Id, isUnloaded: true);
+
+    Task<IExpertConnection> IReplicaHost.ConnectAsync(Replica replica, CancellationToken cancellationToken) =>
+        Task.FromResult<IExpertConnection>(new Connection(_replicas[replica.Id.Name]));
+
+    Task<string> IReplicaHost.DigestAsync(Replica replica, CancellationToken cancellationToken) => DigestAsync(replica.Id, cancellationToken);
+
+    Task IReplicaHost.CheckAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IReplicaHost.FetchTokenizerAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IReplicaHost.LeaveAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IReplicaHost.RejectAsync(Replica replica, string reason, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IReplicaHost.RetireAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
 
     Task<string> IExpertActors.IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) => Task.FromResult(_replicas[replica.Name].Digest);
 
-    async Task<string> IExpertActors.DigestAsync(ReplicaId replica, CancellationToken cancellationToken)
+    public async Task<string> DigestAsync(ReplicaId replica, CancellationToken cancellationToken)
     {
         var scripted = _replicas[replica.Name];
         scripted.WasHashed = true;
@@ -187,8 +210,7 @@ internal sealed class ScriptedWorkers : IExpertActors, IExpertTransport, ITokeni
 
     Task IExpertActors.ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    Task<IExpertConnection> IExpertTransport.ConnectAsync(ExpertStatus status, CancellationToken cancellationToken) =>
-        Task.FromResult<IExpertConnection>(new Connection(_replicas[status.Id]));
+    Task<byte[]> IExpertActors.TokenizerAsync(ReplicaId replica, int offset, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     string? ITokenizerFiles.Find(ModelCard card) => File.Exists(card.ModelPath) ? card.ModelPath : ModelPath;
 

@@ -4,6 +4,7 @@ using Mesh.Contracts.Labels;
 using Mesh.Ensemble.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Replicas;
 using Mesh.Pools.Retries;
 
 namespace Router.Api.Features.Audits;

@@ -9,6 +9,7 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Platform.Files;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Replicas;
 using Microsoft.Extensions.Options;
 
 namespace Router.Api.Features.Audits;

@@ -6,6 +6,7 @@ using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Signing;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Table;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 
@@ -30,7 +31,7 @@ internal sealed partial class AuditOffice(IOptions<RegistryOptions> registry, Au
 
     /// <summary>Null: nobody checks this one, for it is one's own, or makes an audit itself.</summary>
     public ISessionRecords? RecordsOf(ExpertId expert) =>
-        (MachineOf(expert)?.Own ?? (registry.Value.OwnWorkers || ReferenceCopy.IsName(expert))) ? null : new SessionRecords(expert, this);
+        (MachineOf(expert)?.Own ?? (registry.Value.OwnWorkers || ReplicaTable.IsReferenceName(expert))) ? null : new SessionRecords(expert, this);
 
     /// <summary>Whether the session is kept for an audit. Those that nothing could read again must not fill the queue.</summary>
     public bool Takes(ExpertId expert, SessionId session)

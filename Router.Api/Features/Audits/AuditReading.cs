@@ -11,7 +11,7 @@ internal sealed record Reading(Hosted Reference, IReadOnlyCollection<PrintCompar
 
 /// <summary>Has a reference read a session, where users leave time for it. For one session at a time.</summary>
 internal sealed class AuditReading(
-    EqualModels models, ModelHashes hashes, AuditOffice office, IExpertDirectory directory, ModelDirectory pools, IOptions<FieldprintOptions> options, TimeProvider time)
+    EqualModels models, ModelHashes hashes, AuditOffice office, ExpertDirectory directory, ModelDirectory pools, IOptions<FieldprintOptions> options, TimeProvider time)
 {
     /// <summary>A reference that takes longer for one step is given up, or no audit would follow.</summary>
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(10);

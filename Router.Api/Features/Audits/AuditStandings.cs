@@ -5,10 +5,8 @@ using Mesh.Pools.Experts;
 namespace Router.Api.Features.Audits;
 
 /// <summary>A replica that failed an audit is forgiven only when people bring it back online, not when it is unloaded or its machine is away.</summary>
-internal sealed class AuditStandings(AuditBook book, IExpertDirectory directory, TimeProvider time)
+internal sealed class AuditStandings(AuditBook book, ExpertDirectory directory)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-
     private readonly ConcurrentDictionary<ExpertId, bool> _offline = new();
 
     /// <summary>The replica was taken offline for a breach.</summary>
@@ -30,9 +28,11 @@ internal sealed class AuditStandings(AuditBook book, IExpertDirectory directory,
     /// <summary>Looks only at those that were found wrong.</summary>
     public async Task FollowAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(Pause, time);
-        while (await timer.WaitForNextTickAsync(cancellationToken))
+        for (var now = directory.Now; ; now = directory.Now)
+        {
             foreach (var replica in book.Wrong)
                 IsOut(replica);
+            await now.Replaced.WaitAsync(cancellationToken);
+        }
     }
 }

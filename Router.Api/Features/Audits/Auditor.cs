@@ -14,7 +14,7 @@ namespace Router.Api.Features.Audits;
 /// once a second reading has confirmed that. The other replicas of its expert go on, and people can put it back.
 /// </summary>
 internal sealed partial class Auditor(
-    AuditOffice office, AuditBook book, AuditReporter reporter, EqualModels models, ReferenceCopy copy, AuditReading readings, AuditMeter meter, IExpertDirectory directory,
+    AuditOffice office, AuditBook book, AuditReporter reporter, EqualModels models, ReferenceCopy copy, AuditReading readings, AuditMeter meter, ExpertDirectory directory,
     ModelDirectory pools, AuditStandings standings, IValueQuarantine answers, TimeProvider time, ILogger<Auditor> log) : BackgroundService
 {
     /// <summary>Sessions that are kept for a second reading. Earlier suspects are judged by their next sessions.</summary>
@@ -29,6 +29,13 @@ internal sealed partial class Auditor(
     {
         office.CanAudit = models.CanAudit;
         return base.StartAsync(cancellationToken);
+    }
+
+    /// <summary>The table still runs, so the worker frees the copy now.</summary>
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await base.StopAsync(cancellationToken);
+        await copy.CloseAsync();
     }
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(AuditAsync(stoppingToken), standings.FollowAsync(stoppingToken));
@@ -46,12 +53,12 @@ internal sealed partial class Auditor(
         {
             // Audits by replicas must not keep a copy loaded.
             if (copy.Needed.IsCancellationRequested || copy.IsIdle)
-                await TryAsync(() => copy.CloseAsync(cancellationToken), cancellationToken);
+                await copy.CloseAsync();
             var next = office.Cases.WaitToReadAsync(cancellationToken).AsTask();
             using (var kept = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, copy.Needed))
             {
                 if (await Task.WhenAny(next, Task.Delay(copy.Keep, time, kept.Token)) != next && !cancellationToken.IsCancellationRequested)
-                    await TryAsync(() => copy.CloseAsync(cancellationToken), cancellationToken);
+                    await copy.CloseAsync();
                 await kept.CancelAsync();
             }
             if (!await next)
@@ -134,7 +141,7 @@ internal sealed partial class Auditor(
     }
 
     /// <summary>An audit that cannot be made says nothing of the replica.</summary>
-    private async Task TryAsync(Func<Task> work, CancellationToken cancellationToken, ExpertId? replica = null)
+    private async Task TryAsync(Func<Task> work, CancellationToken cancellationToken, ExpertId replica)
     {
         try
         {
@@ -143,8 +150,7 @@ internal sealed partial class Auditor(
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested &&
             fault is NoEqualModelException or ExpertUnreachableException or ReplayException or InvalidDataException or SpecStoreException or ApiException)
         {
-            if (replica is { } audited)
-                Skip(audited, fault is NoEqualModelException none ? none.Reason : "failed", fault.Message);
+            Skip(replica, fault is NoEqualModelException none ? none.Reason : "failed", fault.Message);
         }
     }
 

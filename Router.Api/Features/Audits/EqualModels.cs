@@ -4,6 +4,7 @@ using Mesh.Ensemble.Experts;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Mesh.Pools.Table;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 
@@ -14,7 +15,7 @@ namespace Router.Api.Features.Audits;
 /// For one audit at a time, except for <see cref="CanAudit"/>.
 /// </summary>
 internal sealed class EqualModels(
-    IExpertDirectory directory, ModelDirectory pools, IPoolRules rules, IExpertTransport transport, Residency residency, AuditBook book, ReferenceCopy copy, ModelHashes hashes,
+    ExpertDirectory directory, ModelDirectory pools, IPoolRules rules, Residency residency, AuditBook book, ReferenceCopy copy, ModelHashes hashes,
     IOptions<RegistryOptions> registry, TimeProvider time)
 {
     public const string NoFiles = "no-files";
@@ -39,7 +40,7 @@ internal sealed class EqualModels(
     public Hosted Find(ExpertId replica)
     {
         var spec = directory.SpecOf(replica) ?? throw new NoEqualModelException("gone", $"The replica '{replica}' no longer exists.");
-        var (machine, status) = (MachineModel.MachineOf(spec.ModelPath), directory.Find(replica));
+        var (machine, status) = (spec.Source.Machine, directory.Find(replica));
         return new(replica, machine is not null, machine ?? status?.Worker, status?.Model);
     }
 
@@ -49,11 +50,11 @@ internal sealed class EqualModels(
     /// <exception cref="ExpertUnreachableException">A worker did not answer.</exception>
     public async Task<EqualModel> OpenAsync(Hosted audited, int tokens, Hosted? first, CancellationToken cancellationToken)
     {
-        if (transport.IsSuspended)
+        if (!rules.MaySpeak)
             throw new NoEqualModelException("halted", "The mesh is halted, so no session is audited.");
         var trusted = TrustedOf(await ExpertOfAsync(audited, cancellationToken));
         var specs = (audited.IsJoined ? trusted : [audited.Name]).Select(directory.SpecOf).OfType<ExpertSpec>();
-        var own = specs.FirstOrDefault(spec => MachineModel.MachineOf(spec.ModelPath) is null);
+        var own = specs.FirstOrDefault(spec => spec.Source.Machine is null);
         if (first is not null && await FindSecondAsync(audited, first, trusted, own, tokens, cancellationToken) is { } second)
             return second;
         if (await FindReadyAsync(audited, null, trusted, tokens, cancellationToken) is { } ready)
@@ -78,15 +79,15 @@ internal sealed class EqualModels(
         {
             if (own is not null && copy.Find(own, audited) is { } open && !open.Replica.IsBeside(first))
                 return await CheckAsync(open, audited, cancellationToken);
-            if (own is not null && await copy.PlaceAsync(own, [audited, first], cancellationToken) is { } place)
-                return await CheckAsync(await copy.OpenAsync(own, place, cancellationToken), audited, cancellationToken);
+            if (own is not null && await copy.OpenAsync(own, [audited, first], cancellationToken) is { } other)
+                return await CheckAsync(other, audited, cancellationToken);
         }
         catch (Exception fault) when (isOwn && fault is NoEqualModelException or ExpertUnreachableException)
         {
             return null;
         }
         // With two workers and no replicas, the copy on the other worker is the only reference that the mesh can have.
-        return isOwn || ReferenceCopy.IsName(first.Name) ? null : throw new NoEqualModelException(
+        return isOwn || ReplicaTable.IsReferenceName(first.Name) ? null : throw new NoEqualModelException(
             "unconfirmed", $"'{first.Name}' found a breach, but its worker is not trusted (Mesh__OwnWorkers), and no other worker can confirm it. Add a worker.");
     }
 
@@ -126,7 +127,8 @@ internal sealed class EqualModels(
             throw new NoEqualModelException(last.Reason, last.Message);
         try
         {
-            var model = copy.Find(spec, audited) ?? await copy.OpenAsync(spec, audited, cancellationToken);
+            var model = copy.Find(spec, audited) ?? await copy.OpenAsync(spec, [audited], cancellationToken)
+                ?? throw new NoEqualModelException("one-worker", $"The only worker is '{audited.Host}', and a worker cannot audit itself.");
             _failedCopies.Remove(key);
             return await CheckAsync(model, audited, cancellationToken);
         }

@@ -1,4 +1,5 @@
 using Mesh.Pools.Experts;
+using Mesh.Pools.Replicas;
 
 namespace Router.Api.Features.Audits;
 

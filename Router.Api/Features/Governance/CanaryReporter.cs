@@ -15,7 +15,7 @@ namespace Router.Api.Features.Governance;
 /// What governance hears of a canary: the figures of the pool that it runs in, and how to ask that pool. A canary that can get no session says why at once, or it
 /// would end after all its time with "too little traffic".
 /// </summary>
-internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory models, IExpertDirectory experts, TrialLoad load) : ICanaryReport
+internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory models, ExpertDirectory experts, TrialLoad load) : ICanaryReport
 {
     public JsonNode? Report() => Read() is { } report ? JsonSerializer.SerializeToNode(report, CanaryJson.Default.CanaryReport) : null;
 
@@ -35,7 +35,7 @@ internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory m
     private CanaryReport OfExpert(CanaryReport report, ExpertId expert, ExpertSpec? brought, ModelPool? pool)
     {
         var progress = load.Of(report.Proposal);
-        // Until the registry has followed, the name may still be that of the catalogue's expert.
+        // Until the table has followed, the name may still be that of the catalogue's expert.
         var status = brought is null || experts.SpecOf(expert) == brought ? experts.List().FirstOrDefault(e => e.Id == expert) : null;
         report = report with { DownloadSeconds = progress.Download.TotalSeconds };
         if (brought is not null && status is { State: ExpertState.Refused })

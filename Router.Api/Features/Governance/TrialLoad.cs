@@ -7,10 +7,8 @@ using Router.Api.Features.Governance.Routing;
 namespace Router.Api.Features.Governance;
 
 /// <summary>Has the expert that a canary admits loaded once, also if others must make room. Nobody can ask for it by name before it is promoted.</summary>
-internal sealed class TrialLoad(IMeshNode node, PoolGovernance governance, IExpertDirectory experts, Residency residency, TimeProvider time) : BackgroundService
+internal sealed class TrialLoad(IMeshNode node, PoolGovernance governance, ExpertDirectory experts, Residency residency, TimeProvider time) : BackgroundService
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-
     private volatile TrialProgress _now = new("");
 
     public TrialProgress Of(string proposal) => _now is var now && now.Proposal == proposal ? now : new(proposal);
@@ -19,13 +17,11 @@ internal sealed class TrialLoad(IMeshNode node, PoolGovernance governance, IExpe
     {
         while (true)
         {
-            var revision = node.Revision;
-            if (node.Configuration?.Canary is not { } canary || Of(canary.Proposal).HasLoaded)
-                await node.WaitForChangeAsync(revision, stoppingToken);
-            else if (governance.Decisions is { Brought: { } spec } decisions && decisions.Configuration!.Canary!.Proposal == canary.Proposal)
+            var change = governance.WaitForChangeAsync(stoppingToken);
+            if (node.Configuration?.Canary is { } canary && !Of(canary.Proposal).HasLoaded
+                && governance.Decisions is { Brought: { } spec } decisions && decisions.Configuration!.Canary!.Proposal == canary.Proposal)
                 await LoadAsync(canary.Proposal, spec, stoppingToken);
-            else
-                await Task.Delay(Pause, time, stoppingToken);
+            await change;
         }
     }
 
@@ -34,16 +30,20 @@ internal sealed class TrialLoad(IMeshNode node, PoolGovernance governance, IExpe
         Hold? hold = null;
         try
         {
-            for (_now = Of(proposal); !_now.HasLoaded && node.Configuration?.Canary?.Proposal == proposal;)
+            for (_now = Of(proposal); ;)
             {
-                // Until the registry has followed, the name may still be that of the catalogue's expert.
-                var status = experts.SpecOf(spec.Id) == spec ? experts.List().FirstOrDefault(e => e.Id == spec.Id) : null;
+                var change = governance.WaitForChangeAsync(cancellationToken);
+                // Until the table has followed, the name may still be that of the catalogue's expert.
+                var status = experts.Now.Find(new(spec.Id)) is { } row && row.Spec == spec ? row.Status : null;
+                _now = _now with { HasLoaded = status?.State == ExpertState.Ready };
+                if (_now.HasLoaded || node.Configuration?.Canary?.Proposal != proposal)
+                    return;
                 if (status is { State: ExpertState.Unloaded, Model: not null } && node.MaySpeak)
                     hold ??= residency.Hold([spec.Id], 0, null);
                 var began = time.GetTimestamp();
-                await Task.Delay(Pause, time, cancellationToken);
-                var download = status is { IsDownloading: true } ? time.GetElapsedTime(began) : TimeSpan.Zero;
-                _now = new(proposal, status?.State == ExpertState.Ready, _now.Download + download);
+                await change;
+                if (status is { IsDownloading: true })
+                    _now = _now with { Download = _now.Download + time.GetElapsedTime(began) };
             }
         }
         finally

@@ -14,7 +14,7 @@ internal sealed class RouterMeter
     private readonly Histogram<double> _seconds;
     private long _answers;
 
-    public RouterMeter(IMeterFactory meters, ModelDirectory models, IExpertDirectory experts)
+    public RouterMeter(IMeterFactory meters, ModelDirectory models, ExpertDirectory experts)
     {
         var meter = meters.Create("Mesh.Router");
         _promptTokens = meter.CreateCounter<long>("mesh.router.prompt_tokens", "{token}", "Prompt tokens.");

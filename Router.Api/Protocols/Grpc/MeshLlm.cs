@@ -13,7 +13,7 @@ using Router.Api.Http.Security;
 namespace Router.Api.Protocols.Grpc;
 
 /// <summary><c>worldcompute.v1.MeshLlmService</c>. Wrong arguments are InvalidArgument, what the mesh refuses is in the answer or FailedPrecondition.</summary>
-internal sealed class MeshLlm(IExpertDirectory experts, IMeshNode node, MeshHalt halt, ModelNames models, AgentTaskClient tasks)
+internal sealed class MeshLlm(ExpertDirectory experts, IMeshNode node, MeshHalt halt, ModelNames models, AgentTaskClient tasks)
     : MeshLlmService.MeshLlmServiceBase
 {
     private const string HaltNote = "mesh-halt-bin";

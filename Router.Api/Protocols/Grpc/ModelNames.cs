@@ -6,7 +6,7 @@ using Router.Api.Settings;
 namespace Router.Api.Protocols.Grpc;
 
 /// <summary>Files by the name a caller gives: one in a folder of <c>Mesh:Models</c>, else as it stands. Whether a worker may load it is the worker's say.</summary>
-internal sealed class ModelNames(IOptions<RegistryOptions> options, IHostEnvironment environment, IExpertDirectory experts)
+internal sealed class ModelNames(IOptions<RegistryOptions> options, IHostEnvironment environment, ExpertDirectory experts)
 {
     public const int MostCharacters = 4096;
 
@@ -17,7 +17,7 @@ internal sealed class ModelNames(IOptions<RegistryOptions> options, IHostEnviron
             return HubAddress.ToName(name, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable));
         // This router cannot look into the workers' folders.
         if (ModelName.IsOfWorkers(options.Value.Models))
-            return experts.List().Select(e => experts.ModelPathOf(e.Id))
+            return experts.Now.All.Select(row => row.Spec.ModelPath)
                 .FirstOrDefault(path => Path.GetFileName(path) is var file && (file == name || file == name + ".gguf")) ?? name;
         foreach (var place in options.Value.Models.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {

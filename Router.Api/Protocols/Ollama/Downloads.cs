@@ -5,7 +5,7 @@ using Mesh.Pools.Experts;
 namespace Router.Api.Protocols.Ollama;
 
 /// <summary>The experts that pulls have registered and that are not complete yet. One is removed again when the last pull that waits for it ends without success.</summary>
-internal sealed partial class Downloads(IExpertDirectory experts, TimeProvider time, ILogger<Downloads> log) : IDisposable
+internal sealed partial class Downloads(ExpertDirectory experts, TimeProvider time, ILogger<Downloads> log) : IDisposable
 {
     private static readonly TimeSpan ChangeTimeout = TimeSpan.FromMinutes(1);
 

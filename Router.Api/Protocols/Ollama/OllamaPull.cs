@@ -17,9 +17,8 @@ namespace Router.Api.Protocols.Ollama;
 
 /// <summary><c>POST /api/pull</c>: registers a model of the hub as an expert and follows its download. Clients also pull models that they have, to be sure of them.</summary>
 internal sealed partial class OllamaPull(
-    IExpertDirectory experts, IPoolRules rules, Downloads downloads, AnswerBuffers buffers, IHostApplicationLifetime lifetime, IOptions<RouterOptions> options, TimeProvider time)
+    ExpertDirectory experts, IPoolRules rules, Downloads downloads, AnswerBuffers buffers, IHostApplicationLifetime lifetime, IOptions<RouterOptions> options, TimeProvider time)
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly Download NotBegun = new(0, 0);
 
     public async Task PullAsync(HttpContext context)
@@ -62,7 +61,7 @@ internal sealed partial class OllamaPull(
 
     /// <summary>A model of the hub that was refused is tried again. Null for any other expert.</summary>
     private ExpertSpec? Again(ExpertStatus expert) =>
-        expert.State == ExpertState.Refused && experts.SpecOf(expert.Id) is { } spec && ModelName.IsOfHub(spec.ModelPath) ? spec : null;
+        expert.State == ExpertState.Refused && experts.SpecOf(expert.Id) is { } spec && spec.Source.Kind == SourceKind.Hub ? spec : null;
 
     /// <summary>Until the expert can answer, at once or after a load.</summary>
     private async Task FollowAsync(ExpertId id, string name, Func<Download, Task> report, CancellationToken cancellationToken)
@@ -71,7 +70,8 @@ internal sealed partial class OllamaPull(
         await report(told);
         while (true)
         {
-            var expert = experts.List().FirstOrDefault(e => e.Id == id) ?? throw Failed(name, "Its expert was removed.");
+            var table = experts.Now;
+            var expert = table.Find(new(id))?.Status ?? throw Failed(name, "Its expert was removed.");
             if (expert.Download?.Failure is { } failure)
                 throw Failed(name, failure);
             // The hub has no such model, or it is none that runs here: asking again does not help.
@@ -92,7 +92,9 @@ internal sealed partial class OllamaPull(
                 throw rules.MaySpeak ? ApiErrors.Stopping() : ApiErrors.Halted();
             if (time.GetElapsedTime(movedAt) >= options.Value.LoadTimeout)
                 throw Failed(name, $"There was no progress for {options.Value.LoadTimeout.TotalSeconds:0} s. {expert.Reason}".TrimEnd());
-            await Task.Delay(PollInterval, time, cancellationToken);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, rules.Halted, lifetime.ApplicationStopping);
+            await table.Replaced.WaitAsync(KeepAlive.Interval, time, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
         }
     }
 

@@ -69,7 +69,7 @@ internal static class TokenEndpoints
         json.WriteEndArray();
     }
 
-    private static async Task DetokenizeAsync(HttpContext context, ModelDirectory models, IExpertDirectory experts)
+    private static async Task DetokenizeAsync(HttpContext context, ModelDirectory models, ExpertDirectory experts)
     {
         using var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted);
         var body = new JsonFields(document.RootElement);

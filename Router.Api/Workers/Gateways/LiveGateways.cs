@@ -1,9 +1,12 @@
 using Mesh.Contracts.Experts;
+using Microsoft.Extensions.Options;
+using Router.Api.Settings;
+using Router.Api.Workers.Actors;
 
 namespace Router.Api.Workers.Gateways;
 
 /// <summary>Which machines are connected to which gateways. One call to each gateway waits for its changes, however many machines there are. Safe for concurrent use.</summary>
-internal sealed class LiveGateways(IGatewayActors actors, TimeSpan callTimeout, TimeProvider time)
+internal sealed class LiveGateways(IActorCalls actors, IOptions<RegistryOptions> options, TimeProvider time) : IAsyncDisposable
 {
     /// <summary>Failures in a row. A single call also fails whenever Dapr moves actors.</summary>
     private const int FailuresUntilDown = 2, FailuresUntilForgotten = 20;
@@ -13,44 +16,32 @@ internal sealed class LiveGateways(IGatewayActors actors, TimeSpan callTimeout, 
     /// <summary>Changes that come in a burst are read together.</summary>
     private static readonly TimeSpan ReadPause = TimeSpan.FromMilliseconds(20);
 
+    private static readonly ReplicaId ListId = new(ExpertId.Parse(GatewayActorContract.Id));
+
+    /// <summary>The id of the actors in which this router waits for the gateways' changes.</summary>
+    private readonly ReplicaId _follower = new(ExpertId.Parse($"router-{Guid.NewGuid():N}"));
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (Gateway Gateway, Task Following)> _gateways = [];
-    private readonly Dictionary<string, List<MachineRoute>> _routes = [];
     private readonly CancellationTokenSource _stop = new();
     private Task? _running;
     private bool _isMissing;
 
-    /// <summary>Follows the gateways from the first machine on.</summary>
-    public MachineRoute Add(string machine, ReplicaId replica)
-    {
-        var route = new MachineRoute(machine, replica, this, actors);
-        lock (_gate)
-        {
-            _running ??= Task.Run(RunAsync);
-            (_routes.GetValueOrDefault(machine) ?? (_routes[machine] = [])).Add(route);
-        }
-        return route;
-    }
+    /// <summary>The machine with this name has come, gone or changed.</summary>
+    public event Action<string?>? Changed;
 
-    public void Remove(MachineRoute route)
-    {
-        lock (_gate)
-            if (_routes.TryGetValue(route.Machine, out var routes) && routes.Remove(route) && routes.Count == 0)
-                _routes.Remove(route.Machine);
-    }
-
-    /// <summary>The gateways that answer and have the machine.</summary>
+    /// <summary>The gateways that answer and have the machine. They are followed from the first question on.</summary>
     public Gateway[] Of(string machine)
     {
         lock (_gate)
         {
+            _running ??= Task.Run(RunAsync);
             Gateway[] found = [.. _gateways.Values.Select(entry => entry.Gateway).Where(gateway => gateway.Reaches(machine))];
             _isMissing |= found.Length == 0;
             return found;
         }
     }
 
-    public async Task StopAsync()
+    public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
         await (_running ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -71,7 +62,7 @@ internal sealed class LiveGateways(IGatewayActors actors, TimeSpan callTimeout, 
             read = time.GetTimestamp();
             try
             {
-                var keys = await actors.ListGatewaysAsync(_stop.Token);
+                var keys = await actors.AskAsync<string[]>(GatewayActorContract.ActorType, ListId, GatewayActorContract.List, null, _stop.Token);
                 lock (_gate)
                     foreach (var key in keys.Where(key => _gateways.Count < WorkerActorContract.MaxWorkers && !_gateways.ContainsKey(key)))
                     {
@@ -88,11 +79,12 @@ internal sealed class LiveGateways(IGatewayActors actors, TimeSpan callTimeout, 
 
     private async Task FollowAsync(Gateway gateway)
     {
-        var query = new MachinesQuery(Guid.Empty, 0, callTimeout / 2);
+        var query = new MachinesQuery(Guid.Empty, 0, options.Value.CallTimeout / 2);
         for (var failures = 0; failures < FailuresUntilForgotten; await Task.Delay(failures < FailuresUntilDown ? ReadPause : RetryPause, time, _stop.Token))
             try
             {
-                var changes = await actors.FollowAsync(gateway.Key, failures == 0 ? query : query with { Wait = TimeSpan.Zero }, _stop.Token);
+                var asked = failures == 0 ? query : query with { Wait = TimeSpan.Zero };
+                var changes = await actors.AskAsync<MachineChanges>(GatewayActorContract.ActorTypeOn(gateway.Key), _follower, GatewayActorContract.Follow, asked, _stop.Token);
                 Take(gateway, changes, isWhole: changes.Epoch != query.Epoch);
                 (query, failures) = (query with { Epoch = changes.Epoch, Position = changes.Position }, 0);
             }
@@ -119,18 +111,14 @@ internal sealed class LiveGateways(IGatewayActors actors, TimeSpan callTimeout, 
             foreach (var machine in isWhole ? before.Except(changes.Connected) : changes.Gone)
                 gateway.Machines.TryRemove(machine, out _);
             foreach (var machine in changes.Connected)
-                if (gateway.Machines.TryAdd(machine, true))
-                    Wake([machine]);
-                else
-                    _routes.GetValueOrDefault(machine)?.ForEach(route => route.OnNews(gateway));
-            Wake(before.Concat(changes.Gone));
+                gateway.Machines[machine] = true;
+            Wake(before.Union(changes.Gone).Union(changes.Connected));
         }
     }
 
-    /// <summary>To be called under the lock.</summary>
     private void Wake(IEnumerable<string> machines)
     {
         foreach (var machine in machines)
-            _routes.GetValueOrDefault(machine)?.ForEach(route => route.Wake());
+            Changed?.Invoke(machine);
     }
 }

@@ -11,6 +11,7 @@ using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 using Router.Api.Tests.Workers;
 using Router.Api.Workers;
+using Router.Api.Workers.Actors;
 
 namespace Mesh.Bench.Transports;
 
@@ -19,11 +20,11 @@ internal sealed class ActorMesh : IAsyncDisposable
 {
     private readonly ISidecar _sidecar;
     private readonly WorkerHost _worker;
-    private readonly DaprExpertActors _actors;
+    private readonly DaprActorCalls _actors;
     private readonly ExpertMetrics _metrics = new();
     private readonly List<ActorExpertChannel> _channels = [];
 
-    private ActorMesh(ISidecar sidecar, WorkerHost worker, DaprExpertActors actors) => (_sidecar, _worker, _actors) = (sidecar, worker, actors);
+    private ActorMesh(ISidecar sidecar, WorkerHost worker, DaprActorCalls actors) => (_sidecar, _worker, _actors) = (sidecar, worker, actors);
 
     public EnsembleTokenLoop Loop { get; private set; } = null!;
 
@@ -42,7 +43,7 @@ internal sealed class ActorMesh : IAsyncDisposable
             foreach (var spec in experts)
             {
                 var card = await mesh.ReadyAsync(spec);
-                var channel = new ActorExpertChannel(new(spec.Id), mesh._actors, mesh._metrics, NullLogger.Instance);
+                var channel = new ActorExpertChannel(new(spec.Id), LocalSidecar.ActorsOver(mesh._actors), mesh._metrics, NullLogger.Instance);
                 mesh._channels.Add(channel);
                 peers.Add(new(card, channel));
             }
@@ -73,7 +74,7 @@ internal sealed class ActorMesh : IAsyncDisposable
         {
             try
             {
-                var status = await _actors.ConfigureAsync(new(spec.Id), spec, end);
+                var status = await _actors.AskAsync<ExpertStatus>(ExpertActorContract.ActorType, new(spec.Id), ExpertActorContract.Configure, spec, end);
                 if (status is { State: ExpertState.Ready, Model: { } card })
                     return card;
                 last = $"{status.State} {status.Reason}";

@@ -50,6 +50,9 @@ public sealed record ExpertSpec
     /// </summary>
     public required string ModelPath { get; init; }
 
+    [JsonIgnore]
+    public ModelSource Source => new(ModelPath);
+
     /// <summary>LoRA adapters (GGUF) applied to the whole expert, in order.</summary>
     public IReadOnlyList<AdapterSpec> Adapters { get; init; } = [];
 

@@ -40,7 +40,30 @@ public sealed record ExpertStatus
 
     /// <summary>Bytes of its model are coming in.</summary>
     [JsonIgnore]
-    public bool IsDownloading => State == ExpertState.Loading && Reason?.StartsWith("Downloading", StringComparison.Ordinal) == true;
+    public bool IsDownloading => State == ExpertState.Loading && Download is { Failure: null };
+
+    /// <summary>What this status says in the table's states. Only the table knows whether a replica that is ready is also connected.</summary>
+    /// <remarks>In every release, a host gives a reason for loading only while it waits for files.</remarks>
+    [JsonIgnore]
+    public ReplicaState ReplicaState => State switch
+    {
+        ExpertState.Loading when Reason is not null => ReplicaState.Downloading,
+        ExpertState.Loading when Model is not null => ReplicaState.Loading,
+        ExpertState.Unloaded => ReplicaState.Inspected,
+        ExpertState.Ready => ReplicaState.Ready,
+        ExpertState.Draining => ReplicaState.Draining,
+        ExpertState.Unreachable => ReplicaState.Away,
+        ExpertState.Refused => ReplicaState.Refused,
+        _ => ReplicaState.Inspecting,
+    };
+
+    /// <summary>llama.cpp has accepted its vocabulary in a worker of this mesh, so it will not end the router's process for it.</summary>
+    [JsonIgnore]
+    public bool HasProvenVocabulary => this is { Model.IsJoined: false } and ({ ReplicaState: ReplicaState.Ready } or { ReplicaState: ReplicaState.Loading, Progress: > 0 });
+
+    /// <summary>It is refused because it needs more memory than its machine has. A worker of an earlier release does not tell.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsTooLarge { get; init; }
 
     /// <summary>Set once the header of the model is read. The speeds in it are 0 until it is loaded.</summary>
     public ModelCard? Model { get; init; }
@@ -88,7 +111,12 @@ public sealed record ExpertStatus
 /// <param name="Done">Bytes of all parts of the model.</param>
 /// <param name="Total">0 while it is not known.</param>
 /// <param name="Failure">Why the last attempt has failed. The worker tries again later.</param>
-public sealed record Download(long Done, long Total, string? Failure = null);
+public sealed record Download(long Done, long Total, string? Failure = null)
+{
+    /// <summary>What is downloaded, for people, where that is not the model.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Libraries { get; init; }
+}
 
 /// <param name="Machine">The same for all workers that share this memory.</param>
 /// <param name="BudgetBytes">What the experts of all those workers may take together.</param>

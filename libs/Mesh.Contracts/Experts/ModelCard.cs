@@ -10,7 +10,7 @@ public sealed record ModelCard
 
     /// <summary>It runs on a machine that joined, which can claim anything in this card.</summary>
     [JsonIgnore]
-    public bool IsJoined => MachineModel.MachineOf(ModelPath) is not null;
+    public bool IsJoined => new ModelSource(ModelPath).Kind == SourceKind.Machine;
 
     /// <summary>SHA-256, lower-case hex, over the ordered vocabulary, its merges and special ids.</summary>
     public required string TokenizerFingerprint { get; init; }

@@ -24,7 +24,7 @@ internal sealed class SessionVocabulary(IVocabulary? tokenizer)
     /// <summary>An expert joins. A joined machine can take away nothing but padding, or it could forbid everyone the token that ends an answer.</summary>
     public void Admit(ModelCard card)
     {
-        if (card.VocabularySize < Size && IsKnownTo(card) && (MachineModel.MachineOf(card.ModelPath) is null || IsPaddingFrom(card.VocabularySize)))
+        if (card.VocabularySize < Size && IsKnownTo(card) && (!card.IsJoined || IsPaddingFrom(card.VocabularySize)))
             Size = card.VocabularySize;
     }
 

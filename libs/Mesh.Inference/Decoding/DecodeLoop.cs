@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Native;
-using Mesh.Inference.PromptCache;
 using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,4 @@
 using Mesh.Contracts.Steps;
-using Mesh.Inference.PromptCache;
 
 namespace Mesh.Inference.Decoding;
 

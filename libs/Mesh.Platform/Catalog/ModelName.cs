@@ -1,10 +1,12 @@
+using Mesh.Contracts.Experts;
+
 namespace Mesh.Platform.Catalog;
 
 /// <summary>Models that <c>Mesh:Models</c> names instead of giving their paths. No drive of Windows has a name of more than one letter, so no path begins like this.</summary>
 public static class ModelName
 {
     /// <summary>Before a model of the hub: <c>hf:OWNER/REPO</c>.</summary>
-    public const string Hub = "hf:";
+    public const string Hub = ModelSource.HubPrefix;
 
     /// <summary>Before a named mesh of such models: <c>preset:NAME</c>.</summary>
     public const string Preset = "preset:";
@@ -17,7 +19,7 @@ public static class ModelName
     /// <summary>Whether it names models to download.</summary>
     public static bool Is(string entry) => IsOfHub(entry) || IsOfPreset(entry);
 
-    public static bool IsOfHub(string entry) => entry.StartsWith(Hub, StringComparison.OrdinalIgnoreCase);
+    public static bool IsOfHub(string entry) => new ModelSource(entry).Kind == SourceKind.Hub;
 
     public static bool IsOfPreset(string entry) => entry.StartsWith(Preset, StringComparison.OrdinalIgnoreCase);
 

@@ -21,6 +21,9 @@ public sealed record StatusLine(string? Expert, string State, string? Reason = n
     /// <summary>Of the download, or then of the loading.</summary>
     public int Percent { get; init; }
 
+    /// <summary>What is downloaded, if that is not the expert's model.</summary>
+    public string? Libraries { get; init; }
+
     /// <summary>The expert runs on a machine that joined, which may be away for any time.</summary>
     public bool IsRemote { get; init; }
 

@@ -21,7 +21,7 @@ public static class ModelLookup
     /// <summary>
     /// By an id, a name or an alias of the catalogue, or a name on the hub. Upper and lower case count only between two such names. Null: no model has that name.
     /// </summary>
-    public static ModelTarget? Named(this IExpertDirectory experts, string model)
+    public static ModelTarget? Named(this ExpertDirectory experts, string model)
     {
         if (model == Mixture)
             return new(null, null);

@@ -77,6 +77,7 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
         {
             account.IsChanged = false;
             account.Trim();
+            account.CheckRoom();
             if (!_isDisposed)
                 account.Expire();
             if (account.IsEmpty && _machines.Remove(account.Name))

@@ -17,8 +17,8 @@ internal sealed class Copy(Residency residency, MachineMemory machine, long byte
 
     public void Recall()
     {
-        if (!_wasRecalled && onNeeded is not null)
-            ThreadPool.QueueUserWorkItem(_ => onNeeded());
+        if (!_wasRecalled)
+            onNeeded?.Invoke();
         _wasRecalled = true;
     }
 

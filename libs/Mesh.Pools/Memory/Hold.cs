@@ -4,7 +4,8 @@ namespace Mesh.Pools.Memory;
 public sealed class Hold : IDisposable
 {
     private readonly Residency _residency;
-    private volatile bool _isGranted;
+    private TaskCompletionSource? _granted;
+    private bool _isGranted;
 
     internal Hold(Residency residency, long ticket, IReadOnlyList<Resident> experts, long tokens, TimeSpan? keepAlive) =>
         (_residency, Ticket, Experts, Tokens, KeepAlive) = (residency, ticket, experts, tokens, keepAlive);
@@ -12,8 +13,25 @@ public sealed class Hold : IDisposable
     /// <summary>Its experts are loaded or being loaded, and none is unloaded before this is disposed.</summary>
     public bool IsGranted
     {
-        get => _isGranted;
-        internal set => _isGranted = value;
+        get
+        {
+            lock (_residency.Gate)
+                return _isGranted;
+        }
+        internal set
+        {
+            if (_isGranted = value)
+                _granted?.TrySetResult();
+        }
+    }
+
+    /// <summary>Completes when it <see cref="IsGranted"/>.</summary>
+    public async Task WaitAsync()
+    {
+        Task granted;
+        lock (_residency.Gate)
+            granted = _isGranted ? Task.CompletedTask : (_granted ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        await granted;
     }
 
     /// <summary>Its number in the order of arrival.</summary>

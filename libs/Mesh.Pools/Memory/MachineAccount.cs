@@ -44,6 +44,25 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
     public bool HasRoomFor(Resident resident) => Waiting.Count == 0 && Array.TrueForAll(
         BudgetsOver([resident.Machine!]), budget => BytesOn(budget, [resident], 0, other => !resident.IsFurther && other is { IsFurther: true, IsIdle: true }) <= budget.BudgetBytes);
 
+    /// <summary>Whether the model fits beside those that the workers have now. Caches are left out: where a request alone is too large, the worker has the last word.</summary>
+    public bool CanLoadNow(Resident resident) => Array.TrueForAll(BudgetsOver([resident.Machine!]), budget =>
+    {
+        var copies = Copies.FindAll(c => budget.Covers(c.Machine));
+        var others = On(budget).Where(r => r.IsAtWorker && r != resident).ToList();
+        if (others.Count + copies.Count == 0 || Footprint.Sum(others.Append(resident).Select(r => Footprint.Of(r.Facts!, 0))) + copies.Sum(c => c.Bytes) <= budget.BudgetBytes)
+            return true;
+        copies.ForEach(c => c.Recall());
+        return false;
+    });
+
+    /// <summary>For the replicas that wait for others to leave.</summary>
+    public void CheckRoom()
+    {
+        foreach (var resident in _residents)
+            if (resident is { IsIn: true, LacksMemory: true })
+                resident.CheckRoom();
+    }
+
     /// <summary>The workers of a machine share its GPUs, whatever their budgets are.</summary>
     public GpuRoom Gpus(Resident[] wanted) => new(_residents, wanted);
 

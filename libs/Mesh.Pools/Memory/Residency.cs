@@ -16,10 +16,15 @@ public sealed class Residency : IDisposable
     /// <summary>By the expert that they are replicas of.</summary>
     private readonly Dictionary<ExpertId, List<Resident>> _further = [];
 
+    private readonly HashSet<ExpertId> _changed = [];
     private long _added;
 
     public Residency(TimeProvider time) => (_time, _accounts) = (time, new(time, OnExpiry, OnGranted));
 
+    /// <summary>Is raised under <see cref="Gate"/> with the replicas that may have another <see cref="Resident.Wanted"/> or <see cref="Resident.Obstacle"/>.</summary>
+    internal event Action<IReadOnlyCollection<ExpertId>>? Changed;
+
+    /// <summary>The table has the same lock, so nobody sees a decision here before the table's snapshot has it.</summary>
     internal Lock Gate { get; } = new();
 
     internal long LastTicket { get; private set; }
@@ -58,7 +63,7 @@ public sealed class Residency : IDisposable
             var held = asked.FindAll(r => !r.IsFurther || r.IsIn || !asked.Exists(first => first.Id == r.Expert));
             var hold = new Hold(this, earlier?.Ticket ?? ++LastTicket, held, tokens, keepAlive);
             _accounts.Enqueue(hold);
-            _accounts.Settle();
+            Settle();
             return hold;
         }
     }
@@ -87,7 +92,7 @@ public sealed class Residency : IDisposable
     });
 
     /// <summary>Sets free memory aside for a second copy of a model, until the result is disposed. Null: there is not enough.</summary>
-    /// <param name="onNeeded">Is called on another thread when a request waits for this memory.</param>
+    /// <param name="onNeeded">Is called under the lock when a request waits for this memory. It must only take note.</param>
     /// <param name="gpuBytes">What the copy would take of the GPUs with all its layers there.</param>
     /// <param name="replaced">The expert that moves. Beside its old copy on the same GPUs, all layers must fit. Other copies may leave layers to the CPU.</param>
     public IDisposable? TryReserve(MachineMemory machine, long bytes, Action? onNeeded = null, long gpuBytes = 0, Resident? replaced = null)
@@ -151,15 +156,46 @@ public sealed class Residency : IDisposable
     /// <summary>Whether the loaded experts of its machine leave its GPUs too little for all of its layers.</summary>
     internal bool IsCrowded(Resident resident) => resident.Machine is { GpuBytes: > 0 } && !_accounts.Open(resident)!.Gpus([resident]).FitsWhole;
 
-    internal void Report(Resident resident, ExpertStatus status) => Change(() =>
+    internal void Report(Resident resident, ExpertStatus status, IEnumerable<IDisposable> replaces) => Change(() =>
     {
         var (couldLoad, counts) = (resident.CanLoad, _residents.GetValueOrDefault(resident.Id) == resident);
         _accounts.Open(resident);
         resident.Take(status);
         _accounts.Place(resident, counts);
+        foreach (var memory in replaces)
+            memory.Dispose();
         if (counts && !couldLoad && ReplicasBeside(resident).Any(other => other.IsIn))
             TryEnter(resident);
     });
+
+    /// <summary>For the table, which has added one for each of its rows.</summary>
+    internal Resident Of(ReplicaId replica) => _residents[replica.Name];
+
+    internal void OnChanged(Resident resident) => _changed.Add(resident.Id);
+
+    /// <summary>What the replica has in memory goes on counting until the result is disposed; null: it has nothing. For the table, before the replica moves or is removed.</summary>
+    internal IDisposable? KeepMemoryOf(Resident resident)
+    {
+        if (resident is not { TakesMemory: true, Account: { } account, Machine: { } machine })
+            return null;
+        // Weights that another replica shares stay counted with that one.
+        var bytes = account.BytesOn(machine, [], 0) - account.BytesOn(machine, [], 0, other => other == resident);
+        account.Copies.Add(new(this, machine, bytes, resident.OnGpu.Bytes, null));
+        return account.Copies[^1];
+    }
+
+    internal bool TryBeginLoad(Resident resident)
+    {
+        lock (Gate)
+        {
+            if (resident.IsIn)
+                resident.CheckRoom();
+            var begins = resident is { IsIn: true, LacksMemory: false };
+            resident.IsAtWorker |= begins;
+            Settle();
+            return begins;
+        }
+    }
 
     internal void End(Hold hold) => Change(() => _accounts.Withdraw(hold));
 
@@ -180,8 +216,17 @@ public sealed class Residency : IDisposable
         lock (Gate)
         {
             change();
-            _accounts.Settle();
+            Settle();
         }
+    }
+
+    private void Settle()
+    {
+        _accounts.Settle();
+        if (_changed.Count == 0)
+            return;
+        Changed?.Invoke(_changed);
+        _changed.Clear();
     }
 
     private void OnExpiry(object? machine) => Change(() => _accounts.Open((string)machine!));
@@ -213,6 +258,7 @@ public sealed class Residency : IDisposable
             resident.Enter();
         else
             resident.LacksMemory = true;
+        OnChanged(resident);
         return resident.IsIn;
     }
 }

@@ -2,28 +2,37 @@ using Mesh.Contracts.Experts;
 
 namespace Mesh.Pools.Memory;
 
-/// <summary>One expert in the accounts of <see cref="Residency"/>. Its supervisor reports what the worker says, and loads or unloads it as told. Safe for concurrent use.</summary>
+/// <summary>Whether a replica shall take memory.</summary>
+public enum WantedState
+{
+    Unloaded,
+
+    /// <summary>Memory is set aside for the replica: it is loaded, or shall be.</summary>
+    Loaded,
+
+    /// <summary>The replica shall be unloaded. Its memory counts until its host says that it is free.</summary>
+    Unloading,
+}
+
+/// <summary>Why a replica is not loaded, although it is wanted or its expert is.</summary>
+public enum Obstacle { None, NoWorker, NoMemory }
+
+/// <summary>One replica in the accounts of <see cref="Residency"/>. The table reports what the host says, and loads or unloads it as told. Safe for concurrent use.</summary>
 public sealed class Resident : IDisposable
 {
     private readonly Residency _residency;
     private readonly TimeSpan? _keepAlive;
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile Stay _stay;
+    private volatile WantedState _wanted;
     private volatile bool _isSurplus;
 
     internal Resident(Residency residency, ExpertId id, ExpertId expert, TimeSpan? keepAlive, long number) =>
         (_residency, Id, Expert, _keepAlive, Number) = (residency, id, expert, keepAlive, number);
 
-    private enum Stay { Out, In, Leaving }
+    public WantedState Wanted => _wanted;
 
-    /// <summary>Memory is set aside for it: it is loaded, or shall be.</summary>
-    public bool IsIn => _stay == Stay.In;
+    public bool IsIn => _wanted == WantedState.Loaded;
 
-    /// <summary>It shall be unloaded. Its memory counts until the worker says that it is free.</summary>
-    public bool IsLeaving => _stay == Stay.Leaving;
-
-    /// <summary>Completes when <see cref="IsIn"/> or <see cref="IsLeaving"/> changes. Read it before them.</summary>
-    public Task Changed => Volatile.Read(ref _changed).Task;
+    public bool IsLeaving => _wanted == WantedState.Unloading;
 
     /// <summary>A request needs it.</summary>
     public bool IsHeld => Holds > 0;
@@ -35,10 +44,7 @@ public sealed class Resident : IDisposable
         set => _isSurplus = value;
     }
 
-    /// <summary>Why this replica is not loaded with the others, for people. Null: nothing keeps it from that.</summary>
-    public string? Obstacle => IsBarred ? "It needs another worker: each replica of an expert runs on a different one."
-        : IsFurther && LacksMemory ? "It needs more free memory: a further replica never unloads another expert."
-        : null;
+    public Obstacle Obstacle => IsBarred ? Obstacle.NoWorker : (IsFurther || IsIn) && LacksMemory ? Obstacle.NoMemory : Obstacle.None;
 
     internal ExpertId Id { get; }
 
@@ -83,7 +89,7 @@ public sealed class Resident : IDisposable
     /// <summary>It moves between workers on the same GPUs, so its next load may begin before the old copy is freed.</summary>
     internal bool MayMeetOldCopy { get; set; }
 
-    internal bool TakesMemory => _stay != Stay.Out;
+    internal bool TakesMemory => _wanted != WantedState.Unloaded;
 
     internal bool IsReady { get; private set; }
 
@@ -104,7 +110,7 @@ public sealed class Resident : IDisposable
     internal TimeSpan? AskedKeepAlive { get; set; }
 
     /// <summary>A worker has it in memory, or was just told to load it.</summary>
-    private bool IsAtWorker { get; set; }
+    internal bool IsAtWorker { get; set; }
 
     /// <summary>Since memory was set aside for it.</summary>
     private bool WasReady { get; set; }
@@ -115,14 +121,12 @@ public sealed class Resident : IDisposable
     /// <summary>A cache does not shrink, and the worker tells its size only a moment later.</summary>
     private long PeakTokens { get; set; }
 
-    public void Report(ExpertStatus status) => _residency.Report(this, status);
+    /// <param name="replaces">Memory that was counted for it in another way so far. It is freed in the same step, so that nobody gets it in between.</param>
+    public void Report(ExpertStatus status, IEnumerable<IDisposable>? replaces = null) => _residency.Report(this, status, replaces ?? []);
 
-    /// <summary>False: it is no longer wanted. Otherwise its memory counts from now on, whatever is reported before the worker answers.</summary>
-    public bool TryBeginLoad()
-    {
-        lock (_residency.Gate)
-            return IsIn && (IsAtWorker = true);
-    }
+    /// <summary>True: its memory counts from now on, whatever is reported before the worker answers.</summary>
+    /// <returns>False: it is no longer wanted, or it must wait until others have left. Then its <see cref="Obstacle"/> changes.</returns>
+    public bool TryBeginLoad() => _residency.TryBeginLoad(this);
 
     public void Dispose() => _residency.Remove(this);
 
@@ -138,10 +142,19 @@ public sealed class Resident : IDisposable
         if (IsIn || !CanLoad)
             return;
         (OpenUntil, IdleSince, LacksMemory) = (long.MaxValue, _residency.Now, false);
-        Become(Stay.In);
+        Become(WantedState.Loaded);
     }
 
-    internal void Leave() => Become(IsAtWorker ? Stay.Leaving : Stay.Out);
+    /// <summary>
+    /// Memory is granted on one machine, but the replica may get a worker on another before it is loaded. It also enters while further replicas are still making room.
+    /// </summary>
+    internal void CheckRoom()
+    {
+        LacksMemory = Account?.CanLoadNow(this) == false;
+        _residency.OnChanged(this);
+    }
+
+    internal void Leave() => Become(IsAtWorker ? WantedState.Unloading : WantedState.Unloaded);
 
     internal void Grant(Hold hold)
     {
@@ -161,15 +174,16 @@ public sealed class Resident : IDisposable
     {
         if (status is { Model: not null, State: not ExpertState.Unreachable })
             (Facts, IsBarred) = (status.Memory is null ? null : status, IsSurplus);
-        var isLoaded = status is { Model: not null, State: ExpertState.Ready } or { Model: not null, State: ExpertState.Loading, Reason: null };
+        var isLoaded = status is { Model: not null, ReplicaState: ReplicaState.Loading or ReplicaState.Ready };
+        LacksMemory &= !isLoaded;
         IsAtWorker = isLoaded || status.State == ExpertState.Draining;
         if (IsBarred && Facts is not null)
             Leave();
         // It was loaded before this router started or by its own machine, or it has come back while a request holds it.
-        else if (_stay == Stay.Out && (isLoaded || (status.State == ExpertState.Unloaded && IsHeld)))
+        else if (_wanted == WantedState.Unloaded && (isLoaded || (status.State == ExpertState.Unloaded && IsHeld)))
             Enter();
         else if (Facts is null || status.State == ExpertState.Refused || (IsLeaving && !IsAtWorker) || (status.WasEvicted && !IsAtWorker && WasReady && !IsHeld))
-            Become(Stay.Out);
+            Become(WantedState.Unloaded);
         if (status.State == ExpertState.Ready && !IsReady)
         {
             (OpenUntil, IdleSince) = (_residency.LastTicket, _residency.Now);
@@ -184,13 +198,13 @@ public sealed class Resident : IDisposable
 
     private TimeSpan? KeepAliveBy(TimeSpan? asked) => (asked ?? _keepAlive ?? Facts?.KeepAlive) is { Ticks: >= 0 } time ? time : null;
 
-    private void Become(Stay stay)
+    private void Become(WantedState wanted)
     {
-        if (_stay == stay)
+        if (_wanted == wanted)
             return;
-        _stay = stay;
-        if (stay == Stay.Out)
+        _wanted = wanted;
+        if (wanted == WantedState.Unloaded)
             (PeakTokens, AskedKeepAlive, IsReady, WasReady) = (0, null, false, false);
-        Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        _residency.OnChanged(this);
     }
 }

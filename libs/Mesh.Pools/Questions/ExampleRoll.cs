@@ -16,7 +16,7 @@ internal sealed record Roll(IReadOnlyList<Examples> All, ExpertId? Reader, bool 
 
 /// <summary>Keeps the <see cref="Roll"/> of one pool. Safe for concurrent use.</summary>
 /// <param name="isMember">Whether an expert is of the pool.</param>
-public sealed class ExampleRoll(IExpertDirectory experts, Func<ExpertId, bool> isMember, TimeProvider time)
+public sealed class ExampleRoll(ExpertDirectory experts, Func<ExpertId, bool> isMember, TimeProvider time)
 {
     /// <summary>Every question is compared with every field.</summary>
     private const int MaxFields = 64;

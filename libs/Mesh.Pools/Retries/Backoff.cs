@@ -6,8 +6,8 @@ namespace Mesh.Pools.Retries;
 public static class Backoff
 {
     /// <param name="earlier">Failures in a row before this one.</param>
-    public static TimeSpan Pause(int earlier, TimeSpan longest) =>
-        earlier == 0 ? TimeSpan.Zero : longest * Math.Min(1, Math.Pow(2, earlier - 1) / 80) * (1 - Random.Shared.NextDouble() / 4);
+    public static TimeSpan Pause(int earlier, TimeSpan longest, Random? random = null) =>
+        earlier == 0 ? TimeSpan.Zero : longest * Math.Min(1, Math.Pow(2, earlier - 1) / 80) * (1 - (random ?? Random.Shared).NextDouble() / 4);
 
     /// <summary>Calls again for as long as <paramref name="again"/> says so of the outcome.</summary>
     public static async Task<T> RetryAsync<T>(Func<Task<T>> call, Func<Outcome<T>, bool> again, TimeSpan longest, TimeProvider time, CancellationToken cancellationToken) =>

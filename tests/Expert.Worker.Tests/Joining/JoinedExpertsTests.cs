@@ -143,7 +143,7 @@ public sealed class JoinedExpertsTests : IAsyncLifetime
         await _machine.DisposeAsync();
     }
 
-    private static ExpertSpec Remote(ExpertSpec spec) => new() { Id = spec.Id, ModelPath = MachineModel.Of("sam") };
+    private static ExpertSpec Remote(ExpertSpec spec) => new() { Id = spec.Id, ModelPath = ModelSource.OnMachine("sam").ModelPath };
 
     private ExpertStatus Status(ExpertSpec spec) => _gateway.Experts.Find(spec.Id)!.Describe("gateway", null);
 

@@ -65,7 +65,7 @@ public sealed class BiasTests
     {
         var (pool, toy) = (new ToyPool(new() { Mix = mode }), new ToyExpert(ExpertId.Parse("watched"), new(Vocabulary, 1)));
         var watched = new Watched(toy);
-        var card = toy.Card with { TakesBiases = takesBiases, ModelPath = isUntrusted ? MachineModel.Of("far") : toy.Card.ModelPath };
+        var card = toy.Card with { TakesBiases = takesBiases, ModelPath = isUntrusted ? ModelSource.OnMachine("far").ModelPath : toy.Card.ModelPath };
         pool.Add("other");
         pool.Put(new ExpertPeer(card, watched) { Standing = new() { IsOwn = !isUntrusted } });
 

@@ -88,7 +88,7 @@ public sealed class PaddingTests
         var size = tokenizer.VocabularySize;
         var request = Request with { Prompt = tokenizer.Encode("17 + 25 = "), MaxTokens = 6, Vocabulary = paddedTokenizer };
         var biased = request with { Sampling = new() { Seed = 3, LogitBias = new Dictionary<int, float> { [size] = 100 } } };
-        var joined = small.Card with { ModelPath = MachineModel.Of("sam") };
+        var joined = small.Card with { ModelPath = ModelSource.OnMachine("sam").ModelPath };
 
         Assert.All(await RunAsync(biased, new(large.Card, large), new(joined, small)), next => AssertMixed(next, size));
         Assert.All(await RunAsync(biased with { Vocabulary = tokenizer }, new(small.Card, small), new(large.Card, large)), next => AssertMixed(next, size));

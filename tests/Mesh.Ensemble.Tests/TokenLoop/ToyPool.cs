@@ -27,7 +27,7 @@ internal sealed class ToyPool
         var replica = new ToyReplica(toy, Time, TimeSpan.FromMilliseconds(milliseconds));
         var card = toy.Card with
         {
-            ModelPath = isUntrusted ? MachineModel.Of(name) : toy.Card.ModelPath,
+            ModelPath = isUntrusted ? ModelSource.OnMachine(name).ModelPath : toy.Card.ModelPath,
             TokensPerSecond = (float)(1000 / milliseconds),
             PromptTokensPerSecond = (float)(20_000 / milliseconds),
         };

@@ -54,7 +54,7 @@ public sealed class WindowTests
     [Fact]
     public void A_joined_machine_sets_the_window_only_where_the_mesh_has_no_member_of_its_own()
     {
-        ExpertPeer own = new(_short.Card, _short), joined = new(_long.Card with { ModelPath = MachineModel.Of("sam") }, _long);
+        ExpertPeer own = new(_short.Card, _short), joined = new(_long.Card with { ModelPath = ModelSource.OnMachine("sam").ModelPath }, _long);
         Assert.Equal(Short, Assert.Throws<ContextLengthException>(() => Run(new SimulatedPool(joined, own), Request with { Prompt = new int[Short + 1] }).Count()).Limit);
         Assert.Equal(Long - 1, Run(new SimulatedPool(joined), Request).Count());
     }

@@ -1,6 +1,5 @@
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Experts;
-using Mesh.Inference.Loading;
 using Mesh.Inference.Tokenizer;
 
 namespace Mesh.Inference.Tests.Decoding;

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Memory;
 
 namespace Mesh.Pools.Tests.Memory;
 
@@ -34,7 +35,7 @@ public sealed class ReplicaResidencyTests : IDisposable
             _machine.Use(names);
 
         Assert.Equal("a b", _machine.Loaded);
-        Assert.Contains("free memory", _machine.ResidentOf("a.2").Obstacle);
+        Assert.Equal(Obstacle.NoMemory, _machine.ResidentOf("a.2").Obstacle);
     }
 
     [Fact]
@@ -66,7 +67,7 @@ public sealed class ReplicaResidencyTests : IDisposable
         SetSurplus(true);
         _machine.Use("a a.2");
         Assert.Equal("a", _machine.Loaded);
-        Assert.Contains("needs another worker", _machine.ResidentOf("a.2").Obstacle);
+        Assert.Equal(Obstacle.NoWorker, _machine.ResidentOf("a.2").Obstacle);
 
         SetSurplus(false);
         Assert.Equal("a a.2", _machine.Loaded);

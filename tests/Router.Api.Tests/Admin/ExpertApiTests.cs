@@ -1,9 +1,9 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Admin;
 
@@ -58,7 +58,7 @@ public sealed class ExpertApiTests
     {
         await using var router = await RouterHost.StartAsync();
         using var response = await router.PostAsync("/mesh/experts", """{"id":"delta","model_path":"https://huggingface.co/ada/tiny/blob/main/a.gguf"}""");
-        Assert.Equal("hf:ada/tiny/a.gguf", router.Directory.ModelPathOf(ExpertId.Parse("delta")));
+        Assert.Equal("hf:ada/tiny/a.gguf", router.Directory.SpecOf(ExpertId.Parse("delta"))!.ModelPath);
     }
 
     [Theory]
@@ -78,7 +78,7 @@ public sealed class ExpertApiTests
     public async Task A_refused_expert_says_why()
     {
         await using var router = await RouterHost.StartAsync();
-        await router.Directory.GovernAsync([], [ExpertId.Parse("a")], default);
+        await router.Directory.GovernAsync(new([], [ExpertId.Parse("a")]), default);
         var error = await RouterHost.ErrorAsync(await router.PostAsync("/mesh/experts", """{"id":"a","model_path":"x"}"""), 422);
         Assert.Equal("expert_refused", error.GetProperty("code").GetString());
         Assert.Contains("removed by a vote", error.GetProperty("message").GetString());

@@ -1,7 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
-using Mesh.Pools.Experts;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Router.Api.Admin;
@@ -17,7 +16,8 @@ public sealed class MachineApiTests
     public async Task Machines_and_workers_are_listed_with_hardware_models_speed_load_and_share()
     {
         WorkerProfile[] workers = [new("a", "worker-1", Hardware.CpuOnly, new("here", 1)) { Computer = Large }, new("b", "worker-2", null, new("here", 1))];
-        await using var router = await RouterHost.StartAsync(new ScriptedLoop(), builder => builder.Services.AddSingleton<WorkerList>(() => workers));
+        await using var router = await RouterHost.StartAsync();
+        router.Experts.Workers = workers;
         await router.JoinAsync(new("sam", "alpha", IsOwn: true), new("tom", "alpha"), new("zoe") { IsAway = true });
         router.Experts["sam"].Load.AddTokens(30);
         router.Experts["sam"].Load.AddSessions(1);

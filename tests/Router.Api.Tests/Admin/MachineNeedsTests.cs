@@ -15,7 +15,7 @@ public sealed class MachineNeedsTests
             workers[name].Change(status => status with { ActiveSessions = sessions });
         await using var router = await RouterHost.StartAsync(workers);
         // The second replica is not scripted, so it never becomes ready.
-        await router.Directory.GovernReplicasAsync(new Dictionary<ExpertId, int> { [ExpertId.Parse("short")] = 2 }, default);
+        await router.Directory.RegisterAsync(router.Directory.SpecOf(ExpertId.Parse("short"))! with { Replicas = 2 }, default);
 
         Assert.Equal(["short", "busy", "shared", "idle", "quiet"], Rank(router));
     }
@@ -25,8 +25,9 @@ public sealed class MachineNeedsTests
     {
         var workers = new ScriptedWorkers();
         workers.Join(new JoinedReplica("sam"));
-        workers.Put("broken", ExpertState.Refused, "It is not a GGUF file.");
-        workers.Put("large", ExpertState.Refused, "It needs 9 GiB of memory.");
+        workers.Put("broken", ExpertState.Refused, "It is not a GGUF file, but a dump of memory.");
+        workers.Put("large", ExpertState.Refused, "It needs 9 GiB.");
+        workers["large"].Change(status => status with { IsTooLarge = true });
         await using var router = await RouterHost.StartAsync(workers);
 
         Assert.Equal(["large"], Rank(router));

@@ -6,6 +6,7 @@ using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
+using Mesh.Pools.Replicas;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Workers;
@@ -31,7 +32,7 @@ public sealed class PoolTests
         var experts = new ScriptedWorkers("alpha", "beta", "gamma") { Family = family, ModelPath = model.Experts.ModelPath, Fingerprint = model.Tokenizer.Fingerprint };
         experts.Put("other", ExpertState.Ready);
         await using var router = await RouterHost.StartToysAsync(
-            experts, builder => builder.Services.AddSingleton<TokenLoopFactory>((pool, _) => ((IExpertFamily)pool).Key == family ? second : first));
+            experts, builder => builder.Services.AddSingleton<TokenLoopFactory>((pool, _) => ((ExpertFamily)pool).Key == family ? second : first));
 
         foreach (var name in new[] { "other", "mesh" })
         {

@@ -11,6 +11,7 @@ using Router.Api.Features.Learning.Storage;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Workers;
 using Router.Api.Workers;
+using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Serving;
 
@@ -28,7 +29,7 @@ internal sealed class WholeRouter(WorkerHost worker, WebApplication router, Temp
         settings = [$"--Mesh:Models={models}", $"--Mesh:Data={data.Path}", "--Mesh:Worker:Standby=false", .. settings];
         var worker = await WorkerHost.StartAsync(null, settings);
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", .. settings]);
-        builder.Services.AddSingleton<IExpertActors>(worker).AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
+        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());

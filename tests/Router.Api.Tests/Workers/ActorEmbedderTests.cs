@@ -69,11 +69,11 @@ public sealed class ActorEmbedderTests
         await using var worker = await WorkerHost.StartAsync(loader);
         var spec = WorkerHost.Spec("lexicon");
         var status = await worker.LoadAsync(spec);
-        await worker.RetireAsync(new(spec.Id), default);
+        await worker.HandlerOf(spec.Id).RetireAsync();
         var loaded = new TaskCompletionSource();
         loader.LoadGate = _ => loaded.Task;
-        await worker.ConfigureAsync(new(spec.Id), spec, default);
-        Assert.Empty(await worker.EmbedAsync(new(spec.Id), EmbeddingCodec.Write([new[] { 1, 2 }.AsMemory()]), default));
+        await worker.HandlerOf(spec.Id).ConfigureAsync(spec);
+        Assert.Empty(await worker.HandlerOf(spec.Id).EmbedAsync(EmbeddingCodec.Write([new[] { 1, 2 }.AsMemory()])));
         // Loading is no failure, so it needs no grace.
         var vectors = Embedder(worker, TimeSpan.Zero).EmbedAsync(new ExpertPeer(status.Model!, new Nobody(spec.Id)), [[1, 2]], isRaw: false, default);
         loaded.SetResult();
@@ -81,7 +81,7 @@ public sealed class ActorEmbedderTests
     }
 
     private static ActorEmbedder Embedder(WorkerHost worker, TimeSpan? grace = null) =>
-        new(worker, Options.Create(new EnsembleOptions { NoExpertGrace = grace ?? TimeSpan.FromMinutes(5) }), TimeProvider.System);
+        new(LocalSidecar.ActorsOver(new LocalSidecar(worker)), Options.Create(new EnsembleOptions { NoExpertGrace = grace ?? TimeSpan.FromMinutes(5) }), TimeProvider.System);
 
     private sealed class Nobody(ExpertId id) : IExpertChannel
     {

@@ -40,7 +40,7 @@ public sealed class DirectChannelTests(DirectChannelTests.Fixture fixture) : Exp
             var status = await _worker.LoadAsync(WorkerHost.Spec("lexicon"));
             Assert.Equal(ExpertState.Ready, status.State);
             _channel = await DirectExpertChannel.OpenAsync(
-                status.Id, await _worker.AdmitAsync(new(status.Id), default), TimeSpan.FromMinutes(1), new(), TimeProvider.System, NullLogger.Instance, default);
+                status.Id, await _worker.HandlerOf(status.Id).AdmitAsync("test"), TimeSpan.FromMinutes(1), new(), TimeProvider.System, NullLogger.Instance, default);
         }
 
         public async Task DisposeAsync()
@@ -65,10 +65,9 @@ public sealed class ActorChannelTests(ActorChannelTests.Fixture fixture) : Exper
 
         public async Task InitializeAsync()
         {
-            _worker = await WorkerHost.StartAsync();
-            _worker.Turn = TimeSpan.FromMilliseconds(3);
+            _worker = await WorkerHost.StartAsync(null, "--Mesh:Worker:StepTurn=00:00:00.010");
             await _worker.LoadAsync(WorkerHost.Spec("lexicon"));
-            _channel = new ActorExpertChannel(new(ExpertId.Parse("lexicon")), _worker, new(), NullLogger.Instance);
+            _channel = new ActorExpertChannel(new(ExpertId.Parse("lexicon")), LocalSidecar.ActorsOver(new LocalSidecar(_worker)), new(), NullLogger.Instance);
         }
 
         public async Task DisposeAsync()

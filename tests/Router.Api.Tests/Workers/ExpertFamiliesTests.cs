@@ -12,7 +12,7 @@ public sealed class ExpertFamiliesTests
     public async Task An_expert_with_another_tokenizer_gets_a_family_of_its_own_and_is_loaded_when_it_is_asked_for()
     {
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { Tokenizer = id => id.Value == "code" ? "ffff" : "aaaa" });
-        await using var host = await RegistryHost.StartAsync(worker, Models("unix", "code", "lexicon"));
+        await using var host = await DirectoryHost.StartAsync(worker, Models("unix", "code", "lexicon"));
         await host.HasPeersAsync("unix", "lexicon");
         var code = await host.ReachesAsync("code", ExpertState.Unloaded);
 
@@ -28,7 +28,7 @@ public sealed class ExpertFamiliesTests
     public async Task Experts_that_differ_in_special_tokens_only_answer_together_and_a_gate_for_the_common_tokenizer_is_for_all()
     {
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { Tokenizer = id => id.Value, OrdinaryTokens = "words" });
-        await using var host = await RegistryHost.StartAsync(worker, Models("unix", "code"));
+        await using var host = await DirectoryHost.StartAsync(worker, Models("unix", "code"));
 
         await host.HasPeersAsync("unix", "code");
 
@@ -40,7 +40,7 @@ public sealed class ExpertFamiliesTests
     public async Task An_encoder_is_loaded_at_the_start_and_does_not_set_the_default_family()
     {
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { Tokenizer = id => id.Value, IsEncoder = id => id.Value == "unix" });
-        await using var host = await RegistryHost.StartAsync(worker, Models("unix", "code"));
+        await using var host = await DirectoryHost.StartAsync(worker, Models("unix", "code"));
 
         await host.HasPeersAsync("code");
         await host.ReachesAsync("unix", ExpertState.Ready);
@@ -55,7 +55,7 @@ public sealed class ExpertFamiliesTests
         var loader = new InstantLoader { Tokenizer = id => id.Value, LoadGate = id => id.Value == "unix" ? first.Task : Task.CompletedTask };
         await using var worker = await WorkerHost.StartAsync(loader);
         await worker.LoadAsync(new() { Id = ExpertId.Parse("code"), ModelPath = Checkout.Model("code") });
-        await using var host = await RegistryHost.StartAsync(worker, Models("unix", "code"));
+        await using var host = await DirectoryHost.StartAsync(worker, Models("unix", "code"));
 
         await host.ReachesAsync("code", ExpertState.Ready);
         Assert.Empty(host.Family.Peers);
@@ -68,10 +68,10 @@ public sealed class ExpertFamiliesTests
     public async Task When_the_first_is_removed_the_next_one_sets_the_default_family()
     {
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { Tokenizer = id => id.Value });
-        await using var host = await RegistryHost.StartAsync(worker, Models("unix", "code"));
+        await using var host = await DirectoryHost.StartAsync(worker, Models("unix", "code"));
         await host.HasPeersAsync("unix");
 
-        await host.Registry.RemoveAsync(ExpertId.Parse("unix"), default);
+        await host.Directory.RemoveAsync(ExpertId.Parse("unix"), default);
 
         await host.HasPeersAsync("code");
     }
@@ -81,7 +81,7 @@ public sealed class ExpertFamiliesTests
     {
         var loader = new InstantLoader();
         await using var worker = await WorkerHost.StartAsync(loader);
-        await using var host = await RegistryHost.StartAsync(worker, Models("unix"));
+        await using var host = await DirectoryHost.StartAsync(worker, Models("unix"));
         var unix = await host.ReachesAsync("unix", ExpertState.Ready);
         host.Residency.Unload([unix.Id]);
         await host.HasPeersAsync();
@@ -99,14 +99,14 @@ public sealed class ExpertFamiliesTests
     {
         await using var worker = await WorkerHost.StartAsync(
             new InstantLoader { Tokenizer = id => id.Value, MemoryBytes = _ => 60 << 20 }, $"--Mesh:Worker:MemoryBudget={100 << 20}");
-        await using var host = await RegistryHost.StartAsync(worker, Models("unix"));
+        await using var host = await DirectoryHost.StartAsync(worker, Models("unix"));
         await host.HasPeersAsync("unix");
 
-        await host.Registry.RegisterAsync(WorkerHost.Spec("code"), default);
+        await host.Directory.RegisterAsync(WorkerHost.Spec("code"), default);
 
         await host.ReachesAsync("code", ExpertState.Ready);
         Assert.Equal(ExpertState.Unloaded, host.Status("unix").State);
-        await host.Registry.RegisterAsync(WorkerHost.Spec("code") with { Description = "replaced" }, default);
+        await host.Directory.RegisterAsync(WorkerHost.Spec("code") with { Description = "replaced" }, default);
         await host.ReachesAsync("code", ExpertState.Ready);
     }
 }

@@ -18,15 +18,15 @@ public sealed class LiveFolderTests : IAsyncLifetime, IDisposable
     private readonly FakeNode _node = new();
     private readonly FakeLogger<CatalogueRules> _log = new();
     private WorkerHost _worker = null!;
-    private RegistryHost _host = null!;
+    private DirectoryHost _host = null!;
     private CatalogueRules _rules = null!;
 
     public async Task InitializeAsync()
     {
         Copy("unix");
         _worker = await WorkerHost.StartAsync(null, $"--Mesh:ModelRoots={_folder.Path}");
-        _host = await RegistryHost.StartAsync(_worker, _folder.Path);
-        _rules = new(_host.Registry, _node, _log);
+        _host = await DirectoryHost.StartAsync(_worker, _folder.Path);
+        _rules = new(_host.Directory, _node, _log);
         await _host.HasPeersAsync("unix");
     }
 
@@ -60,11 +60,11 @@ public sealed class LiveFolderTests : IAsyncLifetime, IDisposable
         {
             await File.WriteAllBytesAsync(path, whole[..length]);
             await ApplyAsync();
-            await _host.Registry.FollowFilesAsync([ExpertId.Parse("slow")], default);
+            await _host.Directory.FollowFilesAsync([ExpertId.Parse("slow")], default);
             Assert.Contains("cut short", (await _host.ReachesAsync("slow", ExpertState.Refused)).Reason);
         }
         await File.WriteAllBytesAsync(path, whole);
-        await _host.Registry.FollowFilesAsync([ExpertId.Parse("slow")], default);
+        await _host.Directory.FollowFilesAsync([ExpertId.Parse("slow")], default);
         await _host.ReachesAsync("slow", ExpertState.Ready);
     }
 
@@ -72,10 +72,10 @@ public sealed class LiveFolderTests : IAsyncLifetime, IDisposable
     public async Task A_request_finds_out_that_a_loaded_model_was_replaced()
     {
         var before = _host.Status("unix").Model!.Weights!.Id;
-        Assert.False(await _host.Registry.FollowFilesAsync([Unix], default));
+        Assert.False(await _host.Directory.FollowFilesAsync([Unix], default));
         File.Move(Copy("code"), Path.Combine(_folder.Path, "unix.gguf"), overwrite: true);
 
-        await _host.Registry.FollowFilesAsync([Unix], default);
+        await _host.Directory.FollowFilesAsync([Unix], default);
 
         Assert.NotEqual(before, _host.Status("unix").Model?.Weights!.Id);
         Assert.NotEqual(before, (await _host.ReachesAsync("unix", ExpertState.Ready)).Model!.Weights!.Id);
@@ -91,7 +91,7 @@ public sealed class LiveFolderTests : IAsyncLifetime, IDisposable
         await ApplyAsync();
 
         Assert.Contains("does not exist", (await _host.ReachesAsync("unix", ExpertState.Refused)).Reason);
-        Assert.Equal([Unix], _host.Registry.List().Select(expert => expert.Id));
+        Assert.Equal([Unix], _host.Directory.List().Select(expert => expert.Id));
         Assert.Contains("mesh propose admit-expert code --model", Assert.Single(_log.Collector.GetSnapshot()).Message);
     }
 
@@ -104,7 +104,7 @@ public sealed class LiveFolderTests : IAsyncLifetime, IDisposable
         var change = ApplyAsync();
         _node.Lease = LeaseState.Lost;
         await _node.ResumeAsync("resume", default);
-        Assert.Single(_host.Registry.List());
+        Assert.Single(_host.Directory.List());
 
         _node.Lease = LeaseState.Held;
         await change.WaitAsync(TimeSpan.FromMinutes(1));

@@ -31,7 +31,7 @@ internal sealed class ScriptedMesh : IAsyncDisposable
 
     public GateStore Gates { get; } = new();
 
-    public IExpertDirectory Directory => _router.Services.GetRequiredService<IExpertDirectory>();
+    public ExpertDirectory Directory => _router.Services.GetRequiredService<ExpertDirectory>();
 
     public ScriptedReplica this[string name] => _workers[name];
 
@@ -41,7 +41,7 @@ internal sealed class ScriptedMesh : IAsyncDisposable
     public int Ready => Directory.List().Count(e => e.State == ExpertState.Ready);
 
     /// <summary>Replicas that a request to the default pool can use.</summary>
-    public int Peers => _router.Services.GetRequiredService<IExpertFamilies>().All[0].Peers.Length;
+    public int Peers => Directory.Now.Families.All[0].Peers.Length;
 
     public static async Task<ScriptedMesh> StartAsync(params string[] settings)
     {
@@ -70,14 +70,14 @@ internal sealed class ScriptedMesh : IAsyncDisposable
     /// <param name="speed">What it claims, in tokens a second.</param>
     public ScriptedMesh OnMachine(string name, int model, bool isOwn, float speed = 100, string[]? examples = null)
     {
-        _joined.Add(new(Add(name, MachineModel.Of(name.Split('.')[0]), model, speed, examples), isOwn));
+        _joined.Add(new(Add(name, ModelSource.OnMachine(name.Split('.')[0]).ModelPath, model, speed, examples), isOwn));
         return this;
     }
 
     /// <summary>Tells the router of all experts, and waits until each can be asked.</summary>
     public async Task ApplyAsync()
     {
-        await Directory.GovernAsync([.. _own], [], CancellationToken.None, [.. _joined]);
+        await Directory.GovernAsync(new([.. _own], []) { Joined = [.. _joined] }, CancellationToken.None);
         await HasPeersAsync(Hosts.Count());
     }
 
@@ -135,7 +135,7 @@ internal sealed class ScriptedMesh : IAsyncDisposable
             Examples = ExampleQuestions.OrNull(examples),
             TokensPerSecond = speed,
             PromptTokensPerSecond = 10 * speed,
-            Digest = MachineModel.MachineOf(path) is null ? null : digest,
+            Digest = new ModelSource(path).Machine is null ? null : digest,
         };
         _workers.Add(new(toy.Expert, card, toy) { Toy = toy, Digest = digest });
         return new() { Id = toy.Expert, ModelPath = path };

@@ -28,7 +28,7 @@ public sealed class TokenizerFilesTests : IAsyncLifetime
     [Fact]
     public async Task An_expert_that_is_not_loaded_sends_its_tokenizer_and_a_restart_needs_no_call()
     {
-        var card = await InspectAsync(Checkout.Model("code")) with { ModelPath = MachineModel.Of("sam") };
+        var card = await InspectAsync(Checkout.Model("code")) with { ModelPath = ModelSource.OnMachine("sam").ModelPath };
         using (var files = Files())
         {
             Assert.Null(files.Find(card));
@@ -113,7 +113,7 @@ public sealed class TokenizerFilesTests : IAsyncLifetime
         using var files = Files();
         await files.FetchAsync(Code, card, isProven: true, CancellationToken.None);
         Assert.Equal(card.ModelPath, files.Find(card));
-        Assert.Null(files.Find(card with { ModelPath = MachineModel.Of("sam") }));
+        Assert.Null(files.Find(card with { ModelPath = ModelSource.OnMachine("sam").ModelPath }));
     }
 
     /// <summary>It loads, and llama.cpp aborts at the first character that has this byte and no token.</summary>
@@ -138,14 +138,15 @@ public sealed class TokenizerFilesTests : IAsyncLifetime
     }
 
     private TokenizerFiles Files(string? data = null, long maxBytes = long.MaxValue) =>
-        new(_worker, new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Data", data ?? _data.Path)]).Build(), TimeProvider.System, _log, maxBytes);
+        new(LocalSidecar.ActorsOver(new LocalSidecar(_worker)),
+            new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Data", data ?? _data.Path)]).Build(), TimeProvider.System, _log, maxBytes);
 
     private async Task<ModelCard> InspectAsync(string model)
     {
         ExpertStatus? status = null;
         var spec = WorkerHost.Spec("code") with { ModelPath = model };
         await Eventually.HoldsAsync(
-            async () => (status = await _worker.InspectAsync(Code, spec, CancellationToken.None)).State == ExpertState.Unloaded, "it is inspected",
+            async () => (status = await _worker.HandlerOf(spec.Id).InspectAsync(spec)).State == ExpertState.Unloaded, "it is inspected",
             seen: () => $"{status?.Reason}");
         return status!.Model!;
     }

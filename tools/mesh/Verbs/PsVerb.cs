@@ -56,7 +56,7 @@ internal static class PsVerb
         foreach (var expert in experts)
             table.AddRow(ProposalView.Cells(
                 expert.Name ?? expert.Id,
-                MachineModel.MachineOf(expert.Source ?? "") is { } machine ? $"machine {machine}" : expert.Worker ?? "-",
+                new ModelSource(expert.Source ?? "").Machine is { } machine ? $"machine {machine}" : expert.Worker ?? "-",
                 (expert.UsedBytes > 0 ? expert.UsedBytes : expert.Model?.MemoryBytes) is > 0 and var bytes ? Sizes.Of(bytes) : "-",
                 expert.Processor ?? "-",
                 $"{expert.Model?.ContextLength}",

@@ -13,7 +13,7 @@ namespace Router.Api.Features.Governance.Routing;
 /// version does not wait for them. A machine that joins or leaves changes the experts alone.
 /// </summary>
 internal sealed partial class ConfigurationFollower(
-    IMeshNode node, PoolGovernance governance, GateArtifacts gates, PoolArtifacts pools, IExpertDirectory experts, TimeProvider time,
+    IMeshNode node, PoolGovernance governance, GateArtifacts gates, PoolArtifacts pools, ExpertDirectory experts, TimeProvider time,
     ILogger<ConfigurationFollower> log) : BackgroundService
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5), LongestRest = TimeSpan.FromSeconds(1);
@@ -120,11 +120,14 @@ internal sealed partial class ConfigurationFollower(
         if (next == _given)
             return;
         _given = null;
-        var joined = (next.Machines ?? []).SelectMany(m => m.Experts.Select(id => new JoinedExpert(new() { Id = id, ModelPath = MachineModel.Of(m.Name) }, m.Own)));
-        // First, so that no new expert is ever seen without its examples.
-        await experts.GovernExamplesAsync(next.Experts.Examples!, cancellationToken);
-        await experts.GovernAsync(next.Experts.Admitted, next.Experts.Removed, cancellationToken, [.. joined]);
-        await experts.GovernReplicasAsync((control.Replicas ?? []).ToDictionary(count => count.Id, count => count.Count), cancellationToken);
+        var joined = (next.Machines ?? [])
+            .SelectMany(m => m.Experts.Select(id => new JoinedExpert(new() { Id = id, ModelPath = ModelSource.OnMachine(m.Name).ModelPath }, m.Own)));
+        await experts.GovernAsync(new(next.Experts.Admitted, next.Experts.Removed)
+        {
+            Joined = [.. joined],
+            Replicas = (control.Replicas ?? []).ToDictionary(count => count.Id, count => count.Count),
+            Examples = next.Experts.Examples!,
+        }, cancellationToken);
         _given = next;
     }
 

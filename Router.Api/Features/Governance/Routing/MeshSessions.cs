@@ -13,13 +13,13 @@ namespace Router.Api.Features.Governance.Routing;
 /// <summary>One pool under people's decisions. Begins its sessions, and says which side of a canary each is on.</summary>
 internal sealed class MeshSessions
 {
-    private readonly IExpertDirectory _directory;
+    private readonly ExpertDirectory _directory;
     private readonly Func<IEnumerable<ExpertId>> _unloaded;
     private readonly ConditionalWeakTable<ArmRouting, Online> _online = [];
 
     /// <param name="own">The pool's own settings and gate.</param>
     /// <param name="unloaded">Its replicas that would write after a load.</param>
-    public MeshSessions(IExpertPool experts, RoutingSnapshot own, IExpertDirectory directory, Func<IEnumerable<ExpertId>> unloaded, ILogger<RoutingSource> log) =>
+    public MeshSessions(IExpertPool experts, RoutingSnapshot own, ExpertDirectory directory, Func<IEnumerable<ExpertId>> unloaded, ILogger<RoutingSource> log) =>
         (Experts, _directory, _unloaded, Routing) = (experts, directory, unloaded, new(own, Meter, log));
 
     public IExpertPool Experts { get; }

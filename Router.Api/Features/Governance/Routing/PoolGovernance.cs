@@ -9,12 +9,13 @@ using Mesh.Pools.Memory;
 namespace Router.Api.Features.Governance.Routing;
 
 /// <summary>People's decisions, for each pool. A pool is brought up to date whenever it is looked at, so a new one obeys them from its first request on.</summary>
-internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, IExpertDirectory experts, ILogger<RoutingSource> log) : IPoolRules, IRatingListener, IAppliedVersion
+internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, ExpertDirectory experts, ILogger<RoutingSource> log) : IPoolRules, IRatingListener, IAppliedVersion
 {
     private const int MostInSample = 8;
 
     private readonly ConditionalWeakTable<ModelPool, Governed> _pools = [];
     private readonly Lock _gate = new();
+    private TaskCompletionSource _applied = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Decisions _newest = Decisions.None;
 
     /// <summary>What a new pool falls back on when the newest version is refused.</summary>
@@ -47,6 +48,15 @@ internal sealed class PoolGovernance(IMeshNode node, IPoolSource pools, IExpertD
             if (Of(pools.All[0]).Routing.Fault is null)
                 _sound = decisions;
         }
+        Interlocked.Exchange(ref _applied, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
+
+    public async Task WaitForChangeAsync(CancellationToken cancellationToken)
+    {
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        await Task.WhenAny(experts.Now.Replaced, Volatile.Read(ref _applied).Task, node.WaitForChangeAsync(node.Revision, wait.Token));
+        await wait.CancelAsync();
+        cancellationToken.ThrowIfCancellationRequested();
     }
 
     public MeshSessions Of(ModelPool pool)

@@ -18,10 +18,10 @@ public sealed class AnswerPartsTests : IDisposable
         using var read = new ManualResetEventSlim();
         await using var worker = await WorkerHost.StartAsync(new InstantLoader { Tokenizer = _ => $"{read.Wait(TimeSpan.FromMinutes(1))}" });
         var spec = WorkerHost.Spec("lexicon");
-        await worker.ConfigureAsync(new(spec.Id), spec, default);
+        await worker.HandlerOf(spec.Id).ConfigureAsync(spec);
         var weights = new Dictionary<ExpertPeer, double> { [PeerOf(worker, "lexicon")] = 3 };
         var time = new FakeTimeProvider();
-        var parts = new AnswerParts(time, worker);
+        var parts = new AnswerParts(time, LocalSidecar.ActorsOver(new LocalSidecar(worker)));
 
         var givenUp = parts.OfAsync(weights, default);
         time.Advance(TimeSpan.FromSeconds(10));
@@ -41,9 +41,9 @@ public sealed class AnswerPartsTests : IDisposable
         var time = new FakeTimeProvider();
         var dead = PeerOf(worker, "sam");
         await ((ActorExpertChannel)dead.Channel).DisposeAsync();
-        await worker.ConfigureAsync(dead.Replica, new() { Id = dead.Replica.Name, ModelPath = MachineModel.Of("sam") }, default);
+        await worker.HandlerOf(dead.Replica.Name).ConfigureAsync(new() { Id = dead.Replica.Name, ModelPath = ModelSource.OnMachine("sam").ModelPath });
         await worker.LoadAsync(WorkerHost.Spec("lexicon"));
-        var parts = new AnswerParts(time, worker);
+        var parts = new AnswerParts(time, LocalSidecar.ActorsOver(new LocalSidecar(worker)));
 
         var both = new Dictionary<ExpertPeer, double> { [dead] = 3, [PeerOf(worker, "lexicon")] = 1 };
         Assert.NotNull(Assert.Single(await parts.OfAsync(both, default)).Model);
@@ -65,7 +65,7 @@ public sealed class AnswerPartsTests : IDisposable
 
     private ExpertPeer PeerOf(WorkerHost worker, string replica) => new(
         new InstantLoader().Inspect(WorkerHost.Spec("lexicon"), 0),
-        new ActorExpertChannel(new(ExpertId.Parse(replica)), worker, _metrics, NullLogger<ActorExpertChannel>.Instance))
+        new ActorExpertChannel(new(ExpertId.Parse(replica)), LocalSidecar.ActorsOver(new LocalSidecar(worker)), _metrics, NullLogger<ActorExpertChannel>.Instance))
     {
         Id = ExpertId.Parse("lexicon"),
         Host = replica,

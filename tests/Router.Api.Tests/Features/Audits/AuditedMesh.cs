@@ -15,11 +15,12 @@ using Router.Api.Features.Learning.Storage;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Workers;
 using Router.Api.Workers;
+using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Features.Audits;
 
 /// <summary>The whole router over two real workers in this process: a stranger's, which hosts the experts, and another one, which has room for audits.</summary>
-internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
+internal sealed class AuditedMesh : IAsyncDisposable
 {
     private readonly TemporaryFolder _data = new();
     private readonly WorkerHost _stranger, _other;
@@ -39,7 +40,8 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
         mesh._stranger.Unsigned = unsigned;
         var builder = WebApplication.CreateBuilder(
             ["--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings]);
-        builder.Services.AddSingleton<IExpertActors>(mesh).AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
+        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(mesh._stranger, mesh._other))
+            .AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
         builder.Services.AddAudits();
         builder.AddRouterApi();
@@ -50,7 +52,7 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
         await mesh._router.StartAsync();
         mesh._client = new() { BaseAddress = new(mesh._router.Urls.First()), Timeout = TimeSpan.FromMinutes(2) };
         // For all of them: one that is not there yet has no part in the first session, and so no audit.
-        var experts = mesh._router.Services.GetRequiredService<ExpertRegistry>();
+        var experts = mesh._router.Services.GetRequiredService<ExpertDirectory>();
         await Eventually.HoldsAsync(() => experts.List().All(e => e.State == ExpertState.Ready), "all experts are ready");
         return mesh;
     }
@@ -132,34 +134,4 @@ internal sealed class AuditedMesh : IExpertActors, IAsyncDisposable
         await _other.DisposeAsync();
         _data.Dispose();
     }
-
-    /// <summary>As Dapr would place them, if its hash fell so.</summary>
-    private WorkerHost WorkerOf(ReplicaId replica) =>
-        replica.Name.Value.StartsWith("audit.", StringComparison.Ordinal) && !replica.Name.Value.StartsWith("audit.1.", StringComparison.Ordinal) ? _other : _stranger;
-
-    Task<ExpertStatus> IExpertActors.ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
-        WorkerOf(replica).ConfigureAsync(replica, spec, cancellationToken);
-
-    Task<ExpertStatus> IExpertActors.InspectAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
-        WorkerOf(replica).InspectAsync(replica, spec, cancellationToken);
-
-    Task<ExpertStatus> IExpertActors.UnloadAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).UnloadAsync(replica, cancellationToken);
-
-    Task<byte[]> IExpertActors.TokenizerAsync(ReplicaId replica, int offset, CancellationToken cancellationToken) =>
-        WorkerOf(replica).TokenizerAsync(replica, offset, cancellationToken);
-
-    Task<ExpertStatus> IExpertActors.DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).DescribeAsync(replica, cancellationToken);
-
-    Task<StreamAdmission> IExpertActors.AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).AdmitAsync(replica, cancellationToken);
-
-    Task<byte[]> IExpertActors.StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken) => WorkerOf(replica).StepAsync(replica, batch, cancellationToken);
-
-    Task IExpertActors.ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) =>
-        WorkerOf(replica).ReleaseAsync(replica, sessions, cancellationToken);
-
-    Task<byte[]> IExpertActors.EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken) => WorkerOf(replica).EmbedAsync(replica, texts, cancellationToken);
-
-    Task<string> IExpertActors.IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).IdentifyAsync(replica, cancellationToken);
-
-    Task IExpertActors.RetireAsync(ReplicaId replica, CancellationToken cancellationToken) => WorkerOf(replica).RetireAsync(replica, cancellationToken);
 }

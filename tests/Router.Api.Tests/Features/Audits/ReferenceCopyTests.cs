@@ -1,11 +1,9 @@
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Memory;
 using Mesh.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Audits;
 using Router.Api.Tests.Workers;
-using Router.Api.Workers;
 
 namespace Router.Api.Tests.Features.Audits;
 
@@ -14,14 +12,13 @@ public sealed class ReferenceCopyTests : IAsyncLifetime
 {
     private static readonly ExpertId Code = ExpertId.Parse("code"), Sam = ExpertId.Parse("sam");
     private static readonly Hosted Machine = new(Sam, IsJoined: true, "sam", null);
-    private readonly Residency _residency = new(TimeProvider.System);
     private WorkerHost _worker = null!;
-    private RegistryHost _router = null!;
+    private DirectoryHost _router = null!;
 
     public async Task InitializeAsync()
     {
         _worker = await WorkerHost.StartAsync();
-        _router = await RegistryHost.StartAsync(_worker, Checkout.Model("code"));
+        _router = await DirectoryHost.StartAsync(_worker, Checkout.Model("code"));
         await _router.ReachesAsync("code", ExpertState.Ready);
     }
 
@@ -29,42 +26,46 @@ public sealed class ReferenceCopyTests : IAsyncLifetime
     {
         await _router.DisposeAsync();
         await _worker.DisposeAsync();
-        _residency.Dispose();
     }
 
     [Fact]
-    public async Task A_worker_does_not_audit_its_own_expert() =>
-        Assert.Equal("one-worker", (await Assert.ThrowsAsync<NoEqualModelException>(() => OpenAsync(new(Code, false, _router.Status("code").Worker, null)))).Reason);
+    public async Task A_worker_does_not_audit_its_own_expert() => Assert.Null(await OpenAsync(new(Code, false, _router.Status("code").Worker, null)));
 
     [Fact]
     public async Task A_gateway_audits_its_machine_even_one_of_its_own_name() =>
-        Assert.Equal("audit.1.code", (await OpenAsync(Machine with { Host = _router.Status("code").Worker })).Value);
+        Assert.Equal("audit.1.code", (await OpenAsync(Machine with { Host = _router.Status("code").Worker }))?.Value);
 
     [Fact]
     public async Task A_reference_model_takes_only_free_memory_and_gives_it_back()
     {
         var machine = _router.Status("code").Memory!;
-        using (_residency.TryReserve(machine, machine.BudgetBytes))
+        using (Fill(machine))
             Assert.Equal("no-memory", (await Assert.ThrowsAsync<NoEqualModelException>(() => OpenAsync(Machine))).Reason);
         await OpenAsync(Machine);
-        Assert.NotNull(_residency.TryReserve(machine, machine.BudgetBytes));
+        Assert.Null(_worker.Experts.Find(ExpertId.Parse("audit.1.code")));
+        Assert.NotNull(Fill(machine));
     }
 
     [Fact]
     public async Task A_machine_that_is_away_is_not_waited_for()
     {
-        await _worker.ConfigureAsync(new(Sam), new() { Id = Sam, ModelPath = MachineModel.Of("sam") }, CancellationToken.None);
-        var refused = await Assert.ThrowsAsync<NoEqualModelException>(() => new ModelHashes(_worker, TimeProvider.System).IdentityAsync(Machine, CancellationToken.None));
+        await _worker.HandlerOf(Sam).ConfigureAsync(new() { Id = Sam, ModelPath = ModelSource.OnMachine("sam").ModelPath });
+        var hashes = new ModelHashes(LocalSidecar.ActorsOver(_router.Sidecar), TimeProvider.System);
+        var refused = await Assert.ThrowsAsync<NoEqualModelException>(() => hashes.IdentityAsync(Machine, CancellationToken.None));
         Assert.Equal("no-identity", refused.Reason);
         Assert.Contains("It is disconnected", refused.Message);
     }
 
-    /// <returns>The name of the replica that reads its sessions again.</returns>
-    private async Task<ExpertId> OpenAsync(Hosted audited)
+    /// <summary>Sets aside all that is free.</summary>
+    private IDisposable Fill(MachineMemory machine) => _router.Residency.TryReserve(
+        machine, machine.BudgetBytes - Math.Max(_router.Status("code").UsedBytes, _router.Status("code").Model!.MemoryBytes))!;
+
+    /// <returns>The name of the replica that reads its sessions again; null: there is no worker for it.</returns>
+    private async Task<ExpertId?> OpenAsync(Hosted audited)
     {
-        using var metrics = new ExpertMetrics();
-        var transport = new ActorTransport(_worker, metrics, NullLogger<ActorExpertChannel>.Instance);
-        await using var copy = new ReferenceCopy(_worker, transport, _residency, Options.Create(new FieldprintOptions()), TimeProvider.System);
-        return (await copy.OpenAsync(_router.Registry.SpecOf(Code)!, audited, CancellationToken.None)).Channel.Expert;
+        var copy = new ReferenceCopy(_router.Table, _router.Residency, Options.Create(new FieldprintOptions()), TimeProvider.System);
+        var model = await copy.OpenAsync(_router.Directory.SpecOf(Code)!, [audited], CancellationToken.None);
+        await copy.CloseAsync();
+        return model?.Channel.Expert;
     }
 }

@@ -53,7 +53,7 @@ public sealed class ReplicaAuditTests
         await using var mesh = await ReplicatedMesh.StartAsync(Liar(), "--Mesh:OwnWorkers=false");
         await mesh.JoinAsync("sam");
         await mesh.AskAsync("sam");
-        await Eventually.HoldsAsync(() => mesh.HasSoughtAllPlaces, "no other worker is found");
+        await Eventually.HoldsAsync(() => mesh.Log.Any(line => line.Contains("no other worker can confirm it", StringComparison.Ordinal)), "no other worker is found");
         Assert.Equal((0, false), (mesh.Book.Of(Sam).Sessions, mesh.Directory.IsOffline(Sam)));
 
         await mesh.AddWorkerAsync();

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Expert.Worker.Experts;
+using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Labels;
 using Mesh.Ensemble.Experts;
@@ -12,6 +13,7 @@ using Mesh.Governance.Members;
 using Mesh.Ledger.Signing;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
+using Mesh.Pools.Table;
 using Mesh.Testing;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
@@ -24,16 +26,19 @@ using Router.Api.Tests.Features.Governance;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Workers;
 using Router.Api.Workers;
+using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Features.Audits;
 
 /// <summary>The whole router over its own worker "home", which has the expert "code", and machines that join. All are real workers in this process.</summary>
-internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsyncDisposable
+internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAsyncDisposable
 {
     private readonly TemporaryFolder _data = new();
     private readonly FakeNode _node = new() { Key = SigningKey.Create("router-1") };
     private readonly ConcurrentDictionary<string, (WorkerHost Host, string Model)> _machines = new();
     private readonly ConcurrentQueue<ExpertId> _inspected = new();
+    private readonly MachineFeed _feed = new();
+    private Sidecar _sidecar = null!;
     private WorkerHost _home = null!;
     private WorkerHost? _spare;
     private WebApplication _router = null!;
@@ -42,15 +47,15 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
 
     public AuditBook Book => _router.Services.GetRequiredService<AuditBook>();
 
-    public IExpertDirectory Directory => _router.Services.GetRequiredService<IExpertDirectory>();
+    public ExpertDirectory Directory => _router.Services.GetRequiredService<ExpertDirectory>();
 
     /// <summary>What the ledger was told.</summary>
     public ConcurrentQueue<AuditFinding> Findings { get; } = new();
 
-    public bool HasLoadedCopy => _inspected.Any(ReferenceCopy.IsName);
+    public bool HasLoadedCopy => _inspected.Any(ReplicaTable.IsReferenceName);
 
-    /// <summary>The router has asked where the last name for a copy lies.</summary>
-    public bool HasSoughtAllPlaces { get; private set; }
+    /// <summary>What the auditor has logged.</summary>
+    public ConcurrentQueue<string> Log { get; } = new();
 
     /// <summary>The replica that tells another build of llama.cpp.</summary>
     public string? OtherBuild { get; set; }
@@ -67,7 +72,8 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
             "--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={mesh._data.Path}", "--Mesh:OwnWorkers=true",
             "--Mesh:UntrustedReplicas=true", "--Mesh:Fieldprint:FirstAudits=4", "--Mesh:WatchInterval=00:00:00.050", .. settings,
         ]);
-        builder.Services.AddSingleton<IExpertActors>(mesh).AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
+        builder.Services.AddSingleton<IActorCalls>(mesh._sidecar = new(mesh)).AddSingleton<ILogger<Auditor>>(mesh)
+            .AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
         builder.Services.AddAudits();
         builder.AddRouterApi();
@@ -90,6 +96,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
         host.Unsigned = "";
         _machines[name] = (host, model);
         await host.LoadAsync(WorkerHost.Spec(model) with { Id = ExpertId.Parse(name) });
+        _feed.Add(name, isConnected: true);
         using var key = SigningKey.Create(name);
         var (before, machine) = (_node.Configuration!, new Machine(name, key.Verifier.Text, [ExpertId.Parse(name)], isOwn));
         _node.Configuration = before with { Version = before.Version + 1, Machines = [.. before.Machines ?? [], machine] };
@@ -102,6 +109,8 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
     {
         _spare = await WorkerHost.StartAsync(null, "--Mesh:Worker:Name=spare");
         _spare.Unsigned = "";
+        _sidecar.Add(_spare);
+        await Eventually.HoldsAsync(() => Directory.Workers.Count == 2, "the router knows the worker");
     }
 
     public ExpertPeer? PeerOf(string replica) => _router.Services.GetRequiredService<ModelDirectory>().Ready.FirstOrDefault(peer => peer.Replica.Name.Value == replica);
@@ -154,51 +163,45 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, IExpertActors, IAsync
     private static object RequestOf(string model, bool receipt) =>
         new { model, prompt = "def mean(values):\n    ", max_tokens = 40, seed = 1, ignore_eos = true, mesh = new { receipt } };
 
-    private WorkerHost HostOf(ReplicaId replica) =>
-        _machines.TryGetValue(replica.Name.Value, out var machine) ? machine.Host : ReferenceCopy.IsName(replica.Name) ? _spare ?? _home : _home;
+    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
 
-    private bool IsOnWorker(ReplicaId replica) => !_machines.ContainsKey(replica.Name.Value);
+    bool ILogger.IsEnabled(LogLevel logLevel) => true;
 
-    private string DigestOf(ReplicaId replica) => ValueHash.Of(_machines.TryGetValue(replica.Name.Value, out var machine) ? machine.Model : "code");
+    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        Log.Enqueue(formatter(state, exception));
 
-    /// <summary>As a gateway tells of a machine.</summary>
-    public async Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken)
+    /// <summary>It is also the one gateway, and tells of each machine as a gateway does.</summary>
+    private sealed class Sidecar(ReplicatedMesh mesh) : LocalSidecar(mesh._home)
     {
-        var status = await HostOf(replica).DescribeAsync(replica, cancellationToken);
-        if (replica.Name.Value == "audit.12.code")
-            HasSoughtAllPlaces = true;
-        return IsOnWorker(replica)
-            ? status
-            : status with { Memory = null, Model = status.Model! with { ModelPath = MachineModel.Of(replica.Name.Value), Digest = IsOfEarlierRelease ? null : DigestOf(replica) } };
+        protected override async Task<object?> CallAsync(string type, ReplicaId id, string method, object? argument)
+        {
+            var isMachine = mesh._machines.TryGetValue(id.Name.Value, out var machine);
+            var digest = ValueHash.Of(isMachine ? machine.Model : "code");
+            if (method == ExpertActorContract.Inspect)
+                mesh._inspected.Enqueue(id.Name);
+            switch (method)
+            {
+                case GatewayActorContract.List when type == GatewayActorContract.ActorType:
+                    return (string[])["gateway"];
+                case GatewayActorContract.Follow when argument is MachinesQuery query:
+                    await Task.WhenAny(mesh._feed.After(query.Position).WaitAsync(query.Wait));
+                    return mesh._feed.Read(query.Position);
+                case ExpertActorContract.Digest:
+                    return digest;
+                case ExpertActorContract.Identify when id.Name.Value == mesh.OtherBuild:
+                    return ValueHash.Of("another build");
+                case var _ when !isMachine:
+                    return await base.CallAsync(type, id, method, argument);
+            }
+            // A machine has loaded its model itself.
+            if (argument is ExpertSpec)
+                (method, argument) = (ExpertActorContract.Describe, null);
+            var answer = await machine.Host.CallAsync(ExpertActorContract.ActorType, id, method, argument);
+            return answer is not ExpertStatus status ? answer : status with
+            {
+                Memory = null,
+                Model = status.Model! with { ModelPath = ModelSource.OnMachine(id.Name.Value).ModelPath, Digest = mesh.IsOfEarlierRelease ? null : digest },
+            };
+        }
     }
-
-    public Task<ExpertStatus> ConfigureAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken) =>
-        IsOnWorker(replica) ? HostOf(replica).ConfigureAsync(replica, spec, cancellationToken) : DescribeAsync(replica, cancellationToken);
-
-    public Task<ExpertStatus> InspectAsync(ReplicaId replica, ExpertSpec spec, CancellationToken cancellationToken)
-    {
-        _inspected.Enqueue(replica.Name);
-        return IsOnWorker(replica) ? HostOf(replica).InspectAsync(replica, spec, cancellationToken) : DescribeAsync(replica, cancellationToken);
-    }
-
-    public Task<ExpertStatus> UnloadAsync(ReplicaId replica, CancellationToken cancellationToken) => HostOf(replica).UnloadAsync(replica, cancellationToken);
-
-    public Task<string> DigestAsync(ReplicaId replica, CancellationToken cancellationToken) => Task.FromResult(DigestOf(replica));
-
-    public Task<string> IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) =>
-        HostOf(replica).Lost is { } reason ? throw new ExpertUnreachableException(replica.Name, reason)
-        : replica.Name.Value == OtherBuild ? Task.FromResult(ValueHash.Of("another build"))
-        : HostOf(replica).IdentifyAsync(replica, cancellationToken);
-
-    public Task<byte[]> TokenizerAsync(ReplicaId replica, int offset, CancellationToken cancellationToken) => HostOf(replica).TokenizerAsync(replica, offset, cancellationToken);
-
-    public Task<StreamAdmission> AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) => HostOf(replica).AdmitAsync(replica, cancellationToken);
-
-    public Task<byte[]> StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken) => HostOf(replica).StepAsync(replica, batch, cancellationToken);
-
-    public Task ReleaseAsync(ReplicaId replica, byte[] sessions, CancellationToken cancellationToken) => HostOf(replica).ReleaseAsync(replica, sessions, cancellationToken);
-
-    public Task<byte[]> EmbedAsync(ReplicaId replica, byte[] texts, CancellationToken cancellationToken) => HostOf(replica).EmbedAsync(replica, texts, cancellationToken);
-
-    public Task RetireAsync(ReplicaId replica, CancellationToken cancellationToken) => HostOf(replica).RetireAsync(replica, cancellationToken);
 }

@@ -44,8 +44,8 @@ public sealed class MeshLlmTests
         Assert.True(answer.Success, answer.Message);
         Assert.Contains("delta", answer.Message);
         Assert.True((await service.RegisterExpertAsync(new() { ExpertId = "omega", ModelName = "/models/omega.gguf" })).Success);
-        Assert.Equal([Checkout.Model("generalist"), "/models/omega.gguf"], new[] { "delta", "omega" }.Select(ExpertId.Parse).Select(router.Directory.ModelPathOf));
-        await router.Directory.GovernAsync([], [ExpertId.Parse("refused")], default);
+        Assert.Equal([Checkout.Model("generalist"), "/models/omega.gguf"], new[] { "delta", "omega" }.Select(name => router.Directory.SpecOf(ExpertId.Parse(name))!.ModelPath));
+        await router.Directory.GovernAsync(new([], [ExpertId.Parse("refused")]), default);
         Assert.False((await service.RegisterExpertAsync(new() { ExpertId = "refused", ModelName = "x.gguf" })).Success);
     }
 

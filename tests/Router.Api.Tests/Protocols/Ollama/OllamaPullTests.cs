@@ -11,6 +11,7 @@ using Router.Api.Features.Learning.Storage;
 using Router.Api.Tests.Features.Learning;
 using Router.Api.Tests.Workers;
 using Router.Api.Workers;
+using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Protocols.Ollama;
 
@@ -119,7 +120,7 @@ public sealed class OllamaPullTests : IAsyncLifetime
     private async Task StartRouterAsync()
     {
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--Mesh:Models={Checkout.Model("code")}", $"--Mesh:Data={_folder.Path}"]);
-        builder.Services.AddSingleton<IExpertActors>(_worker).AddSingleton<ISpecStore>(_store).AddSingleton<ILearningStore, MemoryLearningStore>();
+        builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(_worker)).AddSingleton<ISpecStore>(_store).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());

@@ -35,8 +35,8 @@ public sealed class ModelLookupTests
         using var folder = new TemporaryFolder();
         var catalogue = folder.Write("experts.json", JsonSerializer.Serialize(new { experts = new[] { new { name = Name, path = Checkout.Model("unix") } } }));
         await using var worker = await WorkerHost.StartAsync(new InstantLoader());
-        await using var host = await RegistryHost.StartAsync(worker, catalogue);
+        await using var host = await DirectoryHost.StartAsync(worker, catalogue);
         await host.HasPeersAsync("acme-heron-4b-q8_0");
-        Assert.Equal(host.Family.Peers[0].Id, host.Registry.Named(Name)?.Expert?.Id);
+        Assert.Equal(host.Family.Peers[0].Id, host.Directory.Named(Name)?.Expert?.Id);
     }
 }

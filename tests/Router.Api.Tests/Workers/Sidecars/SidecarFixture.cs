@@ -1,5 +1,5 @@
 using Mesh.Contracts.Experts;
-using Mesh.Pools.Experts;
+using Mesh.Pools.Replicas;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
 using Microsoft.Extensions.Configuration;
@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Router.Api.Settings;
 using Router.Api.Workers;
+using Router.Api.Workers.Actors;
 
 namespace Router.Api.Tests.Workers.Sidecars;
 
@@ -16,7 +17,7 @@ public abstract class SidecarFixture : IChannelFixture, IAsyncLifetime
     private readonly SidecarProcesses? _sidecar;
     private readonly TransportKind _kind;
     private WorkerHost? _worker;
-    private DaprExpertActors? _actors;
+    private DaprActorCalls? _actors;
     private IExpertConnection? _connection;
 
     private protected SidecarFixture(SidecarProcesses? sidecar, TransportKind kind, string? missing) => (_sidecar, _kind, Missing) = (sidecar, kind, missing);
@@ -31,15 +32,13 @@ public abstract class SidecarFixture : IChannelFixture, IAsyncLifetime
             return;
         _worker = await WorkerHost.StartAsync(null, $"--DAPR_HTTP_PORT={_sidecar!.HttpPort}");
         await _sidecar.StartAsync(ExpertActorContract.AppId, _worker.Port);
-        var options = Options.Create(new RegistryOptions());
+        var options = Options.Create(new RegistryOptions { Transport = _kind });
         var settings = new ConfigurationBuilder().AddInMemoryCollection([new("DAPR_HTTP_PORT", $"{_sidecar.HttpPort}")]).Build();
-        _actors = new DaprExpertActors(options, TimeProvider.System, settings);
+        _actors = new DaprActorCalls(options, TimeProvider.System, settings);
         var status = await ReadyAsync(_actors, WorkerHost.Spec("lexicon"));
         options.Value.CallTimeout = TimeSpan.FromMinutes(1);   // from here on a call that takes too long is not tried again
-        IExpertTransport transport = _kind == TransportKind.Actor
-            ? new ActorTransport(_actors, new(), NullLogger<ActorExpertChannel>.Instance)
-            : new DirectTransport(_actors, new(), options, TimeProvider.System, NullLogger<DirectExpertChannel>.Instance);
-        _connection = await transport.ConnectAsync(status, CancellationToken.None);
+        var transport = new ExpertTransport(LocalSidecar.ActorsOver(_actors), () => 1, new(), options, TimeProvider.System, NullLoggerFactory.Instance);
+        _connection = await transport.ConnectAsync(new(status.Id), CancellationToken.None);
     }
 
     public async Task DisposeAsync()
@@ -53,11 +52,12 @@ public abstract class SidecarFixture : IChannelFixture, IAsyncLifetime
             await _worker.DisposeAsync();
     }
 
-    private static async Task<ExpertStatus> ReadyAsync(DaprExpertActors actors, ExpertSpec spec)
+    private static async Task<ExpertStatus> ReadyAsync(DaprActorCalls actors, ExpertSpec spec)
     {
         ExpertStatus? status = null;
         await Eventually.HoldsAsync(
-            async () => (status = await actors.ConfigureAsync(new(spec.Id), spec, CancellationToken.None)).State == ExpertState.Ready, $"{spec.Id} is ready",
+            async () => (status = await actors.AskAsync<ExpertStatus>(ExpertActorContract.ActorType, new(spec.Id), ExpertActorContract.Configure, spec, default))
+                .State == ExpertState.Ready, $"{spec.Id} is ready",
             seen: () => $"{status?.State} {status?.Reason}", notYet: fault => fault is ExpertUnreachableException);
         return status!;
     }

@@ -1,0 +1,66 @@
+using System.Collections.Concurrent;
+using Dapr.Actors;
+using Dapr.Actors.Client;
+using Mesh.Contracts.Experts;
+using Microsoft.Extensions.Options;
+using Router.Api.Settings;
+using ServiceDefaults;
+
+namespace Router.Api.Workers.Actors;
+
+/// <summary>Calls a method of an actor. Every call ends within <c>Mesh:CallTimeout</c>.</summary>
+/// <remarks>Both methods throw <see cref="ExpertUnreachableException"/> when nobody answered or the actor failed.</remarks>
+internal interface IActorCalls
+{
+    /// <param name="argument">Null for a method that takes none.</param>
+    Task<T> AskAsync<T>(string type, ReplicaId id, string method, object? argument, CancellationToken cancellationToken);
+
+    /// <summary>For a method without a result.</summary>
+    Task TellAsync(string type, ReplicaId id, string method, object? argument, CancellationToken cancellationToken);
+}
+
+/// <summary>Through this router's sidecar.</summary>
+internal sealed class DaprActorCalls(IOptions<RegistryOptions> options, TimeProvider time, IConfiguration configuration) : IActorCalls, IDisposable
+{
+    // Own handler: retries and time-outs of ordinary clients would repeat turns of an actor.
+    private readonly SocketsHttpHandler _handler = new() { EnableMultipleHttp2Connections = true, ConnectTimeout = TimeSpan.FromSeconds(2) };
+    private readonly ConcurrentDictionary<ReplicaId, ActorProxy> _proxies = [];
+    private ActorProxyFactory? _factory;
+
+    public Task<T> AskAsync<T>(string type, ReplicaId id, string method, object? argument, CancellationToken cancellationToken) => CallAsync(
+        type, id, (actor, token) => argument is null ? actor.InvokeMethodAsync<T>(method, token) : actor.InvokeMethodAsync<object, T>(method, argument, token), cancellationToken);
+
+    public Task TellAsync(string type, ReplicaId id, string method, object? argument, CancellationToken cancellationToken) => CallAsync(type, id, async (actor, token) =>
+    {
+        await (argument is null ? actor.InvokeMethodAsync(method, token) : actor.InvokeMethodAsync(method, argument, token));
+        return true;
+    }, cancellationToken);
+
+    public void Dispose() => _handler.Dispose();
+
+    private async Task<T> CallAsync<T>(string type, ReplicaId id, Func<ActorProxy, CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+    {
+        var limit = options.Value.CallTimeout;
+        using var deadline = new CancellationTokenSource(limit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        try
+        {
+            return await call(ProxyOf(type, id), either.Token) ?? throw new ExpertUnreachableException(id.Name, "Its actor returned an empty response.");
+        }
+        catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is not ExpertUnreachableException)
+        {
+            var reason = deadline.IsCancellationRequested ? $"Its actor did not answer within {limit.TotalSeconds:0.#} s." : fault.Message;
+            throw new ExpertUnreachableException(id.Name, reason, fault);
+        }
+    }
+
+    /// <summary>The last proxy of each id is kept.</summary>
+    private ActorProxy ProxyOf(string type, ReplicaId id)
+    {
+        if (_proxies.TryGetValue(id, out var proxy) && proxy.ActorType == type)
+            return proxy;
+        var factory = _factory ??= new ActorProxyFactory(
+            new ActorProxyOptions { HttpEndpoint = SidecarHttp.EndpointOf(configuration), DaprApiToken = configuration["DAPR_API_TOKEN"] }, _handler);
+        return _proxies[id] = factory.Create(new ActorId(id.Name.Value), type);
+    }
+}

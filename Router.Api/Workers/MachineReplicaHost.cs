@@ -1,0 +1,58 @@
+using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
+using Mesh.Pools.Replicas;
+using Router.Api.Workers.Gateways;
+
+namespace Router.Api.Workers;
+
+/// <summary>Joined machines. A gateway that has the machine takes its orders, and reports each of its changes.</summary>
+internal sealed class MachineReplicaHost(ReplicaActors actors, LiveGateways gateways, MachineRoutes routes, ExpertTransport transport, ITokenizerFiles tokenizers, IMeshNode node)
+    : ActorReplicaHost(actors, tokenizers, node)
+{
+    public override event Action<string?>? Changed
+    {
+        add => gateways.Changed += value;
+        remove => gateways.Changed -= value;
+    }
+
+    public override IReadOnlyList<WorkerProfile> Workers => [];
+
+    public override bool Runs(ModelSource source) => source.Kind == SourceKind.Machine;
+
+    public override Task CheckAsync(Replica replica, CancellationToken cancellationToken)
+    {
+        routes.Avoid(replica.Id);
+        return Task.CompletedTask;
+    }
+
+    public override Task RejectAsync(Replica replica, string reason, CancellationToken cancellationToken) =>
+        Actors.TellAsync(replica, ExpertActorContract.Reject, reason, cancellationToken);
+
+    /// <summary>A machine that has left is no longer connected, but its gateway still has the replica.</summary>
+    public override Task RetireAsync(Replica replica, CancellationToken cancellationToken) => routes.RetireAsync(replica.Id, cancellationToken);
+
+    protected override async Task<ExpertStatus> OrderAsync(Replica replica, string method, ExpertSpec? spec, CancellationToken cancellationToken)
+    {
+        var machine = replica.Host!;
+        if (replica.Connection is { } connection)
+        {
+            if (routes.Check(replica.Id, machine, hasSessions: connection.Load is { Sessions: > 0 } or { Outstanding: > 0 }) is { } reason)
+                return new() { Id = replica.Id.Name, State = ExpertState.Unreachable, Reason = reason };
+        }
+        // Another gateway's actor must be given the specification first.
+        else if (routes.Choose(replica.Id, machine))
+            (method, spec) = (ExpertActorContract.Inspect, replica.Spec);
+        return routes.Of(replica.Id) is not null ? await Actors.AskAsync<ExpertStatus>(replica, method, spec, cancellationToken) : new()
+        {
+            Id = replica.Id.Name,
+            State = ExpertState.Unreachable,
+            IsAway = true,
+            Reason = $"The machine '{machine}' is not connected to the mesh.",
+            Model = replica.Card,
+            Memory = replica.Status.Memory,
+        };
+    }
+
+    /// <summary>A gateway hands on nothing but a stream.</summary>
+    protected override Task<IExpertConnection> OpenAsync(ReplicaId replica, CancellationToken cancellationToken) => transport.OpenStreamAsync(replica, cancellationToken);
+}

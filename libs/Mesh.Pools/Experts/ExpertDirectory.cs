@@ -1,0 +1,248 @@
+using System.Collections.Immutable;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
+using Mesh.Pools.Replicas;
+using Mesh.Pools.Table;
+
+namespace Mesh.Pools.Experts;
+
+/// <summary>
+/// The experts as people and the API see them, by name: those of the catalogue, those registered at run time, and those that people govern. It tells the table which
+/// replicas are wanted, and reads their states from its snapshot. Safe for concurrent use.
+/// </summary>
+public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimeProvider time)
+{
+    private static readonly TimeSpan SettleTime = TimeSpan.FromMilliseconds(400);
+
+    private readonly SemaphoreSlim _turns = new(1);
+    private volatile ExpertLayers _layers = new();
+    private volatile Dictionary<ExpertId, ExpertSpec> _entries = [];
+    private volatile Dictionary<ExpertId, ExampleQuestions> _examples = [];
+    private volatile ExpertFiles _files = new();
+    private ModelCard? _tokenizer;
+    private bool _isStarted;
+
+    /// <summary>All replicas at one moment. Wait for its <see cref="ReplicaSnapshot.Replaced"/> to hear of a change.</summary>
+    public ReplicaSnapshot Now => table.Now;
+
+    /// <inheritdoc cref="ExpertLayers.Catalogue"/>
+    public Catalogue? Catalogue => _layers.Catalogue;
+
+    public IReadOnlyList<EnsembleSpec> Ensembles => Catalogue?.Ensembles ?? [];
+
+    /// <inheritdoc cref="ReplicaTable.Workers"/>
+    public IReadOnlyList<WorkerProfile> Workers => table.Workers;
+
+    /// <inheritdoc cref="ReplicaSnapshot.IsStarting"/>
+    public bool IsStarting => Now.IsStarting;
+
+    /// <inheritdoc cref="ReplicaGroups.Experts"/>
+    public IReadOnlyList<ExpertId> Experts => Now.Groups.Experts;
+
+    /// <summary>Every replica under its own name, in order of registration. An expert's first replica has the expert's name.</summary>
+    public IReadOnlyList<ExpertStatus> List() => [.. Now.All.Select(row => row.Status)];
+
+    /// <inheritdoc cref="ReplicaSnapshot.Own"/>
+    public IReadOnlyList<ExpertStatus> ListOwn() => [.. Now.Own.Select(row => row.Status)];
+
+    public ExpertStatus? Find(ExpertId name) => RowOf(name)?.Status;
+
+    /// <summary>As it was registered; null when no such replica is known.</summary>
+    public ExpertSpec? SpecOf(ExpertId name) => RowOf(name)?.Spec;
+
+    /// <inheritdoc cref="ReplicaGroups.ExpertOf"/>
+    public ExpertId ExpertOf(ExpertId name) => Now.Groups.ExpertOf(name);
+
+    /// <inheritdoc cref="ReplicaGroups.ReplicasOf"/>
+    public IReadOnlyList<ExpertId> ReplicasOf(ExpertId name) => Now.Groups.ReplicasOf(name);
+
+    /// <inheritdoc cref="ReplicaGroups.IsOnlyByName"/>
+    public bool IsOnlyByName(ExpertId replica) => Now.Groups.IsOnlyByName(replica);
+
+    /// <inheritdoc cref="Replica.IsUntrusted"/>
+    public bool IsUntrusted(ExpertId replica) => RowOf(replica) is { IsUntrusted: true };
+
+    /// <summary>People took the replica out of its pool; it stays loaded and registered.</summary>
+    public bool IsOffline(ExpertId replica) => Now.Wanted.Offline.Contains(replica);
+
+    /// <summary>Whether the replica is being loaded and will soon be ready; for null, whether any is.</summary>
+    public bool IsLoading(ExpertId? replica) =>
+        replica is { } one ? RowOf(one) is { IsLoading: true } && !IsOffline(one) : Now.All.Any(row => row.IsLoading && !IsOffline(row.Id.Name));
+
+    /// <summary>What clients call it: the name that the catalogue gives it, else its id.</summary>
+    public string NameOf(ExpertId id) => _entries.GetValueOrDefault(id)?.GivenName ?? (SpecOf(id) is { } spec ? PulledNames.NameOf(spec) : null) ?? id.Value;
+
+    /// <summary>Further names that the catalogue gives it.</summary>
+    public IReadOnlyList<string> AliasesOf(ExpertId id) => _entries.GetValueOrDefault(id)?.Aliases ?? [];
+
+    /// <summary>Empty unless it is from Ollama's folder.</summary>
+    public IReadOnlyList<ModelTag> TagsOf(ExpertId id) => _entries.GetValueOrDefault(ExpertOf(id))?.Tags ?? [];
+
+    /// <summary>Questions of the expert's field; the same list until they change.</summary>
+    /// <remarks>Only the first replica's card counts, so a machine that brings a copy cannot change them.</remarks>
+    public IReadOnlyList<string> ExamplesOf(ExpertId id) =>
+        ExpertOf(id) is var expert && _examples.TryGetValue(expert, out var given) ? given : RowOf(expert)?.Examples ?? ExampleQuestions.None;
+
+    /// <inheritdoc cref="ExpertLayers.HasVotedExamples"/>
+    public bool HasVotedExamples(ExpertId id) => _layers.HasVotedExamples(id);
+
+    /// <summary>Lists the catalogue's experts. They begin with <see cref="StartAsync"/>, since the store knows those that were removed.</summary>
+    /// <param name="catalogue">Null: it comes later.</param>
+    /// <param name="tokenizer">See <see cref="WantedReplicas.Tokenizer"/>.</param>
+    public async Task OpenAsync(Catalogue? catalogue, ModelCard? tokenizer, CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        _tokenizer = tokenizer;
+        await ApplyAsync(_layers with { Catalogue = catalogue });
+    }
+
+    /// <summary>Adds what was registered before the last restart, and lets the experts begin.</summary>
+    /// <exception cref="SpecStoreException">The store does not answer. The experts begin without it; call this again for what it has to say.</exception>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        var stored = _layers.Stored;
+        try
+        {
+            stored = await store.LoadAsync(cancellationToken);
+        }
+        finally
+        {
+            _isStarted = true;
+            await ApplyAsync(_layers with { Stored = stored });
+        }
+    }
+
+    /// <summary>Takes over what admins have changed at other routers. It reads without the turn, so a store that hangs holds up no vote.</summary>
+    /// <exception cref="SpecStoreException">The store does not answer.</exception>
+    public async Task FollowStoreAsync(CancellationToken cancellationToken)
+    {
+        var known = _layers.Stored;
+        if (await store.LoadAsync(cancellationToken) is var stored && stored.IsSame(known))
+            return;
+        using var turn = await TakeTurnAsync(cancellationToken);
+        // A change at this router may be newer than what was read.
+        if (ReferenceEquals(known, _layers.Stored))
+            await ApplyAsync(_layers with { Stored = stored });
+    }
+
+    /// <summary>Makes the expert known and starts loading it. The same specification again changes nothing; another one replaces it.</summary>
+    /// <returns>At once: <see cref="ExpertState.Loading"/> usually, or <see cref="ExpertState.Refused"/> with the reason.</returns>
+    /// <exception cref="SpecStoreException">Nothing was stored.</exception>
+    public async Task<ExpertStatus> RegisterAsync(ExpertSpec spec, CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        RefuseFurtherReplica(spec.Id, "Choose another name.");
+        var same = RowOf(spec.Id) is { } known && known.Spec == spec ? known : null;
+        // The same model keeps its examples unless others are given.
+        var had = same is null ? null : _examples.GetValueOrDefault(spec.Id);
+        spec = spec with { Examples = spec.Examples ?? had };
+        if (same is null or { State: ReplicaState.Refused } || same.Spec.Replicas != spec.Replicas || !Equals(had, ExampleQuestions.OrNull(spec.Examples)))
+            await StoreAsync(stored => stored.With(spec), cancellationToken, restarted: same is { State: ReplicaState.Refused } ? spec.Id : null);
+        await table.LoadNextAsync(new(spec.Id));
+        return Find(spec.Id) ?? new() { Id = spec.Id, State = ExpertState.Refused, Reason = "It was removed by a vote." };
+    }
+
+    /// <summary>Unloads and forgets it. False when no such expert is known.</summary>
+    public async Task<bool> RemoveAsync(ExpertId id, CancellationToken cancellationToken)
+    {
+        RefuseFurtherReplica(id, "Remove that expert, or lower its 'replicas' in the catalogue or with POST /mesh/experts.");
+        return await ChangeAsync(id, stored => stored.Without(id), cancellationToken);
+    }
+
+    /// <summary>Takes the replica out of its pool or puts it back. False when no such replica is known.</summary>
+    public Task<bool> SetOfflineAsync(ExpertId id, bool offline, CancellationToken cancellationToken) =>
+        ChangeAsync(id, stored => stored.WithOffline(id, offline), cancellationToken);
+
+    /// <summary>Replaces an expert's examples, whatever their source was. False when no such expert is known.</summary>
+    public Task<bool> SetExamplesAsync(ExpertId id, ExampleQuestions examples, CancellationToken cancellationToken) =>
+        ChangeAsync(id, stored => stored.With(new GivenExamples(id, examples)), cancellationToken);
+
+    /// <summary>Applies what people govern, in the place of what they governed before. Whatever is no longer named is as if it had never been.</summary>
+    public async Task GovernAsync(GovernedExperts governed, CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        await ApplyAsync(_layers with { Governed = governed });
+    }
+
+    public async Task SetCatalogueAsync(Catalogue catalogue, CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        await ApplyAsync(_layers with { Catalogue = catalogue });
+        await RestartAsync(_files.Changed(_files.All, IsSettled));
+    }
+
+    /// <summary>Has those experts read anew whose files have changed. False when none has.</summary>
+    /// <param name="ids">Null: all, but for files that are still being written.</param>
+    public async ValueTask<bool> FollowFilesAsync(IEnumerable<ExpertId>? ids, CancellationToken cancellationToken)
+    {
+        if (_files.Changed(ids ?? _files.All, ids is null ? IsSettled : null) is not { Count: > 0 } changed)
+            return false;
+        using var turn = await TakeTurnAsync(cancellationToken);
+        await RestartAsync(_files.Changed(changed));
+        return true;
+    }
+
+    private Replica? RowOf(ExpertId name) => Now.Find(new(name)) is { IsReference: false } row ? row : null;
+
+    /// <summary>A file that is still being written is read when that has ended. Another computer's clock may have dated it.</summary>
+    private bool IsSettled(DateTimeOffset modified) => (time.GetUtcNow() - modified).Duration() >= SettleTime;
+
+    private Task RestartAsync(HashSet<ExpertId> outdated) => outdated.Count == 0 ? Task.CompletedTask : ApplyAsync(_layers, outdated: [.. outdated]);
+
+    private void RefuseFurtherReplica(ExpertId id, string hint)
+    {
+        if (SpecOf(id)?.ReplicaOf is { } expert)
+            throw ApiErrors.Invalid("id", $"'{id}' is a replica of the expert '{expert}'. {hint}", "expert_is_replica");
+    }
+
+    /// <returns>False when no such expert is known.</returns>
+    private async Task<bool> ChangeAsync(ExpertId id, Func<StoredExperts, StoredExperts> change, CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        if (RowOf(id) is null)
+            return false;
+        await StoreAsync(change, cancellationToken);
+        return true;
+    }
+
+    private async Task StoreAsync(Func<StoredExperts, StoredExperts> change, CancellationToken cancellationToken, ExpertId? restarted = null)
+    {
+        await store.ChangeAsync(change, cancellationToken);
+        await ApplyAsync(_layers with { Stored = change(_layers.Stored) }, restarted: restarted);
+    }
+
+    /// <summary>It takes no token: a client that leaves must not leave the change half done.</summary>
+    private async Task ApplyAsync(ExpertLayers layers, ExpertId? restarted = null, ImmutableHashSet<ExpertId>? outdated = null)
+    {
+        (var before, outdated) = (_layers.Catalogue, outdated ?? []);
+        (_layers, _entries, _examples) = (layers, layers.Catalogue?.Experts.ToDictionary(spec => spec.Id) ?? [], layers.Examples(_examples));
+        // Stamped before a worker reads them, but shown only afterwards: until then requests wait for the turn.
+        var files = new ExpertFiles(_files, layers.Own.Values, layers.Catalogue, outdated);
+        await table.SetAsync(new(layers.Wanted)
+        {
+            // The gate comes with the workers' catalogue, and a pool needs it from its first expert on.
+            IsComplete = layers.Catalogue is not null,
+            IsDeferred = !_isStarted,
+            Tokenizer = _tokenizer,
+            Untrusted = [.. layers.Governed.Joined.Where(joined => !joined.IsOwn).Select(joined => joined.Spec.Id)],
+            Offline = [.. layers.Stored.Offline],
+            Admitted = layers.Governed.Admitted,
+            Awaited = [.. _entries.Keys.Where(id => before is null || (before != layers.Catalogue && RowOf(id) is not null) || outdated.Contains(id))],
+            Restarted = restarted,
+            Outdated = outdated,
+        });
+        _files = files;
+    }
+
+    private async Task<Turn> TakeTurnAsync(CancellationToken cancellationToken)
+    {
+        await _turns.WaitAsync(cancellationToken);
+        return new(_turns);
+    }
+
+    private readonly struct Turn(SemaphoreSlim turns) : IDisposable
+    {
+        public void Dispose() => turns.Release();
+    }
+}

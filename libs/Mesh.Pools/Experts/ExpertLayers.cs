@@ -1,0 +1,82 @@
+using Mesh.Contracts.Experts;
+
+namespace Mesh.Pools.Experts;
+
+/// <summary>
+/// Why an expert is one of this mesh: by the catalogue, by hand at run time, by people's governance, each over the one before. A machine that joined adds its own and replaces nobody's.
+/// </summary>
+internal sealed record ExpertLayers
+{
+    /// <summary>Null until it is read.</summary>
+    public Catalogue? Catalogue { get; init; }
+    public StoredExperts Stored { get; init; } = new();
+    public GovernedExperts Governed { get; init; } = new([], []);
+
+    /// <summary>All that shall be there, in order; whoever replaces another takes its place. Further replicas follow their expert.</summary>
+    public List<ExpertSpec> Wanted
+    {
+        get
+        {
+            var (own, wanted, removed) = (Own, new List<ExpertSpec>(), Governed.Removed.ToHashSet());
+            HashSet<string>? names = null;
+            foreach (var spec in own.Values)
+            {
+                wanted.Add(spec);
+                for (var i = 1; i < spec.Replicas; i++)
+                    wanted.Add(spec with { Id = FreeName(spec.Id, names ??= Names(own.Keys)), ReplicaOf = spec.Id, Replicas = 1, GivenName = null, Aliases = [] });
+            }
+            var ids = wanted.Select(spec => spec.Id).ToHashSet();
+            wanted.AddRange(Governed.Joined.Select(j => j.Spec).Where(spec => !removed.Contains(spec.Id) && ids.Add(spec.Id)));
+            return wanted;
+        }
+    }
+
+    /// <summary>The experts of the workers, each with the number of replicas that holds.</summary>
+    public OrderedDictionary<ExpertId, ExpertSpec> Own
+    {
+        get
+        {
+            var (own, deleted, removed) = (new OrderedDictionary<ExpertId, ExpertSpec>(), Stored.Removed.ToHashSet(), Governed.Removed.ToHashSet());
+            foreach (var spec in (Catalogue?.Experts ?? []).Where(spec => !deleted.Contains(spec.Id)).Concat(Stored.Specs).Concat(Governed.Admitted))
+                if (!removed.Contains(spec.Id))
+                    own[spec.Id] = spec with { Replicas = Math.Clamp(Governed.Replicas.GetValueOrDefault(spec.Id, spec.Replicas), 1, ExpertSpec.MaxReplicas) };
+            return own;
+        }
+    }
+
+    /// <summary>The examples that the mesh's own people gave: with a specification, by hand later, or by vote, each over the one before.</summary>
+    /// <param name="before">A list that has not changed stays the same object.</param>
+    public Dictionary<ExpertId, ExampleQuestions> Examples(IReadOnlyDictionary<ExpertId, ExampleQuestions> before)
+    {
+        var examples = new Dictionary<ExpertId, ExampleQuestions>();
+        var given = Own.Values.Where(spec => spec.Examples is not null).Select(spec => new GivenExamples(spec.Id, spec.Examples!))
+            .Concat((Stored.Examples ?? []).Where(set => !HasVotedExamples(set.Id))).Concat(Governed.Examples);
+        foreach (var (id, questions) in given)
+            if (ExampleQuestions.OrNull(questions) is { } valid)
+                examples[id] = before.GetValueOrDefault(id) is { } old && old.Equals(valid) ? old : valid;
+        return examples;
+    }
+
+    /// <summary>A vote has admitted the expert or given it examples, so examples that are set by hand have no effect.</summary>
+    public bool HasVotedExamples(ExpertId id) => Governed.Admitted.Any(spec => spec.Id == id) || Governed.Examples.Any(voted => voted.Id == id);
+
+    /// <summary><c>code.2</c>, or the next number that is free, which it takes. A long name is cut to make room for the number.</summary>
+    private static ExpertId FreeName(ExpertId expert, HashSet<string> taken)
+    {
+        const int MaxLength = 64;
+        for (var number = 2; ; number++)
+        {
+            var suffix = FormattableString.Invariant($".{number}");
+            var name = expert.Value[..Math.Min(expert.Value.Length, MaxLength - suffix.Length)].TrimEnd('.') + suffix;
+            if (taken.Add(name))
+                return ExpertId.Parse(name);
+        }
+    }
+
+    /// <summary>All that mean something else. A name that was removed by a vote may not answer.</summary>
+    private HashSet<string> Names(IEnumerable<ExpertId> own) => new(
+        own.Concat(Governed.Removed).Select(id => id.Value)
+            .Concat((Catalogue?.Experts ?? []).SelectMany(spec => spec.Aliases.Append(spec.GivenName ?? spec.Id.Value)))
+            .Concat((Catalogue?.Ensembles ?? []).SelectMany(ensemble => ensemble.Aliases.Append(ensemble.Name))),
+        StringComparer.OrdinalIgnoreCase);
+}

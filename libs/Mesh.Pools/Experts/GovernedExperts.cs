@@ -1,0 +1,19 @@
+using Mesh.Contracts.Experts;
+
+namespace Mesh.Pools.Experts;
+
+/// <summary>What people govern. It goes over the catalogue and over what was registered by hand.</summary>
+/// <param name="Admitted">Each takes the place of another expert with its name.</param>
+public sealed record GovernedExperts(IReadOnlyList<ExpertSpec> Admitted, IReadOnlyList<ExpertId> Removed)
+{
+    public IReadOnlyList<JoinedExpert> Joined { get; init; } = [];
+
+    /// <summary>The numbers of replicas that people have voted for. They go over those of the specifications.</summary>
+    public IReadOnlyDictionary<ExpertId, int> Replicas { get; init; } = new Dictionary<ExpertId, int>();
+
+    public IReadOnlyList<GivenExamples> Examples { get; init; } = [];
+}
+
+/// <summary>An expert on a machine that joined.</summary>
+/// <param name="IsOwn">The machine belongs to the people of the mesh.</param>
+public sealed record JoinedExpert(ExpertSpec Spec, bool IsOwn);

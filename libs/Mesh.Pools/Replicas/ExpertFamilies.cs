@@ -1,0 +1,115 @@
+using System.Collections.Immutable;
+using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
+
+namespace Mesh.Pools.Replicas;
+
+/// <summary>
+/// The rows sorted into families by their headers. The default family is that of the first expert that writes text, in the order of the catalogue, however late it
+/// is loaded. Immutable.
+/// </summary>
+public sealed class ExpertFamilies
+{
+    /// <summary>Families without experts are kept, with their pools, for experts that come back. A joined machine could invent any number of them.</summary>
+    private const int MaxEmpty = 16;
+
+    private static readonly Members Nobody = new(null, [], []);
+
+    private readonly Func<ReplicaSnapshot> _now;
+    private readonly OrderedDictionary<string, ExpertFamily> _known = [];
+    private readonly Dictionary<ExpertFamily, Members> _members = [];
+    private readonly Dictionary<ExpertId, ExpertFamily> _byReplica = [];
+    private long? _waitingSince;
+    private bool _hasStandIn;
+
+    /// <summary>Before the first header is read.</summary>
+    internal ExpertFamilies(Func<ReplicaSnapshot> now) => (_now, All) = (now, [new("", now)]);
+
+    /// <param name="rows">In the order of the catalogue.</param>
+    /// <param name="grace">How long an earlier expert whose header is not read keeps a later one from standing in for it.</param>
+    internal ExpertFamilies(IEnumerable<Replica> rows, WantedReplicas wanted, ReplicaGroups groups, ExpertFamilies before, TimeSpan grace, TimeProvider time)
+    {
+        (_now, _known, _waitingSince, _hasStandIn) = (before._now, new(before._known), before._waitingSince, before._hasStandIn);
+        var given = wanted.Tokenizer is { } tokenizer ? FamilyOf(tokenizer) : null;
+        var usable = rows.Where(row => row.State != ReplicaState.Refused).ToList();
+        // A replica that brings no tokenizer can only join a family that is there.
+        foreach (var row in usable.Where(row => row.Card is not null).OrderBy(row => !row.HasTokenizer))
+            if (FamilyOf(row, usable, wanted.Tokenizer) is { } family)
+                _byReplica[row.Id.Name] = family;
+        var members = usable.Where(row => Of(row.Id.Name) is not null).ToLookup(row => Of(row.Id.Name)!);
+        // An expert whose first replica is refused lives on in its others.
+        foreach (var (replica, family) in _byReplica.Where(known => !_byReplica.ContainsKey(groups.ExpertOf(known.Key))).ToArray())
+            _byReplica.TryAdd(groups.ExpertOf(replica), family);
+        var first = given ?? (wanted.IsComplete ? Elect(usable, grace, time) : null) ?? before.All[0];
+        foreach (var empty in _known.Values.Where(family => family != first && !members.Contains(family)).SkipLast(MaxEmpty).ToArray())
+            _known.Remove(empty.Key);
+        foreach (var family in _known.Values)
+        {
+            var leader = family == given ? new() { Id = ExpertId.Parse("mesh"), State = ExpertState.Ready, Model = wanted.Tokenizer } : LeaderOf(members[family]);
+            _members[family] = Gather(members[family].Where(row => !wanted.Offline.Contains(row.Id.Name)), leader, groups, before.MembersOf(family));
+        }
+        All = [first, .. members.Select(group => group.Key).Where(family => family != first)];
+    }
+
+    /// <summary>At least one; the first is the default one.</summary>
+    public IReadOnlyList<ExpertFamily> All { get; }
+
+    /// <summary>A later expert may stand in for the first when time has passed, even if no row changes.</summary>
+    internal bool IsWaiting => _waitingSince is not null && !_hasStandIn;
+
+    /// <summary>Null until the replica's header is read.</summary>
+    public ExpertFamily? Of(ExpertId replica) => _byReplica.GetValueOrDefault(replica);
+
+    internal Members MembersOf(ExpertFamily family) => _members.GetValueOrDefault(family, Nobody);
+
+    private static ExpertStatus? LeaderOf(IEnumerable<Replica> members) =>
+        members.Where(row => row.HasTokenizer).OrderBy(row => row.Card!.EmbeddingsOnly).FirstOrDefault() is { } leader ? leader.Status with { Model = leader.Card } : null;
+
+    private static Members Gather(IEnumerable<Replica> online, ExpertStatus? leader, ReplicaGroups groups, Members before)
+    {
+        leader ??= before.Leader;
+        ImmutableArray<ExpertPeer> peers = [.. online.Select(groups.PeerOf).OfType<ExpertPeer>()];
+        foreach (var peer in peers.Where(peer => peer.Writes))
+            peer.Tokenizer = leader?.Model!.TokenizerFingerprint ?? peer.Tokenizer;
+        return new(leader, peers.AsSpan().SequenceEqual(before.Peers.AsSpan()) ? before.Peers : peers, [.. online.Select(row => row.Id)]);
+    }
+
+    private ExpertFamily FamilyOf(ModelCard card)
+    {
+        // A joined machine can send null for any field.
+        var key = card.Family ?? card.OrdinaryTokens ?? card.TokenizerFingerprint ?? "";
+        return _known.GetValueOrDefault(key) ?? (_known[key] = new(key, _now));
+    }
+
+    private ExpertFamily? FamilyOf(Replica row, List<Replica> all, ModelCard? given)
+    {
+        var card = row.Card!;
+        // A worker of an earlier release names no family, only its hashes.
+        if (card.Family is null && all.Find(other => Of(other.Id.Name) is not null && IsAlike(other.Card!)) is { } relative)
+            return Of(relative.Id.Name);
+        return given is not null && IsAlike(given) ? FamilyOf(given) : row.HasTokenizer ? FamilyOf(card) : null;
+
+        bool IsAlike(ModelCard other) => other.TokenizerFingerprint == card.TokenizerFingerprint || (card.OrdinaryTokens is { } own && own == other.OrdinaryTokens);
+    }
+
+    /// <returns>Null: the default family stays as it is.</returns>
+    private ExpertFamily? Elect(List<Replica> usable, TimeSpan grace, TimeProvider time)
+    {
+        var at = usable.FindIndex(row => row.Card is { EmbeddingsOnly: false } && Of(row.Id.Name) is not null);
+        if (at < 0)
+            return null;
+        var unread = usable[..at].FindAll(row => !row.IsJoined && Of(row.Id.Name) is null);
+        if (unread.Count == 0)
+            (_waitingSince, _hasStandIn) = (null, false);
+        // A download ends, but a hub that cannot be reached may stay so. A joined machine never stands in.
+        else if (!_hasStandIn && (usable[at].IsJoined || time.GetElapsedTime(_waitingSince ??= time.GetTimestamp()) < grace || unread.Exists(row => row.Observed.IsDownloading)))
+            return null;
+        else
+            _hasStandIn = true;
+        return Of(usable[at].Id.Name);
+    }
+
+    /// <param name="Peers">The same array until its replicas change.</param>
+    /// <param name="Online">The replicas that people have not taken offline, whatever their state.</param>
+    internal sealed record Members(ExpertStatus? Leader, ImmutableArray<ExpertPeer> Peers, ImmutableArray<ReplicaId> Online);
+}

@@ -1,0 +1,126 @@
+using Mesh.Contracts.Experts;
+using Mesh.Ensemble.Experts;
+
+namespace Mesh.Pools.Replicas;
+
+/// <summary>
+/// Which replicas are one expert, at one moment. A joined machine's model is a replica of the first expert with the same files. The mesh's workers come first and untrusted
+/// machines last, so none of them takes over the name or the vote of one's own model. Two entries of a catalogue stay two experts, on a machine too.
+/// </summary>
+public sealed class ReplicaGroups
+{
+    private readonly Dictionary<ExpertId, Group> _groups = [];
+    private readonly HashSet<ExpertId> _onlyByName = [], _undecided = [];
+    private readonly Dictionary<ExpertPeer, ExpertPeer> _peers = [];
+
+    /// <summary>Without any experts.</summary>
+    internal ReplicaGroups()
+    {
+    }
+
+    /// <param name="all">In the order of the catalogue.</param>
+    /// <param name="sharesOwn">See <see cref="ReplicaOptions.UntrustedReplicas"/>.</param>
+    /// <param name="before">A peer that has not changed stays the same object.</param>
+    internal ReplicaGroups(IReadOnlyList<Replica> all, bool sharesOwn, ReplicaGroups before)
+    {
+        var joined = all.Where(row => row.IsJoined).OrderBy(row => row.IsUntrusted).ToList();
+        var brought = joined.Select(row => row.Card).Where(card => card?.Digest is not null).Select(card => ModelTraits.Of(card!)).ToHashSet();
+        var (byDigest, unread) = (new Dictionary<(string, ModelTraits), List<Group>>(), new Dictionary<ModelTraits, Group>());
+        foreach (var own in all.Where(row => !row.IsJoined))
+        {
+            if (own.Spec.ReplicaOf is { } first && _groups.TryGetValue(first, out var group))
+            {
+                Add(group, own);
+                continue;
+            }
+            group = Add(new(own), own);
+            if (own.Card is not { } card || ModelTraits.Of(card) is var traits && !brought.Contains(traits))
+                continue;
+            Compared.Add(own.Id);
+            if (own.Digest is not { } digest)
+                unread.TryAdd(traits, group);
+            else if (digest.Length > 0)
+                Alike(digest, traits).Add(group);
+        }
+        foreach (var row in joined)
+        {
+            if (row.Card is not { Digest: { } digest } card)
+            {
+                Add(new(row), row);
+                continue;
+            }
+            var (traits, alike) = (ModelTraits.Of(card), Alike(digest, ModelTraits.Of(card)));
+            var same = alike.Find(group => !group.Machines.Contains(row.Source));
+            var group = Add(same ?? unread.GetValueOrDefault(traits) ?? new(row), row);
+            group.Machines.Add(row.Source);
+            if (group.Expert == row.Id.Name)
+                alike.Add(group);
+            // While a worker still reads its files, a model that may be the same gets no vote.
+            else if (same is null)
+                _undecided.Add(row.Id.Name);
+            else if (!sharesOwn && row.IsUntrusted && !group.IsUntrusted)
+                _onlyByName.Add(row.Id.Name);
+        }
+        Experts = [.. all.Select(row => row.Id.Name).Where(name => ExpertOf(name) == name)];
+        foreach (var peer in all.Select(row => row.Peer).OfType<ExpertPeer>())
+            _peers[peer] = Renamed(before._peers.GetValueOrDefault(peer, peer));
+
+        List<Group> Alike(string digest, ModelTraits traits) => byDigest.GetValueOrDefault((digest, traits)) ?? (byDigest[(digest, traits)] = []);
+    }
+
+    /// <summary>The names of the experts, without their further replicas, in order of registration. It is another list after every change of a state.</summary>
+    public IReadOnlyList<ExpertId> Experts { get; } = [];
+
+    /// <summary>The workers' replicas that need a digest. A worker has to read its whole file for one, so only those that look like a machine's model are asked.</summary>
+    internal List<ReplicaId> Compared { get; } = [];
+
+    /// <summary>The expert that the replica of this name is a copy of. Any other name is given back.</summary>
+    public ExpertId ExpertOf(ExpertId name) => _groups.GetValueOrDefault(name)?.Expert ?? name;
+
+    /// <summary>All replicas of an expert, its first one first and those on untrusted machines last. For the name of a further replica, that one alone.</summary>
+    public IReadOnlyList<ExpertId> ReplicasOf(ExpertId name) => _groups.GetValueOrDefault(name) is { } group && group.Expert == name ? group.Replicas : [name];
+
+    /// <summary>The replicas that a request for this name may get.</summary>
+    public IReadOnlyList<ExpertId> ServingReplicasOf(ExpertId name) =>
+        _groups.GetValueOrDefault(name) is { } group && group.Expert == name ? group.Serving ??= group.Replicas.FindAll(replica => !IsOnlyByName(replica)) : [name];
+
+    /// <inheritdoc cref="ExpertPeer.OnlyByName"/>
+    public bool IsOnlyByName(ExpertId name) => _onlyByName.Contains(name) || IsUndecided(name);
+
+    /// <summary>A worker still hashes a model that may have the same files. Until then the replica counts as one of that expert, and answers only by name.</summary>
+    public bool IsUndecided(ExpertId name) => _undecided.Contains(name);
+
+    /// <summary>The row's peer, with its expert's name. Null: the row is not connected.</summary>
+    internal ExpertPeer? PeerOf(Replica row) => row.Peer is { } peer ? _peers[peer] : null;
+
+    private Group Add(Group group, Replica row)
+    {
+        group.Replicas.Add(row.Id.Name);
+        return _groups[row.Id.Name] = group;
+    }
+
+    private ExpertPeer Renamed(ExpertPeer peer) => (ExpertOf(peer.Replica.Name), IsOnlyByName(peer.Replica.Name)) is var (expert, onlyByName)
+        && (expert, onlyByName) != (peer.Id, peer.OnlyByName)
+        ? new(peer.Card, peer.Channel) { Id = expert, OnlyByName = onlyByName, Load = peer.Load, Standing = peer.Standing, Host = peer.Host }
+        : peer;
+
+    private sealed class Group(Replica first)
+    {
+        public ExpertId Expert { get; } = first.Id.Name;
+
+        public bool IsUntrusted { get; } = first.IsUntrusted;
+
+        public List<ExpertId> Replicas { get; } = [];
+
+        public List<ExpertId>? Serving { get; set; }
+
+        public HashSet<ModelSource> Machines => field ??= [];
+    }
+}
+
+/// <summary>What the header says and all replicas of an expert agree in. A machine that claims the same digest and differs in these would be asked in other tokens.</summary>
+internal readonly record struct ModelTraits(long Parameters, int VocabularySize, string Tokenizer, string? TokenizerFile, string? PromptFormat, bool EmbeddingsOnly, bool Ranks)
+{
+    public static ModelTraits Of(ModelCard card) =>
+        new(card.Parameters, card.VocabularySize, card.TokenizerFingerprint, card.TokenizerFile, card.PromptFormat, card.EmbeddingsOnly, card.Ranks);
+}

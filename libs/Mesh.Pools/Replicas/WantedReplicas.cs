@@ -1,0 +1,36 @@
+using System.Collections.Immutable;
+using Mesh.Contracts.Experts;
+
+namespace Mesh.Pools.Replicas;
+
+/// <summary>The rows that the table shall have.</summary>
+/// <param name="Specs">One for each replica, in order. The table puts the workers' first. Further replicas follow their expert.</param>
+public sealed record WantedReplicas(IReadOnlyList<ExpertSpec> Specs)
+{
+    /// <summary>False while the catalogue is still to come.</summary>
+    public bool IsComplete { get; init; } = true;
+
+    /// <summary>True: new rows get no orders yet.</summary>
+    public bool IsDeferred { get; init; }
+
+    /// <summary>The card of the tokenizer that sets the default family; null: the first expert that writes text sets it.</summary>
+    public ModelCard? Tokenizer { get; init; }
+
+    /// <summary>Replicas on untrusted machines.</summary>
+    public ImmutableHashSet<ExpertId> Untrusted { get; init; } = [];
+
+    /// <summary>Replicas that stay loaded, but are in no pool.</summary>
+    public ImmutableHashSet<ExpertId> Offline { get; init; } = [];
+
+    /// <summary>Experts that a vote has admitted. They are loaded at once, whatever their family.</summary>
+    public IReadOnlyList<ExpertSpec> Admitted { get; init; } = [];
+
+    /// <summary>The default ensemble waits for the headers of these, if their rows are new.</summary>
+    public ImmutableHashSet<ExpertId> Awaited { get; init; } = [];
+
+    /// <summary>An expert that begins anew even if it is the same.</summary>
+    public ExpertId? Restarted { get; init; }
+
+    /// <summary>Experts whose files have changed. Their hosts forget them, and they begin anew.</summary>
+    public ImmutableHashSet<ExpertId> Outdated { get; init; } = [];
+}

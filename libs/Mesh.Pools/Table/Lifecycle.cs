@@ -1,0 +1,239 @@
+using Mesh.Contracts.Experts;
+using Mesh.Pools.Memory;
+using Mesh.Pools.Replicas;
+using Mesh.Pools.Retries;
+using Microsoft.Extensions.Logging;
+
+namespace Mesh.Pools.Table;
+
+/// <summary>The life of a replica: from a row and an event to the next row, with its next order. It keeps nothing itself and waits for nothing.</summary>
+internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves moves, Residency residency, Rows rows, ReplicaOptions options, TimeProvider time, ILogger log)
+{
+    /// <summary>Between questions to a host that loads. It answers each when the model is loaded, or after a quarter of a second.</summary>
+    private static readonly TimeSpan LoadingPause = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The loss of a connection that lasted this long is followed up at once.</summary>
+    private static readonly TimeSpan MinSoundConnection = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Workers and sidecars start beside the router, and a load can outlast a call. For so long a replica that is awaited counts as loading without an answer.</summary>
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(20);
+
+    /// <summary>Another worker may take a refused replica one day, but nothing is gained by asking often.</summary>
+    private TimeSpan LongPause => options.MaxRetryDelay * 5;
+
+    public Replica On(Replica row, RowEvent happened) => happened switch
+    {
+        News => row.Order.Kind == OrderKind.Wait ? Next(row with { HasNews = true }) : row with { HasNews = true },
+        // While it connects to a new worker, the end of the old connection is no loss.
+        ConnectionClosed closed when closed.Connection == row.Connection && row.Order.Kind != OrderKind.Connect =>
+            row.Order.Kind == OrderKind.Wait ? BackOff(Lose(row, closed.Reason)) : Lose(row, closed.Reason),
+        MoveRecalled => moves.Recall(row),
+        DigestRead read when read.Order == row.Hashing && (read.Digest.Length > 0 || row.Digest is null) => row with { Digest = read.Digest },
+        OrderEnded ended when ended.Order == row.Order => row.Order.Target is null ? OnEnded(row, ended) : OnMoveStep(row, ended),
+        _ => row,
+    };
+
+    /// <summary>Gives the order that brings the row closer to its wanted state.</summary>
+    public Replica Next(Replica row)
+    {
+        var isSuspended = orders.HostOf(row).IsSuspended;
+        row = row with
+        {
+            HasNews = false,
+            Retries = row is { HasNews: true, IsJoined: true, State: not ReplicaState.Away } ? 0 : row.Retries,
+            IsCold = row.IsCold || row is { Wanted: WantedState.Unloading, IsJoined: false },
+        };
+        if (row.Connection is { } connection)
+            return row.Wanted != WantedState.Unloading ? row.Give(OrderKind.Describe)
+                : Disconnect(row) with { State = ReplicaState.Draining, Order = new(OrderKind.Disconnect) { Connection = connection } };
+        if (row.NeedsCheck && !isSuspended)
+            return row.Give(OrderKind.Check) with { NeedsCheck = false };
+        // It may have rested for long, and its worker may be gone.
+        if (row.State == ReplicaState.Inspected)
+            row = row with { HeardAt = time.GetTimestamp() };
+        row = isSuspended ? row : hosts.Choose(row);
+        return row.Give(row switch
+        {
+            // A host that knows nothing has lost its state. A model that has run before may have been refused for a passing reason, such as a disk that was away.
+            { Report: null or { State: ExpertState.Unknown or ExpertState.Unreachable } } or { Report.State: ExpertState.Refused, WasReady: true } => OrderKind.Inspect,
+            { Wanted: WantedState.Unloading } => OrderKind.Unload,
+            { State: ReplicaState.Inspected } when !isSuspended && residency.Of(row.Id).TryBeginLoad() => OrderKind.Load,
+            _ => OrderKind.Describe,
+        });
+    }
+
+    private Replica OnEnded(Replica row, OrderEnded ended) => ended switch
+    {
+        Reported reported => row.Connection is null ? OnReport(row, reported.Report) : OnReportWhileConnected(row, reported.Report),
+        Connected connected => OnConnected(row, connected.Connection),
+        Rejected rejected => OnRejected(row, rejected.Reason),
+        Failed failed => OnFailed(row, failed.Reason),
+        { Order.Kind: OrderKind.Check } => Next(hosts.CountFailure(row)),
+        // A file stays what it is, but a machine may come back with another one.
+        { Order.Kind: OrderKind.Reject } => row.IsJoined ? Wait(row, LongPause) : row with { Order = Order.None },
+        _ => Next(row),
+    };
+
+    private Replica OnReport(Replica row, ExpertStatus report)
+    {
+        var before = row;
+        row = hosts.OnReport(row with { Report = report, HeardAt = time.GetTimestamp(), IsOverdue = false });
+        // A worker's refusal is not shown while another worker is still to be asked.
+        if (row.Host != before.Host)
+            return row.Give(OrderKind.Inspect);
+        row = Observe(row, report);
+        if (row.State == ReplicaState.Refused && before.Report?.State != ExpertState.Refused && !row.IsReference)
+            log.LogRefused(row.Id, report.Reason);
+        if (report.IsAway && !before.Observed.IsAway && row.Card is not null)
+            log.LogAway(row.Id);
+        return (row.State, row.Wanted) switch
+        {
+            (ReplicaState.Connecting or ReplicaState.Draining, WantedState.Unloading) => Poll(row),
+            (ReplicaState.Connecting, _) => report.Model is null ? BackOff(Lose(row, "It reported ready without a model.")) : row.Give(OrderKind.Connect),
+            _ when report.State == ExpertState.Loading => Poll(row),
+            // Now and then it is asked all the same, because its host may be gone.
+            (ReplicaState.Inspected, WantedState.Loaded) when row.Obstacle == Obstacle.NoMemory => Wait(row, LongPause),
+            (ReplicaState.Inspected, not WantedState.Loaded) => Wait(row with { IsCold = !row.IsJoined, Retries = 0 }, options.WatchInterval + Rest(hasStream: true)),
+            (ReplicaState.Inspected, _) when before.Report?.State != ExpertState.Unloaded => Next(row),
+            (ReplicaState.Refused, _) => Wait(row, LongPause),
+            (ReplicaState.Away, _) when report.IsAway => Wait(row with { Retries = 0 }, Timeout.InfiniteTimeSpan),
+            _ => BackOff(row),
+        };
+    }
+
+    private Replica OnReportWhileConnected(Replica row, ExpertStatus report)
+    {
+        row = row with { Report = report };
+        if (report.State == ExpertState.Unknown && row.Order.Kind == OrderKind.Describe)
+            return row.Give(OrderKind.Inspect);
+        if (report.State != ExpertState.Unreachable && report.StreamUrl != row.Observed.StreamUrl)
+            return moves.HandOver(row, report) is { } kept ? Watch(kept, unless: row.Order) : BackOff(Lose(row, $"It is on {report.Worker} now."));
+        row.Handover?.Memory?.Dispose();
+        row = row with { Handover = null };
+        if (report.State == ExpertState.Ready && report.Model == row.Observed.Model)
+            return Watch(moves.Improve(Observe(row, report)), unless: row.Order);
+        // A worker that stops answers the sessions that it has, and then closes the stream itself.
+        return report.State == ExpertState.Draining && row.Connection!.OutlivesSidecar
+            ? Watch(Observe(row, report))
+            : BackOff(Lose(row, report.Reason ?? $"Its actor reports the state {report.State}."));
+    }
+
+    private Replica OnMoveStep(Replica row, OrderEnded ended)
+    {
+        if (row.Connection is null)
+            return Next(row);
+        var next = moves.OnStep(row, ended);
+        return next.Host != row.Host ? OnReportWhileConnected(next, next.Report!) : Watch(next, unless: row.Order);
+    }
+
+    private Replica OnConnected(Replica row, IExpertConnection connection)
+    {
+        var report = row.Report!;
+        if (row.Connection is { } old)
+        {
+            log.LogMoved(row.Id, row.Observed.Worker, report.Worker);
+            // The old worker keeps its copy until the stream has ended.
+            orders.Close(old, finishes: true, old.OutlivesSidecar ? residency.KeepMemoryOf(residency.Of(row.Id)) : null);
+        }
+        if (!row.IsReference)
+            log.LogReady(row.Id, report.Worker);
+        orders.Follow(row.Id, connection);
+        // With the speed of now: what it was at load says little of how long to wait.
+        var card = report.Speed is { } speed ? report.Model! with { TokensPerSecond = speed.TokensPerSecond, PromptTokensPerSecond = speed.PromptTokensPerSecond } : report.Model!;
+        row = hosts.OnConnected(row).Inherit(row.Handover?.Memory) with
+        {
+            Handover = null,
+            Peer = new(card, connection) { Id = row.Id.Name, Standing = row.Standing, Load = connection.Load ?? new(), Host = row.Source.Machine ?? report.Worker },
+            ConnectedAt = time.GetTimestamp(),
+            WasReady = true,
+            IsCold = false,
+            NeedsCheck = false,
+        };
+        return Watch(Observe(row, report));
+    }
+
+    private Replica OnRejected(Replica row, string reason)
+    {
+        log.LogRefused(row.Id, reason);
+        return Observe(row, row.Report! with { State = ExpertState.Refused, Reason = reason, StreamUrl = null }).Give(OrderKind.Reject);
+    }
+
+    private Replica OnFailed(Replica row, string reason)
+    {
+        if (row is not { Connection.OutlivesSidecar: true, Order.Kind: not OrderKind.Connect })
+            return BackOff(Lose(row, reason));
+        // A stream that works is better evidence than a sidecar that does not.
+        log.LogUnwatched(row.Id, reason);
+        return Wait(row, options.WatchInterval);
+    }
+
+    /// <summary>The replica is away, with or without a connection so far. Its order stays.</summary>
+    private Replica Lose(Replica row, string reason)
+    {
+        // While everything is still coming up, or the mesh is halted, nothing is lost; /mesh/experts has the reason. Machines come and go as they like.
+        if (!row.WasReady || row.IsJoined || row.IsReference || orders.HostOf(row).IsSuspended)
+            log.LogWaiting(row.Id, reason);
+        else if (row.State != ReplicaState.Away)
+            log.LogLost(row.Id, reason);
+        row = Observe(row, row.Observed with { State = ExpertState.Unreachable, Reason = reason, StreamUrl = null }) with
+        {
+            NeedsCheck = true,
+            IsOverdue = time.GetElapsedTime(row.HeardAt) >= MaxSilence,
+        };
+        if (row.Connection is not { } connection)
+            return row;
+        orders.Close(connection, finishes: false);
+        return Disconnect(row);
+    }
+
+    /// <summary>The copy of a handover may be loading, so its memory counts until the next report.</summary>
+    private Replica Disconnect(Replica row) =>
+        row.Inherit(row.Handover?.Memory) with { Peer = null, Handover = null, Retries = time.GetElapsedTime(row.ConnectedAt) > MinSoundConnection ? 0 : row.Retries };
+
+    /// <summary>Sets the observed state. The accounts of memory hear of it first, since that may change the wanted state.</summary>
+    private Replica Observe(Replica row, ExpertStatus status)
+    {
+        var (resident, card, state) = (residency.Of(row.Id), status.Model ?? row.Card, status.ReplicaState);
+        // A worker frees an earlier model before it reads the next header.
+        var inherited = state == ReplicaState.Inspecting ? row.Inherited : [];
+        resident.Report(status, replaces: row.Inherited.Except(inherited));
+        return row with
+        {
+            State = state == ReplicaState.Ready && row.Peer is null ? ReplicaState.Connecting : state,
+            Wanted = resident.Wanted,
+            Obstacle = resident.Obstacle,
+            // A machine that is away still has its hardware.
+            Observed = row.IsJoined && status.Computer is null ? status with { Computer = row.Observed.Computer } : status,
+            Card = card,
+            Examples = Equals(row.Examples, card?.Examples) ? row.Examples : card?.Examples,
+            Inherited = inherited,
+        };
+    }
+
+    /// <summary>The pause of a connected row. An idle one rests longer.</summary>
+    /// <param name="unless">A row that has been given another order than this one keeps it.</param>
+    private Replica Watch(Replica row, Order? unless = null)
+    {
+        if (unless is not null && row.Order != unless)
+            return row;
+        if (row.Wanted == WantedState.Unloading)
+            return Next(row);
+        if (row.Report!.State == ExpertState.Loading || row.Move?.Report?.ReplicaState is ReplicaState.Inspecting or ReplicaState.Loading)
+            return Wait(row, LoadingPause);
+        var isIdle = row is { Move: null, Handover: null, Observed.ActiveSessions: 0 };
+        return Wait(row, options.WatchInterval, isIdle ? Rest(row.Connection!.OutlivesSidecar) : default);
+    }
+
+    /// <summary>The pause of a row that is being loaded or unloaded.</summary>
+    /// <remarks>A gateway reports each change of a machine, but may need a moment for it, so it is still asked now and then.</remarks>
+    private Replica Poll(Replica row) => row.IsJoined
+        ? Wait(row with { Retries = row.Retries + 1 }, LoadingPause + Backoff.Pause(row.Retries, LongPause, options.Random))
+        : Wait(row, LoadingPause);
+
+    private Replica BackOff(Replica row) => Wait(row with { Retries = row.Retries + 1 }, Backoff.Pause(row.Retries, options.MaxRetryDelay, options.Random));
+
+    private Replica Wait(Replica row, TimeSpan pause, TimeSpan rest = default) =>
+        row.HasNews || pause == TimeSpan.Zero ? Next(row) : row with { Order = new(OrderKind.Wait) { Pause = pause, Rest = rest } };
+
+    private TimeSpan Rest(bool hasStream) => new IdlePace(rows.Listed.Count).Rest(options.WatchInterval, hasStream, options.Random);
+}
