@@ -91,7 +91,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             (ReplicaState.Connecting or ReplicaState.Draining, WantedState.Unloading) => Poll(row),
             (ReplicaState.Connecting, _) => report.Model is null ? BackOff(Lose(row, "It reported ready without a model.")) : row.Give(OrderKind.Connect),
             _ when report.State == ExpertState.Loading => Poll(row),
-            // Now and then it is asked all the same, because its host may be gone.
+            // News ends these two pauses. Without any, the replica is asked now and then all the same, because its host may be gone.
             (ReplicaState.Inspected, WantedState.Loaded) when row.Obstacle == Obstacle.NoMemory => Wait(row, LongPause),
             (ReplicaState.Inspected, not WantedState.Loaded) => Wait(row with { IsCold = !row.IsJoined, Retries = 0 }, options.WatchInterval + Rest(hasStream: true)),
             (ReplicaState.Inspected, _) when before.Report?.State != ExpertState.Unloaded => Next(row),
