@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
+using Mesh.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Router.Api.Features.Audits;
@@ -10,6 +11,7 @@ namespace Router.Api.Tests.Features.Audits;
 
 public sealed class AnswerPartsTests : IDisposable
 {
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private readonly ExpertMetrics _metrics = new();
 
     [Fact]
@@ -25,13 +27,13 @@ public sealed class AnswerPartsTests : IDisposable
 
         var givenUp = parts.OfAsync(weights, default);
         time.Advance(TimeSpan.FromSeconds(10));
-        Assert.Equal(new(spec.Id, 10_000), Assert.Single(await givenUp));
+        Assert.Equal(new(spec.Id, 10_000), Assert.Single(await givenUp.WaitAsync(Limit)));
 
         var waiting = parts.OfAsync(weights, default);
         read.Set();
-        await worker.LoadAsync(spec);
+        await LoadAndHashAsync(worker);
         time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Matches("^[0-9a-f]{64}$", Assert.Single(await waiting).Model);
+        Assert.Matches("^[0-9a-f]{64}$", Assert.Single(await waiting.WaitAsync(Limit)).Model);
     }
 
     [Fact]
@@ -42,15 +44,15 @@ public sealed class AnswerPartsTests : IDisposable
         var dead = PeerOf(worker, "sam");
         await ((ActorExpertChannel)dead.Channel).DisposeAsync();
         await worker.HandlerOf(dead.Replica.Name).ConfigureAsync(new() { Id = dead.Replica.Name, ModelPath = ModelSource.OnMachine("sam").ModelPath });
-        await worker.LoadAsync(WorkerHost.Spec("lexicon"));
+        await LoadAndHashAsync(worker);
         var parts = new AnswerParts(time, LocalSidecar.ActorsOver(new LocalSidecar(worker)));
 
         var both = new Dictionary<ExpertPeer, double> { [dead] = 3, [PeerOf(worker, "lexicon")] = 1 };
-        Assert.NotNull(Assert.Single(await parts.OfAsync(both, default)).Model);
+        Assert.NotNull(Assert.Single(await parts.OfAsync(both, default).WaitAsync(Limit)).Model);
 
         var alone = parts.OfAsync(new Dictionary<ExpertPeer, double> { [dead] = 3 }, default);
         time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Null(Assert.Single(await alone).Model);
+        Assert.Null(Assert.Single(await alone.WaitAsync(Limit)).Model);
     }
 
     [Fact]
@@ -62,6 +64,13 @@ public sealed class AnswerPartsTests : IDisposable
     }
 
     public void Dispose() => _metrics.Dispose();
+
+    /// <summary>A worker that is still hashing after its turn would be asked again after a pause, and the test's clock stands still.</summary>
+    private static async Task LoadAndHashAsync(WorkerHost worker)
+    {
+        var status = await worker.LoadAsync(WorkerHost.Spec("lexicon"));
+        await Eventually.HoldsAsync(async () => await worker.HandlerOf(status.Id).IdentifyAsync() != "", "its file is hashed");
+    }
 
     private ExpertPeer PeerOf(WorkerHost worker, string replica) => new(
         new InstantLoader().Inspect(WorkerHost.Spec("lexicon"), 0),
