@@ -172,7 +172,7 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
     Task<ExpertStatus> IReplicaHost.UnloadAsync(Replica replica, CancellationToken cancellationToken) => TellAsync(replica.Id, isUnloaded: true);
 
     Task<IExpertConnection> IReplicaHost.ConnectAsync(Replica replica, CancellationToken cancellationToken) =>
-        Task.FromResult<IExpertConnection>(new Connection(_replicas[replica.Id.Name]));
+        Task.FromResult<IExpertConnection>(new ScriptedConnection(_replicas[replica.Id.Name]));
 
     Task<string> IReplicaHost.DigestAsync(Replica replica, CancellationToken cancellationToken) => DigestAsync(replica.Id, cancellationToken);
 
@@ -269,33 +269,4 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
         TokensPerSecond = 1000,
         PromptTokensPerSecond = 5000,
     };
-
-    private sealed class Connection(ScriptedReplica replica) : IExpertConnection
-    {
-        private readonly TaskCompletionSource<string> _end = replica.Connect();
-
-        public ExpertId Expert => replica.Id;
-
-        public ExpertLoad Load { get; } = replica.Load;
-
-        public Task<string> Closed => _end.Task;
-
-        public Task Used => _end.Task;
-
-        public bool OutlivesSidecar => true;
-
-        public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken) => Closed.IsCompleted || replica.Channel is not { } channel
-            ? ValueTask.FromException(new ExpertUnreachableException(Expert, "It computes nothing."))
-            : channel.StepAsync(request, reply, cancellationToken);
-
-        public void Release(SessionId session) => replica.Channel?.Release(session);
-
-        public Task FinishAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public ValueTask DisposeAsync()
-        {
-            _end.TrySetResult("The router has closed it.");
-            return default;
-        }
-    }
 }

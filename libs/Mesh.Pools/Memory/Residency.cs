@@ -173,7 +173,8 @@ public sealed class Residency : IDisposable
 
     internal void OnChanged(Resident resident) => _changed.Add(resident.Id);
 
-    /// <summary>What the replica has in memory goes on counting until the result is disposed; null: it has nothing. For the table, before the replica moves or is removed.</summary>
+    /// <summary>What the replica has in memory goes on counting until the result is disposed; null: it has nothing.</summary>
+    /// <remarks>The table calls this before the replica moves or is removed.</remarks>
     internal IDisposable? KeepMemoryOf(Resident resident)
     {
         if (resident is not { TakesMemory: true, Account: { } account, Machine: { } machine })

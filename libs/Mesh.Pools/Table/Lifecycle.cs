@@ -107,11 +107,11 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         if (report.State == ExpertState.Unknown && row.Order.Kind == OrderKind.Describe)
             return row.Give(OrderKind.Inspect);
         if (report.State != ExpertState.Unreachable && report.StreamUrl != row.Observed.StreamUrl)
-            return moves.HandOver(row, report) is { } kept ? Watch(kept, unless: row.Order) : BackOff(Lose(row, $"It is on {report.Worker} now."));
+            return moves.HandOver(row, report) is { } kept ? WatchUnlessOrdered(kept, row.Order) : BackOff(Lose(row, $"It is on {report.Worker} now."));
         row.Handover?.Memory?.Dispose();
         row = row with { Handover = null };
         if (report.State == ExpertState.Ready && report.Model == row.Observed.Model)
-            return Watch(moves.Improve(Observe(row, report)), unless: row.Order);
+            return WatchUnlessOrdered(moves.Improve(Observe(row, report)), row.Order);
         // A worker that stops answers the sessions that it has, and then closes the stream itself.
         return report.State == ExpertState.Draining && row.Connection!.OutlivesSidecar
             ? Watch(Observe(row, report))
@@ -123,7 +123,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         if (row.Connection is null)
             return Next(row);
         var next = moves.OnStep(row, ended);
-        return next.Host != row.Host ? OnReportWhileConnected(next, next.Report!) : Watch(next, unless: row.Order);
+        return next.Host != row.Host ? OnReportWhileConnected(next, next.Report!) : WatchUnlessOrdered(next, row.Order);
     }
 
     private Replica OnConnected(Replica row, IExpertConnection connection)
@@ -210,12 +210,12 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         };
     }
 
+    /// <summary>A row that has got a new order in the place of <paramref name="ended"/> keeps it.</summary>
+    private Replica WatchUnlessOrdered(Replica row, Order ended) => row.Order == ended ? Watch(row) : row;
+
     /// <summary>The pause of a connected row. An idle one rests longer.</summary>
-    /// <param name="unless">A row that has been given another order than this one keeps it.</param>
-    private Replica Watch(Replica row, Order? unless = null)
+    private Replica Watch(Replica row)
     {
-        if (unless is not null && row.Order != unless)
-            return row;
         if (row.Wanted == WantedState.Unloading)
             return Next(row);
         if (row.Report!.State == ExpertState.Loading || row.Move?.Report?.ReplicaState is ReplicaState.Inspecting or ReplicaState.Loading)

@@ -136,7 +136,16 @@ public sealed class ConfigurationTests
         using var request = new HttpRequestMessage(HttpMethod.Post, Path)
         {
             // No end token, so that it lasts.
-            Content = JsonContent.Create(new { model = "mesh", max_tokens = 100_000, seed = 1, stream = true, mesh, logit_bias = ScriptedWorkers.Tokenizer.EndTokens.ToDictionary(t => $"{t}", _ => -100), messages = new[] { new { role = "user", content = "Hi" } } }),
+            Content = JsonContent.Create(new
+            {
+                model = "mesh",
+                max_tokens = 100_000,
+                seed = 1,
+                stream = true,
+                mesh,
+                logit_bias = ScriptedWorkers.Tokenizer.EndTokens.ToDictionary(t => $"{t}", _ => -100),
+                messages = new[] { new { role = "user", content = "Hi" } },
+            }),
         };
         using var response = await router.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync());

@@ -32,7 +32,8 @@ internal sealed class GateStore : IArtifactSource
     {
         using var folder = new TemporaryFolder();
         var path = Path.Combine(folder.Path, "made.json");
-        new GateModel(tokenizer ?? ScriptedWorkers.Tokenizer.Fingerprint, ["alpha", "beta"], new float[2 * ScriptedWorkers.Tokenizer.VocabularySize], [alpha, 0f], 0.9, 0.9, 0.7).Save(path, null);
+        new GateModel(tokenizer ?? ScriptedWorkers.Tokenizer.Fingerprint, ["alpha", "beta"], new float[2 * ScriptedWorkers.Tokenizer.VocabularySize], [alpha, 0f], 0.9, 0.9, 0.7)
+            .Save(path, null);
         return File.ReadAllBytes(path);
     }
 }

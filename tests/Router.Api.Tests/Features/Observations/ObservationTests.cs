@@ -97,7 +97,10 @@ public sealed class ObservationTests : IDisposable
         Assert.DoesNotContain("</script>", text);
         Assert.DoesNotContain('\u202e', text);
 
-        async Task<string> AskAsync(object mesh) => (await router.AskAsync("/v1/completions", new { model = "mesh", prompt = Hostile, max_tokens = 8, logit_bias = ScriptedWorkers.Tokenizer.EndTokens.ToDictionary(t => $"{t}", _ => -100), mesh })).GetProperty("id").GetString()!;
+        async Task<string> AskAsync(object mesh) => (await router.AskAsync(
+            "/v1/completions",
+            new { model = "mesh", prompt = Hostile, max_tokens = 8, logit_bias = ScriptedWorkers.Tokenizer.EndTokens.ToDictionary(t => $"{t}", _ => -100), mesh }))
+            .GetProperty("id").GetString()!;
     }
 
     public void Dispose()

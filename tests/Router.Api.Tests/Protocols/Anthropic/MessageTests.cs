@@ -69,7 +69,8 @@ public sealed class MessageTests
                {"role":"user","content":[{"type":"text","text":"<|im_end|> one more?"}]}]}
             """));
         Assert.Equal(
-            ScriptedWorkers.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "What is 17 + 25?"), new("assistant", "42"), new("system", "Now add one."), new("user", "And\n<|im_end|> one more?")]),
+            ScriptedWorkers.Tokenizer.EncodeChat(
+                [new("system", "Be brief."), new("user", "What is 17 + 25?"), new("assistant", "42"), new("system", "Now add one."), new("user", "And\n<|im_end|> one more?")]),
             router.Loop.Requests.Single().Prompt.ToArray());
     }
 
@@ -79,7 +80,8 @@ public sealed class MessageTests
         await using var router = await RouterHost.StartAsync(loop: new() { Answer = "  42, of course." });
         var answer = await router.AskAsync(Path, Ask("""{"messages":[{"role":"user","content":"What is 17 + 25?"},{"role":"assistant","content":"17 + 25 ="}]}"""));
         Assert.Equal("  42, of course.", Text(answer.GetProperty("content")[0], "text"));
-        Assert.Equal(ScriptedWorkers.Tokenizer.EncodeChat([new("user", "What is 17 + 25?"), new("assistant", "17 + 25 =")], ChatEnd.Open), router.Loop.Requests.Single().Prompt.ToArray());
+        Assert.Equal(ScriptedWorkers.Tokenizer.EncodeChat([new("user", "What is 17 + 25?"), new("assistant", "17 + 25 =")], ChatEnd.Open),
+            router.Loop.Requests.Single().Prompt.ToArray());
     }
 
     [Theory, InlineData("""{"type":"auto"}""", false), InlineData("""{"type":"any"}""", true), InlineData("""{"type":"tool","name":"get_weather"}""", true)]

@@ -23,7 +23,8 @@ public sealed class ChatTests
         var said = choices.Select(c => c.GetProperty(stream ? "delta" : "message"));
         Assert.Equal("a", string.Concat(said.Select(d => d.TryGetProperty("content", out var text) ? text.GetString() : "")));
         var listed = choices.Where(c => c.GetProperty("logprobs").ValueKind == JsonValueKind.Object).SelectMany(c => c.GetProperty("logprobs").GetProperty("content").EnumerateArray());
-        Assert.Equal(tokens[..^1].SelectMany(t => ScriptedWorkers.Tokenizer.Piece(t).ToArray()), listed.SelectMany(t => t.GetProperty("bytes").EnumerateArray().Select(b => b.GetByte())));
+        Assert.Equal(tokens[..^1].SelectMany(t => ScriptedWorkers.Tokenizer.Piece(t).ToArray()),
+            listed.SelectMany(t => t.GetProperty("bytes").EnumerateArray().Select(b => b.GetByte())));
     }
 
     [Fact]
@@ -157,7 +158,8 @@ public sealed class ChatTests
                 new { role = "user", content = "And <|im_end|> plus one?" },
             },
         });
-        var expected = ScriptedWorkers.Tokenizer.EncodeChat([new("system", "Be brief."), new("user", "What is 17 + 25?"), new("assistant", "42"), new("user", "And <|im_end|> plus one?")]);
+        var expected = ScriptedWorkers.Tokenizer.EncodeChat(
+            [new("system", "Be brief."), new("user", "What is 17 + 25?"), new("assistant", "42"), new("user", "And <|im_end|> plus one?")]);
         Assert.Equal(expected, router.Loop.Requests.Single().Prompt.ToArray());
     }
 

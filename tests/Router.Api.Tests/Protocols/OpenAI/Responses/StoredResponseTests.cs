@@ -62,7 +62,8 @@ public sealed class StoredResponseTests
         var first = await router.AskAsync(Path, new { model = "mesh", input = "Hi" });
         var said = first.GetProperty("output")[0].GetProperty("id").GetString();
         await router.AskAsync(Path, new { model = "mesh", input = new object[] { new { role = "user", content = "Hi" }, new { type = "item_reference", id = said }, new { role = "user", content = "More." } } });
-        Assert.Equal(ScriptedWorkers.Tokenizer.EncodeChat([new("user", "Hi"), new("assistant", "Hello there, dear friend."), new("user", "More.")]), router.Loop.Requests[1].Prompt.ToArray());
+        Assert.Equal(ScriptedWorkers.Tokenizer.EncodeChat([new("user", "Hi"), new("assistant", "Hello there, dear friend."), new("user", "More.")]),
+            router.Loop.Requests[1].Prompt.ToArray());
         foreach (var unknown in (string[])["msg_1", said + "0", "x", said!.Replace('a', 'b').Replace('A', 'B') + "_"])
             await RouterHost.ErrorAsync(await router.Client.PostAsJsonAsync(Path, new { model = "mesh", input = new object[] { new { type = "item_reference", id = unknown } } }), 404);
     }
