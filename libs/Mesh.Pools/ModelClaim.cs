@@ -13,10 +13,12 @@ internal sealed class ModelClaim(
     /// <summary>Further replicas of an expert that one request keeps loaded. Where there are more, requests take turns with them.</summary>
     private const int MaxSpares = 8;
 
+    /// <summary>How often a request claims anew because another replica than the held one became ready first.</summary>
+    private const int MaxClaims = 3;
+
     private readonly long _began = wait.Now;
     private readonly ReplicaLookup _replicas = chooser.Replicas;
     private readonly List<Hold> _ofSpares = [];
-    private List<ExpertStatus> _held = [];
     private Hold? _hold, _ofJoined;
 
     public ModelChoice Choice { get; private set; } = choice;
@@ -69,8 +71,13 @@ internal sealed class ModelClaim(
     public async ValueTask LoadAsync(int longest, long tokens, CancellationToken cancellationToken)
     {
         Members = Residency.Fitting([.. Members.OrderBy(e => e.Model!.ContextLength <= longest)], tokens);
-        await HoldAsync(tokens, cancellationToken);
-        var isLoaded = await wait.WhileAsync(() => IsLoading || !Members.All(HoldsReady), Only, Choice.Pool.Queue, _began, cancellationToken);
+        var (isLoaded, claims) = (false, 0);
+        do
+        {
+            await HoldAsync(tokens, cancellationToken);
+            isLoaded = await wait.WhileAsync(() => IsLoading, Only, Choice.Pool.Queue, _began, cancellationToken);
+        }
+        while (isLoaded && ++claims < MaxClaims && Current().Exists(e => e.State == ExpertState.Ready && !Holds(e.Id)));
         if (Only is { } only && (Current().FirstOrDefault() ?? throw ApiErrors.ModelNotFound(only.Value)) is { State: not ExpertState.Ready } expert)
             throw ModelChooser.NotReady(expert);
         if (!isLoaded)
@@ -81,24 +88,35 @@ internal sealed class ModelClaim(
     {
         _hold?.Dispose();
         _ofJoined?.Dispose();
-        _ofSpares.ForEach(hold => hold.Dispose());
+        ReleaseSpares();
     }
+
+    private void ReleaseSpares()
+    {
+        _ofSpares.ForEach(hold => hold.Dispose());
+        _ofSpares.Clear();
+    }
+
+    private bool Holds(ExpertId replica) => _ofSpares.Prepend(_ofJoined).Prepend(_hold).Any(hold => hold?.Experts.Any(held => held.Id == replica) == true);
 
     private async ValueTask HoldAsync(long tokens, CancellationToken cancellationToken)
     {
         if (!rules.MaySpeak)
             throw ApiErrors.Halted();
         // A joined machine can keep its memory for ever, so an ensemble that has members of its own does not wait for it.
-        var best = _held = Current();
+        var best = Current();
         var joined = best.Where(e => e.Model is { IsJoined: true }).Select(e => e.Id).ToList();
         if (joined.Count == best.Count)
             joined.Clear();
         if (joined.Count > 0)
             _ofJoined = residency.Hold(joined, tokens, keepAlive, _ofJoined);
         var hold = _hold = residency.Hold(best.Select(e => e.Id).Except(joined), tokens, keepAlive, _hold);
-        HoldSpares(best);
+        // A spare may have the very memory that this request waits for.
+        if (!hold.IsGranted)
+            ReleaseSpares();
         if (!await wait.ForAsync(hold, Only, Choice.Pool.Queue, _began, cancellationToken))
             throw new NotReadyException("Other models are still using the memory that this one needs. Please try again later. `mesh ps` shows what is loaded.", Only);
+        HoldSpares(best);
     }
 
     /// <summary>They are loaded only into memory that is free, and nobody waits for them.</summary>
@@ -114,20 +132,14 @@ internal sealed class ModelClaim(
     }
 
     /// <summary>A hold that waits would later push another model out, for a replica that the request does not need.</summary>
-    private bool HoldAtOnce(ExpertId spare)
+    private void HoldAtOnce(ExpertId spare)
     {
         var hold = residency.Hold([spare], 0, keepAlive);
         if (hold.IsGranted)
             _ofSpares.Add(hold);
         else
             hold.Dispose();
-        return hold.IsGranted;
     }
-
-    /// <summary>While the held replica loads, another may become ready. The answer would begin there, so that one must be held too, or the request waits.</summary>
-    private bool HoldsReady(ExpertStatus member) => _replicas.Best(member.Id) is not { State: ExpertState.Ready, Id: var ready }
-        || _held.Exists(held => held.Id == ready) || _ofSpares.Exists(hold => hold.Experts.Any(spare => spare.Id == ready)) || HoldAtOnce(ready)
-        || !_held.Exists(held => experts.IsLoading(held.Id) && experts.ExpertOf(held.Id) == experts.ExpertOf(ready));
 
     /// <summary>The best replica of each member, under its own name.</summary>
     private List<ExpertStatus> Current() => [.. Members.Select(e => _replicas.Best(e.Id) ?? experts.Find(e.Id)).OfType<ExpertStatus>()];

@@ -17,6 +17,10 @@ public sealed class TableSimulationTests
     [Theory, InlineData(54), InlineData(288), InlineData(439), InlineData(565), InlineData(823)]
     public void A_copy_counts_for_as_long_as_its_worker_has_it(int seed) => Assert.Empty(Run(seed, kills: true).Violations);
 
+    /// <summary>In the first, a request waited for the memory of its own spare. In the second, an answer began on a replica that it did not hold.</summary>
+    [Theory, InlineData(1293, false), InlineData(1890, true)]
+    public void A_request_holds_the_replica_that_answers_and_waits_for_none_of_its_own(int seed, bool kills) => Assert.Empty(Run(seed, kills).Violations);
+
     [Fact]
     public void A_seed_gives_the_same_run_every_time() => Assert.Equal(Run(7, kills: true).Transcript, Run(7, kills: true).Transcript);
 
