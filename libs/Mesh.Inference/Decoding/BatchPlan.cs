@@ -1,3 +1,5 @@
+using Mesh.Inference.Native;
+
 namespace Mesh.Inference.Decoding;
 
 /// <summary>How the time of a batch follows its tokens.</summary>
@@ -33,11 +35,13 @@ internal sealed class BatchPlan
     private readonly BatchCost _cost;
     private readonly InferenceOptions _options;
     private readonly SpeedMeter _speed;
+    private readonly MemoryKind _memory;
+    private bool _hadSingleTokens;
 
     /// <param name="alone">One step at a time, as much of it as there is room for.</param>
     /// <param name="outputs">Rows of logits one decode may ask for; more end the process.</param>
-    public BatchPlan(BatchBuffer batch, InferenceOptions options, bool alone, int outputs, SpeedMeter speed, BatchCost cost) =>
-        (Batch, _options, _alone, _outputs, _speed, _cost) = (batch, options, alone, outputs, speed, cost);
+    public BatchPlan(BatchBuffer batch, InferenceOptions options, bool alone, int outputs, SpeedMeter speed, BatchCost cost, MemoryKind memory) =>
+        (Batch, _options, _alone, _outputs, _speed, _cost, _memory) = (batch, options, alone, outputs, speed, cost, memory);
 
     public BatchBuffer Batch { get; }
 
@@ -61,6 +65,11 @@ internal sealed class BatchPlan
             Add(running[0], TokensOfPlainStep(running[0]));
             return;
         }
+        if (_memory is { IsRecurrent: true, Window: > 0 })
+        {
+            AddEqualSteps(running);
+            return;
+        }
         foreach (var work in running)
             if (Remaining(work) <= ShortStep)
                 Add(work, ShortStep);
@@ -77,6 +86,22 @@ internal sealed class BatchPlan
     /// <summary>The shape of a batch changes how sums are rounded. So drafts are decoded one by one here, as they would be without speculation.</summary>
     private static int TokensOfPlainStep(StepWork work) =>
         work.RepeatsFirst && work.Next == work.Request.Position ? 1 : Math.Max(1, work.End - work.Request.Drafts - work.Next);
+
+    /// <summary>
+    /// For recurrent layers llama.cpp splits a batch whose steps differ in length, and a split batch loses cells of sliding layers (see <see cref="Rewinder.PinDraftWindows"/>).
+    /// So a model with both gets all steps of one token, or the oldest longer step, in turns.
+    /// </summary>
+    private void AddEqualSteps(List<StepWork> running)
+    {
+        var longer = running.Find(static work => Remaining(work) > 1);
+        if (longer is null || !_hadSingleTokens)
+            foreach (var work in running)
+                if (Remaining(work) == 1)
+                    Add(work, 1);
+        _hadSingleTokens = Works > 0;
+        if (!_hadSingleTokens)
+            Add(longer!, RoomForPrompts());
+    }
 
     private int RoomForPrompts()
     {

@@ -51,7 +51,7 @@ internal sealed class DecodeLane : IDisposable
         var vocabulary = Native.Vocabulary.llama_vocab_n_tokens(model.Vocabulary);
         var sequences = _sequences = new(_context, plan.Sequences, plan.ContextLength, vocabulary, options, share: !plan.IsExact, CheckpointPlaces.Of(model));
         var promptCache = folder is null ? null : new PromptCacheTable(folder, _context, sequences, _abort, vocabulary, options.Time);
-        var batches = new BatchPlan(new(_context.BatchTokens), options, plan.IsExact, plan.MostOutputs, _context.Speed, cost);
+        var batches = new BatchPlan(new(_context.BatchTokens), options, plan.IsExact, plan.MostOutputs, _context.Speed, cost, _context.Memory);
         var answer = new StepAnswer(_context, vocabulary, model, _draft);
         Phase = plan.IsExact ? null : options.Phases?.Join(Name);
         _loop = new(_context, _abort, sequences, promptCache, batches, answer, plan.ContextLength, Window(plan, options), Phase, spec.Id.Value, logger);

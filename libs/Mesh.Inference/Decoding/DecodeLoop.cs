@@ -263,12 +263,12 @@ internal sealed partial class DecodeLoop : IDisposable
 
     private DecodeResult Compute()
     {
-        var (sequence, isPinned) = (_running[0].Sequence!.Id, _sequences.PinDraftWindows());
+        var (sequence, isPinned) = (_running[0].Sequence!.Id, _sequences.PinDraftWindows(_batch.Count));
         var result = _context.Decode(_batch, _plan.Works, sequence);
         if (isPinned)
             _context.Unpin();
-        while (result == DecodeResult.NoRoom && (isPinned || _sequences.Evict()))
-            (result, isPinned) = (_context.Decode(_batch, _plan.Works, sequence), false);
+        while (result == DecodeResult.NoRoom && _sequences.Evict())
+            result = _context.Decode(_batch, _plan.Works, sequence);
         return result;
     }
 

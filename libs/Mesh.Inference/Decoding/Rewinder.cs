@@ -106,19 +106,26 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
     /// <summary>
     /// Keeps the next decode from overwriting what has only left a window because of drafts. Else a rejected draft could cost the whole answer, which has no checkpoint.
     /// </summary>
+    /// <remarks>
+    /// Pins take only the cells that the batch leaves. llama.cpp does not refuse a batch that has no room: it splits the batch, and its trial of the later parts
+    /// drops cells that the first part needs.
+    /// </remarks>
+    /// <param name="batchTokens">The tokens of that decode.</param>
     /// <returns>True: <see cref="DecodeContext.Unpin"/> must follow the decode.</returns>
-    public bool PinDraftWindows(ReadOnlySpan<Sequence> sequences)
+    public bool PinDraftWindows(ReadOnlySpan<Sequence> sequences, int batchTokens)
     {
         if (places is null || context.Memory.IsRecurrent)
             return false;
-        var isPinned = false;
+        var (isPinned, spare) = (false, context.MaxSlidingCells - batchTokens);
+        foreach (var sequence in sequences)
+            spare -= sequence.Length - context.Memory.FirstSeenBy(sequence.Length);
         foreach (var sequence in sequences)
         {
             var (from, to) = (context.Memory.FirstSeenBy(Math.Max(0, sequence.Length - DraftReach)), context.Memory.FirstSeenBy(sequence.Length));
-            if (!sequence.HasDrafts || from == to)
+            if (!sequence.HasDrafts || from == to || to - from > spare)
                 continue;
             context.PinCells(sequence.Id, from, to);
-            isPinned = true;
+            (isPinned, spare) = (true, spare - (to - from));
         }
         return isPinned;
     }

@@ -141,7 +141,7 @@ internal sealed class SequenceTable : IDisposable
     }
 
     /// <inheritdoc cref="Rewinder.PinDraftWindows"/>
-    public bool PinDraftWindows() => Rewinder.PinDraftWindows(_sequences.AsSpan(0, _context.Sequences));
+    public bool PinDraftWindows(int batchTokens) => Rewinder.PinDraftWindows(_sequences.AsSpan(0, _context.Sequences), batchTokens);
 
     /// <summary>A decode that has failed may have left any recurrent state wrong, also of a sequence that took no part.</summary>
     public void AfterFailure()

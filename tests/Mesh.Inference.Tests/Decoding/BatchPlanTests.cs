@@ -13,7 +13,7 @@ public sealed class BatchPlanTests
     {
         using var batch = new BatchBuffer(512);
         var speed = new SpeedMeter();
-        var plan = new BatchPlan(batch, new(), alone: false, outputs: 128, speed, Enum.Parse<BatchCost>(cost));
+        var plan = new BatchPlan(batch, new(), alone: false, outputs: 128, speed, Enum.Parse<BatchCost>(cost), memory: default);
         List<StepWork> running = besideAnAnswer ? [Work(0, 5000), Work(1, 1)] : [Work(0, 5000)];
         for (var i = 0; i < 20; i++)
         {
@@ -21,6 +21,19 @@ public sealed class BatchPlanTests
             speed.Learn(batch.Count, TimeSpan.FromMilliseconds(800 + batch.Count));
         }
         Assert.Equal(tokens, running[0].BatchCount);
+    }
+
+    [Fact]
+    public void With_recurrent_and_sliding_layers_answers_and_a_prompt_take_turns()
+    {
+        using var batch = new BatchBuffer(512);
+        var plan = new BatchPlan(batch, new(), alone: false, outputs: 128, new(), BatchCost.Fixed, new(IsRecurrent: true, Window: 128, IsChunked: false));
+        List<StepWork> running = [Work(0, 5000), Work(1, 1), Work(2, 1)];
+        foreach (var expected in (int[][])[[0, 1, 1], [512, 0, 0], [0, 1, 1]])
+        {
+            plan.Build(running);
+            Assert.Equal(expected, running.Select(work => work.BatchCount));
+        }
     }
 
     private static StepWork Work(int sequence, int tokens)
