@@ -1,6 +1,9 @@
 using System.Numerics.Tensors;
+using Mesh.Inference.Experts;
 using Mesh.Inference.Tests;
+using Mesh.Inference.Threads;
 using Mesh.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 using static Mesh.Gpu.Tests.Experts;
 
 namespace Mesh.Gpu.Tests;
@@ -29,7 +32,11 @@ public sealed class EmbeddingTests
         await using var gpu = await OnGpuAsync(spec);
         await using var cpu = await OnCpuAsync(spec);
         int[] text = [101, .. Enumerable.Range(2000, 15), 102], other = [101, 7592, 2088, 102];
-        AssertSame(await gpu.EmbedAsync(text), await cpu.EmbedAsync(text), await cpu.EmbedAsync(other));
+        // The expert's own context has read the warm-up's token, and a longer text replaces one of its buffers. Mesa 22's software device then corrupts the heap,
+        // because it still binds the old buffer, which no shader uses.
+        var plan = gpu.Model.Plan;
+        using var embedder = new Embedder(gpu.Model.Weights, plan.Embeddings, plan.ContextLength, 1, new(1, true, CoreTable.Open(null, NullLogger.Instance).Join()));
+        AssertSame(embedder.Embed(text), await cpu.EmbedAsync(text), await cpu.EmbedAsync(other));
     }
 
     private static void AssertSame(float[] found, float[] expected, float[] ofOtherText)
