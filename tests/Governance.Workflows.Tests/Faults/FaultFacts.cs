@@ -151,7 +151,7 @@ public abstract class FaultFacts<TFixture>(TFixture fixture, ITestOutputHelper o
         }
     }
 
-    private static bool IsAbout(string line, string workflow) => line.Contains($"Workflow {workflow} ", StringComparison.Ordinal);
+    private static bool IsAbout(string line, string workflow) => line.Contains($"Workflow {workflow} ", StringComparison.OrdinalIgnoreCase);
 
     /// <returns>How often somebody was killed.</returns>
     private static async Task<int> TellAsync(GovernedMesh mesh, Story story, params Kill[] plan)

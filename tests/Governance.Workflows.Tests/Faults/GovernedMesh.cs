@@ -199,7 +199,8 @@ internal sealed class GovernedMesh : IAsyncDisposable
             {
                 if (line.Contains("is being restarted", StringComparison.Ordinal))
                     _begunAgain.Enqueue(line);
-                if (line.Contains("waking it", StringComparison.Ordinal))
+                // The watchdog and the restarts both wake a workflow, and either may be first.
+                if (line.Contains(" stalled", StringComparison.Ordinal))
                     _woken.Enqueue(line);
             };
         }
