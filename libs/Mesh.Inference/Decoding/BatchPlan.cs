@@ -89,7 +89,7 @@ internal sealed class BatchPlan
 
     /// <summary>
     /// For recurrent layers llama.cpp splits a batch whose steps differ in length, and a split batch loses cells of sliding layers (see <see cref="Rewinder.PinDraftWindows"/>).
-    /// So a model with both gets all steps of one token, or the oldest longer step, in turns.
+    /// So in a model with both, two kinds of batch take turns: all single-token steps, and the oldest longer step.
     /// </summary>
     private void AddEqualSteps(List<StepWork> running)
     {

@@ -72,9 +72,6 @@ internal sealed class DecodeContext : IDisposable
 
     public int Cells => Growth.Cells;
 
-    /// <summary>The cells of a sliding layer, unless <see cref="Cells"/> are fewer (llama_kv_cache_iswa).</summary>
-    public int MaxSlidingCells => Memory.Window * Sequences + BatchTokens;
-
     public CacheGrowth Growth { get; }
 
     public CacheBudget Budget { get; }

@@ -107,7 +107,7 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
     /// Keeps the next decode from overwriting what has only left a window because of drafts. Else a rejected draft could cost the whole answer, which has no checkpoint.
     /// </summary>
     /// <remarks>
-    /// Pins take only the cells that the batch leaves. llama.cpp does not refuse a batch that has no room: it splits the batch, and its trial of the later parts
+    /// Pins take only the cells that the batch leaves. llama.cpp splits a batch that has no room, and its trial of the later parts
     /// drops cells that the first part needs.
     /// </remarks>
     /// <param name="batchTokens">The tokens of that decode.</param>
@@ -116,7 +116,7 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
     {
         if (places is null || context.Memory.IsRecurrent)
             return false;
-        var (isPinned, spare) = (false, context.MaxSlidingCells - batchTokens);
+        var (isPinned, spare) = (false, context.Memory.SlidingCells(context.Sequences, context.BatchTokens) - batchTokens);
         foreach (var sequence in sequences)
             spare -= sequence.Length - context.Memory.FirstSeenBy(sequence.Length);
         foreach (var sequence in sequences)

@@ -13,6 +13,9 @@ internal readonly record struct MemoryKind(bool IsRecurrent, int Window, bool Is
     /// <summary>Going back in a text may need a checkpoint.</summary>
     public bool HasState => IsRecurrent || Window > 0;
 
+    /// <summary>The cells of a sliding layer, unless the whole cache has fewer (llama_kv_cache_iswa).</summary>
+    public int SlidingCells(int sequences, int batchTokens) => Window * sequences + batchTokens;
+
     /// <summary>Whether a sequence that is cut to <paramref name="length"/> tokens holds all that a fresh reading of them would give.</summary>
     /// <param name="first">The first position that all its layers hold.</param>
     /// <param name="held">Its tokens before the cut.</param>
