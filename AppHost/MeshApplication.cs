@@ -3,9 +3,9 @@ using AppHost.Starting;
 using AppHost.Stopping;
 using AppHost.Terminal;
 using Aspire.Hosting.Lifecycle;
-using Mesh.Hub;
-using Mesh.Hub.Names;
-using Mesh.Platform.Catalog;
+using Mesh.Hosting.Starting;
+using Mesh.Hosting.Stopping;
+using Mesh.Hosting.Terminal;
 using Mesh.Platform.Paths;
 using Mesh.Platform.Processes;
 using Mesh.Platform.Status;
@@ -56,43 +56,12 @@ internal static class MeshApplication
             .AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None)
             .AddFilter("Aspire.Hosting", LogLevel.Warning)
             // A terminal's Ctrl-C reaches the dashboard too, also while it starts.
-            .AddFilter("Aspire.Hosting.Dashboard", level => level >= LogLevel.Warning && !Signals.HasCome));
+            .AddFilter("Aspire.Hosting.Dashboard", level => level >= LogLevel.Warning && !StopRequests.HasCome));
         return builder;
     }
 
-    /// <summary>Before a resource is added, which may write there.</summary>
-    /// <exception cref="DistributedApplicationException">The data folder is another mesh's.</exception>
-    public static void HoldData(this IDistributedApplicationBuilder builder, MeshSettings mesh)
-    {
-        if (!builder.ExecutionContext.IsRunMode)
-            return;
-        if (builder.Configuration[PathSettings.Data] is { Length: > 0 } given && Path.GetFullPath(given) is var typed && typed != mesh.Data)
-            Console.WriteLine($"This mesh's data is in '{mesh.Data}', where an earlier version put it. To keep it in '{typed}', stop the mesh and move the folder.");
-        builder.Configuration[PathSettings.Data] = mesh.Data;
-        builder.Services.AddSingleton(DataFolder.Hold(mesh.Data));
-        if (mesh.Data == Installation.Data)
-            Console.WriteLine($"Everything is kept in {mesh.Data}.");
-    }
-
-    /// <summary>Before anything is started, which could only say so again and again.</summary>
-    /// <exception cref="DistributedApplicationException">A path does not exist, a name is none, or a catalogue is malformed.</exception>
-    public static void CheckModels(MeshSettings mesh)
-    {
-        try
-        {
-            foreach (var spec in ModelCatalog.Read(mesh.Models, Environment.CurrentDirectory).Where(s => ModelName.IsOfHub(s.ModelPath)))
-                HubName.Parse(spec.ModelPath);
-            foreach (var notice in ModelCatalog.Notices(mesh.Models, Environment.CurrentDirectory))
-                Console.WriteLine(PlainText.Of(notice));
-        }
-        catch (Exception fault) when (fault is CatalogException or HubException)
-        {
-            throw new DistributedApplicationException($"Mesh__Models: {fault.Message}");
-        }
-    }
-
     /// <summary>Once every resource is added.</summary>
-    /// <exception cref="DistributedApplicationException">A port is taken, or Mesh__Verbose is wrong.</exception>
+    /// <exception cref="StartException">A port is taken, or Mesh__Verbose is wrong.</exception>
     public static DistributedApplication BuildMesh(this IDistributedApplicationBuilder builder, MeshSettings mesh)
     {
         if (builder.ExecutionContext.IsPublishMode)
@@ -101,7 +70,11 @@ internal static class MeshApplication
         builder.AddTerminal();
         RouterAddress.Write(mesh.Data, $"http://127.0.0.1:{mesh.Port}");
         SidecarTokens.Make(builder);
-        ProcessTags.TagResources(builder, mesh.Data);
+        foreach (var resource in builder.Resources.OfType<IResourceWithEnvironment>())
+        {
+            var (name, value) = ProcessTags.Of(resource.Name, mesh.Data);
+            builder.CreateResourceBuilder(resource).WithEnvironment(name, value);
+        }
         builder.Services.AddEventingSubscriber<StartOrder>();
         builder.Services.AddSingleton<WrongSettings>().AddHostedService<OrderlyEnd>();
         // Aspire's own starts return when the resources run: what watches them begins before.
@@ -120,9 +93,9 @@ internal static class MeshApplication
     public static async Task RunMeshAsync(this DistributedApplication app)
     {
         var wrong = app.Services.GetRequiredService<WrongSettings>();
-        using var signals = ActivatorUtilities.CreateInstance<Signals>(app.Services);
-        var screen = app.Services.GetRequiredService<Screen>();
-        var stopping = app.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var (screen, life) = (app.Services.GetRequiredService<Screen>(), app.Services.GetRequiredService<IHostApplicationLifetime>());
+        using var requests = new StopRequests(app.Services.GetRequiredService<DataFolder>().Path, life.StopApplication, screen, TimeProvider.System);
+        var stopping = life.ApplicationStopping;
         var isUp = false;
         try
         {

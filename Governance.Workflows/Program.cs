@@ -1,4 +1,3 @@
 using Governance.Workflows.Hosting;
-using ServiceDefaults;
 
-return await Service.RunAsync(args, builder => builder.AddGovernance(), app => app.MapGovernance());
+return await GovernanceProgram.Service.RunAsync(args);

@@ -1,17 +1,8 @@
 using Router.Api;
-using Router.Api.Features.Audits;
-using Router.Api.Http.Security;
-using Router.Api.Workers;
-using ServiceDefaults;
 
-if (KeyCommand.IsMeant(args))
-    return KeyCommand.Run(args, System.Console.Out, System.Console.Error);
-if (args is [TokenizerTrial.Command, var file])
-    return TokenizerTrial.Run(file);
-
-return await Service.RunAsync(args, builder =>
+return args switch
 {
-    builder.AddExperts();
-    builder.Services.AddAudits();
-    builder.AddRouterApi();
-}, app => app.MapRouterApi());
+    ["keys", .. var words] => RouterProgram.ManageKeys(words, Console.Out, Console.Error),
+    [RouterProgram.TrialCommand, var file] => RouterProgram.TryTokenizer(file),
+    _ => await RouterProgram.Service.RunAsync(args),
+};

@@ -1,4 +1,3 @@
 using SelfPrompt.Agent.Hosting;
-using ServiceDefaults;
 
-return await Service.RunAsync(args, builder => builder.AddSelfPrompt(), app => app.MapSelfPrompt());
+return await AgentProgram.Service.RunAsync(args);

@@ -17,10 +17,14 @@ public sealed class AppAddresses
     /// <exception cref="SettingException">An address is none.</exception>
     public AppAddresses(IConfiguration configuration)
     {
+        Sidecar = SidecarHttp.EndpointOf(configuration);
         _token = configuration[TokenSetting] is { Length: > 0 } token ? token : configuration[SidecarToken.Setting];
         _addresses = configuration.GetSection(Section).GetChildren().Where(app => app.Value is { Length: > 0 })
             .ToDictionary(app => app.Key, app => Parse(app.Key, app.Value!), StringComparer.OrdinalIgnoreCase);
     }
+
+    /// <summary>The HTTP address of this app's sidecar. Dapr's own default is the process's, which several apps may share.</summary>
+    public string Sidecar { get; }
 
     /// <param name="invocation">Dapr's, for requests whose host is the id of an app without an address; what lies under it brings the others.</param>
     public HttpMessageHandler Over(DelegatingHandler invocation) => _addresses.Count > 0 ? new Handler(this, invocation) : invocation;

@@ -1,6 +1,8 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using OpenTelemetry.Metrics;
 
 namespace ServiceDefaults;
 
@@ -11,9 +13,11 @@ public static class Defaults
     /// Adds them. Clients of <see cref="IHttpClientFactory"/> find services by name and retry within 30 s. That is wrong for calls that are streams or
     /// turns of an actor: those own their <see cref="System.Net.Http.SocketsHttpHandler"/> and their deadlines.
     /// </summary>
-    public static TBuilder AddServiceDefaults<TBuilder>(this TBuilder builder) where TBuilder : IHostApplicationBuilder
+    /// <param name="embedding">Null for a service that is a program of its own.</param>
+    public static TBuilder AddServiceDefaults<TBuilder>(this TBuilder builder, Embedding? embedding = null) where TBuilder : IHostApplicationBuilder
     {
-        builder.AddTelemetry();
+        builder.Services.TryAddSingleton(ServiceOutput.ToConsole());
+        builder.AddTelemetry(embedding);
         builder.AddHealth();
         builder.Services.AddServiceDiscovery();
         builder.Services.ConfigureHttpClientDefaults(http =>
@@ -28,7 +32,8 @@ public static class Defaults
     public static WebApplication MapDefaultEndpoints(this WebApplication app)
     {
         app.MapHealth();
-        app.MapPrometheusScrapingEndpoint(Telemetry.MetricsPath).AllowAnonymous();
+        if (app.Services.GetService<MeterProvider>() is not null)
+            app.MapPrometheusScrapingEndpoint(Telemetry.MetricsPath).AllowAnonymous();
         return app;
     }
 }

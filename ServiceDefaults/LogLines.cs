@@ -24,7 +24,7 @@ internal sealed class LogLines(TimeProvider time) : ConsoleFormatter(FormatterNa
         output.Write(OneLine(message));
         if (entry.Exception is { } fault)
             output.Write($" {OneLine(fault.ToString())}");
-        // By this AppHost recognizes a warning that repeats with other values.
+        // By this a host recognizes a warning that repeats with other values.
         if (StatusLine.IsWanted && entry.LogLevel >= LogLevel.Warning)
             output.Write($" [{category[(category.LastIndexOf('.') + 1)..]}.{entry.EventId.Name ?? $"{entry.EventId.Id}"}]");
         output.Write(Environment.NewLine);
@@ -41,4 +41,29 @@ internal sealed class LogLines(TimeProvider time) : ConsoleFormatter(FormatterNa
         LogLevel.Error => "fail",
         _ => "crit",
     };
+
+    /// <summary>Hands the lines to a service's output instead of the console.</summary>
+    internal sealed class Provider(LogLines lines, ServiceOutput output) : ILoggerProvider
+    {
+        public ILogger CreateLogger(string categoryName) => new Logger(categoryName, lines, output);
+
+        public void Dispose()
+        {
+        }
+    }
+
+    private sealed class Logger(string category, LogLines lines, ServiceOutput output) : ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel != LogLevel.None;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            using var text = new StringWriter();
+            lines.Write(new LogEntry<TState>(logLevel, category, eventId, state, exception, formatter), null, text);
+            if (text.ToString().TrimEnd() is { Length: > 0 } line)
+                output.WriteLine(line);
+        }
+    }
 }

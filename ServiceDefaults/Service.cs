@@ -9,64 +9,76 @@ using Microsoft.Extensions.Hosting;
 
 namespace ServiceDefaults;
 
-/// <summary>How every service of the mesh begins and ends.</summary>
-public static class Service
+/// <summary>A service of the mesh, and how it begins and ends: as a program of its own, or inside <c>mesh serve</c>.</summary>
+/// <param name="add">Adds its parts to the <see cref="Defaults"/>.</param>
+/// <param name="map">Maps its routes.</param>
+public sealed class Service(Action<WebApplicationBuilder> add, Action<WebApplication> map)
 {
     /// <summary>The folder where the command is typed may hold an appsettings.json of something else.</summary>
     private static readonly string OwnFolder = $"--contentRoot={AppContext.BaseDirectory}";
 
-    /// <summary>Builds it with <see cref="Defaults"/> and runs it until it is stopped.</summary>
+    /// <summary>Runs it as this process, until a signal stops it.</summary>
     /// <returns>
     /// The exit code: 0; <see cref="SettingException.ExitCode"/> when a setting or a file must be mended; <see cref="NewerFormatException.ExitCode"/>;
     /// 1 when another start may succeed. Each fault is a line on standard error.
     /// </returns>
-    public static async Task<int> RunAsync(string[] args, Action<WebApplicationBuilder> add, Action<WebApplication> map)
+    public Task<int> RunAsync(string[] args) => RunAsync(args, null, ServiceOutput.ToConsole(), CancellationToken.None);
+
+    /// <summary>Runs it until the token stops it, or it ends itself.</summary>
+    /// <inheritdoc cref="RunAsync(string[])" path="/returns"/>
+    public Task<int> RunAsync(Embedding embedding, CancellationToken stop) =>
+        // Watching for an appsettings.json would cost each service a thread and one of the user's few inotify instances.
+        RunAsync([$"--applicationName={add.Method.Module.Assembly.GetName().Name}", "--hostBuilder:reloadConfigOnChange=false"], embedding, embedding.Output, stop);
+
+    /// <summary>Ends a service that found only after its start that a setting is wrong, or that its data are newer than it is.</summary>
+    public static void End(IHostApplicationLifetime life, ServiceOutput output, Exception fault)
+    {
+        output.ExitCode = Refuse(output, fault);
+        life.StopApplication();
+    }
+
+    private async Task<int> RunAsync(string[] args, Embedding? embedding, ServiceOutput output, CancellationToken stop)
     {
         try
         {
             var builder = WebApplication.CreateBuilder([OwnFolder, .. args]);
+            embedding?.Apply(builder);
             foreach (var (setting, value) in RenamedSettings.Resolve(setting => builder.Configuration[setting]))
                 builder.Configuration[setting] = value;
             foreach (var (setting, path) in PathSettings.Resolve(GivenPath.Here, setting => builder.Configuration[setting]))
                 builder.Configuration[setting] = path;
             MeshProxy.Install(PartAddresses.Read(builder.Configuration));
-            builder.AddServiceDefaults();
+            builder.Services.AddSingleton(output);
+            builder.AddServiceDefaults(embedding);
             add(builder);
             await using var app = builder.Build();
             map(app);
             app.MapDefaultEndpoints();
-            await app.StartAsync();
+            await app.StartAsync(CancellationToken.None);
             var background = app.Services.GetServices<IHostedService>().OfType<BackgroundService>().ToArray();
-            await app.WaitForShutdownAsync();
+            await app.WaitForShutdownAsync(stop);
             // The host only logs why a background service ended it, and LogLines leaves these faults out.
             var said = background.Select(service => service.ExecuteTask?.Exception).OfType<Exception>().SelectMany(fault => SettingFault.Lines(fault) ?? []).ToArray();
-            return said.Length > 0 ? Fail(said) : Environment.ExitCode;
+            return said.Length > 0 ? Fail(output, said) : output.ExitCode;
         }
         catch (Exception fault) when (SettingFault.Lines(fault) is { } lines)
         {
-            return SettingFault.MayPass(fault) ? Fail(lines) : Refuse(fault);
+            return SettingFault.MayPass(fault) ? Fail(output, lines) : Refuse(output, fault);
         }
     }
 
-    /// <summary>Ends a service that found only after its start that a setting is wrong, or that its data are newer than it is.</summary>
-    public static void End(IHostApplicationLifetime life, Exception fault)
-    {
-        Environment.ExitCode = Refuse(fault);
-        life.StopApplication();
-    }
-
-    /// <summary>Without the prefix of <see cref="Refuse"/>: the AppHost keeps such lines back until a service ends with the code of a wrong setting.</summary>
-    private static int Fail(IReadOnlyList<string> lines)
+    /// <summary>Without the prefix of <see cref="Refuse"/>: a host keeps such lines back until a service ends with the code of a wrong setting.</summary>
+    private static int Fail(ServiceOutput output, IReadOnlyList<string> lines)
     {
         foreach (var line in lines)
-            Console.Error.WriteLine(PlainText.OfLines(line));
+            output.WriteError(PlainText.OfLines(line));
         return 1;
     }
 
-    private static int Refuse(Exception fault)
+    private static int Refuse(ServiceOutput output, Exception fault)
     {
         foreach (var line in SettingFault.Lines(fault)!)
-            Console.Error.WriteLine(SettingException.LinePrefix + PlainText.OfLines(line));
+            output.WriteError(SettingException.LinePrefix + PlainText.OfLines(line));
         return fault.GetBaseException() is NewerFormatException ? NewerFormatException.ExitCode : SettingException.ExitCode;
     }
 }

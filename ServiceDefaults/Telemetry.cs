@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration.Memory;
 using Microsoft.Extensions.DependencyInjection;
@@ -36,14 +37,15 @@ internal static class Telemetry
 
     private static readonly string[] Polled = [Health.ReadyPath, Health.AlivePath, "/healthz", "/dapr", MetricsPath], Refreshed = ["/console", "/mesh"];
 
-    public static void AddTelemetry(this IHostApplicationBuilder builder)
+    public static void AddTelemetry(this IHostApplicationBuilder builder, Embedding? embedding)
     {
         builder.Configuration.Sources.Insert(0, new MemoryConfigurationSource { InitialData = Levels });
-        // Under AppHost nobody presses Ctrl+C here, and the addresses are in its table.
+        // Under a host nobody presses Ctrl+C here, and the host prints the addresses.
         if (builder.Configuration["Mesh:Instance"] is not null)
             builder.Logging.AddFilter("Microsoft.Hosting.Lifetime", LogLevel.Warning);
         builder.Services.TryAddSingleton(TimeProvider.System);
-        builder.Logging.AddConsole(options => options.FormatterName = LogLines.FormatterName).AddConsoleFormatter<LogLines, ConsoleFormatterOptions>();
+        if (embedding is null)
+            builder.Logging.AddConsole(options => options.FormatterName = LogLines.FormatterName).AddConsoleFormatter<LogLines, ConsoleFormatterOptions>();
 
         var export = !string.IsNullOrWhiteSpace(builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"]);
         if (export)
@@ -53,16 +55,31 @@ internal static class Telemetry
                 logging.IncludeScopes = true;
             });
 
-        var telemetry = builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics
-            .AddAspNetCoreInstrumentation().AddHttpClientInstrumentation().AddRuntimeInstrumentation().AddMeter(Own).AddPrometheusExporter());
+        var isMain = embedding?.IsMain ?? true;
+        // Nobody knows the port at which such a service would show its metrics.
+        if (!isMain && !export)
+            return;
+        var telemetry = builder.Services.AddOpenTelemetry().WithMetrics(metrics =>
+        {
+            metrics.AddAspNetCoreInstrumentation().AddHttpClientInstrumentation().AddMeter(Own).AddPrometheusExporter();
+            if (isMain)
+                metrics.AddRuntimeInstrumentation();
+        });
+        if (embedding is not null)
+            builder.Services.ConfigureOpenTelemetryMeterProvider((services, metrics) => LeaveOutOthers(metrics, services.GetRequiredService<IMeterFactory>(), isMain));
         if (!export)
             return;
         // Spans cost something on every request, so there are none when nobody collects them.
-        telemetry.WithTracing(tracing => tracing.SetSampler(new ParentBasedSampler(new BackgroundCalls()))
-            .AddAspNetCoreInstrumentation(options => options.Filter = context => !IsPolling(context.Request))
-            .AddHttpClientInstrumentation().AddSource(builder.Environment.ApplicationName).AddSource(Own));
+        if (isMain)
+            telemetry.WithTracing(tracing => tracing.SetSampler(new ParentBasedSampler(new BackgroundCalls()))
+                .AddAspNetCoreInstrumentation(options => options.Filter = context => !IsPolling(context.Request))
+                .AddHttpClientInstrumentation().AddSource(builder.Environment.ApplicationName).AddSource(Own));
         telemetry.UseOtlpExporter();
     }
+
+    /// <summary>A listener hears every meter of the process. A meter's scope tells whose it is; one without a scope is the process's.</summary>
+    private static void LeaveOutOthers(MeterProviderBuilder metrics, IMeterFactory own, bool isMain) =>
+        metrics.AddView(instrument => instrument.Meter.Scope == own || (isMain && instrument.Meter.Scope is null) ? null : MetricStreamConfiguration.Drop);
 
     /// <summary>Probes, sidecars that ask how the app is, collectors, and pages that refresh themselves.</summary>
     internal static bool IsPolling(HttpRequest request) =>

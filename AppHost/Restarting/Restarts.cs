@@ -1,7 +1,5 @@
-using AppHost.Starting;
 using AppHost.Terminal;
-using Mesh.Contracts.Settings;
-using Mesh.Contracts.Texts;
+using Mesh.Hosting.Starting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -16,20 +14,16 @@ internal sealed class Restarts(
     ResourceNotificationService notifications, ResourceCommandService commands, ResourceLoggerService logs, IHostApplicationLifetime life, TimeProvider time,
     DataFolder folder, WrongSettings wrong, ResourceLines lines) : BackgroundService
 {
-    private static readonly TimeSpan SteadyAfter = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan NewsAfter = TimeSpan.FromSeconds(3);
     private readonly Dictionary<string, Life> _lives = [];
 
     private sealed class Life
     {
         public bool Started, Asked, WasHealthy;
-        public int Crashes, Pid;
+        public readonly Crashes Crashes = new();
+        public int Pid;
         public long Since;
         public Task Ended = Task.CompletedTask;
     }
-
-    /// <summary>0.25 s, doubled with every crash in a row, at most 30 s.</summary>
-    internal static TimeSpan BackOff(int crashes) => TimeSpan.FromSeconds(Math.Min(30, 0.25 * Math.Pow(2, Math.Min(crashes, 10))));
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -94,17 +88,12 @@ internal sealed class Restarts(
 
     private async Task OnCrashAsync(ResourceEvent ended, Life it)
     {
-        if (ended.Snapshot.ExitCode is SettingException.ExitCode or NewerFormatException.ExitCode)
+        if (Crashes.IsFinal(ended.Snapshot.ExitCode))
         {
             _ = wrong.EndAsync(ended.Resource.Name, ended.ResourceId);
             return;
         }
-        var lived = time.GetElapsedTime(it.Since);
-        if (lived > SteadyAfter)
-            it.Crashes = 0;
-        // One that was well is no crash loop: it comes back soon. Just after a start Aspire may still tell of the health before.
-        var pause = BackOff(it.WasHealthy && lived > NewsAfter ? Math.Min(it.Crashes, 2) : it.Crashes);
-        it.Crashes++;
+        var pause = it.Crashes.Add(time.GetElapsedTime(it.Since), it.WasHealthy);
         var how = ended.Snapshot.State?.Text == KnownResourceStates.FailedToStart ? "failed to start"
             : ended.Snapshot.ExitCode is { } code and >= 0 ? $"exited with code {code}" : "crashed or was killed"; // by a signal; which one, nobody here learns
         Say(ended, LogLevel.Warning, FormattableString.Invariant($"{how}; restarting in {pause.TotalSeconds:0.##} s"));
@@ -121,7 +110,7 @@ internal sealed class Restarts(
 
     private async Task StartAgainAsync(ResourceEvent ended, Life it, TimeSpan pause)
     {
-        var crash = it.Crashes;
+        var crash = it.Crashes.Count;
         try
         {
             await it.Ended;
@@ -129,13 +118,14 @@ internal sealed class Restarts(
             {
                 await Task.Delay(pause, time, life.ApplicationStopping);
                 // Somebody may have started it meanwhile, and stopped it again; or the start that failed showed in its state, and was answered as a crash.
-                if (it.Asked || it.Crashes != crash || !notifications.TryGetCurrentState(ended.ResourceId, out var now) || !KnownResourceStates.TerminalStates.Contains(now.Snapshot.State?.Text))
+                if (it.Asked || it.Crashes.Count != crash || !notifications.TryGetCurrentState(ended.ResourceId, out var now)
+                    || !KnownResourceStates.TerminalStates.Contains(now.Snapshot.State?.Text))
                     return;
                 var result = await commands.ExecuteCommandAsync(ended.ResourceId, KnownResourceCommands.StartCommand, life.ApplicationStopping);
                 if (result.Success)
                     return;
                 Say(ended, LogLevel.Error, $"failed to restart: {result.Message}");
-                pause = BackOff(crash + refused - 1);
+                pause = Crashes.BackOff(crash + refused - 1);
             }
         }
         catch (OperationCanceledException)

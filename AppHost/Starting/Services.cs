@@ -1,9 +1,14 @@
+using Mesh.Hosting.Starting;
 using Mesh.Platform.Paths;
 
 namespace AppHost.Starting;
 
 internal static class Services
 {
+    /// <summary>How often telemetry goes to the dashboard. Aspire's own interval of a second takes a tenth of a core from an idle mesh.</summary>
+    private static readonly (string Name, string Milliseconds)[] Exports =
+        [("OTEL_METRIC_EXPORT_INTERVAL", "60000"), ("OTEL_BSP_SCHEDULE_DELAY", "5000"), ("OTEL_BLRP_SCHEDULE_DELAY", "5000")];
+
     /// <summary>Services have no launch profile, and the installed package no project to look for one.</summary>
     public static void WithoutProfile(ProjectResourceOptions options) => options.ExcludeLaunchProfile = options.ExcludeKestrelEndpoints = true;
 
@@ -32,6 +37,16 @@ internal static class Services
 
     private static IResourceBuilder<ProjectResource> RunProgram(this IResourceBuilder<ProjectResource> builder, string program, string folder) =>
         builder.WithAnnotation(new ExecutableAnnotation { Command = "dotnet", WorkingDirectory = folder }).WithArgs(program);
+
+    /// <param name="worker">Of a worker, from 0.</param>
+    public static IResourceBuilder<ProjectResource> WithSettings(this IResourceBuilder<ProjectResource> builder, MeshSettings mesh, int? worker = null) =>
+        builder.WithEnvironment(context =>
+        {
+            foreach (var (name, value) in mesh.VariablesOf(context.Resource.Name, worker))
+                context.EnvironmentVariables[name] = value;
+            foreach (var (name, milliseconds) in Exports)
+                context.EnvironmentVariables[name] = Environment.GetEnvironmentVariable(name) ?? milliseconds;
+        });
 
     /// <summary>An endpoint on 127.0.0.1 without Aspire's proxy, so the port that is shown is the process's own: a free one unless one is given.</summary>
     public static IResourceBuilder<ProjectResource> WithDirectEndpoint(this IResourceBuilder<ProjectResource> builder, string name, int? port = null, string? env = null) =>

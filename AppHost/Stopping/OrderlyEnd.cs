@@ -1,5 +1,5 @@
-using AppHost.Starting;
-using AppHost.Terminal;
+using Mesh.Hosting.Starting;
+using Mesh.Hosting.Terminal;
 using Microsoft.Extensions.Hosting;
 
 namespace AppHost.Stopping;

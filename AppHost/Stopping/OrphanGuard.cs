@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using AppHost.Starting;
+using Mesh.Hosting.Starting;
 
 namespace AppHost.Stopping;
 

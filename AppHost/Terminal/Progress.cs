@@ -1,62 +1,32 @@
+using Mesh.Hosting.Terminal;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 
 namespace AppHost.Terminal;
 
-/// <summary>Says what is awaited while the mesh starts, and at the end where it is.</summary>
+/// <summary>Gives <see cref="StartProgress"/> the health and the addresses of the resources.</summary>
 internal sealed class Progress(
     DistributedApplicationModel model, ResourceNotificationService notifications, IConfiguration configuration, Screen screen, MeshNews news, Verbosity verbosity,
     IHostApplicationLifetime life, TimeProvider time) : BackgroundService
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan FirstReminder = TimeSpan.FromSeconds(30), MaxReminderInterval = TimeSpan.FromMinutes(5), DashboardTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(1), CalmLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DashboardTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly long _began = time.GetTimestamp();
+    private readonly StartProgress _progress = new(screen, news, verbosity, time);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var resources = model.Processes();
-        screen.Write(verbosity.IsVerbose ? $"Starting {string.Join(", ", resources.Select(r => r.Name))}." : "Starting the mesh.");
+        _progress.SayStarting(resources.Select(resource => resource.Name));
         try
         {
-            var starts = resources.Select(resource => (resource.Name, Up: UpAsync(resource.Name))).ToList();
+            var starts = resources.Select(resource => (resource.Name, Up: _progress.SayUpAsync(resource.Name, HealthyAsync(resource.Name)))).ToList();
             starts.Add(("dashboard", DashboardAsync(Task.WhenAll(starts.Select(start => start.Up)))));
-            do
-                await WaitAsync(() => [.. news.Awaited.Union(starts.Where(start => !start.Up.IsCompletedSuccessfully).Select(start => start.Name))]);
-            while (!news.TryEndStart(Addresses()));
+            await _progress.FollowAsync(starts, Addresses, Dashboard, life.ApplicationStopping);
         }
         catch (OperationCanceledException)
         {
             // Stopped before everything was up.
         }
-    }
-
-    private async Task WaitAsync(Func<string[]> awaited)
-    {
-        var (interval, reminded) = (FirstReminder, time.GetTimestamp());
-        while (awaited() is { Length: > 0 } names)
-        {
-            screen.ShowStatus($"Waiting for {Names.Some(names)}");
-            if (time.GetElapsedTime(reminded) >= interval && (verbosity.ShowsLogs || screen.Quiet >= FirstReminder))
-            {
-                var logs = interval == FirstReminder && Dashboard() is { } dashboard ? $" Logs: {dashboard}" : "";
-                screen.Write($"Still waiting for {Names.Some(names)} after {time.GetElapsedTime(_began).TotalSeconds:0} s.{logs}");
-                (interval, reminded) = (interval * 2 < MaxReminderInterval ? interval * 2 : MaxReminderInterval, time.GetTimestamp());
-            }
-            await Task.Delay(PollInterval, time, life.ApplicationStopping);
-        }
-        // The addresses come last, under what the services log when they begin. The router gets its lease a moment after governance is up.
-        for (var healthy = time.GetTimestamp(); (news.IsReadOnly || verbosity.ShowsLogs && screen.Quiet < Calm) && time.GetElapsedTime(healthy) < CalmLimit;)
-            await Task.Delay(PollInterval, time, life.ApplicationStopping);
-        life.ApplicationStopping.ThrowIfCancellationRequested();
-    }
-
-    private async Task UpAsync(string resource)
-    {
-        await HealthyAsync(resource);
-        if (verbosity.IsVerbose)
-            screen.Write($"{resource} is up after {time.GetElapsedTime(_began).TotalSeconds:0.0} s.");
     }
 
     /// <summary>The mesh works without it.</summary>
@@ -80,7 +50,6 @@ internal sealed class Progress(
         yield return $"  Router:    {Address("router")}";
         if (Dashboard() is { } dashboard)
             yield return $"  Dashboard: {dashboard}";
-        yield return "Press Ctrl+C to shut down.";
     }
 
     private string? Dashboard() => Address(Shown.Dashboard) is { } address ? LoginLink.Publish(address, configuration) : null;

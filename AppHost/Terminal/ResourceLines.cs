@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
-using Mesh.Contracts.Settings;
-using Mesh.Platform.Status;
+using Mesh.Hosting.Terminal;
 using Microsoft.Extensions.Hosting;
 
 namespace AppHost.Terminal;
 
 /// <summary>
-/// Follows the services' output. It shows their warnings, or every line after the name of its resource, and what AppHost says of any resource.
+/// Follows the services' output for <see cref="ServiceLines"/>.
 /// The lines of the sidecars are only in the dashboard: Dapr and its etcd warn on every developer's machine.
 /// </summary>
 internal sealed class ResourceLines(
@@ -19,12 +18,9 @@ internal sealed class ResourceLines(
     /// </summary>
     private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(100), Seldom = TimeSpan.FromSeconds(1), Lively = TimeSpan.FromSeconds(5);
 
-    private static readonly string[] Colours = ["36", "33", "32", "35", "34", "96", "93", "92"];
-    private readonly bool _colour = !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("NO_COLOR") is null;
-    private readonly IResource[] _resources = model.Processes();
+    private readonly ServiceLines _lines = new([.. model.Processes().Select(resource => resource.Name)], screen, news, verbosity, new("in the dashboard", time));
     private readonly ConcurrentDictionary<string, IResource> _services = [];
     private readonly OutputFiles _files = new(OutputFiles.FolderOf(services));
-    private readonly Warnings _warnings = new(time);
     private readonly Lock _gate = new();
     private long _newest = time.GetTimestamp();
 
@@ -33,10 +29,7 @@ internal sealed class ResourceLines(
     public void Say(IResource resource, string predicate)
     {
         ShowNew(discovers: true);
-        if (verbosity.ShowsLogs)
-            Write(resource, $"[{predicate}]");
-        else if (!screen.IsStopping)
-            screen.Write($"{resource.Name} {predicate}.");
+        _lines.Say(resource.Name, predicate);
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -90,29 +83,9 @@ internal sealed class ResourceLines(
             foreach (var (id, line, isError) in _files.ReadNew())
             {
                 Volatile.Write(ref _newest, time.GetTimestamp());
-                Show(_services[id], line, isError);
+                _lines.Show(_services[id].Name, line, isError);
             }
             news.SayChanges();
         }
-    }
-
-    private void Show(IResource service, string line, bool isError)
-    {
-        if (screen.IsStopping || line.StartsWith(SettingException.LinePrefix, StringComparison.Ordinal))
-            return;
-        if (StatusLine.Parse(line) is { } status)
-            news.Take(status);
-        else if (verbosity.ShowsLogs)
-            Write(service, Warnings.WithoutEvent(line));
-        else if (_warnings.Pick(service.Name, line, isError) is { } warning)
-            screen.Write(warning);
-    }
-
-    private void Write(IResource resource, string line)
-    {
-        if (screen.IsStopping || Array.IndexOf(_resources, resource) is not (>= 0 and var index))
-            return;
-        var name = resource.Name.PadRight(_resources.Max(r => r.Name.Length));
-        screen.Write(_colour ? $"\e[{Colours[index % Colours.Length]}m{name} |\e[0m " : $"{name} | ", line);
     }
 }

@@ -15,6 +15,7 @@ internal sealed class GovernanceCalls(AppAddresses addresses, TimeProvider time)
 
     private readonly HttpClient _http = new(addresses.Over(new InvocationHandler
     {
+        DaprEndpoint = addresses.Sidecar,
         InnerHandler = new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(5) },
     }))
     {

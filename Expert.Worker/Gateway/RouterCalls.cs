@@ -10,6 +10,7 @@ internal sealed class RouterCalls(AppAddresses addresses) : IDisposable
 {
     private readonly HttpClient _http = new(addresses.Over(new InvocationHandler
     {
+        DaprEndpoint = addresses.Sidecar,
         InnerHandler = new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, UseProxy = false },
     }))
     {

@@ -52,6 +52,7 @@ internal static partial class WorkerServices
                 options.Actors.RegisterActor<GatewayActor>();
                 options.Actors.RegisterActor<GatewayActor>(GatewayActorContract.ActorTypeOn(identity.Key));
             }
+            options.HttpEndpoint = SidecarHttp.EndpointOf(builder.Configuration);
             // Routers ask for their experts all the time; only an expert that nobody wants may go.
             options.ActorIdleTimeout = TimeSpan.FromHours(24);
             options.DrainOngoingCallTimeout = TimeSpan.FromSeconds(3);

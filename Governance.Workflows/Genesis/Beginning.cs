@@ -17,7 +17,7 @@ namespace Governance.Workflows.Genesis;
 /// <summary>Opens the ledger: reads or makes the genesis, reads the log, and sees that entry 0 and the genesis file say the same.</summary>
 internal sealed partial class Beginning(
     GovernanceLedger ledger, DevelopmentGenesis development, StoreCheck check, ILedgerStore store, IOptions<GovernanceOptions> options, IConfiguration configuration, IHostApplicationLifetime life,
-    TimeProvider time, ILogger<Beginning> log) : BackgroundService
+    ServiceOutput output, TimeProvider time, ILogger<Beginning> log) : BackgroundService
 {
     private const string LogKey = "log.key";
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
@@ -36,12 +36,12 @@ internal sealed partial class Beginning(
         }
         catch (Exception fault) when (fault is SettingException or NewerFormatException)
         {
-            Service.End(life, fault);
+            Service.End(life, output, fault);
         }
         catch (Exception fault) when (fault is InvalidDataException or IOException or LedgerDamagedException)
         {
             LogCannot(fault.Message);
-            Environment.ExitCode = 1;
+            output.ExitCode = 1;
             life.StopApplication();
         }
     }

@@ -7,13 +7,14 @@ using Mesh.Platform.Status;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
+using ServiceDefaults;
 
 namespace Router.Api.Admin;
 
 /// <summary>Prints a <see cref="StatusLine"/> for each change of the experts and the mesh.</summary>
 internal sealed class StatusReporter(
     ExpertDirectory experts, ModelDirectory models, ExpertViews views, PhaseHealth phase, IPoolRules rules, IMeshNode node, IOptions<GovernanceOptions> governance,
-    TimeProvider time) : BackgroundService
+    ServiceOutput output, TimeProvider time) : BackgroundService
 {
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(250);
 
@@ -56,7 +57,8 @@ internal sealed class StatusReporter(
         var state = isHalted ? "halted" : !maySpeak ? "paused" : isAnyReady && _modelFault is null ? "ready" : "waiting";
         var mesh = new StatusLine(null, state, _modelFault) { IsReadOnly = isReadOnly, Degraded = phase.Shortage };
         if (changes.Length > 0 || mesh != _reportedMesh)
-            await System.Console.Out.WriteLineAsync(string.Join(Environment.NewLine, changes.Append(mesh)));
+            foreach (var line in changes.Append(mesh))
+                output.WriteLine($"{line}");
         (_reported, _reportedMesh) = (now, mesh);
     }
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using AppHost.Restarting;
 using AppHost.Starting;
+using Mesh.Hosting.Starting;
 using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -20,7 +21,7 @@ public sealed partial class RestartsTests : IDisposable
     [Fact]
     public void Pauses_grow_and_end_at_thirty_seconds()
     {
-        var pauses = Enumerable.Range(0, 12).Select(Restarts.BackOff).ToArray();
+        var pauses = Enumerable.Range(0, 12).Select(Crashes.BackOff).ToArray();
         Assert.Equal(TimeSpan.FromSeconds(0.25), pauses[0]);
         Assert.Equal(pauses.Order(), pauses);
         Assert.Equal(TimeSpan.FromSeconds(30), pauses[^1]);
@@ -84,7 +85,7 @@ public sealed partial class RestartsTests : IDisposable
         Assert.True((await app.ResourceCommands.ExecuteCommandAsync("parent", KnownResourceCommands.StopCommand, limit.Token)).Success);
         await app.ResourceNotifications.WaitForResourceAsync("parent", KnownResourceStates.TerminalStates, limit.Token);
         // A crash would have been answered by now; nothing else tells that nobody meant to.
-        await Task.Delay(4 * Restarts.BackOff(0), limit.Token);
+        await Task.Delay(4 * Crashes.BackOff(0), limit.Token);
         Assert.DoesNotContain(await LinesAsync(app), line => line.Contains("restarting"));
         Assert.True((await app.ResourceCommands.ExecuteCommandAsync("parent", KnownResourceCommands.StartCommand, limit.Token)).Success);
         var second = await ParentAsync(app, not: first, limit.Token);
@@ -147,7 +148,7 @@ public sealed partial class RestartsTests : IDisposable
     {
         var builder = MeshApplication.CreateBuilder([$"--Mesh:Data={_folder}"]);
         var mesh = MeshSettings.Read(builder.Configuration, _folder);
-        builder.HoldData(mesh);
+        builder.Services.AddSingleton(MeshStart.HoldData(builder.Configuration, mesh));
         add(builder);
         return builder.BuildMesh(mesh);
     }

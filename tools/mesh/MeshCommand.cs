@@ -27,7 +27,8 @@ internal static class MeshCommand
             StatusVerb.Create(terminal), PhaseVerb.Create(terminal), HaltVerb.Create(terminal), ResumeVerb.Create(terminal), OverrideVerb.Create(terminal), LedgerVerb.Create(terminal),
             InviteVerb.Create(terminal), JoinVerb.Create(terminal), MachinesVerb.Create(terminal), RevokeVerb.Create(terminal),
             SelfPromptVerb.Create(terminal), ExpertsVerb.Create(terminal), ModelsVerb.Create(terminal),
-            UpVerb.Create(terminal), ServiceVerb.Create(terminal), SimulateVerb.Create(terminal), FieldprintVerb.Create(terminal), ReceiptVerb.Create(terminal),
+            ServeVerb.Create(terminal), ApiKeysVerb.Create(terminal), UpVerb.Create(terminal), ServiceVerb.Create(terminal),
+            SimulateVerb.Create(terminal), FieldprintVerb.Create(terminal), ReceiptVerb.Create(terminal),
             EvalVerb.Create(terminal), TrainVerb.Create(terminal), LearnVerb.Create(terminal),
         };
         var help = root.Options.OfType<HelpOption>().Single();

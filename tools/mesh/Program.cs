@@ -1,14 +1,41 @@
 using System.CommandLine;
+using Mesh.Inference.Gpus;
 using Mesh.Platform.Network;
 using Mesh.Tool;
+using Mesh.Tool.Serve;
 using Mesh.Tool.Verbs;
+using Router.Api;
 
-MeshProxy.Install();
-try
+// This program is also each of its own child processes. They and `mesh serve` start sooner without the parser of all commands.
+return await (args switch
 {
-    return await MeshCommand.RunAsync(args, Terminal.System, new InvocationConfiguration { EnableDefaultExceptionHandler = false });
+    [GpuProbe.Command, .. var words] => ProbeGpu(words),
+    [RouterProgram.TrialCommand, var file] => TryTokenizer(file),
+    [WorkerProcess.Command] => WorkerProcess.RunChildAsync(),
+    [ServeVerb.Name, .. var words] => ServeAsync(words),
+    _ => RunCommandAsync(args),
+});
+
+// Each in a method of its own, so that only its assemblies are loaded.
+static Task<int> ProbeGpu(string[] words) => Task.FromResult(GpuProbe.Run(words));
+
+static Task<int> TryTokenizer(string file) => Task.FromResult(RouterProgram.TryTokenizer(file));
+
+static Task<int> ServeAsync(string[] words)
+{
+    MeshProxy.Install();
+    return ServeVerb.RunAsync(words);
 }
-catch (Exception fault)
+
+static async Task<int> RunCommandAsync(string[] args)
 {
-    return Faults.ReportUnexpected(Terminal.System.Error, fault);
+    MeshProxy.Install();
+    try
+    {
+        return await MeshCommand.RunAsync(args, Terminal.System, new InvocationConfiguration { EnableDefaultExceptionHandler = false });
+    }
+    catch (Exception fault)
+    {
+        return Faults.ReportUnexpected(Terminal.System.Error, fault);
+    }
 }

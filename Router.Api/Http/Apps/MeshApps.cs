@@ -13,6 +13,7 @@ internal sealed class MeshApps(HttpMessageInvoker client) : IDisposable
     /// <summary>By Dapr's invocation, or to the address that the settings give an app; bytes go through as they are.</summary>
     public static MeshApps At(AppAddresses addresses) => new(new HttpMessageInvoker(addresses.Over(new InvocationHandler
     {
+        DaprEndpoint = addresses.Sidecar,
         InnerHandler = new SocketsHttpHandler
         {
             AllowAutoRedirect = false, AutomaticDecompression = DecompressionMethods.None, UseCookies = false, UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(5),

@@ -20,8 +20,6 @@ internal static class KeyCommand
         FILE defaults to Mesh__ApiKeysFile, or else .mesh/api-keys. A running router picks up changes within a second.
         """;
 
-    public static bool IsMeant(string[] args) => args is ["keys", ..];
-
     /// <returns>The exit code: 0, 1 when it could not be done, 2 when it was not understood.</returns>
     public static int Run(string[] args, TextWriter output, TextWriter error)
     {

@@ -35,6 +35,9 @@ internal sealed record SidecarOptions(IReadOnlyList<AppOptions> Apps, IReadOnlyL
           --dapr-listen-addresses  127.0.0.1 only
         """;
 
+    /// <summary>Where the relative paths of components start; empty for the working directory.</summary>
+    public string BaseDirectory { get; init; } = "";
+
     private static readonly HashSet<string> Ignored =
     [
         "--app-protocol", "--app-channel-address", "--config", "--log-level", "--placement-host-address", "--scheduler-host-address", "--dapr-internal-grpc-port",

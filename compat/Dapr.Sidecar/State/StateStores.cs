@@ -16,7 +16,9 @@ internal sealed class StateStores : IAsyncDisposable
         {
             var database = component.Type == "state.in-memory"
                 ? Database.OpenFresh(Path.Combine(options.StateDirectory, $"memory-{component.Name}.db"))
-                : Database.OpenFile(component.Metadata.GetValueOrDefault("connectionString") is { Length: > 0 } path ? FilePath(path) : throw new FormatException($"The component '{component.Name}' lacks connectionString."));
+                : Database.OpenFile(component.Metadata.GetValueOrDefault("connectionString") is { Length: > 0 } path
+                    ? Path.Combine(options.BaseDirectory, FilePath(path))
+                    : throw new FormatException($"The component '{component.Name}' lacks connectionString."));
             _stores.Add(component.Name, new(component, database));
         }
         DataFormat.Mark(options.StateDirectory);

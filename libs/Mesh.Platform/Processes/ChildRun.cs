@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Reflection;
 using System.Runtime.InteropServices;
 
 namespace Mesh.Platform.Processes;
@@ -22,11 +23,12 @@ public static class ChildRun
         Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet")) is var path
         && File.Exists(path) ? path : "dotnet";
 
-    /// <summary>A program of the mesh that is this one, or lies beside it.</summary>
+    /// <summary>A program of the mesh that is this one, or lies beside it. The <c>mesh</c> command stands in for all of them, so an archive needs no <c>dotnet</c>.</summary>
     /// <param name="program">The name of its assembly.</param>
     public static ProcessStartInfo Own(string program, params IEnumerable<string> arguments)
     {
-        var start = Path.GetFileName(Environment.ProcessPath) is var own && (own == program || own == $"{program}.exe")
+        var start = Path.GetFileName(Environment.ProcessPath) is var own && (own == program || own == $"{program}.exe" || Assembly.GetEntryAssembly()?.GetName().Name == "mesh")
+            && own is not ("dotnet" or "dotnet.exe")
             ? new ProcessStartInfo(Environment.ProcessPath!, arguments)
             : new ProcessStartInfo(Dotnet, [Path.Combine(AppContext.BaseDirectory, $"{program}.dll"), .. arguments]);
         start.Environment["GGML_NO_BACKTRACE"] = "1";   // else an abort of llama.cpp starts a debugger

@@ -34,7 +34,7 @@ public sealed class ServiceTests
 
     [Fact]
     public async Task A_service_whose_background_work_fails_on_a_file_does_not_end_as_a_success() =>
-        Assert.Equal(1, await Service.RunAsync(["--urls=http://127.0.0.1:0"], builder => builder.Services.AddHostedService<Failing>(), _ => { })
+        Assert.Equal(1, await new Service(builder => builder.Services.AddHostedService<Failing>(), _ => { }).RunAsync(["--urls=http://127.0.0.1:0"])
             .WaitAsync(TimeSpan.FromMinutes(2)));
 
     [Fact]
@@ -42,11 +42,11 @@ public sealed class ServiceTests
     {
         (string? Path, string? Count) read = default;
         string[] arguments = ["--Mesh:Inference:AnchorsFolder=old", "--Mesh:Swarm:MostAgents=4", "--Mesh:Swarm:MaxLearners=8"];
-        await Service.RunAsync(arguments, builder =>
+        await new Service(builder =>
         {
             read = (builder.Configuration["Mesh:Inference:PromptCacheFolder"], builder.Configuration["Mesh:Swarm:MaxLearners"]);
             throw new SettingException("This test needs no running service.");
-        }, _ => { });
+        }, _ => { }).RunAsync(arguments);
         Assert.Equal((Path.GetFullPath("old"), "8"), read);
     }
 

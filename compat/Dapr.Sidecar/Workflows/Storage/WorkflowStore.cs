@@ -54,7 +54,6 @@ internal sealed partial class WorkflowStore : IAsyncDisposable
             catch (Exception fault)
             {
                 LogLost(fault);
-                Environment.ExitCode = 1;
                 _lifetime.StopApplication();
                 throw;
             }

@@ -1,0 +1,29 @@
+using Router.Api.Features.Audits;
+using Router.Api.Http.Security;
+using Router.Api.Workers;
+using ServiceDefaults;
+
+namespace Router.Api;
+
+/// <summary>What the router's program can do. The <c>mesh</c> command does the same.</summary>
+public static class RouterProgram
+{
+    /// <summary>The first argument of the child process that tries a tokenizer.</summary>
+    public const string TrialCommand = TokenizerTrial.Command;
+
+    public static Service Service => new(Add, RouterApi.MapRouterApi);
+
+    /// <returns>The exit code.</returns>
+    public static int TryTokenizer(string file) => TokenizerTrial.Run(file);
+
+    /// <param name="words">Those after <c>keys</c>.</param>
+    /// <returns>The exit code.</returns>
+    public static int ManageKeys(IEnumerable<string> words, TextWriter output, TextWriter error) => KeyCommand.Run(["keys", .. words], output, error);
+
+    private static void Add(WebApplicationBuilder builder)
+    {
+        builder.AddExperts();
+        builder.Services.AddAudits();
+        builder.AddRouterApi();
+    }
+}

@@ -1,0 +1,169 @@
+using Dapr.Sidecar.Hosting;
+using Expert.Worker.Hosting;
+using Mesh.Hosting.Starting;
+using Mesh.Hosting.Stopping;
+using Mesh.Hosting.Terminal;
+using Mesh.Platform.Paths;
+using Mesh.Platform.Status;
+using Microsoft.Extensions.Configuration;
+using ServiceDefaults;
+using AgentProgram = global::SelfPrompt.Agent.Hosting.AgentProgram;
+using GovernanceProgram = global::Governance.Workflows.Hosting.GovernanceProgram;
+using RouterProgram = global::Router.Api.RouterProgram;
+
+namespace Mesh.Tool.Serve;
+
+/// <summary>The host of <c>mesh serve</c>: AppHost's services in this process, and the models in a child. It starts, restarts and stops them.</summary>
+internal sealed class ServeHost : IDisposable
+{
+    private const string SidecarName = "dapr";
+
+    /// <summary>More than any service waits for its last requests.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(45);
+
+    private readonly ServePlan _plan;
+    private readonly ServeTerminal _terminal;
+    private readonly TimeProvider _time;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly List<WorkerProcess> _children = [];
+    private readonly List<Part> _first = [], _later = [];
+    private readonly Part _sidecar;
+    private StartException? _fault;
+
+    private ServeHost(ServePlan plan, IConfiguration configuration, string data, TimeProvider time)
+    {
+        (_plan, _time) = (plan, time);
+        _terminal = new([.. plan.Apps.Select(app => app.Name), SidecarName], Verbosity.Read(configuration), time);
+        _sidecar = new(SidecarName, new($"http://127.0.0.1:{plan.Router.SidecarHttp}/v1.0/healthz/outbound"), RunSidecarAsync, _terminal, time);
+        var isGovernanceFirst = LateStart.NeedsGovernanceFirst(configuration);
+        _first.AddRange(InChild(plan.Workers[0], data), InProcess(plan.Router, () => RouterProgram.Service));
+        if (plan.HasReplicas)
+            _first.Add(InChild(plan.Workers[1], data));
+        else
+            (isGovernanceFirst ? _first : _later).Add(InProcess(plan.Workers[1], () => WorkerProgram.Service));
+        if (plan.Governance is { } governance)
+            (isGovernanceFirst ? _first : _later).Add(InProcess(governance, () => GovernanceProgram.Service));
+        if (plan.Agent is { } agent)
+            _later.Add(InProcess(agent, () => AgentProgram.Service));
+    }
+
+    /// <summary>Runs the mesh until it is asked to stop.</summary>
+    /// <param name="words">Models and settings.</param>
+    /// <exception cref="StartException">It cannot start, or a service said that a setting is wrong.</exception>
+    public static async Task RunAsync(string[] words, TimeProvider time)
+    {
+        var configuration = new ConfigurationBuilder().AddEnvironmentVariables().AddCommandLine(Arguments.Read(words)).Build();
+        var mesh = await MeshStart.ReadAsync(configuration, Installation.Root, time);
+        using var folder = MeshStart.HoldData(configuration, mesh);
+        using var ports = new PrivatePorts();
+        using var host = new ServeHost(new(mesh, configuration, Installation.Root, ports), configuration, mesh.Data, time);
+        // The sidecar, Dapr's clients and the child all read these from the environment.
+        foreach (var (name, value) in MeshStart.MakeTokens(configuration).Append((StatusLine.Variable, "true")))
+            Environment.SetEnvironmentVariable(name, value);
+        using var requests = new StopRequests(mesh.Data, host._stopping.Cancel, host._terminal.Screen, time);
+        RouterAddress.Write(mesh.Data, host._plan.Router.Address);
+        await host.RunAsync();
+    }
+
+    public void Dispose() => _terminal.Dispose();
+
+    private async Task RunAsync()
+    {
+        _terminal.Progress.SayStarting([.. _plan.Apps.Select(app => app.Name), SidecarName]);
+        try
+        {
+            await StartAsync(_stopping.Token);
+            await Task.Delay(Timeout.Infinite, _stopping.Token);
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        {
+            _terminal.Screen.OnStopping();
+        }
+        // Services end before their sidecar: without it they could not say goodbye.
+        await StopAsync([.. _first, .. _later]);
+        await StopAsync([_sidecar]);
+        _terminal.Screen.OnStopped();
+        if (_fault is not null)
+            throw _fault;
+    }
+
+    private async Task StartAsync(CancellationToken cancellationToken)
+    {
+        _first.ForEach(Start);
+        Start(_sidecar);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        (string Name, Task Up)[] first = [.. _first.Append(_sidecar).Select(part => (part.Name, UpAsync(part, _terminal.News.FirstReport)))];
+        var late = StartLateAsync(Task.WhenAll(first.Select(start => start.Up)), cancellationToken);
+        try
+        {
+            await _terminal.Progress.FollowAsync([.. first, .. _later.Select(part => (part.Name, UpAsync(part, late)))], Addresses, () => null, cancellationToken);
+        }
+        finally
+        {
+            // No service may begin after the stop has passed it.
+            await late.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        // Asking earlier would only take the processor from the first answer.
+        async Task UpAsync(Part part, Task mayAsk)
+        {
+            await mayAsk.WaitAsync(cancellationToken);
+            await _terminal.Progress.SayUpAsync(part.Name, part.WaitUntilHealthyAsync(http, cancellationToken));
+        }
+    }
+
+    private async Task StartLateAsync(Task firstAreUp, CancellationToken cancellationToken)
+    {
+        await LateStart.WaitAsync(async limit =>
+        {
+            await firstAreUp.WaitAsync(limit);
+            return [Environment.ProcessId, .. _children.Select(child => child.ProcessId)];
+        }, _time, cancellationToken);
+        _later.ForEach(Start);
+    }
+
+    private async void Start(Part part)
+    {
+        try
+        {
+            await part.RunAsync();
+        }
+        catch (StartException fault)
+        {
+            Interlocked.CompareExchange(ref _fault, fault, null);
+            await _stopping.CancelAsync();
+        }
+    }
+
+    private async Task StopAsync(Part[] parts) =>
+        await Task.WhenAll(parts.Select(part => part.StopAsync())).WaitAsync(StopTimeout, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private IEnumerable<string> Addresses() => [$"  Router:    {_plan.Router.Address}", $"  gRPC:      127.0.0.1:{_plan.GrpcPort}"];
+
+    /// <param name="service">A function, so that a service's assemblies are loaded only when it starts.</param>
+    private Part InProcess(ServeApp app, Func<Service> service) => PartOf(app, (output, stop) => service().RunAsync(
+        new Embedding(_plan.VariablesOf(app).ToDictionary(variable => variable.Key.Replace("__", ":"), string? (variable) => variable.Value), output, app == _plan.Router), stop));
+
+    private Part InChild(ServeApp app, string data)
+    {
+        var (variables, (tag, value)) = (_plan.VariablesOf(app), ProcessTags.Of(app.Name, data));
+        variables[tag] = value;
+        var child = new WorkerProcess(variables, _time);
+        _children.Add(child);
+        return PartOf(app, async (output, stop) =>
+        {
+            var code = await child.RunAsync(output, stop);
+            ProcessTags.KillLeftBehind(app.Name, data);
+            return code;
+        });
+    }
+
+    private Part PartOf(ServeApp app, Func<ServiceOutput, CancellationToken, Task<int>> run) => new(app.Name, new($"{app.Address}/health"), run, _terminal, _time);
+
+    /// <summary>Its faults lose their prefix, which would mark them as those of a wrong setting: a locked or full disk may pass.</summary>
+    private Task<int> RunSidecarAsync(ServiceOutput output, CancellationToken stop) => SidecarProgram.RunAsync(
+        _plan.SidecarArguments, line => output.WriteError(line.Replace("error: ", "")), new Embedding(SidecarLevels, output, IsMain: false).Apply, stop);
+
+    /// <summary>It warns of every app that restarts, which the terminal has said already.</summary>
+    private static Dictionary<string, string?> SidecarLevels => new() { ["Logging:LogLevel:Dapr.Sidecar.Hosting.AppMonitor"] = "Error" };
+}

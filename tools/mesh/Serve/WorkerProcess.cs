@@ -1,0 +1,83 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Expert.Worker.Hosting;
+using Mesh.Hosting.Starting;
+using Mesh.Platform.Processes;
+using ServiceDefaults;
+
+namespace Mesh.Tool.Serve;
+
+/// <summary>
+/// A worker in a child process, so that a crash in llama.cpp or a driver ends no stream. The child's standard input is its lifeline:
+/// a line asks it to stop, and the end of the input means that the parent is dead.
+/// </summary>
+internal sealed class WorkerProcess(IReadOnlyDictionary<string, string> variables, TimeProvider time)
+{
+    /// <summary>The child's one argument.</summary>
+    public const string Command = "serve-models";
+
+    /// <summary>A worker gives its streams 30 s.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(35);
+
+    /// <summary>A process that the child started may keep its output open.</summary>
+    private static readonly TimeSpan OutputTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Of the newest child; 0 before the first.</summary>
+    public int ProcessId { get; private set; }
+
+    /// <summary>In the child.</summary>
+    public static async Task<int> RunChildAsync()
+    {
+        using var stop = new CancellationTokenSource();
+        // A terminal signals the whole process group. The parent then stops its services in order.
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => signal.Cancel = true);
+        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => signal.Cancel = true);
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal =>
+        {
+            signal.Cancel = true;
+            stop.Cancel();
+        });
+        new Thread(() => FollowParent(stop)) { IsBackground = true, Name = "Lifeline" }.Start();
+        return await WorkerProgram.Service.RunAsync(new Embedding(new Dictionary<string, string?>(), ServiceOutput.ToConsole(), IsMain: true), stop.Token);
+    }
+
+    /// <returns>The child's exit code.</returns>
+    public async Task<int> RunAsync(ServiceOutput output, CancellationToken stop)
+    {
+        var start = ChildRun.Own("mesh", Command);
+        (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError, start.CreateNoWindow) = (true, true, true, true);
+        start.Environment.Remove(MeshSettings.ModelKey);
+        foreach (var (name, value) in variables)
+            start.Environment[name] = value;
+        using var child = Process.Start(start)!;
+        ProcessId = child.Id;
+        var lines = Task.WhenAll(CopyAsync(child.StandardOutput, output.WriteLine), CopyAsync(child.StandardError, output.WriteError));
+        var exit = child.WaitForExitAsync(CancellationToken.None);
+        await exit.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!exit.IsCompleted)
+        {
+            await child.StandardInput.WriteLineAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await exit.WaitAsync(StopTimeout, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!child.HasExited)
+                child.Kill(entireProcessTree: true);
+        }
+        await Task.WhenAll(exit, lines).WaitAsync(OutputTimeout, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return child.HasExited ? child.ExitCode : -1;
+    }
+
+    private static void FollowParent(CancellationTokenSource stop)
+    {
+        using var input = Console.OpenStandardInput();
+        while (input.ReadByte() >= 0)
+            _ = stop.CancelAsync();
+        // Nobody is left to answer, and the next mesh needs the ports. An exit would wait for native threads.
+        Process.GetCurrentProcess().Kill();
+    }
+
+    /// <summary>On a thread of its own: Windows reads these pipes only by blocking, which would starve a small thread pool.</summary>
+    private static Task CopyAsync(StreamReader from, Action<string> to) => Task.Factory.StartNew(() =>
+    {
+        while (from.ReadLine() is { } line)
+            to(line);
+    }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+}
