@@ -102,6 +102,7 @@ public static class RouterApi
         app.MapLlamaServer();
         app.MapOllama();
         app.MapStatus();
+        app.MapSuggestions();
         app.MapExperts();
         app.MapMachines();
         MachineNeeds.Map(app);

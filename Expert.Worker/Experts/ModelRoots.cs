@@ -20,6 +20,9 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
     /// <summary>What <c>Mesh:Models</c> names now: its folders may have got models since the start.</summary>
     private Func<IReadOnlyList<ExpertSpec>>? Named { get; init; }
 
+    /// <summary>What the data folder's owner has named since.</summary>
+    private AllowedFiles? Allowed { get; init; }
+
     public static ModelRoots From(IConfiguration configuration, string baseDirectory)
     {
         if (configuration["Mesh:ModelRoots"] is { Length: > 0 } named)
@@ -28,8 +31,13 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
             return new([]);
         var specs = ModelCatalog.ReadAgain(models, baseDirectory).Experts;
         // People's own files need a place that an update of the mesh leaves alone.
-        string[] own = configuration[PathSettings.Data] is { Length: > 0 } data ? [Path.GetFullPath(Path.Combine(data, "models"), baseDirectory)] : [];
-        return new([.. ModelCatalog.Roots(specs), .. own], [.. specs.SelectMany(FileStamp.FilesOf)]) { Named = () => ModelCatalog.ReadAgain(models, baseDirectory).Experts };
+        var data = configuration[PathSettings.Data] is { Length: > 0 } given ? Path.GetFullPath(given, baseDirectory) : null;
+        string[] own = data is null ? [] : [Path.Combine(data, "models")];
+        return new([.. ModelCatalog.Roots(specs), .. own], [.. specs.SelectMany(FileStamp.FilesOf)])
+        {
+            Named = () => ModelCatalog.ReadAgain(models, baseDirectory).Experts,
+            Allowed = data is null ? null : new(data),
+        };
     }
 
     /// <summary>The specification with every path resolved, and the size of its files in bytes.</summary>
@@ -71,7 +79,7 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
             throw new ExpertRefusedException($"'{path}' is not an absolute path.");
         var real = RealPath(path);
         // Judged before it is looked at: outside the roots nobody learns what exists.
-        if (!Allows(real) && !(ReadAgain() && Allows(real)))
+        if (!Allows(real) && Allowed?.Has(path) != true && !(ReadAgain() && Allows(real)))
             throw new ExpertRefusedException(
                 $"'{path}' is outside the worker's model roots (Mesh:ModelRoots; by default the folders of Mesh:Models, and 'models' in the data folder).");
         return File.Exists(real) ? real : throw new ExpertRefusedException($"The file '{path}' does not exist.");

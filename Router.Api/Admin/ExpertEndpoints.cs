@@ -12,7 +12,7 @@ using Router.Api.Http.Security;
 
 namespace Router.Api.Admin;
 
-/// <summary><c>/mesh/experts</c>: list, register, remove, take offline and back.</summary>
+/// <summary><c>/mesh/experts</c>: list, register, keep, remove, take offline and back.</summary>
 internal static class ExpertEndpoints
 {
     private const int MaxAdapters = 16;
@@ -29,6 +29,9 @@ internal static class ExpertEndpoints
             .ForAdmins().RegistersExperts(_ => "mesh propose admit-expert <name> --model <path>");
         group.MapDelete("{id}", RemoveAsync).Describe(tag, "Unloads and removes an expert.", StatusCodes.Status403Forbidden, StatusCodes.Status404NotFound)
             .ForAdmins().RegistersExperts(context => $"mesh propose remove-expert {(ExpertId.TryParse(context.Request.RouteValues["id"] as string ?? "", out var id) ? id.Value : "<name>")}");
+        group.MapPost("{id}/keep", KeepAsync).Produces<ExpertView>()
+            .Describe(tag, "Keeps an expert of Mesh__Models after a restart with other models.", StatusCodes.Status403Forbidden, StatusCodes.Status404NotFound)
+            .ForAdmins().RegistersExperts(_ => "mesh propose admit-expert <name> --model <path>");
         group.MapPost("{id}/offline", (string id, ExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, true, experts, views, ct))
             .Produces<ExpertView>().Describe(tag, "Takes an expert offline. It leaves the mixture but stays loaded.", StatusCodes.Status404NotFound).ForAdmins().ChangesTheMesh();
         group.MapPost("{id}/online", (string id, ExpertDirectory experts, ExpertViews views, CancellationToken ct) => SetOfflineAsync(id, false, experts, views, ct))
@@ -54,10 +57,15 @@ internal static class ExpertEndpoints
     private static async Task<NoContent> RemoveAsync(string id, ExpertDirectory experts, CancellationToken cancellationToken) =>
         IdOf(id, experts) is { } expert && await ReachAsync(() => experts.RemoveAsync(expert, cancellationToken)) ? TypedResults.NoContent() : throw Unknown(id);
 
-    private static async Task<JsonHttpResult<ExpertView>> SetOfflineAsync(
-        string id, bool offline, ExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken)
+    private static Task<JsonHttpResult<ExpertView>> KeepAsync(string id, ExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken) =>
+        ChangeAsync(id, experts, views, expert => experts.KeepAsync(expert, cancellationToken));
+
+    private static Task<JsonHttpResult<ExpertView>> SetOfflineAsync(string id, bool offline, ExpertDirectory experts, ExpertViews views, CancellationToken cancellationToken) =>
+        ChangeAsync(id, experts, views, expert => experts.SetOfflineAsync(expert, offline, cancellationToken));
+
+    private static async Task<JsonHttpResult<ExpertView>> ChangeAsync(string id, ExpertDirectory experts, ExpertViews views, Func<ExpertId, Task<bool>> change)
     {
-        if (IdOf(id, experts) is not { } expert || !await ReachAsync(() => experts.SetOfflineAsync(expert, offline, cancellationToken)))
+        if (IdOf(id, experts) is not { } expert || !await ReachAsync(() => change(expert)))
             throw Unknown(id);
         var status = experts.Find(expert) ?? throw Unknown(id);
         return TypedResults.Json(views.Of(status), MeshJson.Default.ExpertView);

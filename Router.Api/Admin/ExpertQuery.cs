@@ -27,11 +27,13 @@ internal sealed class ExpertQuery
     {
         var (words, offset) = (ListQuery.Words(Search), ListQuery.Number("offset", Offset) ?? 0);
         var (limit, replicas) = (ListQuery.Number("limit", Limit) ?? int.MaxValue, ListQuery.Number("replicas", Replicas) ?? int.MaxValue);
+        // Read first: the list may become complete in between.
+        var isComplete = experts.IsComplete;
         var known = Only is null ? experts.List()
             : Only.Split(',').Select(Find).OfType<ExpertStatus>().DistinctBy(status => status.Id);
         var groups = known.Where(status => words.Length == 0 || ListQuery.Matches(words, TextsOf(status))).GroupBy(status => experts.ExpertOf(status.Id)).ToList();
         var page = groups.Skip(offset).Take(limit).SelectMany(group => group.Where(e => e.Id == group.Key).Concat(group.Where(e => e.Id != group.Key).Take(replicas)));
-        return new([.. page.Select(views.Of)]) { Total = groups.Count };
+        return new([.. page.Select(views.Of)]) { Total = groups.Count, Complete = isComplete };
 
         ExpertStatus? Find(string name) => (ExpertId.TryParse(name, out var id) ? experts.Find(id) : null) ?? experts.Named(name)?.Expert;
 

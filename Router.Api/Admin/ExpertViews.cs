@@ -1,5 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Paths;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
@@ -45,6 +47,7 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
         var expert = experts.ExpertOf(status.Id);
         var replicas = expert == status.Id ? experts.ReplicasOf(expert) : [];
         var name = experts.NameOf(status.Id);
+        var spec = experts.SpecOf(status.Id);
         var offload = IsLoaded(status) ? status.Model?.Offload : null;
         return new(
             status.Id.Value, state, reason,
@@ -53,6 +56,9 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
         {
             Name = name,
             Aliases = experts.AliasesOf(status.Id),
+            SourceHash = spec is null ? null : SourceHash.Of(spec),
+            Kept = experts.IsKept(expert),
+            Bundled = Path.GetDirectoryName(spec?.ModelPath) == Installation.Models,
             Notes = [.. ModelNotes.All(status.Model, experts.TagsOf(status.Id))],
             ExampleCount = experts.ExamplesOf(status.Id).Count,
             Machine = MachineOf(status.Id),

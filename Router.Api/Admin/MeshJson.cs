@@ -29,6 +29,15 @@ public sealed record ExpertView(
     /// <summary>Its further names in <c>GET /v1/models</c>.</summary>
     public IReadOnlyList<string> Aliases { get; init; } = [];
 
+    [Description("The first 16 hex digits of the SHA-256 of its model's path or hf: name. Each adapter's path follows on a line of its own.")]
+    public string? SourceHash { get; init; }
+
+    [Description("False: it is there only as long as Mesh__Models names it.")]
+    public bool Kept { get; init; }
+
+    [Description("It is one of the small models that come with the mesh.")]
+    public bool Bundled { get; init; }
+
     [Description("Where its model does not answer as one may expect: it has no chat template, or a part of its Modelfile does not apply.")]
     public IReadOnlyList<string> Notes { get; init; } = [];
 
@@ -122,6 +131,9 @@ public sealed record ExpertList(IReadOnlyList<ExpertView> Experts)
 {
     [Description("How many experts match, on all pages. Further replicas do not count.")]
     public int Total { get; init; }
+
+    [Description("False while a router that starts has not yet read which experts there are.")]
+    public bool Complete { get; init; }
 }
 
 /// <param name="Status">ready, or waiting while no expert is ready or can be loaded.</param>
@@ -189,4 +201,5 @@ public sealed record CanaryView(string Proposal, double Share, bool Tried, Canar
 [JsonSerializable(typeof(ExpertList))]
 [JsonSerializable(typeof(MachineList))]
 [JsonSerializable(typeof(MeshStatus))]
+[JsonSerializable(typeof(SuggestionList))]
 internal sealed partial class MeshJson : JsonSerializerContext;

@@ -13,7 +13,8 @@ internal static class ConsoleEndpoints
 
     private static readonly FrozenDictionary<string, Asset> Assets = typeof(ConsoleEndpoints).Assembly.GetManifestResourceNames()
         .Where(n => n.StartsWith(Prefix, StringComparison.Ordinal)).Select(n => KeyValuePair.Create(NameOf(n), Load(n)))
-        .Append(new(SettingsModule.Name, Asset.Of(SettingsModule.Name, SettingsModule.Write()))).ToFrozenDictionary();
+        .Append(new(SettingsModule.Name, Asset.Of(SettingsModule.Name, SettingsModule.Write())))
+        .Append(new(ShortNamesModule.Name, Asset.Of(ShortNamesModule.Name, ShortNamesModule.Write()))).ToFrozenDictionary();
 
     private static readonly string Html = Encoding.UTF8.GetString(Assets[Page].Content);
 

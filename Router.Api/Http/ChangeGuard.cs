@@ -21,9 +21,11 @@ internal static class ChangeGuard
     public static async Task CheckRegistrationAsync(IMeshNode node, Func<string> command, CancellationToken cancellationToken)
     {
         await CheckAsync(node, cancellationToken);
-        if (node is { IsGoverned: true, Configuration.Policy.GovernedRegistration: true })
+        if (RegistersByVote(node))
             throw HttpErrors.ProposalRequired(command());
     }
+
+    public static bool RegistersByVote(IMeshNode node) => node is { IsGoverned: true, Configuration.Policy.GovernedRegistration: true };
 
     /// <inheritdoc cref="CheckRegistrationAsync(IMeshNode, Func{string}, CancellationToken)"/>
     public static Task CheckRegistrationAsync(HttpContext context, string command) =>

@@ -11,26 +11,32 @@ using Mesh.Tool.Verbs.Models;
 using Mesh.Tool.Verbs.SelfPrompt;
 using Mesh.Tool.Verbs.Services;
 using Mesh.Tool.Verbs.Simulate;
+using Everyday = Mesh.Tool.Verbs.Everyday;
 
 namespace Mesh.Tool;
 
 /// <summary>The command line as a whole.</summary>
 internal static class MeshCommand
 {
-    public static RootCommand Create(Terminal terminal)
-    {
-        var root = new RootCommand("Run, govern and evaluate a mesh of language models.")
-        {
-            ChatVerb.Create(terminal), PsVerb.Create(terminal), DoctorVerb.Create(terminal),
+    public static RootCommand Create(Terminal terminal) => RootOf(
+        [
+            Everyday.RunVerb.Create(terminal), Everyday.PullVerb.Create(terminal), Everyday.ListVerb.Create(terminal), PsVerb.Create(terminal),
+            Everyday.StopVerb.Create(terminal), Everyday.RemoveVerb.Create(terminal), ServeVerb.Create(terminal), Everyday.DownVerb.Create(terminal),
+            ChatVerb.Create(terminal), DoctorVerb.Create(terminal),
             InitVerb.Create(terminal), KeysVerb.Create(terminal), SignVerb.Create(terminal), MemberVerb.Create(terminal),
             ProposeVerb.Create(terminal), WaitingVerb.Create(terminal), ShowVerb.Create(terminal), VoteVerb.Approve(terminal), VoteVerb.Reject(terminal), WithdrawVerb.Create(terminal),
             StatusVerb.Create(terminal), PhaseVerb.Create(terminal), HaltVerb.Create(terminal), ResumeVerb.Create(terminal), OverrideVerb.Create(terminal), LedgerVerb.Create(terminal),
             InviteVerb.Create(terminal), JoinVerb.Create(terminal), MachinesVerb.Create(terminal), RevokeVerb.Create(terminal),
             SelfPromptVerb.Create(terminal), ExpertsVerb.Create(terminal), ModelsVerb.Create(terminal),
-            ServeVerb.Create(terminal), ApiKeysVerb.Create(terminal), UpVerb.Create(terminal), ServiceVerb.Create(terminal),
+            ApiKeysVerb.Create(terminal), UpVerb.Create(terminal), ServiceVerb.Create(terminal),
             SimulateVerb.Create(terminal), FieldprintVerb.Create(terminal), ReceiptVerb.Create(terminal),
             EvalVerb.Create(terminal), TrainVerb.Create(terminal), LearnVerb.Create(terminal),
-        };
+        ]);
+
+    private static RootCommand RootOf(Command[] commands)
+    {
+        var root = new RootCommand("Run, govern and evaluate a mesh of language models.");
+        Array.ForEach(commands, root.Subcommands.Add);
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new HelpWithExample((HelpAction)help.Action!);
         Numbers.ReadIn(root);
@@ -39,7 +45,15 @@ internal static class MeshCommand
 
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, InvocationConfiguration configuration, CancellationToken cancellationToken = default)
     {
-        var parsed = Create(terminal).Parse(arguments);
+        // Building all commands loads most assemblies, which takes longer than these commands do.
+        var root = (arguments.Count > 0 ? arguments[0] : null) switch
+        {
+            "run" => RootOf([Everyday.RunVerb.Create(terminal)]),
+            Everyday.ListVerb.Name or Everyday.ListVerb.Alias => RootOf([Everyday.ListVerb.Create(terminal)]),
+            "ps" => RootOf([PsVerb.Create(terminal)]),
+            _ => Create(terminal),
+        };
+        var parsed = root.Parse(arguments);
         if (parsed.Errors.Count > 0 && parsed.Action is ParseErrorAction && WrongArguments.Report(parsed, configuration.Error))
             return ExitCode.Usage;
         if (parsed.CommandResult.Command is Verb { HandlesInterrupt: true })

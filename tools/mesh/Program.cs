@@ -2,6 +2,7 @@ using System.CommandLine;
 using Mesh.Inference.Gpus;
 using Mesh.Platform.Network;
 using Mesh.Tool;
+using Mesh.Tool.Background;
 using Mesh.Tool.Serve;
 using Mesh.Tool.Verbs;
 using Router.Api;
@@ -13,6 +14,7 @@ return await (args switch
     [RouterProgram.TrialCommand, var file] => TryTokenizer(file),
     [WorkerProcess.Command] => WorkerProcess.RunChildAsync(),
     [ServeVerb.Name, .. var words] => ServeAsync(words),
+    [BackgroundMesh.Command, var data] => ServeInBackgroundAsync(data),
     _ => RunCommandAsync(args),
 });
 
@@ -25,6 +27,13 @@ static Task<int> ServeAsync(string[] words)
 {
     MeshProxy.Install();
     return ServeVerb.RunAsync(words);
+}
+
+static Task<int> ServeInBackgroundAsync(string data)
+{
+    Detachment.LeaveTerminal();
+    BackgroundLog.Begin(data, TimeProvider.System);
+    return ServeAsync([]);
 }
 
 static async Task<int> RunCommandAsync(string[] args)

@@ -63,6 +63,8 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
                 $"The API key '{known.Name}' does not have the admin role. The router's operator can grant it with: keys role {known.Name} admin", code: "admin_required");
     }
 
+    public static bool IsAdmin(HttpContext context) => context.Items[typeof(Authentication)] is not ApiKey { IsAdmin: false };
+
     /// <summary>Whose key it was; null where none is needed.</summary>
     public static string? KeyName(HttpContext context) => (context.Items[typeof(Authentication)] as ApiKey)?.Name;
 

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Governance.Http;
 using Mesh.Hub;
 using Mesh.Hub.Names;
 using Mesh.Platform.Catalog;
@@ -17,7 +18,8 @@ namespace Router.Api.Protocols.Ollama;
 
 /// <summary><c>POST /api/pull</c>: registers a model of the hub as an expert and follows its download. Clients also pull models that they have, to be sure of them.</summary>
 internal sealed partial class OllamaPull(
-    ExpertDirectory experts, IPoolRules rules, Downloads downloads, AnswerBuffers buffers, IHostApplicationLifetime lifetime, IOptions<RouterOptions> options, TimeProvider time)
+    ExpertDirectory experts, IPoolRules rules, IMeshNode node, Downloads downloads, AnswerBuffers buffers, IHostApplicationLifetime lifetime, IOptions<RouterOptions> options,
+    TimeProvider time)
 {
     private static readonly Download NotBegun = new(0, 0);
 
@@ -32,13 +34,17 @@ internal sealed partial class OllamaPull(
         var path = experts.Named(name) is null ? HubPathOf(name) : null;
         var known = experts.Named(path ?? name);
         if (known is { Expert: null or { Model: not null, State: not ExpertState.Refused } })
+        {
+            await KeepAsync(context, known.Value.Expert?.Id);
             return;
+        }
         var spec = known is { Expert: { } there } ? Again(there) : path is null ? null : new() { Id = PulledNames.IdOf(path, name), ModelPath = path };
         if ((known?.Expert?.Id ?? spec?.Id) is not { } id)
         {
             // As in Ollama, the stream has begun by now. Some clients do not show the message of a 404.
             await report(NotBegun);
             throw ApiErrors.NotFound($"model '{name}' not found. The mesh does not download from Ollama's registry. Pull a GGUF model as hf.co/OWNER/REPO[:QUANT], "
+                + $"or one of {string.Join(", ", SuggestedModel.All.Select(model => model.Name))}, "
                 + "or download it with Ollama and start the mesh with Mesh__Models=ollama:", "model", "model_not_found");
         }
         if (spec is not null)
@@ -51,11 +57,31 @@ internal sealed partial class OllamaPull(
         {
             await FollowAsync(id, name, report, context.RequestAborted);
             isComplete = true;
+            await KeepAsync(context, id);
         }
         finally
         {
             if (isOurs)
                 await downloads.LeaveAsync(id, isComplete);
+        }
+    }
+
+    /// <summary>
+    /// A pulled model stays after a restart, also one that this start has named. But a pull of a model that is there never fails for lack of rights,
+    /// and an entry with options stays the catalogue's.
+    /// </summary>
+    private async Task KeepAsync(HttpContext context, ExpertId? pulled)
+    {
+        if (pulled is not { } id || experts.IsKept(id) || !Authentication.IsAdmin(context) || !node.MayChange || ChangeGuard.RegistersByVote(node)
+            || experts.SpecOf(id) is not { Source.Kind: SourceKind.Hub, KeepAlive: null, Replicas: 1 } spec || spec != new ExpertSpec { Id = id, ModelPath = spec.ModelPath })
+            return;
+        try
+        {
+            await experts.KeepAsync(id, context.RequestAborted);
+        }
+        catch (SpecStoreException fault)
+        {
+            throw ApiErrors.NoStore(fault.Message);
         }
     }
 

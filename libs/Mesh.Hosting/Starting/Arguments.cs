@@ -37,7 +37,7 @@ public static partial class Arguments
                 Secrets.AreIn(fault.Word) ? "Unexpected key or token. To join a mesh, run `mesh join TOKEN`."
                 : fault.HasNoValue ? fault.Message
                 : fault.Word.StartsWith('-') ? $"Unknown option '{fault.Word}'. {Hint(fault.Word.TrimStart('-'))}"
-                : $"'{fault.Word}' is no file, folder or setting. Name a model as FILE.gguf, hf:OWNER/REPO, preset:NAME or ollama:NAME.");
+                : $"'{fault.Word}' is no file, folder or setting. Name a model as FILE.gguf, hf:OWNER/REPO, preset:NAME or ollama:NAME. `mesh run` suggests some.");
         }
     }
 

@@ -14,7 +14,7 @@ public sealed class ModelCache(HubSettings settings)
     public CachedModel? Find(HubName name) => FindClosest(Usual(name));
 
     /// <summary>For whoever cannot ask the hub: a name without a quantisation takes the best that is here.</summary>
-    internal CachedModel? FindClosest(HubName name) => Locate(name) is var (snapshot, model) ? snapshot.Of(model) : null;
+    public CachedModel? FindClosest(HubName name) => Locate(name) is var (snapshot, model) ? snapshot.Of(model) : null;
 
     /// <summary>Deletes a model, and what is left of broken downloads of its repository.</summary>
     /// <returns>How many bytes are free now: none when another version of the repository needs the same file. Null: there is no such model.</returns>

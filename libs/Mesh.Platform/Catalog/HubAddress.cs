@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Mesh.Platform.Catalog;
 
-/// <summary>Turns an address of the hub, as people paste it from a browser or from another tool, into the <c>hf:</c> name that it means.</summary>
+/// <summary>Turns an address of the hub, as people paste it from a browser or from another tool, or a short name, into the <c>hf:</c> name that it means.</summary>
 public static partial class HubAddress
 {
     /// <summary>The variable that names another hub, such as a mirror.</summary>
@@ -12,15 +12,18 @@ public static partial class HubAddress
     private const string FileInfoQuery = "show_file_info=";
     private static readonly string[] PublicHosts = ["huggingface.co", "hf.co", "www.huggingface.co", "www.hf.co"];
 
-    /// <summary>Whether it is an address, of the hub or not, and no path.</summary>
+    /// <summary>Whether it is a short name or an address, of the hub or not, and no path.</summary>
     /// <param name="endpoint">The value of <see cref="EndpointVariable"/>.</param>
-    public static bool Is(string text, string? endpoint) => !ModelName.IsOfStore(text) && (Scheme().IsMatch(text) || BelowHub(text, endpoint) is not null);
+    public static bool Is(string text, string? endpoint) =>
+        SuggestedModel.Named(text) is not null || (!ModelName.IsOfStore(text) && (Scheme().IsMatch(text) || BelowHub(text, endpoint) is not null));
 
     /// <returns>The name; a text that is no address stays as it is.</returns>
     /// <inheritdoc cref="Is"/>
     /// <exception cref="CatalogException">It is the address of another site, or of no model.</exception>
     public static string ToName(string text, string? endpoint)
     {
+        if (SuggestedModel.Named(text) is { } suggested)
+            return suggested.Source;
         if (!Is(text, endpoint))
             return text;
         if (text.Length > MaxLength)

@@ -113,7 +113,7 @@ public static class ModelCatalog
     ];
 
     /// <summary>The name of a split model keeps its first part's number: clients and votes may know it by that.</summary>
-    internal static ExpertSpec FromFile(string path) => new() { Id = ExpertId.FromText(ModelName.ExpertOf(path)), ModelPath = path };
+    public static ExpertSpec FromFile(string path) => new() { Id = ExpertId.FromText(ModelName.ExpertOf(path)), ModelPath = path };
 
     private static bool IsJson(string path) => string.Equals(Path.GetExtension(path), ".json", StringComparison.OrdinalIgnoreCase);
 }

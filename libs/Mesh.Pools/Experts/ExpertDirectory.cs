@@ -21,6 +21,7 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
     private volatile ExpertFiles _files = new();
     private ModelCard? _tokenizer;
     private bool _isStarted;
+    private volatile bool _hasReadStore;
 
     /// <summary>All replicas at one moment. Wait for its <see cref="ReplicaSnapshot.Replaced"/> to hear of a change.</summary>
     public ReplicaSnapshot Now => table.Now;
@@ -35,6 +36,9 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
 
     /// <inheritdoc cref="ReplicaSnapshot.IsStarting"/>
     public bool IsStarting => Now.IsStarting;
+
+    /// <summary>Whether the catalogue and the store have been read. Until then, experts are missing from the lists.</summary>
+    public bool IsComplete => _hasReadStore && Catalogue is not null;
 
     /// <inheritdoc cref="ReplicaGroups.Experts"/>
     public IReadOnlyList<ExpertId> Experts => Now.Groups.Experts;
@@ -111,6 +115,7 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
             _isStarted = true;
             await ApplyAsync(_layers with { Stored = stored });
         }
+        _hasReadStore = true;
     }
 
     /// <summary>Takes over what admins have changed at other routers. It reads without the turn, so a store that hangs holds up no vote.</summary>
@@ -142,6 +147,13 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
         await table.LoadNextAsync(new(spec.Id));
         return Find(spec.Id) ?? new() { Id = spec.Id, State = ExpertState.Refused, Reason = "It was removed by a vote." };
     }
+
+    /// <summary>Whether it is there after a restart with another catalogue.</summary>
+    public bool IsKept(ExpertId id) => !_entries.ContainsKey(id) || _layers.Stored.Specs.Concat(_layers.Governed.Admitted).Any(spec => spec.Id == id);
+
+    /// <summary>Stores an expert that only the catalogue names, as if it had been registered. False when no such expert is known.</summary>
+    public Task<bool> KeepAsync(ExpertId id, CancellationToken cancellationToken) =>
+        ChangeAsync(id, stored => IsKept(id) ? stored : stored with { Specs = [.. stored.Specs.Where(spec => spec.Id != id), _entries[id]] }, cancellationToken);
 
     /// <summary>Unloads and forgets it. False when no such expert is known.</summary>
     public async Task<bool> RemoveAsync(ExpertId id, CancellationToken cancellationToken)

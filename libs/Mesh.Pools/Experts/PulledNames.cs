@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Mesh.Contracts.Experts;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Pools.Experts;
 
@@ -17,17 +18,24 @@ public static class PulledNames
     /// <param name="pulled">What the client called it.</param>
     public static ExpertId IdOf(string path, string pulled)
     {
+        if (SuggestedModel.Named(pulled.EndsWith(Latest, StringComparison.OrdinalIgnoreCase) ? pulled[..^Latest.Length] : pulled) is { } suggested)
+            return suggested.Id;
         var names = Of(path);
         var name = Array.Find(names, one => pulled.Equals(one, StringComparison.OrdinalIgnoreCase) || pulled.Equals(one + Latest, StringComparison.OrdinalIgnoreCase)) ?? names[0];
         var stem = ExpertId.FromText(path[(path.IndexOf('/') + 1)..]).Value;
         return ExpertId.Parse(stem[..Math.Min(stem.Length, MaxStem)] + Ending(name));
     }
 
-    /// <summary>Null for an expert that was not pulled.</summary>
-    public static string? NameOf(ExpertSpec spec) => Array.Find(Of(spec.ModelPath), name => spec.Id.Value.EndsWith(Ending(name), StringComparison.Ordinal));
+    /// <summary>Null for an expert that was not pulled and has no short name.</summary>
+    public static string? NameOf(ExpertSpec spec) => SuggestedOf(spec) is { } suggested && suggested.Id == spec.Id ? suggested.Name
+        : Array.Find(Of(spec.ModelPath), name => spec.Id.Value.EndsWith(Ending(name), StringComparison.Ordinal));
 
     /// <summary>Whether the name means the expert's model, and the expert is that model without adapters.</summary>
-    internal static bool Means(string name, ExpertSpec? spec) => spec is { Adapters.Count: 0 } && Of(spec.ModelPath).Contains(name, StringComparer.OrdinalIgnoreCase);
+    internal static bool Means(string name, ExpertSpec? spec) => spec is { Adapters.Count: 0 }
+        && (Of(spec.ModelPath).Contains(name, StringComparer.OrdinalIgnoreCase) || name.Equals(SuggestedOf(spec)?.Name, StringComparison.OrdinalIgnoreCase));
+
+    private static SuggestedModel? SuggestedOf(ExpertSpec spec) =>
+        spec.Source.Kind == SourceKind.Hub && spec.Adapters.Count == 0 ? SuggestedModel.All.FirstOrDefault(model => model.Source == spec.ModelPath) : null;
 
     private static string[] Of(string path)
     {

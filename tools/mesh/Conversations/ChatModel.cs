@@ -71,7 +71,7 @@ internal sealed class ChatModel(GovernanceClient router, string name)
     }
 
     /// <summary>The router knows which spellings mean a model. A name of only dots would be another path.</summary>
-    private static async Task<ListedModel?> ListedAsync(GovernanceClient router, string name, CancellationToken cancellationToken) =>
+    public static async Task<ListedModel?> ListedAsync(GovernanceClient router, string name, CancellationToken cancellationToken) =>
         name.Trim('.') is { Length: > 0 and <= MaxName } && !name.Any(char.IsControl)
         && await router.FindBytesAsync($"v1/models/{Uri.EscapeDataString(name)}", cancellationToken) is { } found
             ? router.Read(router.Json(found), ChatWire.Default.ListedModel)

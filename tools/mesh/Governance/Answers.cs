@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Governance.Canaries;
 using Mesh.Governance.Operations;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Tool.Governance;
 
@@ -81,8 +82,14 @@ internal sealed record ArtifactAnswer(string Hash);
 internal sealed record ExpertAnswer(
     string Id, string State, float Progress = 0, string? Reason = null, string? Worker = null, int ActiveSessions = 0, ModelAnswer? Model = null, string? Source = null,
     string? Name = null, IReadOnlyList<string>? Aliases = null, string? Pool = null, bool? Loaded = null, long UsedBytes = 0, DateTimeOffset? ExpiresAt = null,
-    string? Device = null, int? GpuLayers = null, int? Layers = null, string? DeviceReason = null, string? ReplicaOf = null, string? OnlyByName = null, int? CpuExpertLayers = null)
+    string? Device = null, int? GpuLayers = null, int? Layers = null, string? DeviceReason = null, string? ReplicaOf = null, string? OnlyByName = null, int? CpuExpertLayers = null,
+    string? SourceHash = null, bool? Kept = null)
 {
+    public string Called => Name ?? Id;
+
+    /// <summary>The mesh knows it by a name of the hub. A file that somebody named by its path in the hub's cache has such a source too, but another hash.</summary>
+    public bool IsDownload => Source is not null && ModelName.IsOfHub(Source) && SourceHash == Platform.Catalog.SourceHash.Of(Source);
+
     /// <summary>As Ollama shows it, by the share of layers; one without its expert tensors counts for the CPU. Null while it is not loaded, and from an earlier release.</summary>
     public string? Processor => (GpuLayers - (CpuExpertLayers ?? 0), Layers) switch
     {
@@ -103,7 +110,14 @@ internal sealed record ExpertAnswer(
 internal sealed record ModelAnswer(string? TokenizerFingerprint = null, int ContextLength = 0, long MemoryBytes = 0, float TokensPerSecond = 0, bool EmbeddingsOnly = false);
 
 /// <param name="TokenizerFingerprint">Of the pool of <c>mesh</c>.</param>
-internal sealed record RouterStatusAnswer(string? TokenizerFingerprint = null);
+internal sealed record RouterStatusAnswer(string? TokenizerFingerprint = null, RouterGovernanceAnswer? Governance = null);
+
+internal sealed record RouterGovernanceAnswer(string? Lease = null, bool Halted = false);
+
+/// <summary>A line of Ollama's <c>/api/pull</c>.</summary>
+internal sealed record PullAnswer(string? Status = null, long Completed = 0, long Total = 0, string? Error = null);
+
+internal sealed record SuggestionsAnswer(IReadOnlyList<Suggestion> Models);
 
 internal sealed record ExpertsAnswer(IReadOnlyList<ExpertAnswer> Experts);
 
@@ -120,6 +134,8 @@ internal sealed record ExpertsAnswer(IReadOnlyList<ExpertAnswer> Experts);
 [JsonSerializable(typeof(ArtifactAnswer))]
 [JsonSerializable(typeof(ExpertsAnswer))]
 [JsonSerializable(typeof(RouterStatusAnswer))]
+[JsonSerializable(typeof(PullAnswer))]
+[JsonSerializable(typeof(SuggestionsAnswer))]
 [JsonSerializable(typeof(MachinesAnswer))]
 [JsonSerializable(typeof(MachinePageAnswer))]
 [JsonSerializable(typeof(InvitationAnswer))]

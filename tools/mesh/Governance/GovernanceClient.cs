@@ -67,7 +67,11 @@ internal sealed class GovernanceClient : IDisposable
         (await GetAsync("mesh/experts", AnswerJson.Default.ExpertsAnswer, cancellationToken)).Experts;
 
     /// <summary>Posts a request, and returns the data of each server-sent event as it comes.</summary>
-    public async IAsyncEnumerable<byte[]> StreamAsync(string path, string json, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public IAsyncEnumerable<byte[]> StreamAsync(string path, string json, CancellationToken cancellationToken) =>
+        LinesAsync(path, json, cancellationToken).Select(line => EventLines.DataOf(line)).OfType<byte[]>();
+
+    /// <summary>Posts a request, and returns each line of the answer as it comes.</summary>
+    public async IAsyncEnumerable<byte[]> LinesAsync(string path, string json, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var silence = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _terminal.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(silence.Token, cancellationToken);
@@ -77,8 +81,7 @@ internal sealed class GovernanceClient : IDisposable
             throw Problem.Of(response.StatusCode, await WaitAsync(token => BodyAsync(response, token)), Url, Service);
         var reader = PipeReader.Create(await WaitAsync(response.Content.ReadAsStreamAsync));
         while (await WaitAsync(token => EventLines.ReadAsync(reader, token)) is { } line)
-            if (EventLines.DataOf(line) is { } data)
-                yield return data;
+            yield return line;
 
         async Task<T> WaitAsync<T>(Func<CancellationToken, Task<T>> step)
         {
@@ -114,6 +117,9 @@ internal sealed class GovernanceClient : IDisposable
     /// <param name="more">How much longer than usual the answer may take.</param>
     public async Task<JsonElement> DeleteAsync(string path, CancellationToken cancellationToken, TimeSpan more = default) =>
         Json((await SendAsync(HttpMethod.Delete, path, null, more, cancellationToken))!);
+
+    /// <summary>A deletion that has no answer.</summary>
+    public Task RemoveAsync(string path, CancellationToken cancellationToken) => SendAsync(HttpMethod.Delete, path, null, default, cancellationToken);
 
     public static HttpContent Note(string note) => new StringContent(note, Encoding.UTF8, MediaTypeHeaderValue.Parse("text/plain; charset=utf-8"));
 
@@ -167,7 +173,7 @@ internal sealed class GovernanceClient : IDisposable
         }
         catch (HttpRequestException fault)
         {
-            throw new ToolException(ExitCode.Unreachable, $"Cannot connect to {Url}: {fault.Message} Check that the mesh is running, or set --url or MESH_URL.");
+            throw new ToolException(ExitCode.Unreachable, $"Cannot connect to {Url}: {fault.Message.TrimEnd('.')}. Is no mesh running? {Problem.HowToStart}");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -195,5 +201,5 @@ internal sealed class GovernanceClient : IDisposable
         }
     }
 
-    private ToolException Foreign(string why) => new(ExitCode.Unreachable, $"The server at {Url} is not a mesh's {Service}, or is another version: {why}");
+    public ToolException Foreign(string why) => new(ExitCode.Unreachable, $"The server at {Url} is not a mesh's {Service}, or is another version: {why}");
 }

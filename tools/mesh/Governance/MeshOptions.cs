@@ -15,7 +15,7 @@ internal sealed class MeshOptions
     private readonly Terminal _terminal;
     private readonly Option<string?> _url = new("--url") { Description = $"Router address. Default: MESH_URL, else the data folder's router, else {DefaultUrl}." };
     private readonly Option<string?> _apiKey = new(ApiKeyName) { Description = "API key. Default: MESH_API_KEY." };
-    private readonly Option<string?> _data = new("--data") { Description = $"Data folder. Default: Mesh__Data, else {DefaultData}." };
+    private readonly Option<string?> _data = DataOption();
     private readonly Option<bool> _json = new("--json") { Description = "Print only JSON." };
 
     public MeshOptions(Command command, Terminal terminal, bool hasJson = true)
@@ -27,16 +27,32 @@ internal sealed class MeshOptions
             command.Options.Add(_json);
     }
 
+    /// <summary>False for a command that works on a stopped mesh's folder: it must not take another one because a mesh runs there.</summary>
+    public bool FindsRunningMesh { get; init; } = true;
+
+    public static Option<string?> DataOption() => new("--data") { Description = $"Data folder. Default: Mesh__Data, else the running mesh's, else {DefaultData}." };
+
     public bool IsJson(ParseResult arguments) => arguments.GetValue(_json);
 
     /// <summary>Who can be asked: nobody while JSON is written.</summary>
     public bool IsInteractive(ParseResult arguments) => _terminal.IsInteractive && !IsJson(arguments);
 
-    public string Data(ParseResult arguments) => DataOf(_terminal, arguments.GetValue(_data));
+    public string Data(ParseResult arguments) => FindsRunningMesh ? RunningDataOf(_terminal, arguments.GetValue(_data)) : DataOf(_terminal, arguments.GetValue(_data));
+
+    public bool NamesData(ParseResult arguments) => NamedData(_terminal, arguments.GetValue(_data)) is not null;
+
+    /// <summary>As <see cref="DataOf"/>, but where no folder is named, one with a running mesh goes first.</summary>
+    public static string RunningDataOf(Terminal terminal, string? given) =>
+        DataOf(terminal, given) is var data && NamedData(terminal, given) is null ? RunningMesh.Find(data) ?? data : data;
 
     /// <param name="given">What the option says.</param>
     public static string DataOf(Terminal terminal, string? given) =>
-        (given ?? terminal.Variable("Mesh__Data")) is { Length: > 0 } named ? GivenPath.Here.ResolveData(named) : Path.GetFullPath(DefaultData);
+        NamedData(terminal, given) is { } named ? GivenPath.Here.ResolveData(named) : Path.GetFullPath(DefaultData);
+
+    private static string? NamedData(Terminal terminal, string? given) => (given ?? terminal.Variable("Mesh__Data")) is { Length: > 0 } named ? named : null;
+
+    /// <summary>The address that the user has given; null if none.</summary>
+    public string? GivenUrl(ParseResult arguments) => (arguments.GetValue(_url) ?? _terminal.Variable("MESH_URL")) is { Length: > 0 } url ? url : null;
 
     public string GenesisPath(ParseResult arguments) => Path.Combine(Data(arguments), "governance", "genesis.json");
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Acts;
+using Mesh.Platform.Paths;
 
 namespace Mesh.Tool.Governance;
 
@@ -26,37 +27,43 @@ internal static class Problem
         ["ledger_unavailable"] = "It is safe to retry.",
     };
 
+    public static string HowToStart =>
+        $"Start one with `mesh run MODEL` or `mesh serve`{(Installation.Folder is null ? ", or with `dotnet run --project AppHost`" : "")}. For another mesh, set --url or MESH_URL.";
+
     /// <summary>Whether a refusal passes by itself. The same request may be sent again: an act is known by its hash.</summary>
     public static bool IsPassing(string? code) => code is "quorum_unavailable" or "no_lease" or "ledger_unavailable";
 
     /// <summary>The answer of a router or of governance, whichever form of error it has.</summary>
     public static ToolException Of(HttpStatusCode status, byte[] body, Uri url, string service = Governance)
     {
-        var (code, detail) = Read(body);
+        var (code, detail, isOllamas) = Read(body);
         if (code is not null && Advice.TryGetValue(code, out var advice))
             return new(IsPassing(code) ? ExitCode.TimedOut : ExitCode.Refused, $"{detail ?? code} {advice}".TrimEnd()) { Reason = code };
-        if (status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden && code is null or "invalid_api_key")
+        // Ollama's errors have no code. One that forbids says itself what is missing.
+        if (status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden && code is null or "invalid_api_key" && !(status == HttpStatusCode.Forbidden && isOllamas))
             return new(ExitCode.Refused, $"{url} requires an API key: set --api-key or MESH_API_KEY. {detail}".TrimEnd());
         // The router does answer, and says why the model cannot.
-        if (code == ApiErrors.NoneReady && detail is not null)
+        if ((code == ApiErrors.NoneReady || (isOllamas && (int)status >= 500)) && detail is not null)
             return new(ExitCode.Unreachable, detail);
         if ((int)status >= 500)
             return new(ExitCode.Unreachable, $"{char.ToUpperInvariant(service[0])}{service[1..]} does not answer at {url}: {detail ?? $"status {(int)status}"}");
         if (status == HttpStatusCode.NotFound && (code is null || service != Governance))
             return new(ExitCode.Unreachable,
                 $"There is no {service} at {url}. {(service == Governance ? "Is Mesh:Governance enabled there?" : "Is it a router of this version?")}");
-        return new(ExitCode.Refused, detail ?? $"{url} refused the request with status {(int)status}.");
+        return new(ExitCode.Refused, detail ?? $"{url} refused the request with status {(int)status}.") { Reason = code };
     }
 
-    /// <summary>ProblemDetails with a code, or OpenAI's error object.</summary>
-    private static (string? Code, string? Detail) Read(byte[] body)
+    /// <summary>ProblemDetails with a code, OpenAI's error object, or Ollama's error text.</summary>
+    private static (string? Code, string? Detail, bool IsOllamas) Read(byte[] body)
     {
         try
         {
             var json = JsonElement.Parse(body);
             if (json.ValueKind != JsonValueKind.Object)
                 return default;
-            return json.TryGetProperty("error", out var error) && error.ValueKind == JsonValueKind.Object ? (Text(error, "code"), Text(error, "message")) : (Text(json, "code"), Text(json, "detail"));
+            return json.TryGetProperty("error", out var error) && error.ValueKind == JsonValueKind.Object ? (Text(error, "code"), Text(error, "message"), false)
+                : Text(json, "error") is { } text ? (null, text, true)
+                : (Text(json, "code"), Text(json, "detail"), false);
         }
         catch (JsonException)
         {

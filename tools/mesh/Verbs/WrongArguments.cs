@@ -29,7 +29,7 @@ internal static partial class WrongArguments
     {
         foreach (var given in result.Children.Where(c => c is not OptionResult { Option.Name: MeshOptions.ApiKeyName } && c.Tokens.Any(t => Secrets.AreIn(t.Value))))
             result.AddError($"{(given is OptionResult option ? option.Option.Name : $"<{((ArgumentResult)given).Argument.Name}>")} "
-                + "contains an API key or a private key. Nothing was sent. Use the key's name, as `Router.Api keys list` shows it.");
+                + "contains an API key or a private key. Nothing was sent. Use the key's name, as `mesh api-keys list` shows it.");
     });
 
     public static string Unknown(Command command, string token)

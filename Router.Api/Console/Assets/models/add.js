@@ -14,17 +14,18 @@ import { idOf, readName } from "./names.js";
 export function startAdd(find) {
   $("add-model").addEventListener("submit", event => {
     event.preventDefault();
-    change($("add-now"), $("add-told"), () => add(find));
+    addModel($("add-now"), $("hub-name").value, find, linesOf($("add-examples").value));
   });
 }
 
-async function add(find) {
-  const { path, name, isFile } = readName($("hub-name").value);
+export const addModel = (button, typed, find, examples = []) => change(button, $("add-told"), () => add(typed, find, examples));
+
+async function add(typed, find, examples) {
+  const { path, name, isFile } = readName(typed);
   const { experts } = await get("/mesh/experts");   // all of them: an id that exists would be replaced
   const same = experts.find(({ source }) => source?.toLowerCase() === name.toLowerCase());
   if (same && same.state !== "refused") throw new Error(`The mesh already has this model: ${same.name ?? same.id}.`);
   const id = same?.id ?? idOf(name, id => modelOf(id) || experts.some(expert => [expert.id, expert.name, ...expert.aliases].includes(id)));
-  const examples = linesOf($("add-examples").value);
   try {
     await post("/mesh/experts", { id, model_path: path, ...(examples.length > 0 && { examples }) });
   } catch (error) {

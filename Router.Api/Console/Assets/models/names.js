@@ -1,5 +1,7 @@
 // From what people type or paste to a model of the hub, and to the id that its expert gets. The router judges the name; this only takes it apart.
 
+import { shortNames } from "./short-names.js";
+
 const most = 64;   // characters of an id
 const publicHub = /^(www\.)?(huggingface|hf)\.co$/i;
 const isFile = text => /\.gguf$/i.test(text);
@@ -9,7 +11,7 @@ const isFile = text => /\.gguf$/i.test(text);
  * @throws {Error} It names no repository.
  */
 export function readName(typed) {
-  const text = typed.trim();
+  const text = shortNames.get(typed.trim().toLowerCase()) ?? typed.trim();
   const isAddress = /^https?:\/\//i.test(text) || publicHub.test(text.split("/")[0]);
   const name = isAddress ? nameOfAddress(text) : text.replace(/^(hf|huggingface):(\/\/)?/i, "");
   if (!/^[^/\s:]+\/[^/\s]/.test(name)) throw new Error(`“${text}” is not a model of the hub. Use OWNER/REPO, OWNER/REPO:QUANT, or the address of its page.`);

@@ -5,9 +5,10 @@ import { words } from "../governance/api.js";
 import { $, set } from "../page/dom.js";
 import { onSearch, pager } from "../page/pager.js";
 import { onWanted, page } from "../page/pages.js";
-import { startAdd } from "./add.js";
+import { addModel, startAdd } from "./add.js";
 import { startExamples } from "./examples.js";
 import { showModels } from "./list.js";
+import { suggest } from "./suggest.js";
 
 let pages = null;
 let begun = 0;
@@ -19,15 +20,17 @@ export function startModels() {
     draw();
   });
   onWanted("models", $("model-search"));
-  startAdd(id => {
-    // Its row is the last of all, so it may be on another page.
-    if ($("model-search").value === "" && firstExperts()?.total < pageSize) return;
-    $("model-search").value = id;
-    pages.offset = 0;
-  });
+  startAdd(find);
   startExamples();
   document.addEventListener("experts", draw);
   addEventListener("hashchange", draw);
+}
+
+function find(id) {
+  // Its row is the last of all, so it may be on another page.
+  if ($("model-search").value === "" && firstExperts()?.total < pageSize) return;
+  $("model-search").value = id;
+  pages.offset = 0;
 }
 
 async function draw() {
@@ -39,6 +42,7 @@ async function draw() {
     if (!pages.show(answer.total)) return draw();
     showModels(answer.experts);
     set($("no-models"), answer.total > 0 ? "" : search ? "No model matches." : "None yet.");
+    if (firstExperts()) await suggest(firstExperts(), (button, name) => addModel(button, name, find));
   } catch (error) {
     set($("no-models"), words(error));
   }

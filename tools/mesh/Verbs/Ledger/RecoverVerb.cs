@@ -16,7 +16,7 @@ internal static class RecoverVerb
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
         var command = new Verb("recover", "Accept a ledger restored from an older backup. Run on every machine while stopped.",
             "mesh ledger recover --data /srv/mesh") { yes };
-        var mesh = new MeshOptions(command, terminal);
+        var mesh = new MeshOptions(command, terminal) { FindsRunningMesh = false };
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
             var data = mesh.Data(arguments);

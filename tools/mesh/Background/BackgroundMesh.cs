@@ -1,0 +1,114 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Net.Sockets;
+using Mesh.Hub;
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Files;
+using Mesh.Platform.Paths;
+using Mesh.Platform.Processes;
+using Mesh.Tool.Services;
+
+namespace Mesh.Tool.Background;
+
+/// <summary>Starts <c>mesh serve</c> on a data folder, apart from the terminal.</summary>
+internal sealed class BackgroundMesh(string data, Terminal terminal)
+{
+    /// <summary>The child's first argument. The data folder follows.</summary>
+    public const string Command = "serve-in-background";
+
+    private const string ModelsVariable = "Mesh__Models";
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20), StartTimeout = TimeSpan.FromMinutes(2);
+
+    private readonly long _began = terminal.Clock.GetTimestamp();
+
+    /// <summary>Returns when a router listens for the folder: that of a new mesh, or of one that runs or that somebody else is starting.</summary>
+    /// <param name="firstModel">Gives the entry of <c>Mesh__Models</c> that a new mesh begins with, in place of the bundled models; null: none.</param>
+    /// <returns>Whether this call started it.</returns>
+    /// <exception cref="ToolException">It did not start.</exception>
+    public async Task<bool> StartAsync(Func<string?> firstModel, CancellationToken cancellationToken)
+    {
+        if (!Directory.Exists(data))
+            OwnerOnly.MakeFolder(data);
+        FileStream? turn;
+        while ((turn = FileLock.TryTake(Path.Combine(data, "start.lock"))) is null)
+            await PauseAsync(cancellationToken);
+        await using (turn)
+        {
+            for (; DataLock.IsHeld(data); await PauseAsync(cancellationToken))
+                if (await ListensAsync(cancellationToken))
+                    return false;
+            // A mesh that was killed has left its address, where another program may listen by now.
+            RouterAddress.Forget(data);
+            terminal.Say($"Starting the mesh in the background. `mesh down` stops it.");
+            await WatchAsync(Start(firstModel()), cancellationToken);
+            return true;
+        }
+    }
+
+    private Process Start(string? firstModel)
+    {
+        var start = ChildRun.Own("mesh", Command, data);
+        // It must not hold the user's folder, which may be deleted or unmounted. So relative paths are resolved here.
+        start.WorkingDirectory = data;
+        var paths = PathSettings.Resolve(GivenPath.Here, setting => terminal.Variable(setting.Replace(":", "__")))
+            .Select(path => (path.Setting.Replace(":", "__"), path.Path)).Concat(HubSettings.FullPaths(terminal.Variable));
+        foreach (var (name, path) in paths)
+            start.Environment[name] = path;
+        if (ModelStores.OllamaFolder(terminal.Variable) is { } ollama)
+            start.Environment[ModelStores.OllamaVariable] = ollama;
+        start.Environment["Mesh__Data"] = data;
+        if (firstModel is not null)
+            start.Environment[ModelsVariable] = start.Environment.TryGetValue(ModelsVariable, out var named) && named is { Length: > 0 }
+                ? string.Join(';', named.Split(';').Prepend(firstModel).Distinct())
+                : firstModel;
+        try
+        {
+            return Detachment.Start(start);
+        }
+        catch (Win32Exception fault)
+        {
+            throw new ToolException(ExitCode.Refused, $"The mesh did not start: {fault.Message}");
+        }
+    }
+
+    /// <summary>It does not look at the folder's lock: that takes the lock for a moment, and the child would think that another mesh has it.</summary>
+    private async Task WatchAsync(Process child, CancellationToken cancellationToken)
+    {
+        using (child)
+        {
+            var error = new char[ChildRun.MaxCharacters];
+            var reading = Task.Factory.StartNew(() => child.StandardError.ReadBlock(error), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            for (; !await ListensAsync(cancellationToken); await PauseAsync(cancellationToken))
+                if (child.HasExited)
+                {
+                    var said = new string(error, 0, await reading.WaitAsync(cancellationToken)).Trim().Replace("error: ", "").ReplaceLineEndings(" ");
+                    throw new ToolException(ExitCode.Refused,
+                        $"The mesh did not start. {(said.Length > 0 ? said : $"It ended with exit code {child.ExitCode}.")} Its log is {ServiceLog.FileIn(data)}.");
+                }
+        }
+    }
+
+    private async Task<bool> ListensAsync(CancellationToken cancellationToken)
+    {
+        if (!Uri.TryCreate(RouterAddress.Read(data), UriKind.Absolute, out var router))
+            return false;
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        // Windows repeats a refused connection for two seconds.
+        using var limit = new CancellationTokenSource(PollInterval * 5, terminal.Clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        try
+        {
+            await socket.ConnectAsync(router.Host, router.Port, either.Token);
+            return true;
+        }
+        catch (Exception fault) when (fault is SocketException || (fault is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        {
+            return false;
+        }
+    }
+
+    private Task PauseAsync(CancellationToken cancellationToken) => terminal.Clock.GetElapsedTime(_began) < StartTimeout
+        ? Task.Delay(PollInterval, terminal.Clock, cancellationToken)
+        : throw new ToolException(ExitCode.TimedOut, $"The mesh did not start within {StartTimeout.TotalSeconds:0} s. See {ServiceLog.FileIn(data)}. `mesh down` stops it.");
+}

@@ -1,0 +1,46 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace Mesh.Tool.Background;
+
+/// <summary>Starts a child that outlives this command and its terminal. Whoever reads this command's output must not have to wait for that child.</summary>
+internal static partial class Detachment
+{
+    private const int InheritFlag = 1;
+
+    /// <summary>Input, output and error, as <c>GetStdHandle</c> numbers them.</summary>
+    private static readonly int[] StandardHandles = [-10, -11, -12];
+
+    /// <summary>The child's standard streams are new pipes. On Windows it gets a hidden console of its own, so no Ctrl+C and no closed window reaches it.</summary>
+    public static Process Start(ProcessStartInfo start)
+    {
+        (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError, start.CreateNoWindow) = (true, true, true, true);
+        if (OperatingSystem.IsWindows())
+            Array.ForEach(StandardHandles, which => _ = SetHandleInformation(GetStdHandle(which), InheritFlag, 0));
+        else
+            CloseDescriptorsOnExec();
+        return Process.Start(start)!;
+    }
+
+    /// <summary>In the child: it leaves the terminal's session and process group.</summary>
+    public static void LeaveTerminal()
+    {
+        if (!OperatingSystem.IsWindows())
+            _ = SetSessionId();
+    }
+
+    /// <summary>A shell may have passed more than the three standard ones, as with <c>3&gt;&amp;1</c>.</summary>
+    private static void CloseDescriptorsOnExec()
+    {
+        // FIOCLEX, because it has no argument: fcntl's variadic one cannot be passed on Apple Silicon.
+        var (folder, request) = OperatingSystem.IsLinux() ? ("/proc/self/fd", 0x5451u) : ("/dev/fd", 0x20006601u);
+        foreach (var entry in Directory.GetFileSystemEntries(folder))
+            if (int.TryParse(Path.GetFileName(entry), out var descriptor) && descriptor > 2)
+                _ = Control(descriptor, request);
+    }
+
+    [LibraryImport("libc", EntryPoint = "setsid")] private static partial int SetSessionId();
+    [LibraryImport("libc", EntryPoint = "ioctl")] private static partial int Control(int descriptor, nuint request);
+    [LibraryImport("kernel32")] private static partial nint GetStdHandle(int which);
+    [LibraryImport("kernel32")] private static partial int SetHandleInformation(nint handle, int mask, int flags);
+}

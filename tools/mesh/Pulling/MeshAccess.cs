@@ -1,0 +1,83 @@
+using System.CommandLine;
+using System.Text;
+using System.Text.Json.Nodes;
+using Mesh.Hub;
+using Mesh.Platform.Files;
+using Mesh.Platform.Paths;
+using Mesh.Tool.Background;
+using Mesh.Tool.Governance;
+
+namespace Mesh.Tool.Pulling;
+
+/// <summary>The mesh that an everyday command means: the one whose address is given, or else the data folder's. Only that one is ever started.</summary>
+internal sealed class MeshAccess(MeshOptions options, ParseResult arguments, Terminal terminal)
+{
+    /// <summary>Whether <see cref="OpenOrStartAsync"/> has started it.</summary>
+    public bool HasStarted { get; private set; }
+
+    /// <exception cref="ToolException">No mesh runs.</exception>
+    public async Task<MeshModels> OpenAsync(CancellationToken cancellationToken) =>
+        await FindAsync(cancellationToken) ?? throw new ToolException(ExitCode.Unreachable, $"No mesh is running. {Problem.HowToStart}");
+
+    /// <returns>Null: no mesh runs.</returns>
+    public async Task<MeshModels?> FindAsync(CancellationToken cancellationToken)
+    {
+        var data = options.Data(arguments);
+        var own = RunningMesh.IsOn(data) ? RouterAddress.Read(data) : null;
+        if ((options.GivenUrl(arguments) ?? own) is { } url)
+            return Open(url, own is not null && MeshOptions.UrlOf(url) == MeshOptions.UrlOf(own) ? data : null);
+        if (options.NamesData(arguments) || terminal.Variable("Mesh__Port") is { Length: > 0 })
+            return null;
+        // A mesh in a container has no data folder here.
+        var usual = Open(MeshOptions.DefaultUrl, null);
+        try
+        {
+            await usual.Router.GetAsync("mesh/experts?limit=1", AnswerJson.Default.ExpertsAnswer, cancellationToken);
+            return usual;
+        }
+        catch (ToolException fault) when (fault.Code == ExitCode.Unreachable)
+        {
+            usual.Dispose();
+            return null;
+        }
+    }
+
+    /// <summary>A new mesh begins with the model, as <c>mesh serve MODEL</c> would. So it loads no bundled model, and the first answer does not wait for governance.</summary>
+    public async Task<MeshModels> OpenOrStartAsync(GivenModel model, CancellationToken cancellationToken)
+    {
+        var found = await FindAsync(cancellationToken);
+        if (found is { Data: null })
+            return found;
+        var data = found?.Data ?? (options.NamesData(arguments) ? options.Data(arguments) : Installation.DataOf(Installation.Root));
+        // Before the start, so that a wrong name leaves no mesh behind.
+        if (found is null && model.Hub is { } name)
+        {
+            var people = terminal.Error.Profile.Out;
+            using var fetch = new ModelFetch(HubSettings.From(terminal.Variable), people.Writer, people.IsTerminal, terminal.Clock);
+            await fetch.GetAsync(name.ToString(), cancellationToken);
+        }
+        found?.Dispose();
+        HasStarted = await new BackgroundMesh(data, terminal).StartAsync(() => EntryOf(model, data), cancellationToken);
+        return Open(RouterAddress.Read(data), data);
+    }
+
+    /// <summary>A model of the hub gets the id that a pull gives it, or the mesh would have it twice. Only a catalogue can say an id, or a path with ';'.</summary>
+    private static string? EntryOf(GivenModel model, string data)
+    {
+        if ((model.Hub is null ? model.Files : model.HubSpec) is not { } spec)
+            return null;
+        if (model.Files is not null && !model.Entry.Contains(';'))
+            return model.Entry;
+        var file = Path.Combine(data, "first-model.json");
+        var catalogue = new JsonObject { ["experts"] = new JsonArray(new JsonObject { ["name"] = spec.Id.Value, ["path"] = spec.ModelPath }) };
+        DurableFile.Write(file, Encoding.UTF8.GetBytes(catalogue.ToJsonString()));
+        return file;
+    }
+
+    private MeshModels Open(string? url, string? data)
+    {
+        var router = options.Open(arguments, url);
+        router.Service = Problem.Router;
+        return new(router, data, terminal);
+    }
+}

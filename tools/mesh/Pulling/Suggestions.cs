@@ -1,0 +1,49 @@
+using Expert.Worker.Experts;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Settings;
+using Mesh.Inference.Gpus;
+using Mesh.Platform.Catalog;
+using Mesh.Tool.Doctor;
+using Mesh.Tool.Governance;
+using Microsoft.Extensions.Configuration;
+
+namespace Mesh.Tool.Pulling;
+
+/// <summary>The current models that fit: a running mesh knows its workers' memory, and without one this machine is looked at as a worker would.</summary>
+internal static class Suggestions
+{
+    private static readonly TimeSpan GpuTimeout = TimeSpan.FromSeconds(10);
+
+    public static async Task<IReadOnlyList<Suggestion>> FindAsync(MeshModels? mesh, Terminal terminal, CancellationToken cancellationToken)
+    {
+        if (mesh is not null && (await mesh.Router.GetAsync("mesh/suggestions", AnswerJson.Default.SuggestionsAnswer, cancellationToken)).Models is var told
+            && (told.Count > 0 || mesh.Data is null))
+            return told;
+        var settings = new ConfigurationBuilder()
+            .AddInMemoryCollection(terminal.VariableNames().DistinctBy(name => name.Replace("__", ":"), StringComparer.OrdinalIgnoreCase)
+                .Select(name => KeyValuePair.Create(name.Replace("__", ":"), terminal.Variable(name)))).Build();
+        try
+        {
+            var budget = new MemoryBudget(MachineChecks.Bytes(settings, "Mesh:Worker:MemoryBudget"));
+            return [.. SuggestedModel.Fitting([budget.With(await HardwareAsync(settings, terminal.Clock, cancellationToken))])];
+        }
+        catch (Exception fault) when (fault is SettingException or FormatException)
+        {
+            throw ToolException.Usage(fault.Message);
+        }
+    }
+
+    private static async Task<Hardware> HardwareAsync(IConfiguration settings, TimeProvider time, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(GpuTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        try
+        {
+            return (await GpuSearch.SurveyAsync(GpuSettings.Read(name => settings[name], HardwareSearch.Probe), time, either.Token)).Hardware;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return Hardware.CpuOnly;
+        }
+    }
+}

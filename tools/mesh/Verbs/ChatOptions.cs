@@ -1,0 +1,94 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using Mesh.Contracts.Experts;
+using Mesh.Platform.Files;
+using Mesh.Tool.Conversations;
+using Mesh.Tool.Governance;
+
+namespace Mesh.Tool.Verbs;
+
+/// <summary>What <c>mesh chat</c> and <c>mesh run</c> share: the prompt, the options, and the conversation that they ask for.</summary>
+internal sealed class ChatOptions
+{
+    private const int MaxTemperature = 2;
+
+    private readonly Terminal _terminal;
+    private readonly Argument<string[]> _words = new("prompt") { Description = "Answer this once and exit. Piped input is appended." };
+    private readonly Option<string?> _system = new("--system") { Description = "System prompt." };
+    private readonly Option<double?> _temperature = new("--temperature") { Description = $"Sampling temperature, 0 to {MaxTemperature}." };
+    private readonly Option<int?> _maxTokens = new("--max-tokens") { Description = "Maximum tokens per answer." };
+    private readonly Option<long?> _seed = new("--seed") { Description = "Sampling seed." };
+    private readonly Option<string?> _keepAlive = new("--keep-alive", "--keepalive") { Description = "How long the model stays loaded, such as 5m." };
+
+    /// <param name="verb">It has the argument for the model already.</param>
+    public ChatOptions(Verb verb, Terminal terminal)
+    {
+        (_terminal, verb.HandlesInterrupt) = (terminal, true);
+        verb.Arguments.Add(_words);
+        foreach (var option in new Option[] { _system, _temperature, _maxTokens, _seed, _keepAlive })
+            verb.Options.Add(option);
+    }
+
+    /// <exception cref="ToolException">An option is wrong.</exception>
+    public ChatRequest Read(ParseResult arguments, string model)
+    {
+        RefuseUnknownOptions(arguments);
+        var settings = new ChatRequest(model, arguments.GetValue(_temperature), arguments.GetValue(_maxTokens), arguments.GetValue(_seed), arguments.GetValue(_keepAlive));
+        Check(settings);
+        return settings;
+    }
+
+    /// <returns>The exit code.</returns>
+    public async Task<int> TalkAsync(ParseResult arguments, GovernanceClient router, ChatRequest settings, CancellationToken cancellationToken)
+    {
+        var (conversation, pipe, given) = (new Conversation(arguments.GetValue(_system)), _terminal.Streams.Pipe, arguments.GetValue(_words) ?? []);
+        var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        ChatSession session;
+        using (_terminal.Streams.OnInterrupt(stop.Cancel))
+        {
+            var model = await ChatModel.FindAsync(router, settings.Model, stop.Token);
+            session = new(_terminal, model, settings, conversation, showsReasoning: pipe is null && _terminal.Streams.IsOutputTerminal);
+            if (pipe is not null || given.Length > 0)
+            {
+                await session.AskAsync(await PromptAsync(given, pipe, stop.Token), stop.Token);
+                return ExitCode.Ok;
+            }
+        }
+        return await new ChatLoop(_terminal, session, conversation).RunAsync(settings.Model, cancellationToken);
+    }
+
+    /// <summary>The parser takes a misspelt option for a word of the prompt. After <c>--</c> it is one.</summary>
+    private static void RefuseUnknownOptions(ParseResult arguments)
+    {
+        var words = arguments.CommandResult.Children.OfType<ArgumentResult>().SelectMany(result => result.Tokens).ToArray();
+        foreach (var token in arguments.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).Where(words.Contains))
+            if (token.Value is ['-', '-', _, ..] && !token.Value.Any(char.IsWhiteSpace))
+                throw ToolException.Usage($"{WrongArguments.Unknown(arguments.CommandResult.Command, token.Value.Split('=')[0])} If it is part of the prompt, put -- before it.");
+    }
+
+    private static void Check(ChatRequest settings)
+    {
+        if (settings.Temperature is < 0 or > MaxTemperature)
+            throw ToolException.Usage($"--temperature must be 0 to {MaxTemperature}.");
+        if (settings.MaxTokens < 1)
+            throw ToolException.Usage("--max-tokens must be 1 or more.");
+        if (settings.KeepAlive is { } time && KeepAliveTime.Parse(time) is null)
+            throw ToolException.Usage($"--keep-alive must be {KeepAliveTime.Rule}.");
+    }
+
+    private static async Task<string> PromptAsync(string[] words, Stream? pipe, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var piped = pipe is null ? "" : await Task.Run(() => TextFile.Read(pipe, "The input"), cancellationToken).WaitAsync(cancellationToken);
+            var prompt = $"{string.Join(' ', words)}\n\n{piped}".Trim('\n');
+            return prompt.Contains('\0') ? throw ToolException.Usage("The input is not text: it contains zero bytes.")
+                : string.IsNullOrWhiteSpace(prompt) ? throw ToolException.Usage("The prompt is empty. Give it after the model's name, or pipe it in.")
+                : prompt;
+        }
+        catch (InvalidDataException fault)
+        {
+            throw ToolException.Usage(fault.Message);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+using System.CommandLine;
+using System.Text.Json;
+using Mesh.Hub.Progress;
+using Mesh.Tool.Governance;
+using Mesh.Tool.Pulling;
+
+namespace Mesh.Tool.Verbs.Everyday;
+
+/// <summary><c>mesh list</c>. It reads the JSON by hand, because preparing a serializer takes longer than all the rest.</summary>
+internal static class ListVerb
+{
+    public const string Name = "list", Alias = "ls";
+
+    public static Command Create(Terminal terminal)
+    {
+        var verb = new Verb(Name, "List the models of the running mesh.", "mesh list") { Aliases = { Alias } };
+        var mesh = new MeshOptions(verb, terminal);
+        verb.Does(terminal, async (arguments, cancellationToken) =>
+        {
+            using var models = await new MeshAccess(mesh, arguments, terminal).OpenAsync(cancellationToken);
+            var list = await models.ListAsync("", cancellationToken);
+            if (Field(list, "experts") is not { ValueKind: JsonValueKind.Array } experts)
+                throw models.Router.Foreign("It lists no experts.");
+            if (mesh.IsJson(arguments))
+                terminal.Print(list.GetRawText());
+            else
+                Print(terminal, experts);
+            return ExitCode.Ok;
+        });
+        return verb;
+    }
+
+    private static void Print(Terminal terminal, JsonElement experts)
+    {
+        List<string[]> rows = [["NAME", "SIZE", "STATE", "SOURCE"]];
+        foreach (var expert in experts.EnumerateArray())
+        {
+            var size = Field(Field(expert, "model"), "file_bytes") is { ValueKind: JsonValueKind.Number } number && number.TryGetInt64(out var bytes) ? Sizes.Of(bytes) : "-";
+            rows.Add([Text(expert, "name") ?? Text(expert, "id") ?? "-", size, Text(expert, "state") ?? "-", Text(expert, "source") ?? "-"]);
+        }
+        Columns.Print(terminal, rows);
+        if (rows.Count == 1)
+            terminal.Say($"The mesh has no models. `mesh run` suggests some.");
+    }
+
+    private static JsonElement Field(JsonElement json, string name) => json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var value) ? value : default;
+
+    private static string? Text(JsonElement json, string name) => Field(json, name) is { ValueKind: JsonValueKind.String } text ? text.GetString() : null;
+}

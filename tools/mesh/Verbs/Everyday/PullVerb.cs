@@ -1,0 +1,30 @@
+using System.CommandLine;
+using Mesh.Tool.Governance;
+using Mesh.Tool.Pulling;
+
+namespace Mesh.Tool.Verbs.Everyday;
+
+/// <summary><c>mesh pull</c>: the mesh has the model from then on, whatever it is started with.</summary>
+internal static class PullVerb
+{
+    public static Command Create(Terminal terminal)
+    {
+        var name = new Argument<string>("model") { Description = GivenModel.Forms };
+        var verb = new Verb("pull", "Add a model to the mesh for good. Downloads it, and starts the mesh if none runs.",
+            "mesh pull qwen3.5:4b\nmesh pull hf:Qwen/Qwen2.5-1.5B-Instruct-GGUF:Q8_0")
+        { name };
+        var mesh = new MeshOptions(verb, terminal, hasJson: false);
+        verb.Does(terminal, (arguments, cancellationToken) => HubErrors.ReportAsync(async () =>
+        {
+            var model = GivenModel.Read(arguments.GetValue(name)!, terminal.Variable);
+            using var models = await new MeshAccess(mesh, arguments, terminal).OpenOrStartAsync(model, cancellationToken);
+            var pull = new ModelPull(models, terminal);
+            var expert = await pull.EnsureAsync(model, cancellationToken) ?? throw model.Unknown();
+            if (model.Files is not null || expert.IsDownload)
+                await pull.KeepAsync(expert, model, cancellationToken);
+            terminal.Print(Plain.Of($"The mesh has {expert.Called}."));
+            return ExitCode.Ok;
+        }));
+        return verb;
+    }
+}

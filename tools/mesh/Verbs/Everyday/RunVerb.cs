@@ -1,0 +1,78 @@
+using System.CommandLine;
+using Mesh.Hub.Progress;
+using Mesh.Tool.Governance;
+using Mesh.Tool.Pulling;
+
+namespace Mesh.Tool.Verbs.Everyday;
+
+/// <summary><c>mesh run</c>: from nothing to an answer. It starts the mesh, gets the model, and goes on as <c>mesh chat</c>.</summary>
+internal static class RunVerb
+{
+    public static Command Create(Terminal terminal)
+    {
+        var name = new Argument<string?>("model") { Description = $"{GivenModel.Forms} Without one, models that fit are suggested.", Arity = ArgumentArity.ZeroOrOne };
+        var verb = new Verb("run", "Chat with a model. Downloads it, and starts the mesh if none runs.",
+            "mesh run\nmesh run qwen3.5:4b\nmesh run model.gguf 'Summarize this:' < notes.txt")
+        { name };
+        var chat = new ChatOptions(verb, terminal);
+        var mesh = new MeshOptions(verb, terminal, hasJson: false);
+        verb.Does(terminal, (arguments, cancellationToken) => HubErrors.ReportAsync(async () =>
+        {
+            var access = new MeshAccess(mesh, arguments, terminal);
+            var settings = chat.Read(arguments, arguments.GetValue(name) ?? "");
+            // Not disposed, since the signal may come at any time.
+            var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            using var interrupt = terminal.Streams.OnInterrupt(stop.Cancel);
+            if (arguments.GetValue(name) is not { } word)
+                return await SuggestAsync(access, terminal, stop.Token);
+            var model = GivenModel.Read(word, terminal.Variable);
+            using var models = await access.OpenOrStartAsync(model, stop.Token);
+            var pull = new ModelPull(models, terminal);
+            var expert = await pull.EnsureAsync(model, stop.Token);
+            if (expert is null && !await models.HasEnsembleAsync(word, stop.Token))
+                throw model.Unknown();
+            interrupt.Dispose();
+            // Beside the conversation, because it waits for governance.
+            var keeping = access.HasStarted && expert is not null && model.Hub is not null ? pull.KeepAsync(expert, model, cancellationToken) : Task.CompletedTask;
+            var code = await chat.TalkAsync(arguments, models.Router, settings with { Model = NameOf(expert, model) }, cancellationToken);
+            await ReportAsync(keeping, terminal, cancellationToken);
+            return code;
+        }));
+        return verb;
+    }
+
+    /// <summary>Tags of Ollama that share their weights are one expert, and the name chooses the Modelfile.</summary>
+    private static string NameOf(ExpertAnswer? expert, GivenModel model) =>
+        expert is null || model is { Hub: null, Files: null } ? model.Word
+        : model.Files?.GivenName is { } tag && expert.IsCalled(tag) ? tag
+        : expert.Called;
+
+    /// <summary>The answer has been given, so a refusal is only a note.</summary>
+    private static async Task ReportAsync(Task keeping, Terminal terminal, CancellationToken cancellationToken)
+    {
+        var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var interrupt = terminal.Streams.OnInterrupt(stop.Cancel);
+        try
+        {
+            await keeping.WaitAsync(stop.Token);
+        }
+        catch (ToolException refusal)
+        {
+            terminal.Say($"{refusal.Message}");
+        }
+    }
+
+    private static async Task<int> SuggestAsync(MeshAccess access, Terminal terminal, CancellationToken cancellationToken)
+    {
+        using var models = await access.FindAsync(cancellationToken);
+        var fitting = await Suggestions.FindAsync(models, terminal, cancellationToken);
+        if (fitting.Count == 0)
+        {
+            terminal.Say($"None of the suggested models fits the memory budget. Name a smaller one: mesh run hf:OWNER/REPO");
+            return ExitCode.Ok;
+        }
+        Columns.Print(terminal, [["NAME", "SIZE", "RUNS ON", "ABOUT"], .. fitting.Select(model => new[] { model.Name, Sizes.Of(model.Bytes), model.Processor, model.About })]);
+        terminal.Say($"These models fit. To download one and chat: mesh run NAME");
+        return ExitCode.Ok;
+    }
+}
