@@ -5,6 +5,7 @@ using Mesh.Tool;
 using Mesh.Tool.Background;
 using Mesh.Tool.Serve;
 using Mesh.Tool.Verbs;
+using Mesh.Tool.Verbs.Everyday;
 using Router.Api;
 
 // This program is also each of its own child processes. They and `mesh serve` start sooner without the parser of all commands.
@@ -15,6 +16,7 @@ return await (args switch
     [WorkerProcess.Command] => WorkerProcess.RunChildAsync(),
     [ServeVerb.Name, .. var words] => ServeAsync(words),
     [BackgroundMesh.Command, var data] => ServeInBackgroundAsync(data),
+    [ListVerb.Name or ListVerb.Alias] when TryList() => Task.FromResult(ExitCode.Ok),
     _ => RunCommandAsync(args),
 });
 
@@ -22,6 +24,8 @@ return await (args switch
 static Task<int> ProbeGpu(string[] words) => Task.FromResult(GpuProbe.Run(words));
 
 static Task<int> TryTokenizer(string file) => Task.FromResult(RouterProgram.TryTokenizer(file));
+
+static bool TryList() => QuickList.TryPrint(Environment.GetEnvironmentVariable, Console.Out);
 
 static Task<int> ServeAsync(string[] words)
 {

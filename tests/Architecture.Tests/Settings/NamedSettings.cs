@@ -14,7 +14,7 @@ internal static class NamedSettings
         new("Mesh__Deterministic", "`false`", "The same request always gets the same tokens. Slower. AppHost only."),
         new("Mesh__Sidecar", "", "`embedded` or `daprd`. Default: `daprd` if it is found and starts. AppHost only."),
         new("Mesh__GrpcPort", "", "The router's gRPC port. AppHost picks a free one."),
-        new("Mesh__ModelRoots", "", "Folders that workers may load from. Default: those of `Models`, and `models` in the data folder."),
+        new("Mesh__ModelRoots", "", "Folders that workers may load from. Default: those of `Models`, `models` in the data folder, and files named to `mesh run` or `mesh pull`."),
         new("Mesh__Instance", "", "This node's name. AppHost sets it."),
         new("Mesh__StreamAddress", "`127.0.0.1`", "Address on which a worker listens for routers."),
         new("Mesh__StreamPort", "`0`", "Its port. 0: a free one."),

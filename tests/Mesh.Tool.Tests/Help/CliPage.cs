@@ -65,8 +65,7 @@ internal static partial class CliPage
         page.Append("\n## Exit codes\n\n");
         foreach (Match code in ExitCodes().Matches(Source("tools/mesh/ExitCode.cs")))
             page.Append($"- {code.Groups[2]}: {code.Groups[1]}\n");
-        page.Append(
-            "\n## API keys\n\nThe router manages its own keys: `dotnet run --project Router.Api -- keys ...`. For the installed tool, `mesh up --help` shows the command.\n\n");
+        page.Append("\n## API keys\n\n`mesh api-keys` manages the keys. Where there is only the router, as in its container, its own program does the same:\n\n");
         foreach (Match usage in KeyUsage().Matches(Source("Router.Api/Http/Security/KeyCommand.cs")))
             page.Append($"- `{usage.Groups[1]}`\n");
         page.Append("\n`ROLE` is `user` (default) or `admin`. `FILE` defaults to `Mesh__ApiKeysFile`, else `.mesh/api-keys`. Exit codes are 0 to 2, as above.\n");
@@ -89,9 +88,10 @@ internal static partial class CliPage
             page.Append(Line(option));
         if (settings.Length > 0)
             page.Append($"  - {string.Join(", ", settings.Select(option => $"`{Usage(option)}`"))}: see [settings](settings.md).\n");
-        // AppHost reads these itself.
-        if (name == "up")
-            page.Append("  - `--verbose` Show the logs of all services.\n  - `--Mesh:NAME=VALUE` Any of the [settings](settings.md).\n");
+        // The hosts read these themselves.
+        if (name is "up" or "serve")
+            page.Append(
+                "  - `MODEL...` The [models](models.md) to run.\n  - `--verbose` Show the logs of all services.\n  - `--Mesh:NAME=VALUE` Any of the [settings](settings.md).\n");
     }
 
     private static (string, Option[]) Group(string name, Action<Command> add)

@@ -27,6 +27,10 @@ public sealed partial class HelpTests
         Assert.All<Symbol>([one.Command, .. one.Command.Arguments, .. one.Command.Options], symbol =>
             Assert.True(symbol.Description is { Length: > 0 } text && !text.Contains('\n'), $"{one.Name}: {symbol.Name}")));
 
+    [Fact]
+    public void The_everyday_commands_come_first() =>
+        Assert.Equal(["run", "pull", "list", "ps", "stop", "rm", "serve", "down"], _root.Subcommands.Take(8).Select(command => command.Name));
+
     [Theory]
     [InlineData("learn compare --thumbs down")]
     [InlineData("learn poison --thumbs 100")]

@@ -16,7 +16,7 @@ public sealed partial class ManualTests
         {
             Command command = root;
             foreach (var word in use.Groups["word"].Captures.Select(word => word.Value).TakeWhile(_ => command.Subcommands.Count > 0))
-                command = Assert.Single(command.Subcommands, inner => inner.Name == word);
+                command = Assert.Single(command.Subcommands, inner => inner.Name == word || inner.Aliases.Contains(word));
             var known = command.Options.Concat(root.Options).SelectMany(option => option.Aliases.Append(option.Name)).ToHashSet();
             Assert.All(Option().Matches(use.Value), option => Assert.Contains(option.Value, known));
         });

@@ -4,6 +4,8 @@ using Mesh.Governance;
 using Mesh.Governance.Members;
 using Mesh.Governance.Operations;
 using Mesh.Ledger.Entries;
+using Mesh.Platform.Catalog;
+using Mesh.Testing;
 using Microsoft.Playwright;
 using Router.Api.Tests.Console.Governance;
 using Router.Api.Tests.Features.Governance;
@@ -31,6 +33,27 @@ public sealed class ModelPageTests(Browser browser) : GovernanceTest(browser)
         await Expect(Question(page)).ToBeFocusedAsync();
         Assert.Equal("heron-4b-q8_0", (await AskAsync(page, "Hi")).GetProperty("model").GetString());
         await Expect(page.Locator(".answer .text")).ToHaveTextAsync(Loop.Answer);
+    }
+
+    [SkippableFact]
+    public async Task A_mesh_with_only_bundled_models_offers_those_that_fit()
+    {
+        Router.Experts.Workers = [new("a", "worker-1", Hardware.CpuOnly, new("here", BudgetBytes: 8_000_000_000, GpuBytes: 3_000_000_000))];
+        var page = await OpenModelsAsync();
+        await Expect(page.Locator("#suggested")).ToBeHiddenAsync();
+        await Router.Directory.RegisterAsync(new() { Id = ExpertId.Parse("words"), ModelPath = Checkout.Model("unix") }, default);
+        foreach (var id in Router.Directory.Experts.Where(id => id.Value != "words"))
+            await Router.Directory.RemoveAsync(id, default);
+        var offers = page.Locator("#suggested li");
+        await Expect(offers).ToContainTextAsync(["qwen3.5:0.8b", "1.3 GB, on the GPU.", "2.7 GB, on the GPU and CPU.", "qwen3.5:9b"]);
+        await Expect(offers).ToHaveCountAsync(4);
+        await CheckAsync(page, "suggestions");
+
+        await Button(page, "Download qwen3.5:2b").ClickAsync();
+        await Expect(Row(page, SuggestedModel.Named("qwen3.5:2b")!.Id.Value).Locator(".name")).ToHaveTextAsync("qwen3.5:2b");
+        await Expect(page.Locator("#suggested")).ToBeHiddenAsync();
+        var large = SuggestedModel.All[^1];
+        Assert.Equal((large.Id.Value, large.Source), await AddAsync(page, large.Name));
     }
 
     [SkippableFact]

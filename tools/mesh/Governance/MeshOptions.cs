@@ -37,19 +37,20 @@ internal sealed class MeshOptions
     /// <summary>Who can be asked: nobody while JSON is written.</summary>
     public bool IsInteractive(ParseResult arguments) => _terminal.IsInteractive && !IsJson(arguments);
 
-    public string Data(ParseResult arguments) => FindsRunningMesh ? RunningDataOf(_terminal, arguments.GetValue(_data)) : DataOf(_terminal, arguments.GetValue(_data));
+    public string Data(ParseResult arguments) =>
+        FindsRunningMesh ? RunningDataOf(_terminal.Variable, arguments.GetValue(_data)) : DataOf(_terminal, arguments.GetValue(_data));
 
-    public bool NamesData(ParseResult arguments) => NamedData(_terminal, arguments.GetValue(_data)) is not null;
+    public bool NamesData(ParseResult arguments) => NamedData(_terminal.Variable, arguments.GetValue(_data)) is not null;
 
     /// <summary>As <see cref="DataOf"/>, but where no folder is named, one with a running mesh goes first.</summary>
-    public static string RunningDataOf(Terminal terminal, string? given) =>
-        DataOf(terminal, given) is var data && NamedData(terminal, given) is null ? RunningMesh.Find(data) ?? data : data;
+    public static string RunningDataOf(Func<string, string?> variable, string? given) =>
+        NamedData(variable, given) ?? RunningMesh.Find(Path.GetFullPath(DefaultData)) ?? Path.GetFullPath(DefaultData);
 
     /// <param name="given">What the option says.</param>
-    public static string DataOf(Terminal terminal, string? given) =>
-        NamedData(terminal, given) is { } named ? GivenPath.Here.ResolveData(named) : Path.GetFullPath(DefaultData);
+    public static string DataOf(Terminal terminal, string? given) => NamedData(terminal.Variable, given) ?? Path.GetFullPath(DefaultData);
 
-    private static string? NamedData(Terminal terminal, string? given) => (given ?? terminal.Variable("Mesh__Data")) is { Length: > 0 } named ? named : null;
+    private static string? NamedData(Func<string, string?> variable, string? given) =>
+        (given ?? variable("Mesh__Data")) is { Length: > 0 } named ? GivenPath.Here.ResolveData(named) : null;
 
     /// <summary>The address that the user has given; null if none.</summary>
     public string? GivenUrl(ParseResult arguments) => (arguments.GetValue(_url) ?? _terminal.Variable("MESH_URL")) is { Length: > 0 } url ? url : null;

@@ -12,6 +12,8 @@ namespace Mesh.Tool.Pulling;
 /// <param name="data">Its data folder; null: it is another machine's mesh, as far as is known.</param>
 internal sealed class MeshModels(GovernanceClient router, string? data, Terminal terminal) : IDisposable
 {
+    public const string ListPath = "mesh/experts?replicas=0";
+
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(30), LeaseTimeout = TimeSpan.FromSeconds(40), LeaseInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(20), MaxInterval = TimeSpan.FromMilliseconds(500);
 
@@ -27,7 +29,7 @@ internal sealed class MeshModels(GovernanceClient router, string? data, Terminal
     {
         for (var began = terminal.Clock.GetTimestamp(); ; await PauseAsync(began, cancellationToken))
         {
-            var list = await router.GetAsync($"mesh/experts?replicas=0{query}", cancellationToken);
+            var list = await router.GetAsync(ListPath + query, cancellationToken);
             var isPartial = list.ValueKind == JsonValueKind.Object && list.TryGetProperty("complete", out var complete) && complete.ValueKind == JsonValueKind.False;
             if (!isPartial || terminal.Clock.GetElapsedTime(began) > StoreTimeout)
                 return list;

@@ -21,7 +21,7 @@ internal static class DownVerb
         var verb = new Verb("down", "Stop the mesh on this machine.", "mesh down") { given };
         verb.Does(terminal, async (arguments, cancellationToken) =>
         {
-            var data = MeshOptions.RunningDataOf(terminal, arguments.GetValue(given));
+            var data = MeshOptions.RunningDataOf(terminal.Variable, arguments.GetValue(given));
             if (!DataLock.IsHeld(data))
             {
                 terminal.Print(Plain.Of($"No mesh is running on {data}."));

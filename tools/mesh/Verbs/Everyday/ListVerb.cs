@@ -23,14 +23,16 @@ internal static class ListVerb
                 throw models.Router.Foreign("It lists no experts.");
             if (mesh.IsJson(arguments))
                 terminal.Print(list.GetRawText());
+            else if (experts.GetArrayLength() > 0)
+                Print(experts, terminal.Print);
             else
-                Print(terminal, experts);
+                terminal.Say($"The mesh has no models. `mesh run` suggests some.");
             return ExitCode.Ok;
         });
         return verb;
     }
 
-    private static void Print(Terminal terminal, JsonElement experts)
+    public static void Print(JsonElement experts, Action<string> print)
     {
         List<string[]> rows = [["NAME", "SIZE", "STATE", "SOURCE"]];
         foreach (var expert in experts.EnumerateArray())
@@ -38,9 +40,7 @@ internal static class ListVerb
             var size = Field(Field(expert, "model"), "file_bytes") is { ValueKind: JsonValueKind.Number } number && number.TryGetInt64(out var bytes) ? Sizes.Of(bytes) : "-";
             rows.Add([Text(expert, "name") ?? Text(expert, "id") ?? "-", size, Text(expert, "state") ?? "-", Text(expert, "source") ?? "-"]);
         }
-        Columns.Print(terminal, rows);
-        if (rows.Count == 1)
-            terminal.Say($"The mesh has no models. `mesh run` suggests some.");
+        Columns.Print(rows, print);
     }
 
     private static JsonElement Field(JsonElement json, string name) => json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var value) ? value : default;

@@ -71,7 +71,8 @@ internal static class RunVerb
             terminal.Say($"None of the suggested models fits the memory budget. Name a smaller one: mesh run hf:OWNER/REPO");
             return ExitCode.Ok;
         }
-        Columns.Print(terminal, [["NAME", "SIZE", "RUNS ON", "ABOUT"], .. fitting.Select(model => new[] { model.Name, Sizes.Of(model.Bytes), model.Processor, model.About })]);
+        Columns.Print(
+            [["NAME", "SIZE", "RUNS ON", "ABOUT"], .. fitting.Select(model => new[] { model.Name, Sizes.Of(model.Bytes), model.Processor, model.About })], terminal.Print);
         terminal.Say($"These models fit. To download one and chat: mesh run NAME");
         return ExitCode.Ok;
     }

@@ -1,0 +1,105 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using Mesh.Platform.Paths;
+using Mesh.Platform.Processes;
+using Mesh.Testing;
+using Mesh.Testing.Hub;
+using Mesh.Testing.Sidecars;
+using Mesh.Tool.Services;
+using Mesh.Tool.Tests.Governance;
+using Mesh.Tool.Verbs.Everyday;
+
+namespace Mesh.Tool.Tests.Verbs.Everyday;
+
+/// <summary>The real program, with the mesh that it starts.</summary>
+[Trait("Tier", "CI")]
+public sealed class ProgramTests : IAsyncLifetime, IDisposable
+{
+    private const string Unix = "hf:ada/Unix-GGUF:Q8_0", Sum = "What is 17 + 25?";
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly int _port = Ports.Free(1)[0];
+    private StandInHub _hub = null!;
+
+    private string Data => Path.Combine(_folder.Path, "data");
+
+    public async Task InitializeAsync()
+    {
+        _hub = await StandInHub.StartAsync();
+        _hub.Add("ada/Unix-GGUF", "unix-Q8_0.gguf", await File.ReadAllBytesAsync(Checkout.Model("unix")));
+        File.Copy(Checkout.Model("arithmetic"), Path.Combine(_folder.Path, "sums.gguf"));
+    }
+
+    public async Task DisposeAsync()
+    {
+        await RunAsync(ExitCode.Ok, "down");
+        await _hub.DisposeAsync();
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task A_mesh_is_started_by_a_question_and_keeps_what_was_pulled()
+    {
+        var both = await Task.WhenAll(AskAsync(), AskAsync());
+        Assert.All(both, ran => Assert.Contains("42", ran.Output));
+        Assert.Single(both, ran => ran.Error.Contains("Starting the mesh in the background"));
+        Assert.Equal(["sums"], await NamesAsync());
+        Assert.Contains("100 % of", (await RunAsync(ExitCode.Ok, "pull", Unix)).Error);
+
+        Assert.Equal("The mesh has stopped.", (await RunAsync(ExitCode.Ok, "down")).Line);
+        Assert.False(DataLock.IsHeld(Data));
+        Assert.Contains("Stopped everything", await File.ReadAllTextAsync(ServiceLog.FileIn(Data)));
+        Assert.Contains("mesh run MODEL", (await RunAsync(ExitCode.Unreachable, "list")).Error);
+
+        await AskAsync();
+        Assert.Equal(["sums", Unix], await NamesAsync());
+        Assert.Equal("Unloaded sums.", (await RunAsync(ExitCode.Ok, "stop", "sums")).Line);
+        using var quick = new StringWriter();
+        Assert.True(QuickList.TryPrint(name => name == "Mesh__Data" ? Data : null, quick));
+        Assert.Matches("\nsums .* unloaded +sums.gguf", quick.ToString());
+        Assert.Contains("Freed", (await RunAsync(ExitCode.Ok, "rm", Unix)).Line);
+        Assert.Equal(["sums"], await NamesAsync());
+    }
+
+    [Fact]
+    public async Task A_download_that_starts_the_mesh_is_kept_and_is_one_model()
+    {
+        Assert.Contains("100 % of", (await RunAsync(ExitCode.Ok, "run", Unix, "Hi", "--max-tokens", "2")).Error);
+        Assert.Equal([Unix], await NamesAsync());
+        await RunAsync(ExitCode.Ok, "down");
+        await AskAsync();
+        Assert.Equal(["sums", Unix], await NamesAsync());
+    }
+
+    [Fact]
+    public async Task A_start_that_fails_says_why()
+    {
+        using var other = new TcpListener(IPAddress.Loopback, _port);
+        other.Start();
+        Assert.Contains($"The mesh did not start. Port {_port}", (await RunAsync(ExitCode.Refused, "run", "sums.gguf", Sum)).Error);
+        Assert.False(DataLock.IsHeld(Data));
+    }
+
+    private Task<Ran> AskAsync() => RunAsync(ExitCode.Ok, "run", "sums.gguf", Sum, "--temperature", "0");
+
+    private async Task<IEnumerable<string>> NamesAsync() => (await RunAsync(ExitCode.Ok, "list")).Output.TrimEnd().Split('\n')[1..].Select(line => line.Split(' ')[0]);
+
+    /// <summary>It reads both outputs to their ends, as a shell does. So it would time out if the mesh had inherited one.</summary>
+    private async Task<Ran> RunAsync(int code, params string[] arguments)
+    {
+        var start = ChildRun.Own("mesh", arguments);
+        (start.WorkingDirectory, start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (_folder.Path, true, true, true);
+        foreach (var (name, value) in new[] { ("Mesh__Data", "data"), ("Mesh__Port", $"{_port}"), ("HF_HOME", "hub"), ("HF_ENDPOINT", _hub.Url) })
+            start.Environment[name] = value;
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(4));
+        using var process = Process.Start(start)!;
+        process.StandardInput.Close();
+        var said = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(deadline.Token), process.StandardError.ReadToEndAsync(deadline.Token));
+        await process.WaitForExitAsync(deadline.Token);
+        var ran = new Ran(process.ExitCode, said[0], said[1]);
+        Assert.True(ran.Code == code, $"{ran}");
+        return ran;
+    }
+}

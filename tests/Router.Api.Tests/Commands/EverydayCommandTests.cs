@@ -1,0 +1,129 @@
+using Mesh.Platform.Catalog;
+using Mesh.Platform.Files;
+using Mesh.Platform.Paths;
+using Mesh.Testing;
+using Mesh.Tool;
+using Mesh.Tool.Tests.Governance;
+using Router.Api.Tests.Features.Governance;
+using Router.Api.Tests.Protocols.Ollama;
+
+namespace Router.Api.Tests.Commands;
+
+/// <summary><c>mesh run</c>, <c>pull</c>, <c>list</c>, <c>stop</c> and <c>rm</c> with a mesh that runs.</summary>
+[Trait("Tier", "CI")]
+public sealed class EverydayCommandTests : PullingTest
+{
+    private const string Unix = "hf:ada/Unix-GGUF:Q8_0", Sum = "What is 17 + 25?";
+
+    [Fact]
+    public async Task A_model_is_pulled_listed_unloaded_and_removed_with_its_download()
+    {
+        Assert.Contains("100 % of", (await RunAsync(ExitCode.Ok, "pull", Unix)).Error);
+        Assert.Matches($@"\n{Unix} +[\d.]+ MB +(ready|unloaded) +{Unix}", (await RunAsync(ExitCode.Ok, "ls")).Output);
+        Assert.NotEmpty((await RunAsync(ExitCode.Ok, "run", "hf:ada/Unix-GGUF/unix-Q8_0.gguf", "Hi", "--max-tokens", "2")).Output);
+        Assert.Single(Store.Stored.Specs);
+        Assert.Equal($"Unloaded {Unix}.", (await RunAsync(ExitCode.Ok, "stop", Unix)).Line);
+        Assert.DoesNotContain(Unix, (await RunAsync(ExitCode.Ok, "ps")).Output);
+        Assert.StartsWith($"Removed {Unix}. Freed ", (await RunAsync(ExitCode.Ok, "rm", Unix)).Line);
+        Assert.Empty((await RunAsync(ExitCode.Ok, "models", "list")).Output);
+        Assert.Contains("There is no model", (await RunAsync(ExitCode.Usage, "rm", Unix)).Error);
+    }
+
+    [Fact]
+    public async Task A_short_name_is_downloaded_and_stays_the_models_name()
+    {
+        var small = AddToHub(SuggestedModel.All[0]);
+        Assert.Contains("42", (await RunAsync(ExitCode.Ok, "run", small.Name, Sum, "--temperature", "0")).Output);
+        Assert.Equal((small.Id, small.Source), (Assert.Single(Store.Stored.Specs).Id, Store.Stored.Specs[0].ModelPath));
+        await RestartAsync(small.Name);
+        Assert.StartsWith(small.Name, Assert.Single((await RunAsync(ExitCode.Ok, "list")).Output.TrimEnd().Split('\n')[1..]));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_pulled_model_that_the_start_had_named_is_there_after_a_start_with_another(bool byOllamasRoute)
+    {
+        var small = AddToHub(SuggestedModel.All[0]);
+        await RestartAsync(small.Name);
+        if (byOllamasRoute)
+            Assert.Equal("success", (await Client.LinesAsync("pull", $"{{'model':'{small.Name}'}}"))[^1].Text("status"));
+        else
+            await RunAsync(ExitCode.Ok, "pull", small.Name);
+        await RestartAsync(Checkout.Model("code"));
+        Assert.Contains(small.Name, (await RunAsync(ExitCode.Ok, "list")).Output);
+    }
+
+    [Fact]
+    public async Task Own_files_of_one_name_are_two_models_and_are_never_deleted()
+    {
+        var (words, sums) = (CopyOf("unix", "a"), CopyOf("arithmetic", "b"));
+        await RunAsync(ExitCode.Ok, "pull", words);
+        Assert.Contains("42", (await RunAsync(ExitCode.Ok, "run", Path.GetRelativePath(".", sums), Sum, "--temperature", "0")).Output);
+        await RunAsync(ExitCode.Ok, "pull", sums);
+        Assert.Equal([("model", words), ("model-2", sums)], Store.Stored.Specs.Select(spec => (spec.Id.Value, spec.ModelPath)));
+        Assert.Equal("Removed model-2. Its file stays.", (await RunAsync(ExitCode.Ok, "rm", sums)).Line);
+        Assert.True(File.Exists(sums));
+        Assert.False(new AllowedFiles(Folder.Path).Has(sums));
+    }
+
+    [Fact]
+    public async Task A_file_of_the_hubs_cache_that_was_named_by_its_path_is_not_deleted()
+    {
+        var file = (await RunAsync(ExitCode.Ok, "models", "pull", Unix)).Line;
+        await RunAsync(ExitCode.Ok, "pull", file);
+        await RunAsync(ExitCode.Ok, "pull", Unix);
+        Assert.EndsWith("because unix-q8_0 uses it.", (await RunAsync(ExitCode.Ok, "rm", Unix)).Line);
+        Assert.EndsWith("Its file stays.", (await RunAsync(ExitCode.Ok, "rm", "unix-q8_0")).Line);
+        Assert.NotEmpty(await File.ReadAllBytesAsync(file));
+    }
+
+    [Fact]
+    public async Task What_cannot_be_had_leaves_nothing()
+    {
+        var broken = Path.Combine(Folder.Path, "broken.gguf");
+        await File.WriteAllTextAsync(broken, "no model");
+        Assert.Contains("refused", (await RunAsync(ExitCode.Refused, "run", broken, "Hi")).Error);
+        Assert.Empty(Store.Stored.Specs);
+        Assert.Contains("ada/none", (await RunAsync(ExitCode.Refused, "pull", "hf:ada/none")).Error);
+        Assert.Empty(Store.Stored.Specs);
+        Assert.Contains("`mesh run` suggests some", (await RunAsync(ExitCode.Usage, "run", "llama9", "Hi")).Error);
+    }
+
+    [Fact]
+    public async Task Where_models_are_added_by_vote_the_proposal_is_named()
+    {
+        Node.Configuration = Configurations.Of(1) with { Policy = new() { GovernedRegistration = true } };
+        var file = CopyOf("unix", "a");
+        Assert.Contains($"takes a vote. To propose it: mesh propose admit-expert model --model \"{file}\"", (await RunAsync(ExitCode.Refused, "run", file, "Hi")).Error);
+        var small = SuggestedModel.All[0];
+        Assert.Contains($"mesh propose admit-expert {small.Id} --model {small.Source}", (await RunAsync(ExitCode.Refused, "pull", small.Name)).Error);
+        Assert.Contains("only until it stops", (await RunAsync(ExitCode.Refused, "pull", Checkout.Model("code"))).Error);
+        Assert.Contains("mesh propose remove-expert code", (await RunAsync(ExitCode.Refused, "rm", "code")).Error);
+        Assert.Empty(Store.Stored.Specs);
+    }
+
+    private SuggestedModel AddToHub(SuggestedModel model)
+    {
+        var steps = model.Source[ModelName.Hub.Length..].Split('/');
+        Hub.Add($"{steps[0]}/{steps[1]}", steps[2], File.ReadAllBytes(Checkout.Model("arithmetic")));
+        return model;
+    }
+
+    private string CopyOf(string model, string folder)
+    {
+        var copy = Path.Combine(Directory.CreateDirectory(Path.Combine(Folder.Path, folder)).FullName, "model.gguf");
+        File.Copy(Checkout.Model(model), copy);
+        return copy;
+    }
+
+    /// <summary>The data folder looks as a host leaves it.</summary>
+    private async Task<Ran> RunAsync(int code, params string[] arguments)
+    {
+        await using var held = FileLock.TryTake(DataLock.In(Folder.Path));
+        RouterAddress.Write(Folder.Path, Client.BaseAddress!.ToString());
+        using var streams = new ScriptedStreams();
+        var command = new CommandLine(Client.BaseAddress.ToString(), Folder.Path) { Variables = { ["HF_HOME"] = Folder.Path, ["HF_ENDPOINT"] = Hub.Url }, Streams = streams };
+        var ran = await command.RunAsync(arguments);
+        Assert.True(ran.Code == code, $"{ran}");
+        return ran;
+    }
+}
