@@ -101,3 +101,6 @@ public sealed class GovernanceWalkOnTheEmbeddedSidecar(EmbeddedMesh mesh) : Gove
 
 [Collection(nameof(DaprdMesh)), Trait("Tier", "CI")]
 public sealed class GovernanceWalkOnRealDapr(DaprdMesh mesh) : GovernanceWalk<DaprdMesh>(mesh);
+
+[Collection(nameof(ServedMesh)), Trait("Tier", "CI")]
+public sealed class GovernanceWalkUnderServe(ServedMesh mesh) : GovernanceWalk<ServedMesh>(mesh);

@@ -161,3 +161,6 @@ public sealed class JoinOnTheEmbeddedSidecarTests(JoinableOnTheEmbeddedSidecar m
 
 [Trait("Tier", "Full")]
 public sealed class JoinOnDaprdTests(JoinableOnDaprd mesh) : JoinContract<JoinableOnDaprd>(mesh);
+
+[Trait("Tier", "Full")]
+public sealed class JoinUnderServeTests(JoinableUnderServe mesh) : JoinContract<JoinableUnderServe>(mesh);

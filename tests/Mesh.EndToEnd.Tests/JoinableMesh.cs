@@ -71,3 +71,8 @@ public sealed class JoinableOnDaprd() : JoinableMesh("daprd", TwoPorts())
 {
     public override string? Missing => RealDapr.Missing;
 }
+
+public sealed class JoinableUnderServe() : JoinableMesh("embedded", TwoPorts())
+{
+    protected override bool IsServed => true;
+}

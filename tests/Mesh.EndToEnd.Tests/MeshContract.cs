@@ -6,7 +6,7 @@ using Mesh.EndToEnd.Tests.Halting;
 
 namespace Mesh.EndToEnd.Tests;
 
-/// <summary>How every mesh answers, whichever sidecar and transport carries it.</summary>
+/// <summary>How every mesh answers, whichever host, sidecar and transport carries it.</summary>
 public abstract class MeshContract<TFixture>(TFixture mesh) : MeshTests<TFixture>(mesh) where TFixture : MeshFixture
 {
     [SkippableFact]
@@ -109,3 +109,6 @@ public sealed class MeshOnRealDapr(DaprdMesh mesh) : MeshContract<DaprdMesh>(mes
 
 [Collection(nameof(ActorTransportMesh)), Trait("Tier", "Full")]
 public sealed class MeshOverActorCalls(ActorTransportMesh mesh) : MeshContract<ActorTransportMesh>(mesh);
+
+[Collection(nameof(ServedMesh)), Trait("Tier", "CI")]
+public sealed class MeshUnderServe(ServedMesh mesh) : MeshContract<ServedMesh>(mesh);

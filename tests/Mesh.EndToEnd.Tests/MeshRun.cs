@@ -1,11 +1,12 @@
 using Aspire.Hosting.Testing;
+using Mesh.EndToEnd.Tests.Serve;
 using Mesh.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Mesh.EndToEnd.Tests;
 
-/// <summary>One run of AppHost on data that outlive it.</summary>
+/// <summary>One run of a host on data that outlive it.</summary>
 internal static class MeshRun
 {
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);
@@ -43,10 +44,24 @@ internal static class MeshRun
     {
         await app.ResourceNotifications.WaitForResourceHealthyAsync("router").WaitAsync(Limit);
         using var router = app.CreateHttpClient("router");
+        await UseAsync(data, router, run);
+    });
+
+    /// <summary>The same under <c>mesh serve</c>, which is killed at the end.</summary>
+    public static async Task ServeAsync(string data, Func<HttpClient, People, Task> run)
+    {
+        var port = MeshFixture.FreePort();
+        await using var serve = new ServeProcess([$"--Mesh:Data={data}", $"--Mesh:Port={port}", "--Mesh:SelfPrompt:Interval=00:00:00"]);
+        using var router = new HttpClient { BaseAddress = new($"http://127.0.0.1:{port}") };
+        await UseAsync(data, router, run);
+    }
+
+    private static async Task UseAsync(string data, HttpClient router, Func<HttpClient, People, Task> run)
+    {
         var people = await new People(router, data).ReadyAsync(Limit);
         await Eventually.AnswersAsync(
             async () => (await router.ExpertsAsync()) is { Count: > 0 } experts && experts.All(e => e.State is not ("unknown" or "loading" or "unreachable")),
             "every expert has come up", Limit);
         await run(router, people);
-    });
+    }
 }

@@ -1,5 +1,3 @@
-using Aspire.Hosting.ApplicationModel;
-
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>What tests on a shared mesh do to it. A test that harms the mesh ends with <see cref="RecoveredAsync"/>, so the next one finds it whole.</summary>
@@ -21,9 +19,7 @@ public abstract class MeshTests<TFixture>(TFixture mesh) where TFixture : MeshFi
 
     protected HttpClient Router => Fixture.Router;
 
-    /// <summary>A process that is only just starting dies of a signal that it would otherwise obey.</summary>
-    protected Task UpAsync(string resource) =>
-        Fixture.App.ResourceNotifications.WaitForResourceHealthyAsync(resource, WaitBehavior.WaitOnResourceUnavailable).WaitAsync(Recovery);
+    protected Task UpAsync(string resource) => Fixture.UpAsync(resource, Recovery);
 
     protected Task KilledAsync(string resource) => Fixture.ReplaceAsync(resource, Recovery);
 

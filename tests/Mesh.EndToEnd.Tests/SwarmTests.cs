@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using System.Text.Json;
-using Aspire.Hosting.ApplicationModel;
 using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
@@ -53,7 +52,7 @@ public sealed class SwarmTests
             await Task.WhenAll(answers.Select(answer => RateAsync(router, answer.Id, answer.Vote)));
             await Task.WhenAll(victims.Select(victim => mesh.ReplaceAsync(victim, Limit)));
             foreach (var victim in victims)
-                await mesh.App.ResourceNotifications.WaitForResourceHealthyAsync(victim, WaitBehavior.WaitOnResourceUnavailable).WaitAsync(Limit);
+                await mesh.UpAsync(victim, Limit);
             await SettledAsync(router);
         }
 

@@ -9,7 +9,7 @@ using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests;
 
-/// <summary>One set of data, whichever sidecar: what was kept, decided and begun on one is there, and goes on, on the other.</summary>
+/// <summary>One set of data, whichever host and sidecar: what was kept, decided and begun on one is there, and goes on, on the other.</summary>
 [Trait("Tier", "Full")]
 public sealed class SwitchTests : IDisposable
 {
@@ -23,8 +23,16 @@ public sealed class SwitchTests : IDisposable
     public async Task A_mesh_goes_on_from_the_embedded_sidecar_to_daprd_and_back()
     {
         Skip.If(RealDapr.Missing is not null, RealDapr.Missing);
+        await ThereAndBackAsync(run => RunAsync("daprd", run));
+    }
+
+    [Fact]
+    public Task A_mesh_goes_on_from_AppHost_to_serve_and_after_a_kill_back() => ThereAndBackAsync(run => MeshRun.ServeAsync(_data, run));
+
+    private async Task ThereAndBackAsync(Func<Func<HttpClient, People, Task>, Task> runThere)
+    {
         await RunAsync("embedded", BeginAsync);
-        await RunAsync("daprd", async (router, people) =>
+        await runThere(async (router, people) =>
         {
             await IsThereAsync(router, people);
             await DecideAsync(people);

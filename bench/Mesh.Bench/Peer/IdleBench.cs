@@ -8,7 +8,7 @@ internal static class IdleBench
 {
     public const string Help = """
         Starts the mesh with this many experts on one bundled model, waits until a minute after all are ready, and adds up the CPU time of all processes. Linux only.
-        experts: 1 to 1000 each; default 1 and 280. Target: 3 % of a core, and nearly the same with many experts.
+        experts: 1 to 1000 each; default 1 and 280. Target: 0.3 % of a core, and nearly the same with many experts.
         """;
 
     /// <summary>The slowest periodic work, the export of metrics, comes once in this time.</summary>
@@ -19,7 +19,7 @@ internal static class IdleBench
     public static async Task<int> RunAsync(string[] arguments)
     {
         int[] counts = arguments.Length > 0 ? [.. arguments.Select((_, i) => arguments.Number(i, "experts", 1, 1000, 1))] : [1, 280];
-        await Server.BuildAsync("Release");
+        await Server.BuildAsync();
         // The agent works on every full hour. That is no idle load, and would fall into some windows.
         Environment.SetEnvironmentVariable("Mesh__SelfPrompt__Interval", "00:00:00");
         Console.WriteLine("| experts | idle, % of a core | private memory, MB |\n| --- | --- | --- |");

@@ -10,7 +10,7 @@ internal static class PeerBench
 
     public const string Help = """
         Each server runs alone with its defaults, except that llama-server's context window is limited to the mesh's 8,192 tokens. Tokens per second include the prompt.
-        It also starts the mesh with plain `dotnet run`, and llama-server with n-gram drafting. Figures are medians of the rounds, with the lowest and highest.
+        The mesh is `mesh serve`. It is also started with plain `dotnet run`, and llama-server with n-gram drafting. Figures are medians of the rounds, with the lowest and highest.
         It needs llama-server on the PATH, or the command that starts it in MESH_PEER.
         rounds: 1 to 50, default 3. model: GGUF files; default MESH_BENCH_MODEL.
         llama-1b, llama-8b, qwen-0.6b, qwen-4b, qwen35-2b (hybrid) and gemma3-1b (sliding window) name random weights of that shape.
@@ -27,7 +27,7 @@ internal static class PeerBench
     [
         new(UserRound.Known, "1.3 times", (ours, theirs) => ours <= 1.3 * theirs),
         new(UserRound.Warm, "0.9", (ours, theirs) => ours >= 0.9 * theirs),
-        new(UserRound.Cold, "0.6", (ours, theirs) => ours >= 0.6 * theirs),
+        new(UserRound.Cold, "0.9", (ours, theirs) => ours >= 0.9 * theirs),
         new(UserRound.Cold, Ours: PlainRun),
         new(UserRound.Tenth, "0.95", (ours, theirs) => ours >= 0.95 * theirs),
         new(UserRound.TenthRead, "no more", (ours, theirs) => ours <= theirs),
@@ -36,10 +36,10 @@ internal static class PeerBench
         new(UserRound.Rewrite, Theirs: Drafting),
         new(UserRound.Code, "1.3", (ours, theirs) => ours >= 1.3 * theirs),
         new(UserRound.Code, Theirs: Drafting),
-        new(UserRound.Start, "8 s more", (ours, theirs) => ours <= theirs + 8),
+        new(UserRound.Start, "1.5 s more", (ours, theirs) => ours <= theirs + 1.5),
         new(UserRound.Start, Ours: PlainRun),
-        new(UserRound.Memory, "1.1 times and 500 MB", (ours, theirs) => ours <= 1.1 * theirs + 500),
-        new(UserRound.Idle, "3", (ours, _) => ours <= 3),
+        new(UserRound.Memory, "150 MB more", (ours, theirs) => ours <= theirs + 150),
+        new(UserRound.Idle, "0.3", (ours, _) => ours <= 0.3),
     ];
 
     public static string Command => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } command ? command : "llama-server";
@@ -57,8 +57,8 @@ internal static class PeerBench
         await PeerServer.CheckAsync(Command);
         if (gpu)
             await PeerGpu.CheckAsync(Command);
-        await Server.BuildAsync("Release");
-        await Server.BuildAsync("Debug");
+        await Server.BuildAsync();
+        await Server.BuildAsync("AppHost", "Debug");
         foreach (var model in models)
             Print(model, rounds, await MeasureAsync(model, rounds, gpu));
         return 0;

@@ -12,11 +12,11 @@ namespace Mesh.Bench.Peer;
 /// <summary>An OpenAI-compatible server as a user starts it, with all the processes that it brings. It must be alone on the machine.</summary>
 internal sealed class Server : IAsyncDisposable
 {
-    /// <summary>After the first answer, until governance, the agent and the dashboard have started.</summary>
+    /// <summary>After the first answer, until governance and the agent have started.</summary>
     public static readonly TimeSpan Settling = TimeSpan.FromSeconds(25);
 
     private const string Mark = "MESH_BENCH_RUN";
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15), PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15), PollInterval = TimeSpan.FromMilliseconds(25);
 
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("mesh-bench-");
     private readonly Stopwatch _clock = Stopwatch.StartNew();
@@ -42,19 +42,19 @@ internal sealed class Server : IAsyncDisposable
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>The mesh as it was built by <see cref="BuildAsync"/> in Release.</summary>
-    public static string[] Mesh(int port) => ["dotnet", "run", "--project", "AppHost", "-c", "Release", "--no-build"];
+    /// <summary><c>mesh serve</c> as <see cref="BuildAsync"/> builds it by default.</summary>
+    public static string[] Mesh(int port) => [Path.Combine(Models.Root, "tools", "mesh", "bin", "Release", "net10.0", "mesh"), "serve"];
 
     /// <summary>Builds the mesh. The compiler's server would stay and take memory, so there is none.</summary>
     /// <exception cref="BenchException">It does not build.</exception>
-    public static async Task BuildAsync(string configuration)
+    public static async Task BuildAsync(string project = "tools/mesh", string configuration = "Release")
     {
-        Progress.Say($"building {configuration}");
-        using var build = Start(["dotnet", "build", "AppHost", "-c", configuration, "-v", "q", "--disable-build-servers"], []);
+        Progress.Say($"building {project}");
+        using var build = Start(["dotnet", "build", project, "-c", configuration, "-v", "q", "--disable-build-servers"], []);
         var output = await build.StandardOutput.ReadToEndAsync();
         await build.WaitForExitAsync();
         if (build.ExitCode != 0)
-            throw new BenchException($"AppHost does not build: {output}");
+            throw new BenchException($"{project} does not build: {output}");
     }
 
     /// <summary>How many of the mesh's experts are ready.</summary>
@@ -139,7 +139,7 @@ internal sealed class Server : IAsyncDisposable
         _process.Kill(entireProcessTree: true);
         await _process.WaitForExitAsync();
         _process.Dispose();
-        // What AppHost started ends a moment after it.
+        // What a host started ends a moment after it.
         for (var clock = Stopwatch.StartNew(); Processes().Any() && clock.Elapsed < TimeSpan.FromMinutes(1);)
             await Task.Delay(PollInterval);
         _data.Delete(recursive: true);

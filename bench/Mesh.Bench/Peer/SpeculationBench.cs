@@ -19,7 +19,7 @@ internal static class SpeculationBench
     {
         var rounds = arguments.Number(0, "rounds", 1, 100, 9);
         string[] catalogues = arguments.Length > 1 ? [.. arguments[1..].Select(Arguments.File)] : [Models.Larger, Models.Bundled];
-        await Server.BuildAsync("Release");
+        await Server.BuildAsync();
         Console.WriteLine("| models | task | with, t/s | without, t/s | ratio (quartiles) |\n| --- | --- | --- | --- | --- |");
         foreach (var models in catalogues)
         {

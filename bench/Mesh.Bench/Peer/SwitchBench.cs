@@ -22,7 +22,7 @@ internal static class SwitchBench
         var rounds = arguments.Number(0, "rounds", 1, 50, 5);
         string[] models = [await PeerBench.ModelAsync(arguments.ElementAtOrDefault(1) ?? "llama-1b"), await PeerBench.ModelAsync(arguments.ElementAtOrDefault(2) ?? "qwen-4b")];
         await PeerServer.CheckAsync(PeerBench.Command);
-        await Server.BuildAsync("Release");
+        await Server.BuildAsync();
         var catalogue = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():N}.json");
         await File.WriteAllTextAsync(catalogue, JsonSerializer.Serialize(new { experts = Names.Zip(models, (name, path) => new { name, path }) }));
         try
@@ -64,7 +64,7 @@ internal static class SwitchBench
     /// <returns>Seconds, for each model.</returns>
     private static async Task<List<double>[]> SwitchAsync(string catalogue, int rounds, long budget)
     {
-        await using var mesh = await StartAsync(port => [.. Server.Mesh(port), "--", $"--Mesh:Worker:MemoryBudget={budget}"], catalogue);
+        await using var mesh = await StartAsync(port => [.. Server.Mesh(port), $"--Mesh:Worker:MemoryBudget={budget}"], catalogue);
         List<double>[] seconds = [[], []];
         for (var turn = 1; turn <= 2 * rounds; turn++)
         {

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
-using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Operations;
@@ -206,7 +205,7 @@ public abstract class HaltFaults<TMesh>(TMesh mesh, ITestOutputHelper output) : 
         Skip.If(mesh.Missing is not null, mesh.Missing);
         Skip.IfNot(OperatingSystem.IsLinux(), "Processes are stopped by signals.");
         foreach (var resource in FaultyMesh.Nodes.Concat(mesh.Sidecars))
-            await mesh.App.ResourceNotifications.WaitForResourceHealthyAsync(resource, WaitBehavior.WaitOnResourceUnavailable).WaitAsync(Limit);
+            await mesh.UpAsync(resource, Limit);
         await People.ReadyAsync(Limit);
         await People.ResumeAllAsync(Limit);
         await Eventually.AnswersAsync(async () => await LeaseAsync() == "held" && (await mesh.Router.ExpertsAsync()).Count(e => e.State == "ready") == 6,

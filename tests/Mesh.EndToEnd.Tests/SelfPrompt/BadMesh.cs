@@ -25,3 +25,10 @@ public sealed class BadDaprdMesh() : BadMesh("daprd")
 
     public override string AgentsSidecar => "selfprompt-dapr-cli";
 }
+
+public sealed class BadServedMesh() : BadMesh("embedded")
+{
+    public override string AgentsSidecar => "dapr";
+
+    protected override bool IsServed => true;
+}

@@ -99,3 +99,6 @@ public sealed class SelfPromptOnTheEmbeddedSidecar(BadEmbeddedMesh mesh, ITestOu
 
 [Trait("Tier", "Full")]
 public sealed class SelfPromptOnRealDapr(BadDaprdMesh mesh, ITestOutputHelper output) : SelfPromptContract<BadDaprdMesh>(mesh, output);
+
+[Trait("Tier", "Full")]
+public sealed class SelfPromptInServe(BadServedMesh mesh, ITestOutputHelper output) : SelfPromptContract<BadServedMesh>(mesh, output);

@@ -103,7 +103,7 @@ public abstract partial class SelfPromptContract<TMesh>
 
     private async Task<SubmitSelfTaskResponse> SubmitAsync()
     {
-        using var channel = GrpcChannel.ForAddress(Mesh.App.GetEndpoint("router", "grpc"));
+        using var channel = GrpcChannel.ForAddress(Mesh.Serve?.Grpc ?? Mesh.App.GetEndpoint("router", "grpc"));
         return await new MeshLlmService.MeshLlmServiceClient(channel).SubmitSelfTaskAsync(new() { TaskType = "security_log_analysis" }, deadline: DateTime.UtcNow + Limit);
     }
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Aspire.Hosting.ApplicationModel;
 using Mesh.Ensemble;
 using Mesh.Governance.Operations;
 using Mesh.Testing;
@@ -75,7 +74,7 @@ public abstract class SelfPromptTests<TMesh>(TMesh mesh, ITestOutputHelper outpu
     {
         Skip.If(mesh.Missing is not null, mesh.Missing);
         foreach (var resource in (string[])["router", "governance", "selfprompt", mesh.AgentsSidecar])
-            await mesh.App.ResourceNotifications.WaitForResourceHealthyAsync(resource, WaitBehavior.WaitOnResourceUnavailable).WaitAsync(Limit);
+            await mesh.UpAsync(resource, Limit);
         await People.ReadyAsync(Limit);
         await People.ResumeAllAsync(Limit);
         await Eventually.AnswersAsync(async () => (await mesh.Router.ExpertsAsync()).Count(e => e.State == "ready") >= 6, "six experts are ready", Limit);

@@ -30,6 +30,14 @@ public sealed class InstallVerbTests : IDisposable
         Assert.Contains(" up --Mesh:Port=9000 --verbose\n", ran.Output);
     }
 
+    [Fact]
+    public async Task It_runs_mesh_serve_with_the_models_and_settings()
+    {
+        var ran = await _mesh.RunAsync("service", "install", "serve", "hf:ada/sums", "--Mesh:Port", "9000", "--print", "--format", "systemd");
+        Assert.True(ran.Code == ExitCode.Ok, ran.Error);
+        Assert.Contains(" serve --Mesh:Port=9000 --Mesh:Models=hf:ada/sums\n", ran.Output);
+    }
+
     [Theory, MemberData(nameof(Formats))]
     public async Task It_takes_over_the_variables_of_the_mesh_and_prints_no_secret(string format)
     {

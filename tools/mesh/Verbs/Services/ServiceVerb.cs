@@ -3,10 +3,10 @@ using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Verbs.Services;
 
-/// <summary><c>mesh service</c>: the operating system keeps <c>mesh up</c> or <c>mesh join</c> running.</summary>
+/// <summary><c>mesh service</c>: the operating system keeps <c>mesh serve</c>, <c>mesh up</c> or <c>mesh join</c> running.</summary>
 internal static class ServiceVerb
 {
-    public static Command Create(Terminal terminal) => new("service", "Keep `mesh up` or `mesh join` running across restarts.")
+    public static Command Create(Terminal terminal) => new("service", "Keep `mesh serve`, `up` or `join` running across restarts.")
     {
         new InstallVerb(terminal).Create(),
         OnInstalled(terminal, "status", "Show whether the service is running. Exit code 3: it is not.", (service, cancellationToken) => service.ReportAsync(cancellationToken)),

@@ -5,7 +5,7 @@ using Mesh.Tool.Services;
 
 namespace Mesh.Tool.Verbs.Services;
 
-/// <summary>The arguments of <c>mesh up</c>, each in the form <c>--Name=value</c>.</summary>
+/// <summary>The arguments of <c>mesh up</c> and <c>mesh serve</c>, each in the form <c>--Name=value</c>.</summary>
 /// <param name="Hidden">Those that hold a secret, as variables.</param>
 internal sealed record UpSettings(List<string> Arguments, List<(string Name, string Value)> Hidden)
 {
