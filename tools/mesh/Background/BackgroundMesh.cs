@@ -18,9 +18,10 @@ internal sealed class BackgroundMesh(string data, Terminal terminal)
 
     private const string ModelsVariable = "Mesh__Models";
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20), StartTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20), StartTimeout = TimeSpan.FromMinutes(2), EndTimeout = TimeSpan.FromMinutes(1);
 
     private readonly long _began = terminal.Clock.GetTimestamp();
+    private Task<ToolException>? _end;
 
     /// <summary>Returns when a router listens for the folder: that of a new mesh, or of one that runs or that somebody else is starting.</summary>
     /// <param name="firstModel">Gives the entry of <c>Mesh__Models</c> that a new mesh begins with, in place of the bundled models; null: none.</param>
@@ -41,9 +42,23 @@ internal sealed class BackgroundMesh(string data, Terminal terminal)
             // A mesh that was killed has left its address, where another program may listen by now.
             RouterAddress.Forget(data);
             terminal.Say($"Starting the mesh in the background. `mesh down` stops it.");
-            await WatchAsync(Start(firstModel()), cancellationToken);
+            _end = WatchAsync(Start(firstModel()));
+            // No look at the folder's lock here: that takes the lock for a moment, and the child would think that another mesh has it.
+            for (; !await ListensAsync(cancellationToken); await PauseAsync(cancellationToken))
+                if (_end.IsCompleted)
+                    throw await _end;
             return true;
         }
+    }
+
+    /// <summary>For a command that has lost the mesh which it started. A worker may find a wrong setting after the router has begun to listen.</summary>
+    /// <returns>Null: it has not ended.</returns>
+    public async Task<ToolException?> WhyEndedAsync(CancellationToken cancellationToken)
+    {
+        if (_end is null || await ListensAsync(cancellationToken))
+            return null;
+        await Task.WhenAny(_end, Task.Delay(EndTimeout, terminal.Clock, cancellationToken));
+        return _end.IsCompleted ? await _end : null;
     }
 
     private Process Start(string? firstModel)
@@ -72,20 +87,17 @@ internal sealed class BackgroundMesh(string data, Terminal terminal)
         }
     }
 
-    /// <summary>It does not look at the folder's lock: that takes the lock for a moment, and the child would think that another mesh has it.</summary>
-    private async Task WatchAsync(Process child, CancellationToken cancellationToken)
+    /// <returns>Why it ended.</returns>
+    private async Task<ToolException> WatchAsync(Process child)
     {
         using (child)
         {
             var error = new char[ChildRun.MaxCharacters];
-            var reading = Task.Factory.StartNew(() => child.StandardError.ReadBlock(error), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-            for (; !await ListensAsync(cancellationToken); await PauseAsync(cancellationToken))
-                if (child.HasExited)
-                {
-                    var said = new string(error, 0, await reading.WaitAsync(cancellationToken)).Trim().Replace("error: ", "").ReplaceLineEndings(" ");
-                    throw new ToolException(ExitCode.Refused,
-                        $"The mesh did not start. {(said.Length > 0 ? said : $"It ended with exit code {child.ExitCode}.")} Its log is {ServiceLog.FileIn(data)}.");
-                }
+            // On a thread of its own: Windows reads this pipe only by blocking.
+            var length = await Task.Factory.StartNew(() => child.StandardError.ReadBlock(error), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            await child.WaitForExitAsync();
+            var said = new string(error, 0, length).Trim().Replace("error: ", "").ReplaceLineEndings(" ");
+            return new(ExitCode.Refused, $"The mesh has ended{(said.Length > 0 ? $": {said}" : $" with exit code {child.ExitCode}.")} Its log is {ServiceLog.FileIn(data)}.");
         }
     }
 

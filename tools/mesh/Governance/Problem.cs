@@ -27,8 +27,8 @@ internal static class Problem
         ["ledger_unavailable"] = "It is safe to retry.",
     };
 
-    public static string HowToStart =>
-        $"Start one with `mesh run MODEL` or `mesh serve`{(Installation.Folder is null ? ", or with `dotnet run --project AppHost`" : "")}. For another mesh, set --url or MESH_URL.";
+    public static string HowToStart => "Start one with `mesh run MODEL` or `mesh serve`"
+        + $"{(Installation.Folder is null ? ", or with `dotnet run --project AppHost`" : "")}. For another mesh, set --url or MESH_URL.";
 
     /// <summary>Whether a refusal passes by itself. The same request may be sent again: an act is known by its hash.</summary>
     public static bool IsPassing(string? code) => code is "quorum_unavailable" or "no_lease" or "ledger_unavailable";

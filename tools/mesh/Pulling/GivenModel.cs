@@ -7,7 +7,7 @@ using Mesh.Pools.Experts;
 
 namespace Mesh.Tool.Pulling;
 
-/// <summary>The word that names a model to <c>run</c>, <c>pull</c>, <c>stop</c> or <c>rm</c>. With neither a hub's name nor files, it can only be a name that the mesh knows.</summary>
+/// <summary>The word that names a model to <c>run</c>, <c>pull</c>, <c>stop</c> or <c>rm</c>. Without a hub's name or files, only the mesh can know it.</summary>
 /// <param name="Hub">What to download.</param>
 /// <param name="Files">A GGUF file, or a model of Ollama or LM Studio, as a catalogue would list it.</param>
 internal sealed record GivenModel(string Word, HubName? Hub = null, ExpertSpec? Files = null)

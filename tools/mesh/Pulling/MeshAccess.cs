@@ -12,6 +12,8 @@ namespace Mesh.Tool.Pulling;
 /// <summary>The mesh that an everyday command means: the one whose address is given, or else the data folder's. Only that one is ever started.</summary>
 internal sealed class MeshAccess(MeshOptions options, ParseResult arguments, Terminal terminal)
 {
+    private BackgroundMesh? _background;
+
     /// <summary>Whether <see cref="OpenOrStartAsync"/> has started it.</summary>
     public bool HasStarted { get; private set; }
 
@@ -57,8 +59,22 @@ internal sealed class MeshAccess(MeshOptions options, ParseResult arguments, Ter
             await fetch.GetAsync(name.ToString(), cancellationToken);
         }
         found?.Dispose();
-        HasStarted = await new BackgroundMesh(data, terminal).StartAsync(() => EntryOf(model, data), cancellationToken);
+        _background = new(data, terminal);
+        HasStarted = await _background.StartAsync(() => EntryOf(model, data), cancellationToken);
         return Open(RouterAddress.Read(data), data);
+    }
+
+    /// <summary>Does work with the mesh. If that was just started and has ended meanwhile, its own error takes the place of the lost connection.</summary>
+    public async Task<T> ExplainAsync<T>(Func<Task<T>> work, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await work();
+        }
+        catch (ToolException lost) when (lost.Code == ExitCode.Unreachable && _background is not null)
+        {
+            throw await _background.WhyEndedAsync(cancellationToken) ?? lost;
+        }
     }
 
     /// <summary>A model of the hub gets the id that a pull gives it, or the mesh would have it twice. Only a catalogue can say an id, or a path with ';'.</summary>

@@ -20,6 +20,7 @@ public sealed class ProgramTests : IAsyncLifetime, IDisposable
 
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = Ports.Free(1)[0];
+    private readonly List<(string Name, string Value)> _settings = [("Mesh__Data", "data"), ("HF_HOME", "hub")];
     private StandInHub _hub = null!;
 
     private string Data => Path.Combine(_folder.Path, "data");
@@ -78,8 +79,15 @@ public sealed class ProgramTests : IAsyncLifetime, IDisposable
     {
         using var other = new TcpListener(IPAddress.Loopback, _port);
         other.Start();
-        Assert.Contains($"The mesh did not start. Port {_port}", (await RunAsync(ExitCode.Refused, "run", "sums.gguf", Sum)).Error);
+        Assert.Contains($"The mesh has ended: Port {_port}", (await RunAsync(ExitCode.Refused, "run", "sums.gguf", Sum)).Error);
         Assert.False(DataLock.IsHeld(Data));
+    }
+
+    [Fact]
+    public async Task A_setting_that_only_the_worker_refuses_is_named_too()
+    {
+        _settings.Add(("Mesh__Worker__MemoryBudget", "much"));
+        Assert.Contains("Mesh__Worker__MemoryBudget", (await RunAsync(ExitCode.Refused, "run", "sums.gguf", Sum)).Error);
     }
 
     private Task<Ran> AskAsync() => RunAsync(ExitCode.Ok, "run", "sums.gguf", Sum, "--temperature", "0");
@@ -91,7 +99,7 @@ public sealed class ProgramTests : IAsyncLifetime, IDisposable
     {
         var start = ChildRun.Own("mesh", arguments);
         (start.WorkingDirectory, start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (_folder.Path, true, true, true);
-        foreach (var (name, value) in new[] { ("Mesh__Data", "data"), ("Mesh__Port", $"{_port}"), ("HF_HOME", "hub"), ("HF_ENDPOINT", _hub.Url) })
+        foreach (var (name, value) in _settings.Append(("Mesh__Port", $"{_port}")).Append(("HF_ENDPOINT", _hub.Url)))
             start.Environment[name] = value;
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(4));
         using var process = Process.Start(start)!;

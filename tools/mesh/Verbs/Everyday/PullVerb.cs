@@ -17,9 +17,10 @@ internal static class PullVerb
         verb.Does(terminal, (arguments, cancellationToken) => HubErrors.ReportAsync(async () =>
         {
             var model = GivenModel.Read(arguments.GetValue(name)!, terminal.Variable);
-            using var models = await new MeshAccess(mesh, arguments, terminal).OpenOrStartAsync(model, cancellationToken);
+            var access = new MeshAccess(mesh, arguments, terminal);
+            using var models = await access.OpenOrStartAsync(model, cancellationToken);
             var pull = new ModelPull(models, terminal);
-            var expert = await pull.EnsureAsync(model, cancellationToken) ?? throw model.Unknown();
+            var expert = await access.ExplainAsync(() => pull.EnsureAsync(model, cancellationToken), cancellationToken) ?? throw model.Unknown();
             if (model.Files is not null || expert.IsDownload)
                 await pull.KeepAsync(expert, model, cancellationToken);
             terminal.Print(Plain.Of($"The mesh has {expert.Called}."));

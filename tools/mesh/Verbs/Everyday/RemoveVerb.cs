@@ -42,7 +42,8 @@ internal static class RemoveVerb
         var later = $"`mesh models remove {expert.Source}`";
         if (models.Cache is not { } cache)
             return $"To delete its download, run {later} on the mesh's machine.";
-        if (models.FileOf(expert) is not { } file)
+        // A repository whose download has not ended must not cost another quantization that is here.
+        if (models.FileOf(expert) is not { } file || (expert.Model is null && cache.Find(HubName.Parse(expert.Source!)) is null))
             return "";
         if (rest.FirstOrDefault(other => models.FileOf(other) == file) is { } user)
             return $"Its download stays, because {user.Called} uses it.";

@@ -28,13 +28,13 @@ internal static class RunVerb
             var model = GivenModel.Read(word, terminal.Variable);
             using var models = await access.OpenOrStartAsync(model, stop.Token);
             var pull = new ModelPull(models, terminal);
-            var expert = await pull.EnsureAsync(model, stop.Token);
+            var expert = await access.ExplainAsync(() => pull.EnsureAsync(model, stop.Token), stop.Token);
             if (expert is null && !await models.HasEnsembleAsync(word, stop.Token))
                 throw model.Unknown();
             interrupt.Dispose();
             // Beside the conversation, because it waits for governance.
             var keeping = access.HasStarted && expert is not null && model.Hub is not null ? pull.KeepAsync(expert, model, cancellationToken) : Task.CompletedTask;
-            var code = await chat.TalkAsync(arguments, models.Router, settings with { Model = NameOf(expert, model) }, cancellationToken);
+            var code = await access.ExplainAsync(() => chat.TalkAsync(arguments, models.Router, settings with { Model = NameOf(expert, model) }, cancellationToken), stop.Token);
             await ReportAsync(keeping, terminal, cancellationToken);
             return code;
         }));
