@@ -46,10 +46,10 @@ internal static class SettingsPage
     public static string Write() => $"""
         # Settings
 
-        Set an environment variable (`Mesh__Port=9000`) or pass an argument (`--Mesh:Port=9000`) to AppHost or `mesh up`, which passes it to every service.
+        Set an environment variable (`Mesh__Port=9000`) or pass an argument (`--Mesh:Port=9000`) to AppHost, `mesh serve` or `mesh up`. They pass it to every service.
         `mesh join` reads the variables. Times are written `[days.]hh:mm:ss`. Paths are relative to the current folder.
 
-        A default marked † comes from AppHost. In a service that you start yourself, it is `false`, 0 or empty.
+        A default marked † comes from these three. In a service that you start yourself, it is `false`, 0 or empty.
 
         ## Common settings
 

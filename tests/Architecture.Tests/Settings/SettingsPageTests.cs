@@ -38,7 +38,7 @@ public sealed class SettingsPageTests
     [Fact]
     public void The_defaults_that_AppHost_adds_are_listed()
     {
-        var added = Regex.Matches(File.ReadAllText(Path.Combine(Repository.Root, "AppHost", "Starting", "MeshSettings.cs")), @"TryAdd\(""(\w+)"", (?:""(\w+)"")?");
+        var added = Regex.Matches(File.ReadAllText(Path.Combine(Repository.Root, "libs", "Mesh.Hosting", "Starting", "MeshSettings.cs")), @"TryAdd\(""(\w+)"", (?:""(\w+)"")?");
         Assert.Equal(added.Select(match => match.Groups[1].Value).Append("Mesh__Models").Order(), NamedSettings.UnderAppHost.Keys.Order());
         Assert.All(added.Where(match => match.Groups[2].Success), match => Assert.Equal($"`{match.Groups[2]}`", NamedSettings.UnderAppHost[match.Groups[1].Value]));
     }

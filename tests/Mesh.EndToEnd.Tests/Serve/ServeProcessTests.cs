@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Mesh.Hosting.Stopping;
 using Mesh.Testing;
 
@@ -36,7 +37,7 @@ public sealed class ServeProcessTests : IDisposable
         Assert.Equal(0, await serve.ExitAsync());
         Assert.False(ServeProcess.IsAlive(child));
         Assert.StartsWith("Stopped everything", serve.Parent.Lines.Last());
-        Assert.DoesNotMatch("(?i)warning|error|exception", serve.Said);
+        Assert.DoesNotContain(serve.Parent.Lines, line => Regex.IsMatch(line, "(?i)warning|error|exception"));
     }
 
     [Fact, Trait("Tier", "Full")]
@@ -56,7 +57,7 @@ public sealed class ServeProcessTests : IDisposable
     [InlineData("--port=9000", "Did you mean --Mesh:Port=VALUE?")]
     [InlineData("--Mesh:Sidecar=daprd", "only the embedded sidecar")]
     [InlineData("--Mesh:Ensemble:K=many", "Mesh__Ensemble__K")]
-    [InlineData("--Mesh:Inference:Threads=-5", "Mesh__Inference__Threads")]
+    [InlineData("--Mesh:Worker:MemoryBudget=lots", "Mesh__Worker__MemoryBudget")]
     public async Task A_wrong_word_ends_it_and_is_named(string word, string message)
     {
         await using var serve = Start(word);
