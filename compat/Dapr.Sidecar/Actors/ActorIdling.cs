@@ -1,19 +1,34 @@
 using Dapr.Sidecar.Actors.Timers;
+using Dapr.Sidecar.Hosting;
 
 namespace Dapr.Sidecar.Actors;
 
 /// <summary>Deactivates actors that nobody called for their idle time, and all of them when the sidecar stops.</summary>
-internal sealed partial class ActorIdling(ActorTable table, ActorTimers timers, TimeProvider time, ILogger<ActorIdling> logger) : BackgroundService
+internal sealed partial class ActorIdling(ActorTable table, ActorTimers timers, AppRegistry apps, AppMonitor monitor, TimeProvider time, ILogger<ActorIdling> logger)
+    : BackgroundService
 {
-    private static readonly TimeSpan Scan = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinScan = TimeSpan.FromSeconds(1), MaxScan = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(2);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(Scan, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        var changed = new TaskCompletionSource();
+        monitor.Changed += _ => Volatile.Read(ref changed).TrySetResult();
+        while (true)
+        {
+            Interlocked.Exchange(ref changed, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            await changed.Task.WaitAsync(ScanInterval(), time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stoppingToken.ThrowIfCancellationRequested();
             await Task.WhenAll(table.Active.Where(a => IsIdle(a.Key, a.Value)).Select(a => DeactivateAsync(a.Key, a.Value, Limit, moves: false)));
+        }
+    }
+
+    /// <summary>A tenth of the shortest idle time, and at most daprd's 30 s.</summary>
+    private TimeSpan ScanInterval()
+    {
+        var interval = apps.All.Select(app => app.Actors).SelectMany(actors => actors.Types.Select(type => actors.Of(type).IdleTimeout / 10)).Append(MaxScan).Min();
+        return interval > MinScan ? interval : MinScan;
     }
 
     public override async Task StopAsync(CancellationToken cancellationToken)

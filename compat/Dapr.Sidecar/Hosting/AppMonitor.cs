@@ -13,8 +13,10 @@ namespace Dapr.Sidecar.Hosting;
 internal sealed partial class AppMonitor(AppRegistry apps, TimeProvider time, ILogger<AppMonitor> logger) : BackgroundService
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
+
+    /// <summary>Kestrel closes a connection after 130 s without a request.</summary>
+    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(120);
 
     /// <summary>Raised after an app came up or went down.</summary>
     public event Action<AppInstance>? Changed;
@@ -109,6 +111,7 @@ internal sealed partial class AppMonitor(AppRegistry apps, TimeProvider time, IL
         {
             var handler = AppInstance.Handler();
             handler.MaxConnectionsPerServer = 1;
+            handler.PooledConnectionIdleTimeout = KeepAlive * 10;
             handler.ConnectCallback = async (context, token) =>
             {
                 var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
