@@ -9,6 +9,9 @@ internal sealed partial class RunScheduler(Runs runs, AgentKeys keys, IOptions<S
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
+    /// <summary>The wall clock may jump, as after a suspend.</summary>
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
+
     /// <summary>A mesh that starts or stops is away for a moment: only a fault that lasts is logged, once.</summary>
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(45);
     private long? _slot, _failingSince;
@@ -18,8 +21,7 @@ internal sealed partial class RunScheduler(Runs runs, AgentKeys keys, IOptions<S
     {
         if (!options.Value.Enabled || options.Value.Interval <= TimeSpan.Zero)
             return;
-        using var timer = new PeriodicTimer(Period, time);
-        do
+        while (true)
         {
             try
             {
@@ -35,8 +37,9 @@ internal sealed partial class RunScheduler(Runs runs, AgentKeys keys, IOptions<S
                     LogFailing(fault.Message);
                 }
             }
+            var untilDue = _slot is { } slot ? (slot + 1) * options.Value.Interval.Ticks - time.GetUtcNow().Ticks : 0;
+            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(untilDue, Period.Ticks, MaxPause.Ticks)), time, stoppingToken);
         }
-        while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
     /// <summary>One run in each interval; its id follows from the interval, so that a process that starts again begins no second one.</summary>

@@ -35,6 +35,10 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
     public const string First = "begin";
     public const int MostOpen = 8;
     private readonly SemaphoreSlim _turn = new(1, 1);
+    private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when this process has next tried to begin a run.</summary>
+    public Task NextBegin => Volatile.Read(ref _next).Task;
 
     public static string NewId() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
@@ -73,6 +77,7 @@ internal sealed class Runs(RunLog log, MeshClient mesh, MeshStanding standing, D
         }
         finally
         {
+            Interlocked.Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
             _turn.Release();
         }
     }

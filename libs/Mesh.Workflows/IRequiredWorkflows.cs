@@ -9,6 +9,9 @@ public interface IRequiredWorkflows
     /// <summary>Asked at every look.</summary>
     Task<IReadOnlyList<RequiredWorkflow>> ListAsync(CancellationToken cancellationToken);
 
+    /// <summary>After an empty list, the watchdog rests until this completes: when the list may have changed.</summary>
+    Task WaitForWorkAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <summary>It could go on and did not; it is woken or begun again now.</summary>
     void OnStuck(RequiredWorkflow workflow)
     {

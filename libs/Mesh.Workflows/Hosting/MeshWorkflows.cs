@@ -65,7 +65,8 @@ public static class MeshWorkflows
     }
 
     /// <summary>
-    /// A stalled wire is given up after 18 s, not 90. daprd hangs up at a third ping without traffic between; the worker's Hello comes every 30 s.
+    /// A stalled wire is given up after 24 s, not 90. daprd hangs up at a third ping without traffic between; the worker's Hello comes every 30 s.
+    /// The handler wakes four times in the shorter of the two spans.
     /// </summary>
     private static SocketsHttpHandler Handler() => new()
     {
@@ -73,7 +74,7 @@ public static class MeshWorkflows
         ConnectTimeout = TimeSpan.FromSeconds(5),
         PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
         KeepAlivePingDelay = TimeSpan.FromSeconds(12),
-        KeepAlivePingTimeout = TimeSpan.FromSeconds(6),
+        KeepAlivePingTimeout = TimeSpan.FromSeconds(12),
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
     };
 

@@ -32,11 +32,13 @@ internal sealed partial class Watchdog(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var restarting = restarts.RunAsync(stoppingToken);
-        using var timer = new PeriodicTimer(options.WatchPeriod, time);
         try
         {
-            while (await timer.WaitForNextTickAsync(stoppingToken))
+            while (true)
             {
+                if (_unhosted == 0 && !watched.Live.Any())
+                    await restarts.RestAsync(stoppingToken);
+                await Task.Delay(options.WatchPeriod, time, stoppingToken);
                 // Without a stream, or just after it opened, everything stands still and nothing is wrong with it.
                 if (streams.Open is not { } open || open < options.WatchPatience / 2)
                     continue;

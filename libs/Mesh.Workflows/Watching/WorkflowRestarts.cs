@@ -20,21 +20,24 @@ internal sealed partial class WorkflowRestarts(
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(45);
     private readonly Dictionary<string, Standing> _standings = [];
     private readonly Dictionary<string, (long Since, bool IsLogged)> _failing = [];
+    private volatile bool _isIdle;
 
     /// <summary>Looks until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         if (required is null)
             return;
-        using var timer = new PeriodicTimer(options.RestartPeriod, time);
-        do
+        while (true)
         {
             await LookAsync(required, cancellationToken);
-            if (options.RestartPeriod * (_standings.Count + _failing.Count == 0 ? IdlePeriods : 1) is var period && period != timer.Period)
-                timer.Period = period;
+            _isIdle = _standings.Count + _failing.Count == 0;
+            await RestAsync(cancellationToken);
+            await Task.Delay(options.RestartPeriod * (_isIdle ? IdlePeriods : 1), time, cancellationToken);
         }
-        while (await timer.WaitForNextTickAsync(cancellationToken));
     }
+
+    /// <summary>Waits while the service requires nothing.</summary>
+    public Task RestAsync(CancellationToken cancellationToken) => _isIdle ? required!.WaitForWorkAsync(cancellationToken) : Task.CompletedTask;
 
     internal async Task LookAsync(IRequiredWorkflows service, CancellationToken cancellationToken)
     {

@@ -1,4 +1,5 @@
 using Dapr.Workflow.Wire;
+using Mesh.Testing;
 using Mesh.Workflows.Watching;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -100,6 +101,24 @@ public sealed class WorkflowRestartsTests : IAsyncLifetime
         Assert.Equal(["w"], _records.Done);
     }
 
+    [Fact]
+    public async Task While_nothing_is_required_it_does_not_ask_until_there_may_be_work()
+    {
+        using var stop = new CancellationTokenSource();
+        _records.IsDone = true;
+        var running = new WorkflowRestarts(_sidecar.Client, new(), _time, NullLogger<WorkflowRestarts>.Instance, _records).RunAsync(stop.Token);
+        _time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal(1, _records.Lists);
+        _records.Work.SetResult();
+        await Eventually.HoldsAsync(() =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(10));
+            return _records.Lists > 1;
+        });
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
     /// <returns>What the sidecar was told to do.</returns>
     private async Task<string[]> LookAsync(TimeSpan later = default)
     {
@@ -116,8 +135,16 @@ public sealed class WorkflowRestartsTests : IAsyncLifetime
         public int Stuck { get; private set; }
         public List<string> GivenUp { get; } = [];
         public List<string> Done { get; } = [];
+        public int Lists { get; private set; }
+        public TaskCompletionSource Work { get; } = new();
 
-        public Task<IReadOnlyList<RequiredWorkflow>> ListAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<RequiredWorkflow>>(IsDone ? [] : [Required]);
+        public Task<IReadOnlyList<RequiredWorkflow>> ListAsync(CancellationToken cancellationToken)
+        {
+            Lists++;
+            return Task.FromResult<IReadOnlyList<RequiredWorkflow>>(IsDone ? [] : [Required]);
+        }
+
+        public Task WaitForWorkAsync(CancellationToken cancellationToken) => Work.Task.WaitAsync(cancellationToken);
 
         public void OnStuck(RequiredWorkflow workflow) => Stuck++;
 
