@@ -76,6 +76,7 @@ public static class RouterApi
         _ = (app.Services.GetRequiredService<RouterClock>(), app.Services.GetRequiredService<RouterMeter>(), app.Services.GetRequiredService<AnswerBuffers>());
         app.UseMiddleware<ReverseProxy>();
         app.UseRequestIds();
+        app.UseWaking();
         app.UseLeaseHeader();
         app.UseMiddleware<RequestWatch>();
         app.UseMiddleware<ErrorHandling>();

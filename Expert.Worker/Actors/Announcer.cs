@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Expert.Worker.Experts;
 using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
 using Microsoft.Extensions.Options;
 using ServiceDefaults;
 
@@ -8,8 +9,8 @@ namespace Expert.Worker.Actors;
 
 /// <summary>Keeps this worker in the list of workers: often at first, when the list moves with every worker that comes up, and whenever its experts change.</summary>
 internal sealed partial class Announcer(
-    OwnProfile profile, ExpertHost experts, SidecarHttp sidecar, IConfiguration configuration, IOptions<WorkerOptions> options, TimeProvider time, ILogger<Announcer> log)
-    : BackgroundService
+    OwnProfile profile, ExpertHost experts, SidecarHttp sidecar, IConfiguration configuration, IOptions<WorkerOptions> options, NodeSleep sleep, TimeProvider time,
+    ILogger<Announcer> log) : BackgroundService
 {
     private const string Path = $"actors/{WorkerActorContract.ActorType}/{WorkerActorContract.Id}/method/{WorkerActorContract.Announce}";
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(250), MaxRetryPause = TimeSpan.FromSeconds(2), CallTimeout = TimeSpan.FromSeconds(3);
@@ -28,8 +29,13 @@ internal sealed partial class Announcer(
             var isHeard = await TryAsync(stoppingToken);
             var most = isHeard ? WorkerActorContract.AnnounceInterval : MaxRetryPause;
             (pause, wasHeard) = (isHeard != wasHeard ? MinPause : pause * 2 < most ? pause * 2 : most, isHeard);
+            if (isHeard)
+                await Task.WhenAny(changed, sleep.Awake).WaitAsync(stoppingToken);
             await Task.Delay(MinPause, time, stoppingToken);
             await changed.WaitAsync(pause - MinPause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The router reads the list only while the mesh is awake.
+            if (changed.IsCompleted)
+                sleep.Wake();
         }
     }
 

@@ -2,6 +2,7 @@ using Dapr.Actors;
 using Dapr.Actors.Runtime;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
 
 namespace Expert.Worker.Actors;
 
@@ -19,15 +20,15 @@ public interface IGatewayActor : IActor
 }
 
 [Actor(TypeName = GatewayActorContract.ActorType)]
-internal sealed class GatewayActor(ActorHost host, MachineTunnels tunnels, TimeProvider time) : Actor(host), IGatewayActor
+internal sealed class GatewayActor(ActorHost host, MachineTunnels tunnels, NodeSleep sleep, TimeProvider time) : Actor(host), IGatewayActor
 {
-    private readonly Dictionary<string, long> _heard = [];
+    private readonly Dictionary<string, TimeSpan> _heard = [];
 
     public Task AnnounceAsync(string gateway)
     {
         Expire();
         if (_heard.Count < WorkerActorContract.MaxWorkers || _heard.ContainsKey(gateway))
-            _heard[gateway] = time.GetTimestamp();
+            _heard[gateway] = sleep.AwakeTime;
         return Task.CompletedTask;
     }
 
@@ -50,7 +51,7 @@ internal sealed class GatewayActor(ActorHost host, MachineTunnels tunnels, TimeP
     private void Expire()
     {
         foreach (var (gateway, heard) in _heard)
-            if (time.GetElapsedTime(heard) > GatewayActorContract.AnnounceInterval * 3)
+            if (sleep.AwakeTime - heard > GatewayActorContract.AnnounceInterval * 3)
                 _heard.Remove(gateway);
     }
 }

@@ -1,12 +1,14 @@
 using System.Text.Json;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
 using ServiceDefaults;
 
 namespace Expert.Worker.Actors;
 
 /// <summary>Keeps this gateway in the list of gateways: often at first, when the list moves with every gateway that comes up.</summary>
-internal sealed partial class GatewayAnnouncer(WorkerIdentity identity, SidecarHttp sidecar, TimeProvider time, ILogger<GatewayAnnouncer> log) : BackgroundService
+internal sealed partial class GatewayAnnouncer(WorkerIdentity identity, SidecarHttp sidecar, NodeSleep sleep, TimeProvider time, ILogger<GatewayAnnouncer> log)
+    : BackgroundService
 {
     private const string Path = $"actors/{GatewayActorContract.ActorType}/{GatewayActorContract.Id}/method/{GatewayActorContract.Announce}";
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(500), CallTimeout = TimeSpan.FromSeconds(3);
@@ -16,6 +18,7 @@ internal sealed partial class GatewayAnnouncer(WorkerIdentity identity, SidecarH
         for (var pause = MinPause; ;)
         {
             pause = !await TryAsync(stoppingToken) ? MinPause : pause * 2 < GatewayActorContract.AnnounceInterval ? pause * 2 : GatewayActorContract.AnnounceInterval;
+            await sleep.Awake.WaitAsync(stoppingToken);
             await Task.Delay(pause, time, stoppingToken);
         }
     }

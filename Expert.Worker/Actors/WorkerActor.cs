@@ -1,6 +1,7 @@
 using Dapr.Actors;
 using Dapr.Actors.Runtime;
 using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
 
 namespace Expert.Worker.Actors;
 
@@ -18,15 +19,15 @@ public interface IWorkerActor : IActor
 }
 
 [Actor(TypeName = WorkerActorContract.ActorType)]
-internal sealed class WorkerActor(ActorHost host, OwnProfile profile, TimeProvider time) : Actor(host), IWorkerActor
+internal sealed class WorkerActor(ActorHost host, OwnProfile profile, NodeSleep sleep) : Actor(host), IWorkerActor
 {
-    private readonly Dictionary<string, (WorkerProfile Profile, long Heard)> _workers = [];
+    private readonly Dictionary<string, (WorkerProfile Profile, TimeSpan Heard)> _workers = [];
 
     public Task AnnounceAsync(WorkerProfile worker)
     {
         Expire();
         if (_workers.Count < WorkerActorContract.MaxWorkers || _workers.ContainsKey(worker.Key))
-            _workers[worker.Key] = (worker, time.GetTimestamp());
+            _workers[worker.Key] = (worker, sleep.AwakeTime);
         return Task.CompletedTask;
     }
 
@@ -41,7 +42,7 @@ internal sealed class WorkerActor(ActorHost host, OwnProfile profile, TimeProvid
     private void Expire()
     {
         foreach (var (key, worker) in _workers)
-            if (time.GetElapsedTime(worker.Heard) > WorkerActorContract.AnnounceInterval * 3)
+            if (sleep.AwakeTime - worker.Heard > WorkerActorContract.AnnounceInterval * 3)
                 _workers.Remove(key);
     }
 }

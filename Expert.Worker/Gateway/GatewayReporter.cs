@@ -9,7 +9,9 @@ using Mesh.Governance.Http.Certificates;
 namespace Expert.Worker.Gateway;
 
 /// <summary>Tells governance where this gateway is and which machines have come and gone since the last report: at once when that happens, and every few seconds.</summary>
-internal sealed partial class GatewayReporter(GatewayListener listener, MachineTunnels tunnels, NodeCertificate certificate, GovernanceCalls governance, IMeshNode node, TimeProvider time, ILogger<GatewayReporter> log) : BackgroundService
+internal sealed partial class GatewayReporter(
+    GatewayListener listener, MachineTunnels tunnels, NodeCertificate certificate, GovernanceCalls governance, IMeshNode node, NodeSleep sleep, TimeProvider time,
+    ILogger<GatewayReporter> log) : BackgroundService
 {
     /// <summary>So many names fit into a signed act.</summary>
     private const int MostMachines = 500;
@@ -28,6 +30,8 @@ internal sealed partial class GatewayReporter(GatewayListener listener, MachineT
             for (var revision = node.Revision; !node.IsGoverned;)
                 revision = await node.WaitForChangeAsync(revision, stoppingToken);
             var isTold = await TryAsync(stoppingToken);
+            if (isTold)
+                await sleep.Awake.WaitAsync(stoppingToken);
             await Task.Delay(isTold ? MinPause : Again, time, stoppingToken);
             if (isTold)
                 await tunnels.Arrivals.After(_position!.Value).WaitAsync(Interval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

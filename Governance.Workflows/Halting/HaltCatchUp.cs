@@ -4,7 +4,8 @@ using Mesh.Governance.Http;
 namespace Governance.Workflows.Halting;
 
 /// <summary>Writes down the halts that this node took while the ledger was away, and carries out the resumes that it missed.</summary>
-internal sealed partial class HaltCatchUp(GovernanceLedger ledger, IMeshNode node, HaltOffice halts, TimeProvider time, ILogger<HaltCatchUp> log) : BackgroundService
+internal sealed partial class HaltCatchUp(GovernanceLedger ledger, IMeshNode node, NodeSleep sleep, HaltOffice halts, TimeProvider time, ILogger<HaltCatchUp> log)
+    : BackgroundService
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
@@ -13,11 +14,10 @@ internal sealed partial class HaltCatchUp(GovernanceLedger ledger, IMeshNode nod
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(Period, time);
         await ledger.Opened.WaitAsync(stoppingToken);
-        do
+        while (true)
         {
-            var revision = node.Revision;
+            var (revision, pause) = (node.Revision, Task.Delay(Period, time, stoppingToken));
             try
             {
                 await ledger.RefreshAsync(stoppingToken);
@@ -29,8 +29,9 @@ internal sealed partial class HaltCatchUp(GovernanceLedger ledger, IMeshNode nod
             {
                 LogNotCaughtUp(fault.Message);
             }
+            await pause;
+            await sleep.Awake.WaitAsync(stoppingToken);
         }
-        while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
     private async Task WaitForChangeAsync(long revision, CancellationToken cancellationToken)

@@ -76,7 +76,7 @@ internal static class GovernanceServices
         services.AddSingleton<Trials>().AddSingleton<Probing>().AddSingleton<RoutingEvaluation>().AddSingleton<Revisions>().AddSingleton<ProposalViews>().AddSingleton<Decider>().AddSingleton<ProposalOffice>().AddSingleton<HaltOffice>().AddSingleton<SelfRecorder>().AddSingleton<OverrideOffice>();
         services.AddSingleton<AuditRecorder>().AddSingleton<RulingRecorder>().AddSingleton<Gateways>().AddSingleton<MachineOffice>().AddSingleton<ProposalWorkflows>();
         services.AddHostedService<Beginning>();
-        services.AddSingleton<NewsDelivery>().AddSingleton<Cosigning>().AddHostedService(provider => provider.GetRequiredService<Cosigning>());
+        services.AddSingleton<NewsDelivery>().AddSingleton<MeshSleep>().AddSingleton<Cosigning>().AddHostedService(provider => provider.GetRequiredService<Cosigning>());
         services.AddHostedService<HaltCatchUp>().AddSingleton<IRequiredWorkflows, DueWorkflows>();
         services.AddSingleton<Collector>().AddHostedService<RoundSchedule>();
         services.AddHealthChecks().AddCheck<LedgerHealth>("ledger");

@@ -1,18 +1,19 @@
 using Governance.Workflows.Ledger;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
+using Mesh.Governance.Http;
 using Mesh.Governance.Members;
 using Mesh.Ledger.Signing;
 
 namespace Governance.Workflows.Nodes;
 
 /// <summary>Which workers are gateways, and which machines have dialled them, as they last said. Nothing is stored: after a restart they are asked for all of it again.</summary>
-internal sealed class Gateways(GovernanceLedger ledger, TimeProvider time)
+internal sealed class Gateways(GovernanceLedger ledger, NodeSleep sleep)
 {
-    /// <summary>Gateways report three times as often.</summary>
+    /// <summary>Gateways report three times as often, unless the mesh sleeps.</summary>
     private static readonly TimeSpan Valid = TimeSpan.FromSeconds(15);
     private readonly Lock _gate = new();
-    private readonly SortedDictionary<string, (GatewayReport Report, long At, HashSet<string> Machines)> _known = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, (GatewayReport Report, TimeSpan At, HashSet<string> Machines)> _known = new(StringComparer.Ordinal);
 
     /// <summary>The last reports of those that live, by name.</summary>
     public IReadOnlyList<GatewayReport> Known
@@ -34,7 +35,7 @@ internal sealed class Gateways(GovernanceLedger ledger, TimeProvider time)
         }
     }
 
-    private IEnumerable<(GatewayReport Report, long At, HashSet<string> Machines)> Living => _known.Values.Where(g => time.GetElapsedTime(g.At) < Valid);
+    private IEnumerable<(GatewayReport Report, TimeSpan At, HashSet<string> Machines)> Living => _known.Values.Where(g => sleep.AwakeTime - g.At < Valid);
 
     /// <summary>The names of those that a machine has dialled, the newest report first.</summary>
     public IReadOnlyList<string> Of(string machine)
@@ -59,14 +60,14 @@ internal sealed class Gateways(GovernanceLedger ledger, TimeProvider time)
                 throw new ActRefusedException(ActCode.Conflict, $"The gateway '{report.Gateway}' has already sent a newer report.");
             if (report.Gone is null)
             {
-                _known[report.Gateway] = (report, time.GetTimestamp(), [.. report.Machines]);
+                _known[report.Gateway] = (report, sleep.AwakeTime, [.. report.Machines]);
                 return report.Machines;
             }
-            if (!isKnown || time.GetElapsedTime(before.At) >= Valid)
+            if (!isKnown || sleep.AwakeTime - before.At >= Valid)
                 throw new ActRefusedException(ActCode.Conflict, $"The gateway '{report.Gateway}' must first report all its machines.");
             before.Machines.ExceptWith(report.Gone);
             before.Machines.UnionWith(report.Machines.Where(_ => before.Machines.Count < ConfigurationCheck.MostMachines));
-            _known[report.Gateway] = (report, time.GetTimestamp(), before.Machines);
+            _known[report.Gateway] = (report, sleep.AwakeTime, before.Machines);
             return report.Machines;
         }
     }

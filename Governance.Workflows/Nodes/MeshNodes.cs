@@ -82,6 +82,15 @@ internal sealed class MeshNodes(GovernanceLedger ledger, Gateways gateways, IHtt
     /// <returns>What the node then says of itself; null: it did not answer.</returns>
     public Task<NodeStatus?> TellAsync(string name, HeadNews news, CancellationToken cancellationToken) => TryAsync(name, (client, url) => client.TellAsync(url, news, cancellationToken), cancellationToken);
 
+    /// <summary>Returns when the node wakes or is gone, or if it does not sleep at all. It does not throw unless it is cancelled.</summary>
+    public Task SleepAsync(string name, string note, CancellationToken cancellationToken) => TryAsync(name, async (_, url) =>
+    {
+        var http = clients.CreateClient(Client);
+        http.Timeout = Timeout.InfiniteTimeSpan;
+        await new NodeClient(http, NodeSleep.MaxSleep + options.Value.NodeTimeout, time, lamport).SleepAsync(url, note, cancellationToken);
+        return true;
+    }, cancellationToken);
+
     public async Task<bool> ConfigureAsync(string name, ConfigurationReceipt receipt, CancellationToken cancellationToken) =>
         await TryAsync(name, (client, url) => client.ConfigureAsync(url, receipt, cancellationToken), cancellationToken) is not null;
 

@@ -7,6 +7,7 @@ using Governance.Workflows.Pooling;
 using Governance.Workflows.Settings;
 using Governance.Workflows.Telemetry;
 using Mesh.Governance.Acts;
+using Mesh.Governance.Http;
 using Mesh.Governance.Operations;
 using Mesh.Governance.State;
 using Mesh.Workflows;
@@ -19,13 +20,16 @@ namespace Governance.Workflows.Overseeing;
 /// So one can be begun again by the same id: its steps are entries by their own ids, and are not done twice.
 /// </summary>
 internal sealed class DueWorkflows(
-    GovernanceLedger ledger, ProposalWorkflows proposals, Trials trials, GovernanceMeter meter, IOptions<ServiceOptions> options, TimeProvider time) : IRequiredWorkflows
+    GovernanceLedger ledger, ProposalWorkflows proposals, Trials trials, GovernanceMeter meter, NodeSleep sleep, IOptions<ServiceOptions> options, TimeProvider time)
+    : IRequiredWorkflows
 {
     public async Task<IReadOnlyList<RequiredWorkflow>> ListAsync(CancellationToken cancellationToken)
     {
         await ledger.Opened.WaitAsync(cancellationToken);
         return [.. DueOf(await ledger.RefreshAsync(cancellationToken)).DistinctBy(w => w.Id)];
     }
+
+    public Task WaitForWorkAsync(CancellationToken cancellationToken) => sleep.Awake.WaitAsync(cancellationToken);
 
     public void OnStuck(RequiredWorkflow workflow) => meter.OnStuck(workflow.Name);
 

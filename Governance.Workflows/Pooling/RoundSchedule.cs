@@ -13,7 +13,8 @@ namespace Governance.Workflows.Pooling;
 
 /// <summary>Starts a round once in every <see cref="ServiceOptions.RoundInterval"/>.</summary>
 internal sealed partial class RoundSchedule(
-    GovernanceLedger ledger, ProposalOffice proposals, IMeshNode node, IOptions<ServiceOptions> options, TimeProvider time, ILogger<RoundSchedule> log) : BackgroundService
+    GovernanceLedger ledger, ProposalOffice proposals, IMeshNode node, NodeSleep sleep, IOptions<ServiceOptions> options, TimeProvider time, ILogger<RoundSchedule> log)
+    : BackgroundService
 {
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(5);
 
@@ -35,11 +36,12 @@ internal sealed partial class RoundSchedule(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await ledger.Opened.WaitAsync(stoppingToken);
-        using var timer = new PeriodicTimer(Look, time);
         string? last = null;
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        // A round needs two routers, and such a mesh does not sleep.
+        for (; ; await sleep.Awake.WaitAsync(stoppingToken))
             try
             {
+                await Task.Delay(Look, time, stoppingToken);
                 if (Due(ledger.State, node.Name, time.GetUtcNow().ToUnixTimeSeconds(), options.Value.RoundInterval) is { } act && node.Sign(SignedAct.TextOf(act)) is { } note)
                     await proposals.ProposeAsync(note.ToString(), stoppingToken);
                 last = null;

@@ -16,9 +16,9 @@ namespace Governance.Workflows.Witnessing;
 /// <param name="Seen">Unix seconds of its last cosignature; 0: none yet.</param>
 public sealed record WitnessView(string Name, long Size, long Seen);
 
-/// <summary>Has the newest head cosigned, at every append and every third of the lease: so entries are committed and leases renewed.</summary>
+/// <summary>Has the newest head cosigned, at every append and every third of the lease unless the mesh sleeps: so entries are committed and leases renewed.</summary>
 internal sealed partial class Cosigning(
-    GovernanceLedger ledger, MeshNodes nodes, NewsDelivery news, ILedgerStore store, GovernanceMeter meter, IOptions<GovernanceOptions> governance,
+    GovernanceLedger ledger, MeshNodes nodes, NewsDelivery news, MeshSleep sleep, ILedgerStore store, GovernanceMeter meter, IOptions<GovernanceOptions> governance,
     TimeProvider time, ILogger<Cosigning> log)
     : BackgroundService
 {
@@ -68,8 +68,19 @@ internal sealed partial class Cosigning(
             catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested)
             {
                 // A third of the lease has passed.
+                await SleepAsync(stoppingToken);
             }
         }
+    }
+
+    private async Task SleepAsync(CancellationToken cancellationToken)
+    {
+        var began = time.GetTimestamp();
+        // If the store is away, the mesh stays awake, and others report that.
+        await sleep.SleepAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        // A request waits for the next round, so the time of a sleep must not make a write due.
+        _renewed += time.GetTimestamp() - began;
     }
 
     private async Task RoundAsync(CancellationToken cancellationToken)

@@ -24,8 +24,14 @@ internal sealed partial class NewsDelivery(
 
     /// <summary>What was last logged about each node that is not up to date, so that it is not logged in every round.</summary>
     private readonly ConcurrentDictionary<string, string> _warned = [];
+
+    /// <summary>The last round in which each node was idle and up to date.</summary>
+    private readonly ConcurrentDictionary<string, long> _idle = [];
     private volatile SignedCheckpoint? _committed;
     private long _version, _round;
+
+    /// <summary>Whether the node has answered the newest round: it lacks nothing, and would sleep.</summary>
+    public bool IsIdle(string name) => _idle.TryGetValue(name, out var round) && round == Interlocked.Read(ref _round);
 
     /// <summary>Brings machines that have just dialled a gateway up to date, now and not in the next round.</summary>
     public void Greet(IEnumerable<string> machines) => _machines.Send(machines, TellMachineAsync);
@@ -82,6 +88,8 @@ internal sealed partial class NewsDelivery(
             await LearnAsync(to, cancellationToken);
         if (head is null)
             return false;
+        if (status.Idle && status.Configuration == news.Configuration && !(status.Entries < head.Checkpoint.Size) && nodes.Known.Any(n => n.Name == to.Name))
+            _idle[to.Name] = round;
         // One after the other: each version is verified by the witnesses of the one before. So those that changed witnesses are needed, and the newest.
         var changes = ledger.View.Witnesses.Where(w => w.Index > 0 && w.Index < head.Checkpoint.Size).Select(w => (w.Version, w.Index));
         foreach (var (version, index) in changes.Union(versions.TakeLast(1).Select(v => (v.Version, v.Index))).Where(c => c.Version > Math.Max(1, status.Configuration)))

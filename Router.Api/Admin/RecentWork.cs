@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
+using Mesh.Governance.Http;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Router.Api.Features.Observations;
@@ -7,7 +8,7 @@ using Router.Api.Features.Observations;
 namespace Router.Api.Admin;
 
 /// <summary>The tokens that each replica has lately computed for this router. While nothing is asked, no replica is looked at. Safe for concurrent use.</summary>
-internal sealed class RecentWork(ExpertDirectory experts, ModelDirectory models, RouterMeter meter, TimeProvider time) : BackgroundService
+internal sealed class RecentWork(ExpertDirectory experts, ModelDirectory models, RouterMeter meter, NodeSleep sleep, TimeProvider time) : BackgroundService
 {
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
@@ -31,9 +32,9 @@ internal sealed class RecentWork(ExpertDirectory experts, ModelDirectory models,
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(Interval, time);
-        for (var (answers, wasBusy) = (0L, false); await timer.WaitForNextTickAsync(stoppingToken);)
+        for (var (answers, wasBusy) = (0L, false); ; await sleep.Awake.WaitAsync(stoppingToken))
         {
+            await Task.Delay(Interval, time, stoppingToken);
             var (ended, isBusy) = (meter.Answers, models.Pools.Any(pool => pool.Queue.Running > 0));
             if (isBusy || wasBusy || ended != answers)
                 lock (_gate)

@@ -25,7 +25,8 @@ internal sealed class StatusReporter(
     private StatusLine? _reportedMesh;
     private string? _modelFault;
 
-    private (bool IsHalted, bool MaySpeak, bool IsReadOnly) Standing => (node.IsHalted, node.MaySpeak, governance.Value.Enabled && node.Lease != LeaseState.Held);
+    private (bool IsHalted, bool MaySpeak, bool IsReadOnly) Standing =>
+        (node.IsHalted, node.MaySpeak, governance.Value.Enabled && node.Lease is LeaseState.None or LeaseState.Lost);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
+using Mesh.Ledger.Leases;
 using Mesh.Pools.Experts;
 
 namespace Router.Api.Workers;
@@ -15,7 +16,10 @@ internal sealed partial class CatalogueRules(ExpertDirectory experts, IMeshNode 
     public async Task ApplyAsync(Catalogue found, bool isStart, CancellationToken cancellationToken)
     {
         for (var revision = node.Revision; !isStart && !node.MayChange;)
-            revision = await node.WaitForChangeAsync(revision, cancellationToken);
+            if (node.Lease == LeaseState.Asleep)
+                await node.WaitForLeaseAsync(cancellationToken);
+            else
+                revision = await node.WaitForChangeAsync(revision, cancellationToken);
         if (isStart || node is not { IsGoverned: true, Configuration.Policy.GovernedRegistration: true })
         {
             await experts.SetCatalogueAsync(found, cancellationToken);

@@ -25,6 +25,8 @@ internal sealed partial class DirectExpertChannel : IExpertConnection
     private readonly SocketsHttpHandler _handler = new()
     {
         ConnectTimeout = TimeSpan.FromSeconds(2),
+        // Its one connection is never idle, and the handler looks four times in this span.
+        PooledConnectionIdleTimeout = TimeSpan.FromHours(1),
         InitialHttp2StreamWindowSize = 1 << 20,
         UseProxy = false,
         ActivityHeadersPropagator = null,

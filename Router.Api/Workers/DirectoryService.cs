@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
 using Mesh.Inference.Tokenizer;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
@@ -11,10 +12,10 @@ namespace Router.Api.Workers;
 
 /// <summary>Runs the table of replicas, and gives the directory what lies outside this process: the catalogue, the store and the files' dates.</summary>
 internal sealed partial class DirectoryService(
-    ExpertDirectory directory, ReplicaTable table, IOptions<RegistryOptions> options, IHostEnvironment environment, TimeProvider time, ILogger<DirectoryService> logger)
-    : BackgroundService
+    ExpertDirectory directory, ReplicaTable table, IOptions<RegistryOptions> options, IHostEnvironment environment, NodeSleep sleep, TimeProvider time,
+    ILogger<DirectoryService> logger) : BackgroundService
 {
-    private static readonly TimeSpan StoreGrace = TimeSpan.FromMinutes(1), PollInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StoreGrace = TimeSpan.FromMinutes(1), PollInterval = TimeSpan.FromSeconds(5), MaxRest = TimeSpan.FromMinutes(1);
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <exception cref="CatalogException">The catalogue cannot be read: the router does not start.</exception>
@@ -69,9 +70,10 @@ internal sealed partial class DirectoryService(
                 LogNoStore(fault);
             return fault is null;
         }, options.Value.MaxRetryDelay, time, cancellationToken);
-        using var timer = new PeriodicTimer(PollInterval, time);
-        while (await timer.WaitForNextTickAsync(cancellationToken))
+        while (true)
         {
+            await sleep.Awake.WaitAsync(MaxRest, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(PollInterval, time, cancellationToken);
             // Experts that were added at run time have no watcher, and a network share tells none of a write.
             await directory.FollowFilesAsync(null, cancellationToken);
             await FindFaultAsync(directory.FollowStoreAsync(cancellationToken));

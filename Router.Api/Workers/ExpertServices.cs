@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
 using Mesh.Platform.Catalog;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Replicas;
@@ -19,11 +20,12 @@ internal static class ExpertServices
         var services = builder.Services;
         services.AddOptions<RegistryOptions>().BindConfiguration(RegistryOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton<NodeSleep>();
         services.AddDaprClient();
         services.TryAddSingleton<ISpecStore, DaprSpecStore>();
         services.TryAddSingleton<IEmbedder, ActorEmbedder>();
         services.TryAddSingleton<ITokenizerFiles, TokenizerFiles>();
-        services.AddSingleton(provider => OptionsOf(provider.GetRequiredService<IOptions<RegistryOptions>>().Value));
+        services.AddSingleton(provider => OptionsOf(provider.GetRequiredService<IOptions<RegistryOptions>>().Value, provider.GetRequiredService<NodeSleep>()));
         services.AddSingleton<ReplicaTable>().AddSingleton<ExpertDirectory>().AddHostedService<DirectoryService>();
         if (services.All(service => service.ServiceType != typeof(IReplicaHost)))
             AddActorHosts(services, builder.Configuration);
@@ -49,10 +51,11 @@ internal static class ExpertServices
         static ReplicaSnapshot Now(IServiceProvider provider) => provider.GetRequiredService<ReplicaTable>().Now;
     }
 
-    private static ReplicaOptions OptionsOf(RegistryOptions options) =>
+    private static ReplicaOptions OptionsOf(RegistryOptions options, NodeSleep sleep) =>
         new(options.WatchInterval, options.CallTimeout, options.MaxRetryDelay, options.MoveGrace, options.TokenizerGrace)
         {
             OwnWorkers = options.OwnWorkers,
             UntrustedReplicas = options.UntrustedReplicas,
+            Awake = () => sleep.Awake,
         };
 }

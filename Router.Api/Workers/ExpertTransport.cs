@@ -20,17 +20,19 @@ internal sealed class ExpertTransport(
     /// <summary>By the transport that the settings name.</summary>
     public Task<IExpertConnection> ConnectAsync(ReplicaId replica, CancellationToken cancellationToken) => options.Value.Transport == TransportKind.Actor
         ? Task.FromResult<IExpertConnection>(new ActorExpertChannel(replica, actors, metrics, loggers.CreateLogger<ActorExpertChannel>()))
-        : OpenStreamAsync(replica, cancellationToken);
+        : OpenStreamAsync(replica, isRelayed: false, cancellationToken);
 
     /// <summary>The actor says where the replica lives, and signs the ticket.</summary>
-    public async Task<IExpertConnection> OpenStreamAsync(ReplicaId replica, CancellationToken cancellationToken)
+    /// <param name="isRelayed">The stream goes on to a joined machine.</param>
+    public async Task<IExpertConnection> OpenStreamAsync(ReplicaId replica, bool isRelayed, CancellationToken cancellationToken)
     {
         var admission = await actors.AdmitAsync(replica, cancellationToken);
         var needsTls = admission.StreamUrl.StartsWith(Uri.UriSchemeHttps + ":", StringComparison.Ordinal);
         var tls = needsTls && certificate is not null ? await DialAsync(replica.Name, certificate, cancellationToken) : null;
+        var (pace, isLocal) = (new IdlePace(replicas()), !isRelayed && Uri.TryCreate(admission.StreamUrl, UriKind.Absolute, out var url) && url.IsLoopback);
         return await DirectExpertChannel.OpenAsync(
             replica.Name, admission, options.Value.CallTimeout, metrics, time, loggers.CreateLogger<DirectExpertChannel>(), cancellationToken, audits?.RecordsOf(replica.Name), tls,
-            new IdlePace(replicas()).IdleBeats);
+            isLocal ? pace.LocalIdleBeats : pace.IdleBeats);
     }
 
     private static async Task<SslClientAuthenticationOptions> DialAsync(ExpertId expert, NodeCertificate certificate, CancellationToken cancellationToken)

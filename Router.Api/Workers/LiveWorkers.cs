@@ -1,10 +1,11 @@
 using Mesh.Contracts.Experts;
+using Mesh.Governance.Http;
 using Router.Api.Workers.Actors;
 
 namespace Router.Api.Workers;
 
 /// <summary>The workers as this router knows them, from the list that they keep. One that has failed to answer is away until it does. Safe for concurrent use.</summary>
-internal sealed class LiveWorkers(IActorCalls actors, TimeProvider time) : IAsyncDisposable
+internal sealed class LiveWorkers(IActorCalls actors, NodeSleep sleep, TimeProvider time) : IAsyncDisposable
 {
     /// <summary>After a change, the list is read so often at the fast pace.</summary>
     private const int FastReads = 10;
@@ -83,6 +84,7 @@ internal sealed class LiveWorkers(IActorCalls actors, TimeProvider time) : IAsyn
                 foreach (var entry in _entries.Values.Where(e => e.IsAway))
                     _ = Ask(entry);
             var (changed, isQuiet) = (Volatile.Read(ref _changed).Task, Interlocked.Increment(ref _quietReads) > FastReads);
+            await sleep.Awake.WaitAsync(Stopping);
             await Task.Delay(FastPace, time, Stopping);
             if (isQuiet)
                 await changed.WaitAsync(SlowPace - FastPace, time, Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -146,6 +148,7 @@ internal sealed class LiveWorkers(IActorCalls actors, TimeProvider time) : IAsyn
             if (before.Select(Essence).SequenceEqual(_all.Select(Essence)))
                 return;
             Volatile.Write(ref _quietReads, 0);
+            sleep.Wake();
             Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
             Changed?.Invoke(null);
         }

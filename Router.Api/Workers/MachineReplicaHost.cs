@@ -54,5 +54,6 @@ internal sealed class MachineReplicaHost(ReplicaActors actors, LiveGateways gate
     }
 
     /// <summary>A gateway hands on nothing but a stream.</summary>
-    protected override Task<IExpertConnection> OpenAsync(ReplicaId replica, CancellationToken cancellationToken) => transport.OpenStreamAsync(replica, cancellationToken);
+    protected override Task<IExpertConnection> OpenAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        transport.OpenStreamAsync(replica, isRelayed: true, cancellationToken);
 }

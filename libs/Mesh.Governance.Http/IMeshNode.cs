@@ -33,7 +33,9 @@ public interface IMeshNode
     /// <summary>Whether shared state may change here (registrations, weights, gates, promotions): not while halted, and where people govern, with the lease alone.</summary>
     bool MayChange { get; }
 
-    /// <summary>Waits for a lease that was just lost, as after a stall of the machine. It ends two lease times after the loss at the latest, with or without the lease.</summary>
+    /// <summary>
+    /// Wakes the mesh, and waits for a lease that was just lost, as after a stall of the machine. It ends two lease times after the loss at the latest, with or without the lease.
+    /// </summary>
     Task WaitForLeaseAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Waits until the newest committed head, with its cosignatures, is another one than <paramref name="seen"/>, and returns it as a note.</summary>

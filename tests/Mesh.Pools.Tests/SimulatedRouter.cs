@@ -38,7 +38,7 @@ internal class SimulatedRouter : IPoolSource, IPoolRules, IEmbedder, ISpecStore,
         (_time, _shutdown, _limits) = (time, new(TimeSpan.Zero, time, default), new(MaxConcurrent: 2, maxQueued, TimeSpan.FromMinutes(1), BackgroundShare: 0.1));
         (Hosts, Residency) = (new(time, cardOf), new(time));
         var options = new ReplicaOptions(TimeSpan.FromSeconds(1), SimulatedHosts.CallTimeout, TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(10));
-        Table = new([Hosts], Residency, options with { Random = random ?? Random.Shared }, time, this);
+        Table = new([Hosts], Residency, options with { Random = random ?? Random.Shared, Awake = () => Awake }, time, this);
         Experts = new(Table, this, time);
         Models = new(Experts, this, this, Residency, TimeSpan.FromMinutes(5), time);
     }
@@ -52,6 +52,9 @@ internal class SimulatedRouter : IPoolSource, IPoolRules, IEmbedder, ISpecStore,
     public ExpertDirectory Experts { get; }
 
     public ModelDirectory Models { get; }
+
+    /// <inheritdoc cref="ReplicaOptions.Awake"/>
+    public Task Awake { get; set; } = Task.CompletedTask;
 
     public HashSet<string> Quarantined { get; } = [];
 

@@ -13,6 +13,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Hosting;
 
 namespace Mesh.Governance.Http.Chorus;
 
@@ -24,7 +25,11 @@ internal static class ChorusEndpoints
     public static void MapChorus(this IEndpointRouteBuilder app)
     {
         var chorus = app.MapGroup("/chorus").AddEndpointFilter<RouteGroupBuilder, LamportFilter>().ExcludeFromDescription().AllowAnonymous();
-        chorus.MapGet("/node", (GovernedNode node, IServiceProvider services) => Status(node, services));
+        chorus.MapGet("/node", async (GovernedNode node, IServiceProvider services, CancellationToken cancellationToken) =>
+        {
+            await node.WakeAsync(cancellationToken);
+            return Status(node, services);
+        });
         chorus.MapGet("/halt", (GovernedNode node) => TypedResults.Json(node.Acts, NodeJson.Default.ActsSnapshot));
         chorus.MapPost("/halt", async (HttpRequest request, GovernedNode node, TimeProvider clock) =>
             Taken(request, await node.TakeHaltAsync(await Bodies.ReadTextAsync(request, Bodies.MostNoteBytes, clock))));
@@ -32,6 +37,7 @@ internal static class ChorusEndpoints
             Taken(request, await node.TakeResumeAsync(await Bodies.ReadTextAsync(request, Bodies.MostNoteBytes, clock))));
         chorus.MapPost("/add-checkpoint", AddCheckpointAsync);
         chorus.MapPost("/head", HeadAsync);
+        chorus.MapPost("/sleep", SleepAsync);
         chorus.MapPost("/configuration", ConfigureAsync);
         chorus.MapPost("/entries", ReadAsync);
         chorus.MapPost("/contribution", ContributionEndpoint.AnswerAsync);
@@ -76,6 +82,15 @@ internal static class ChorusEndpoints
         if (news.Head is not null && node.Hear(Parsed(SignedCheckpoint.Parse, news.Head)))
             LamportFilter.Believe(request);
         return Status(node, services);
+    }
+
+    /// <summary>The node sleeps for as long as this call is open. So each side notices at once when the other's process ends.</summary>
+    private static async Task<NoContent> SleepAsync(HttpRequest request, GovernedNode node, TimeProvider clock, IHostApplicationLifetime life)
+    {
+        var order = Parsed(SignedNote.Parse, await Bodies.ReadTextAsync(request, Bodies.MostNoteBytes, clock));
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(request.HttpContext.RequestAborted, life.ApplicationStopping);
+        await node.SleepAsync(order, either.Token);
+        return TypedResults.NoContent();
     }
 
     /// <summary>What the node does not take it refuses for itself; its status says what is in force.</summary>

@@ -55,6 +55,15 @@ public sealed class NodeClient(HttpClient http, TimeSpan deadline, TimeProvider 
     public Task<NodeStatus> TellAsync(Uri node, HeadNews news, CancellationToken cancellationToken) =>
         AskAsync(HttpMethod.Post, node, "head", Bytes(JsonSerializer.SerializeToUtf8Bytes(news, NodeJson.Default.HeadNews)), NodeJson.Default.NodeStatus, cancellationToken);
 
+    /// <summary>Puts a node to sleep, and returns when it wakes. One that is not idle answers at once.</summary>
+    /// <param name="note">A signed <see cref="SleepOrder"/>.</param>
+    public async Task SleepAsync(Uri node, string note, CancellationToken cancellationToken)
+    {
+        var (status, body) = await SendAsync(HttpMethod.Post, node, "sleep", Text(note), cancellationToken);
+        if (status != HttpStatusCode.NoContent)
+            throw Refused(status, body);
+    }
+
     /// <summary>Gives a node a version and the proof of it; it runs it when this returns.</summary>
     public Task<NodeStatus> ConfigureAsync(Uri node, ConfigurationReceipt receipt, CancellationToken cancellationToken) =>
         AskAsync(HttpMethod.Post, node, "configuration", Bytes(receipt.ToJson()), NodeJson.Default.NodeStatus, cancellationToken);

@@ -22,6 +22,7 @@ public static class MeshNodeHosting
     {
         var (services, configuration) = (builder.Services, builder.Configuration);
         services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton<NodeSleep>();
         services.AddOptions<GovernanceOptions>().BindConfiguration(GovernanceOptions.Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<GovernanceOptions>, ValidateGovernanceOptions>();
         var name = configuration["Mesh:Instance"] is { Length: > 0 } instance ? instance : kind.ToString().ToLowerInvariant();
@@ -31,8 +32,8 @@ public static class MeshNodeHosting
             return;
         }
         services.AddSingleton(_ => new NodeFiles(Path.Combine(GovernanceOptions.DataFolder(configuration), "nodes", name), name));
-        services.AddSingleton(provider => new GovernedNode(kind, provider.GetRequiredService<NodeFiles>(), provider.GetRequiredService<IOptions<GovernanceOptions>>(),
-            provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<GovernedNode>>()));
+        services.AddSingleton(provider => new GovernedNode(kind, provider.GetRequiredService<NodeFiles>(), provider.GetRequiredService<NodeSleep>(),
+            provider.GetRequiredService<IOptions<GovernanceOptions>>(), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<GovernedNode>>()));
         services.AddSingleton<IMeshNode>(provider => provider.GetRequiredService<GovernedNode>());
         services.AddSingleton(provider => provider.GetRequiredService<NodeFiles>().Lamport);
         services.AddSingleton<NodeMeter>();

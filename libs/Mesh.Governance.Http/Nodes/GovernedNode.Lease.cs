@@ -31,6 +31,7 @@ internal sealed partial class GovernedNode
 
     public async Task WaitForLeaseAsync(CancellationToken cancellationToken)
     {
+        await WakeAsync(cancellationToken);
         // The timer may not have seen the loss yet.
         WatchLease();
         var left = _options.LeaseTime * 2 - _clock.GetElapsedTime(Volatile.Read(ref _leaseChanged));
@@ -55,6 +56,8 @@ internal sealed partial class GovernedNode
         lock (_changing)
             (_head, next, _nextHead) = (head, _nextHead, null);
         next?.SetResult();
+        if (_lease.IsHeld)
+            _sleep.OnLease();
         WatchLease();
     }
 
@@ -73,8 +76,7 @@ internal sealed partial class GovernedNode
         }
         if (lease != last)
         {
-            // Before the first head there is nothing to lose.
-            LogLease(lease == LeaseState.Lost && last == LeaseState.Held ? LogLevel.Warning : LogLevel.Information, lease, last);
+            LogLease(LevelOf(lease, last), lease, last);
             Publish();
         }
         if (lease != LeaseState.Held)
@@ -83,4 +85,12 @@ internal sealed partial class GovernedNode
         var (remaining, most) = (_lease.Remaining + TimeSpan.FromMilliseconds(1), _options.LeaseTime / 4);
         _leaseTimer.Change(remaining < most ? remaining : most, Timeout.InfiniteTimeSpan);
     }
+
+    /// <summary>Before the first head there is nothing to lose, and a sleep is no news.</summary>
+    private static LogLevel LevelOf(LeaseState lease, LeaseState last) => (lease, last) switch
+    {
+        (LeaseState.Lost, LeaseState.Held or LeaseState.Asleep) => LogLevel.Warning,
+        (LeaseState.Asleep, _) or (_, LeaseState.Asleep) => LogLevel.Debug,
+        _ => LogLevel.Information,
+    };
 }

@@ -29,6 +29,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     private readonly HaltRegister _halts;
     private readonly Lease _lease;
     private readonly ITimer _leaseTimer;
+    private readonly NodeSleep _sleep;
 
     /// <summary>Held over a change of the configuration and its write to disk; no halt waits for it.</summary>
     private readonly Lock _configuring = new();
@@ -42,9 +43,9 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     private bool _isSaidOutdated;
 
     /// <exception cref="InvalidDataException">Whether the node is halted is not known.</exception>
-    public GovernedNode(NodeKind kind, NodeFiles files, IOptions<GovernanceOptions> options, TimeProvider clock, ILogger<GovernedNode> log)
+    public GovernedNode(NodeKind kind, NodeFiles files, NodeSleep sleep, IOptions<GovernanceOptions> options, TimeProvider clock, ILogger<GovernedNode> log)
     {
-        (_kind, _files, _options, _clock, _log) = (kind, files, options.Value, clock, log);
+        (_kind, _files, _sleep, _options, _clock, _log) = (kind, files, sleep, options.Value, clock, log);
         _halts = new(files.Halts, content => files.Write(files.Halts, content));
         _lease = new(_options.LeaseTime, _options.Skew, clock);
         _leaseTimer = clock.CreateTimer(_ => WatchLease(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -69,9 +70,15 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
 
     public IReadOnlyList<string> Halts => _halts.Ids;
 
-    public LeaseState Lease => !IsGoverned ? LeaseState.None : _lease.IsHeld ? LeaseState.Held : LeaseState.Lost;
+    /// <remarks>The sleep is read first, because a head gives the lease before it ends the sleep.</remarks>
+    public LeaseState Lease => !IsGoverned ? LeaseState.None : (_sleep.Renewed.IsCompleted, _lease.IsHeld) switch
+    {
+        (_, true) => LeaseState.Held,
+        (true, _) => LeaseState.Lost,
+        _ => LeaseState.Asleep,
+    };
 
-    public bool MayChange => !IsHalted && Lease != LeaseState.Lost;
+    public bool MayChange => !IsHalted && Lease is LeaseState.None or LeaseState.Held;
 
     public bool MaySpeak => !IsHalted && (_options.OnLeaseLost == OnLeaseLost.Readonly || Lease != LeaseState.Lost);
 
@@ -193,7 +200,7 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
     public NodeStatus Status(ICanaryReport? canary = null, IAppliedVersion? applied = null) => new(
         Name, _files.Key.Verifier.As(KeyKind.Cosignature).Text, _kind, _configuration?.Mesh, Lease, IsGoverned ? (long)_lease.Remaining.TotalMilliseconds : 0,
         _configuration?.Version ?? 0, IsHalted, Halts, Lamport.Now, IsGoverned ? _witness?.SizeOf(_genesis!.LogKey.Name) : 0, canary?.Report(), applied?.Applied,
-        EntriesRead);
+        EntriesRead, MaySleep && _sleep.IsIdle);
 
     public void Dispose() => _leaseTimer.Dispose();
 
@@ -259,7 +266,13 @@ internal sealed partial class GovernedNode : IMeshNode, IDisposable
         }
     }
 
-    private void Publish() => Tell(() => _signals.Publish(() => MaySpeak));
+    private void Publish()
+    {
+        Tell(() => _signals.Publish(() => MaySpeak));
+        // Governance learns of a halt in its next round.
+        if (IsHalted)
+            _sleep.Wake();
+    }
 
     private void Tell(Action tell)
     {

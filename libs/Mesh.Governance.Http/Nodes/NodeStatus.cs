@@ -14,11 +14,13 @@ namespace Mesh.Governance.Http.Nodes;
 /// <param name="Canary">What the service measures while a change is tried there.</param>
 /// <param name="Applied">The version that its service has applied; null where nothing has to be.</param>
 /// <param name="Entries">The entries of the ledger that it has read to know the machines; null where it reads none.</param>
+/// <param name="Idle">It has had no work for a while, and would sleep. An earlier release never says so.</param>
 public sealed record NodeStatus(
     string Name, string Key, NodeKind Kind, string? Mesh, LeaseState Lease, long LeaseRemainingMs, long Configuration, bool Halted, IReadOnlyList<string> Halts,
     long Lamport, long? WitnessSize, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JsonNode? Canary = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Applied = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Entries = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Entries = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Idle = false)
 {
     /// <summary>The version that runs.</summary>
     [JsonIgnore]
@@ -36,6 +38,12 @@ public sealed record HeadNews(string? Head, IReadOnlyList<string> Halts, IReadOn
 
     /// <summary>Of each kind that are read.</summary>
     public const int MostNotes = 1024;
+}
+
+/// <summary>The note with which governance puts a node to sleep (<c>POST /chorus/sleep</c>). The node answers when it wakes.</summary>
+public static class SleepOrder
+{
+    public static string TextOf(string mesh, string node) => $"mesh sleep\n{mesh}\n{node}\n";
 }
 
 /// <summary>Bodies between nodes.</summary>

@@ -8,4 +8,6 @@ public enum LeaseState
     Held,
     /// <summary>No quorum has cosigned the newest head within the lease time: the node changes nothing.</summary>
     Lost,
+    /// <summary>It has lapsed because the mesh is idle. The node changes nothing, and renews it when there is work.</summary>
+    Asleep,
 }

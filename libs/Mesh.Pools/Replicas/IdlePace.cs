@@ -14,11 +14,17 @@ public readonly record struct IdlePace(int Replicas)
 
     private const int MinIdleBeats = 3;
 
+    /// <summary>On one machine a stream ends with its worker. Heartbeats only find a worker that stands still, which the next step does too.</summary>
+    private const int MinLocalIdleBeats = 30;
+
     /// <summary>A worker unloads a replica without a stream that nobody asks for.</summary>
-    private static readonly TimeSpan MaxWithoutStream = TimeSpan.FromMinutes(1);
+    internal static readonly TimeSpan MaxWithoutStream = TimeSpan.FromMinutes(1);
 
     /// <inheritdoc cref="StreamContract.IdleBeatsHeader"/>
     public int IdleBeats => Math.Clamp(Replicas, MinIdleBeats, StreamContract.MaxIdleBeats);
+
+    /// <summary>Like <see cref="IdleBeats"/>, for a worker on the router's machine.</summary>
+    public int LocalIdleBeats => Math.Max(IdleBeats, MinLocalIdleBeats);
 
     /// <summary>What an idle replica waits on top of the <see cref="ReplicaOptions.WatchInterval"/>. It is spread at random, so that not all are checked at once.</summary>
     public TimeSpan Rest(TimeSpan interval, bool hasStream, Random random)

@@ -7,6 +7,9 @@ public sealed record ReplicaOptions(TimeSpan WatchInterval, TimeSpan CallTimeout
 
     public bool UntrustedReplicas { get; init; }
 
+    /// <summary>Gives a task that is complete unless the mesh sleeps. Idle replicas are checked more rarely meanwhile.</summary>
+    public Func<Task> Awake { get; init; } = () => Task.CompletedTask;
+
     /// <summary>Spreads the pauses. A simulation gives a seeded one.</summary>
     public Random Random { get; init; } = Random.Shared;
 }

@@ -58,7 +58,8 @@ public sealed class DevelopmentGenesisTests : IDisposable
     {
         var options = Options.Create(new ServiceOptions());
         await using var ledger = new GovernanceLedger(options, TimeProvider.System, new());
-        var nodes = new MeshNodes(ledger, new(ledger, TimeProvider.System), _services.GetRequiredService<IHttpClientFactory>(), Options.Create(new GovernanceOptions()), options, TimeProvider.System);
+        var nodes = new MeshNodes(ledger, new(ledger, new(TimeProvider.System)), _services.GetRequiredService<IHttpClientFactory>(),
+            Options.Create(new GovernanceOptions()), options, TimeProvider.System);
         return await new DevelopmentGenesis(nodes, TimeProvider.System, NullLogger<DevelopmentGenesis>.Instance).MakeAsync(_data.Path, Members, CancellationToken.None);
     }
 }

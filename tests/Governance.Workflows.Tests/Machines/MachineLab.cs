@@ -172,7 +172,7 @@ internal sealed class MachineLab : IAsyncDisposable, ILogger<GovernedNode>
     private (NodeFiles, GovernedNode) StartNode()
     {
         var files = new NodeFiles(Path.Combine(_data, "nodes", Worker), Worker);
-        var node = new GovernedNode(NodeKind.Worker, files, Options.Create(new GovernanceOptions()), Time, this);
+        var node = new GovernedNode(NodeKind.Worker, files, new(Time), Options.Create(new GovernanceOptions()), Time, this);
         node.Begin(_genesis);
         return (files, node);
     }

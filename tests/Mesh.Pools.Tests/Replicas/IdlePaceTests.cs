@@ -14,6 +14,9 @@ public sealed class IdlePaceTests
         Assert.InRange((double)experts / pace.IdleBeats, 0, 1);
     }
 
+    [Theory, InlineData(1, 30), InlineData(280, 280)]
+    public void An_idle_stream_within_one_machine_has_a_heartbeat_at_most_every_30_seconds(int experts, int beats) => Assert.Equal(beats, new IdlePace(experts).LocalIdleBeats);
+
     [Fact]
     public void Without_streams_few_experts_do_not_rest_and_many_for_at_most_a_minute()
     {

@@ -48,6 +48,27 @@ public sealed class ReplicaTableTests
         }
     });
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void While_the_mesh_sleeps_a_replica_is_checked_at_most_once_a_minute(bool isLoaded) => Run([A], async () =>
+    {
+        if (!isLoaded)
+            _router.Residency.Unload([A.Id]);
+        await Task.Delay(TimeSpan.FromSeconds(5), _time);
+        var (awake, calls) = (new TaskCompletionSource(), 0);
+        _router.Awake = awake.Task;
+        _router.Hosts.OnOrder = (_, _, _) =>
+        {
+            calls++;
+            return null;
+        };
+        await Task.Delay(TimeSpan.FromMinutes(10), _time);
+        Assert.InRange(calls, 7, 11);
+        calls = 0;
+        awake.SetResult();
+        await Task.Delay(TimeSpan.FromMinutes(1), _time);
+        Assert.InRange(calls, 3, 12);
+    });
+
     [Fact]
     public void A_decision_of_the_memory_s_accounts_is_in_the_snapshot_when_its_caller_goes_on() => Run([A], async () =>
     {

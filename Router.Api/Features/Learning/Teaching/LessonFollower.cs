@@ -9,7 +9,8 @@ namespace Router.Api.Features.Learning.Teaching;
 
 /// <summary>Keeps this router's copy of the book up to date, and delivers the lessons that are due, also those that a router left when it died.</summary>
 internal sealed partial class LessonFollower(
-    LessonBook book, Teacher teacher, IMeshNode node, IOptions<LearningOptions> options, TimeProvider time, ILogger<LessonFollower> log) : BackgroundService
+    LessonBook book, Teacher teacher, IMeshNode node, NodeSleep sleep, IOptions<LearningOptions> options, TimeProvider time, ILogger<LessonFollower> log)
+    : BackgroundService
 {
     private static readonly TimeSpan WholeInterval = TimeSpan.FromMinutes(10);
 
@@ -30,6 +31,11 @@ internal sealed partial class LessonFollower(
         await Backoff.UntilAsync(ReadAsync, options.Value.RefreshInterval, time, stoppingToken);
         while (true)
         {
+            if (sleep.Awake is { IsCompleted: false } awake && book.Due is [])
+            {
+                await awake.WaitAsync(stoppingToken);
+                worked = time.GetTimestamp();
+            }
             await Task.Delay(options.Value.RefreshInterval, time, stoppingToken);
             await ReadAsync();
         }

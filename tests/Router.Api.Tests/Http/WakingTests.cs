@@ -1,0 +1,61 @@
+using Mesh.Governance.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+using Router.Api.Tests.Features.Governance;
+
+namespace Router.Api.Tests.Http;
+
+public sealed class WakingTests : IAsyncLifetime
+{
+    private const string Chat = """{"model":"mesh","messages":[{"role":"user","content":"Hi"}]}""";
+    private readonly FakeTimeProvider _time = new();
+    private NodeSleep _sleep = null!;
+    private RouterHost _router = null!;
+    private Task _asleep = null!;
+
+    public async Task InitializeAsync()
+    {
+        _sleep = new(_time);
+        _router = await RouterHost.StartToysAsync(builder => builder.Services.AddSingleton(_sleep));
+        await _router.GovernAsync(Configurations.Of(1));
+        _time.Advance(NodeSleep.IdleTime);
+        _asleep = _sleep.SleepAsync(() => { }, default);
+    }
+
+    public async Task DisposeAsync() => await _router.DisposeAsync();
+
+    [Theory, InlineData("/health"), InlineData("/alive"), InlineData("/metrics")]
+    public async Task A_probe_is_answered_in_the_sleep(string path)
+    {
+        using var answer = await _router.Client.GetAsync(path);
+        Assert.False(_sleep.Awake.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_request_waits_for_the_head_and_obeys_a_halt_that_comes_with_it()
+    {
+        var asking = _router.PostAsync("/v1/chat/completions", Chat);
+        await _asleep;
+        await _router.Node.HaltAsync("halt", default);
+        _sleep.OnLease();
+        Assert.Equal("mesh_halted", (await RouterHost.ErrorAsync(await asking, 503)).GetProperty("code").GetString());
+    }
+
+    [Fact]
+    public async Task A_request_is_answered_if_no_head_comes()
+    {
+        var asking = _router.PostAsync("/v1/chat/completions", Chat);
+        await _asleep;
+        Assert.False(asking.IsCompleted);
+        _time.Advance(NodeSleep.RenewalTimeout);
+        Assert.True((await asking).IsSuccessStatusCode);
+    }
+
+    [Fact]
+    public async Task A_halt_does_not_wait_for_the_head()
+    {
+        using var answer = await _router.Client.PostAsync("/governance/halt", new StringContent("halt"));
+        Assert.True(_router.Node.IsHalted);
+        Assert.False(_sleep.Renewed.IsCompleted);
+    }
+}
