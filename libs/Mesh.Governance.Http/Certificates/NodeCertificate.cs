@@ -101,7 +101,7 @@ public sealed class NodeCertificate : IDisposable
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var made = new CertificateRequest("CN=no mesh yet", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(200));
-        return X509CertificateLoader.LoadPkcs12(made.Export(X509ContentType.Pkcs12), null);
+        return TlsCertificate.Of(made);
     }
 
     /// <summary>Without one, every handshake would look for the certificate's issuer among the system's.</summary>

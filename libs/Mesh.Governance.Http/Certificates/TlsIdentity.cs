@@ -27,7 +27,7 @@ public sealed class TlsIdentity : IDisposable
             var key = kept.GetECDsaPrivateKey()!;
             _key.Dispose();
             _key = key;
-            _certificate = Usable(kept);
+            _certificate = TlsCertificate.Of(kept);
         }
         catch (Exception fault) when (fault is CryptographicException or InvalidDataException)
         {
@@ -48,7 +48,7 @@ public sealed class TlsIdentity : IDisposable
         using var bare = X509CertificateLoader.LoadCertificate(issued);
         using var whole = bare.CopyWithPrivateKey(_key);
         DurableFile.Write(_path, Encoding.ASCII.GetBytes($"{bare.ExportCertificatePem()}\n{_key.ExportPkcs8PrivateKeyPem()}\n"));
-        _certificate = Usable(whole);   // connections that use the old one keep it
+        _certificate = TlsCertificate.Of(whole);   // connections that use the old one keep it
     }
 
     public void Dispose()
@@ -56,7 +56,4 @@ public sealed class TlsIdentity : IDisposable
         _certificate?.Dispose();
         _key.Dispose();
     }
-
-    /// <summary>Windows shows none but a loaded one.</summary>
-    private static X509Certificate2 Usable(X509Certificate2 certificate) => X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);
 }

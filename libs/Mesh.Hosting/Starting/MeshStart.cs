@@ -6,6 +6,7 @@ using Mesh.Hub.Names;
 using Mesh.Platform.Catalog;
 using Mesh.Platform.Network;
 using Mesh.Platform.Paths;
+using Mesh.Platform.Processes;
 using Mesh.Platform.Status;
 using Microsoft.Extensions.Configuration;
 
@@ -19,6 +20,8 @@ public static class MeshStart
     /// <exception cref="StartException">A setting is wrong, a path does not exist, a name is none, or a catalogue is malformed.</exception>
     public static async Task<MeshSettings> ReadAsync(IConfiguration configuration, string root, TimeProvider time)
     {
+        if (VisualCpp.Lack is { } lack)
+            throw new StartException(lack);
         var mesh = MeshSettings.Read(configuration, root);
         await BranchPresets.ApplyAsync(mesh, Path.Combine(root, "models"), Environment.GetEnvironmentVariable, Console.Out, time);
         mesh.Models = await NamedModels.ToFilesAsync(mesh.Models, Environment.GetEnvironmentVariable, Console.Out, !Console.IsOutputRedirected);

@@ -1,4 +1,5 @@
 using Mesh.Platform.Files;
+using Mesh.Platform.Paths;
 
 namespace Mesh.Inference.Gpus;
 
@@ -58,7 +59,7 @@ internal sealed class LibraryCache(GpuSettings settings, string platform, TimePr
         var folder = Path.Combine(settings.CacheFolder, $"{platform}-{backend.Name}-nuget-{NuGetBuild.Version}");
         if (Directory.Exists(folder))
             return folder;
-        var package = NuGetBuild.PackageOf(backend, platform) ?? throw new IOException(Lack);
+        var package = (Installation.IsArchive ? null : NuGetBuild.PackageOf(backend, platform)) ?? throw new IOException(Lack);
         progress?.Report(new(package, 0, 0));
         try
         {

@@ -4,7 +4,7 @@ using Mesh.Platform.Processes;
 
 namespace Mesh.Inference.Gpus;
 
-/// <summary>The registry that npm would use. npm need not be installed.</summary>
+/// <summary>The registry that npm would use. npm need not be installed. An archive also knows the one that it was built with.</summary>
 internal static partial class NpmRegistry
 {
     private const int MaxFileBytes = 1 << 20;
@@ -17,7 +17,8 @@ internal static partial class NpmRegistry
     public static async Task<Uri?> FindAsync(string? named, string work, TimeProvider time, CancellationToken cancellationToken) => named is not null
         ? AddressOf(named) ?? throw new IOException("npm_config_registry is no http or https address.")
         : AddressOf(await RunAsync(Npm(work, "config", "get", "registry"), AskTimeout, time, cancellationToken))
-            ?? In(Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify), ".npmrc"));
+            ?? In(Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify), ".npmrc"))
+            ?? In(Path.Combine(AppContext.BaseDirectory, "npmrc"));
 
     /// <summary>The one that an .npmrc names; null where it names none.</summary>
     public static Uri? In(string npmrc) => new FileInfo(npmrc) is { Exists: true, Length: <= MaxFileBytes }

@@ -6,6 +6,9 @@ public static class Installation
     /// <summary>The folder of all programs: that of the .NET tool or of an archive. Null in a checkout, where no program has the components beside it.</summary>
     public static string? Folder { get; } = Directory.Exists(Path.Combine(AppContext.BaseDirectory, "components", "local")) ? AppContext.BaseDirectory : null;
 
+    /// <summary>Whether this is an archive. It has only the <c>mesh</c> command, and its machine may have no .NET.</summary>
+    public static bool IsArchive => Folder is not null && !File.Exists(Path.Combine(Folder, "AppHost.dll"));
+
     /// <summary>The folder of everything kept, unless a setting names one: the user's own, the same wherever a command is typed. Null in a checkout.</summary>
     public static string? Data { get; } = Folder is null ? null : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".mesh");
 

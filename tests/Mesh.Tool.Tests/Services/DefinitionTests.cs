@@ -79,6 +79,18 @@ public sealed class DefinitionTests : IDisposable
         Assert.Equal(_folder.Write(OperatingSystem.IsWindows() ? "mesh.exe" : "mesh", ""), ToolCommand.Find(store));
     }
 
+    [SkippableFact]
+    public void The_command_of_an_installed_archive_is_the_link_that_outlives_its_version()
+    {
+        Skip.If(OperatingSystem.IsWindows(), "install.ps1 keeps one folder.");
+        var version = Directory.CreateDirectory(Path.Combine(_folder.Path, "lib", "mesh", "version-1")).FullName + "/";
+        var program = _folder.Write("lib/mesh/version-1/mesh", "");
+        Assert.Equal(program, ToolCommand.Find(version));
+        var link = Path.Combine(Directory.CreateDirectory(Path.Combine(_folder.Path, "bin")).FullName, "mesh");
+        File.CreateSymbolicLink(link, program);
+        Assert.Equal(link, ToolCommand.Find(version));
+    }
+
     private static ServicePlan Plan(string program, string folder) =>
         ServicePlan.Of(program, ["up", $"--Mesh:Data={Odd}"], folder, [("Mesh__Models", Odd), ("HF_TOKEN", Secret), ("DOTNET_ROOT", "/opt/dot net")], []);
 

@@ -1,5 +1,6 @@
 using CommunityToolkit.Aspire.Hosting.Dapr;
 using CommunityToolkit.Aspire.Hosting.Dapr.Trial;
+using Mesh.Platform.Paths;
 using Microsoft.Extensions.Configuration;
 
 namespace Mesh.Tool.Doctor;
@@ -11,6 +12,10 @@ internal static class DaprCheck
 
     public static async Task<Finding> RunAsync(IConfiguration settings, TimeProvider time)
     {
+        if (Installation.IsArchive)
+            return settings["Mesh:Sidecar"] is { Length: > 0 } sidecar && !sidecar.Equals("embedded", StringComparison.OrdinalIgnoreCase)
+                ? Finding.Error("dapr", $"Mesh__Sidecar is '{sidecar}', but this installation has only the embedded sidecar.", "Remove Mesh__Sidecar.")
+                : Finding.Ok("dapr", "The embedded sidecar is used.");
         try
         {
             return await DaprRuntime.Find(settings, chosen: null).CheckAsync(_ => Task.CompletedTask, time) switch

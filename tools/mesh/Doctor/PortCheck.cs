@@ -34,7 +34,7 @@ internal static class PortCheck
         yield return new(IPAddress.Loopback, ports.Router, "router", "Mesh__Port");
         if (ports.Grpc is { } grpc)
             yield return new(IPAddress.Loopback, grpc, "gRPC service", "Mesh__GrpcPort");
-        foreach (var (variable, port) in MeshPorts.OfDashboard(name => settings[name]))
+        foreach (var (variable, port) in Installation.IsArchive ? [] : MeshPorts.OfDashboard(name => settings[name]))
             yield return new(IPAddress.Loopback, port, "dashboard", variable);
         if (settings["Mesh:Gateway:Address"] is not { Length: > 0 } given)
             yield break;

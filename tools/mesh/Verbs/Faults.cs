@@ -1,5 +1,6 @@
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
+using Mesh.Platform.Processes;
 using Mesh.Tool.Eval;
 using Mesh.Tool.Governance;
 using Spectre.Console;
@@ -36,7 +37,9 @@ internal static class Faults
     /// <summary>A fault that no verb expects. The line says enough for a bug report.</summary>
     public static int ReportUnexpected(IAnsiConsole error, Exception fault)
     {
-        Write(error, $"The command failed: {fault.Message} ({fault.GetType().Name} in {fault.TargetSite?.DeclaringType?.Name}.{fault.TargetSite?.Name})");
+        // NSec's own message names no remedy.
+        Write(error, (fault.InnerException is DllNotFoundException or PlatformNotSupportedException ? VisualCpp.Lack : null)
+            ?? $"The command failed: {fault.Message} ({fault.GetType().Name} in {fault.TargetSite?.DeclaringType?.Name}.{fault.TargetSite?.Name})");
         return ExitCode.Refused;
     }
 

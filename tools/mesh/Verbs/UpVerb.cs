@@ -7,7 +7,7 @@ using Mesh.Tool.Processes;
 
 namespace Mesh.Tool.Verbs;
 
-/// <summary><c>mesh up</c>: AppHost takes the place of this process. So signals, the terminal and the exit code are AppHost's own.</summary>
+/// <summary><c>mesh up</c>: AppHost takes the place of this process. So signals, the terminal and the exit code are AppHost's own. In an archive it is <c>mesh serve</c>.</summary>
 internal static class UpVerb
 {
     private const string NotInstalled = "`mesh up` belongs to the installed package. In a checkout: dotnet run --project AppHost";
@@ -20,12 +20,13 @@ internal static class UpVerb
             HandlesInterrupt = true,
         };
         command.Options.Add(new HelpOption { Action = new AppHostHelp() });
-        command.Does(terminal, (arguments, _) => Task.FromResult(Run(arguments.UnmatchedTokens)));
+        command.Does(terminal, (arguments, _) => RunAsync([.. arguments.UnmatchedTokens]));
         return command;
     }
 
-    private static int Run(IEnumerable<string> arguments) =>
-        Foreground.Run(ChildRun.Dotnet, [Path.Combine(Installation.Folder ?? throw ToolException.Usage(NotInstalled), "AppHost.dll"), .. arguments]);
+    private static Task<int> RunAsync(string[] arguments) => Installation.IsArchive
+        ? ServeVerb.RunAsync(arguments)
+        : Task.FromResult(Foreground.Run(ChildRun.Dotnet, [Path.Combine(Installation.Folder ?? throw ToolException.Usage(NotInstalled), "AppHost.dll"), .. arguments]));
 
     /// <summary>AppHost lists its settings itself.</summary>
     private sealed class AppHostHelp : SynchronousCommandLineAction
@@ -34,7 +35,7 @@ internal static class UpVerb
         {
             try
             {
-                return Run(["--help"]);
+                return RunAsync(["--help"]).GetAwaiter().GetResult();
             }
             catch (ToolException fault)
             {

@@ -1,0 +1,45 @@
+using Mesh.Platform.Processes;
+using Mesh.Testing;
+
+namespace Mesh.EndToEnd.Tests.Archives;
+
+/// <summary>A system of <c>tests/systems</c> without .NET and without a network. It has the archives in /release and a model in /model.gguf.</summary>
+internal sealed class Container : IAsyncDisposable
+{
+    private static readonly string[] Podman = ["podman", "--log-level=error", "--runtime=runc"];
+
+    private readonly string _name = $"mesh-test-{Guid.NewGuid():N}";
+    private bool _isStarted;
+
+    /// <param name="options">More for <c>podman run</c>.</param>
+    /// <param name="emulator">Runs the first process, if that is for another processor.</param>
+    public async Task StartAsync(string system, string[] options, params string[] emulator)
+    {
+        var root = await RootAsync(system);
+        _isStarted = true;
+        await Commands.RunAsync(
+        [
+            .. Podman, "run", "--detach", "--init", "--name", _name, "--network=none", "--ulimit=nofile=1024:1024", "--ulimit=nproc=1000:1000", .. options,
+            "-v", $"{Archive.Folder}:/release:ro", "-v", $"{Checkout.Model("arithmetic")}:/model.gguf:ro", "--rootfs", $"{root}:O", .. emulator, "/bin/sleep", "3600",
+        ]).SucceedsAsync();
+    }
+
+    public static Task<string> RootAsync(string system)
+    {
+        Commands.SkipWithout("podman", "runc", "catatonit", "mmdebstrap");
+        Skip.IfNot(Environment.IsPrivilegedProcess, "Containers are tested as root on Linux.");
+        return Commands.RunAsync(Path.Combine(Checkout.Root, "tests", "systems"), system).SucceedsAsync();
+    }
+
+    /// <summary>As the user ann, who has no rights.</summary>
+    public Task<ChildResult> RunAsync(string script) =>
+        Commands.RunAsync([.. Podman, "exec", "--user=ann", "--workdir=/home/ann", "--env=HOME=/home/ann", _name, "/bin/bash", "-c", $"PATH=~/.local/bin:$PATH; {script}"]);
+
+    public Task<string> AsRootAsync(params string[] command) => Commands.RunAsync([.. Podman, "exec", _name, .. command]).SucceedsAsync();
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_isStarted)
+            await Commands.RunAsync([.. Podman, "rm", "--force", "--time=0", _name]);
+    }
+}
