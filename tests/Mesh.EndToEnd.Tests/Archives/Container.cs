@@ -9,19 +9,18 @@ internal sealed class Container : IAsyncDisposable
     private static readonly string[] Podman = ["podman", "--log-level=error", "--runtime=runc"];
 
     private readonly string _name = $"mesh-test-{Guid.NewGuid():N}";
-    private bool _isStarted;
 
     /// <param name="options">More for <c>podman run</c>.</param>
     /// <param name="emulator">Runs the first process, if that is for another processor.</param>
-    public async Task StartAsync(string system, string[] options, params string[] emulator)
+    public static async Task<Container> StartAsync(string system, string[] options, params string[] emulator)
     {
-        var root = await RootAsync(system);
-        _isStarted = true;
+        var (root, container) = (await RootAsync(system), new Container());
         await Commands.RunAsync(
         [
-            .. Podman, "run", "--detach", "--init", "--name", _name, "--network=none", "--ulimit=nofile=1024:1024", "--ulimit=nproc=1000:1000", .. options,
+            .. Podman, "run", "--detach", "--rm", "--init", "--name", container._name, "--network=none", "--ulimit=nofile=1024:1024", "--ulimit=nproc=1000:1000", .. options,
             "-v", $"{Archive.Folder}:/release:ro", "-v", $"{Checkout.Model("arithmetic")}:/model.gguf:ro", "--rootfs", $"{root}:O", .. emulator, "/bin/sleep", "3600",
         ]).SucceedsAsync();
+        return container;
     }
 
     public static Task<string> RootAsync(string system)
@@ -37,9 +36,5 @@ internal sealed class Container : IAsyncDisposable
 
     public Task<string> AsRootAsync(params string[] command) => Commands.RunAsync([.. Podman, "exec", _name, .. command]).SucceedsAsync();
 
-    public async ValueTask DisposeAsync()
-    {
-        if (_isStarted)
-            await Commands.RunAsync([.. Podman, "rm", "--force", "--time=0", _name]);
-    }
+    public async ValueTask DisposeAsync() => await Commands.RunAsync([.. Podman, "rm", "--force", "--time=0", _name]);
 }

@@ -1,0 +1,45 @@
+using System.IO.Compression;
+using Mesh.Testing;
+
+namespace Mesh.EndToEnd.Tests.Archives;
+
+[Trait("Tier", "Full")]
+public sealed class EmulatorTests
+{
+    [SkippableFact]
+    public async Task The_archive_for_linux_on_arm_runs_under_qemu()
+    {
+        await Archive.OfAsync("linux-arm64");
+        var qemu = Path.Combine(await Container.RootAsync("emulators"), "usr", "bin", "qemu-aarch64");
+        // With users of its own, the container has its own table of emulators (Linux 6.7). So the machine's stays as it is.
+        await using var arm = await Container.StartAsync("arm64", ["--uidmap=0:0:65536", "--gidmap=0:0:65536", "--cap-add=SYS_ADMIN", "-v", $"{qemu}:/qemu:ro"], "/qemu");
+        await arm.AsRootAsync("/qemu", "/bin/mount", "-t", "binfmt_misc", "none", "/usr/src");
+        await arm.AsRootAsync("/qemu", "/bin/bash", "-c", @"echo ':arm64:M:18:\xb7\x00::/qemu:F' >/usr/src/register");
+        await arm.RunAsync("sh /release/install.sh").SucceedsAsync();
+        var mesh = new InstalledMesh(arm);
+
+        Assert.Contains("linux-arm64", await mesh.RunAsync("doctor").SucceedsAsync());
+        await mesh.StartAsync("serve /model.gguf");
+        await mesh.AnswersAsync();
+        await mesh.VoteAsync();
+        await mesh.HaltAsync();
+        await mesh.StopAsync();
+    }
+
+    [SkippableFact]
+    public async Task The_archive_for_windows_runs_under_wine()
+    {
+        const string Wine = "WINEDEBUG=-all /usr/lib/wine/wine64 /opt/mesh/mesh.exe";
+        using var folder = new TemporaryFolder();
+        await ZipFile.ExtractToDirectoryAsync(await Archive.OfAsync("win-x64"), folder.Path);
+        await using var windows = await Container.StartAsync("emulators", ["-v", $"{folder.Path}/mesh:/opt/mesh:ro"]);
+        var mesh = new InstalledMesh(windows, Wine);
+
+        Assert.Contains("win-x64", await mesh.RunAsync("doctor").SucceedsAsync());
+        await windows.RunAsync($"WINEDLLOVERRIDES=vcruntime140=d {Wine} serve").FailsAsync("needs the Microsoft Visual C++ Redistributable");
+        await mesh.StartAsync("serve Z:/model.gguf");
+        await mesh.AnswersAsync();
+        await mesh.VoteAsync();
+        await mesh.HaltAsync();
+    }
+}
