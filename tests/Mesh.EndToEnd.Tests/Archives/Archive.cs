@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.Archives;
 

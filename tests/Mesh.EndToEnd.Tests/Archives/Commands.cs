@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Mesh.Platform.Processes;
-using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.Archives;
 

@@ -1,5 +1,4 @@
 using Mesh.Platform.Processes;
-using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.Archives;
 
@@ -17,8 +16,8 @@ internal sealed class Container : IAsyncDisposable
         var (root, container) = (await RootAsync(system), new Container());
         await Commands.RunAsync(
         [
-            .. Podman, "run", "--detach", "--rm", "--init", "--name", container._name, "--network=none", "--ulimit=nofile=1024:1024", "--ulimit=nproc=1000:1000", .. options,
-            "-v", $"{Archive.Folder}:/release:ro", "-v", $"{Checkout.Model("arithmetic")}:/model.gguf:ro", "--rootfs", $"{root}:O", .. emulator, "/bin/sleep", "3600",
+            .. Podman, "run", "--detach", "--rm", "--init", "--name", container._name, "--network=none", "--ulimit=nofile=4096:4096", "--ulimit=nproc=1000:1000", .. options,
+            "-v", $"{Archive.Folder}:/release:ro", "-v", $"{JoinedProcess.Model}:/model.gguf:ro", "--rootfs", $"{root}:O", .. emulator, "/bin/sleep", "3600",
         ]).SucceedsAsync();
         return container;
     }

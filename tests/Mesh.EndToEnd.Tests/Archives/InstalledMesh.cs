@@ -51,7 +51,7 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
     {
         var log = "";
         await Eventually.HoldsAsync(
-            async () => (log = (await container.RunAsync("cat log")).Output).Contains(words) || log.Contains("ended with"), $"the mesh says '{words}'", Limit, () => log, pause: Pause);
+            async () => (log = (await container.RunAsync("cat log")).Output).Contains(words) || log.Contains("ended with"), words, Limit, () => log, pause: Pause);
         return log;
     }
 }
