@@ -6,6 +6,9 @@ using Mesh.Tool.Serve;
 using Mesh.Tool.Verbs;
 using Router.Api;
 
+if (OperatingSystem.IsWindows() && args is not [GpuProbe.Command or RouterProgram.TrialCommand or WorkerProcess.Command, ..])
+    WindowsConsole.UseUnicode();
+
 // This program is also each of its own child processes. They and `mesh serve` start sooner without the parser of all commands.
 return await (args switch
 {

@@ -64,7 +64,8 @@ public static class TextFile
     {
         try
         {
-            return File.OpenRead(path);
+            // Windows refuses any other reader while a rename, as that of DurableFile, still holds the file.
+            return new(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete);
         }
         catch (UnauthorizedAccessException fault)
         {

@@ -29,14 +29,15 @@ public sealed class EmulatorTests
     [SkippableFact]
     public async Task The_archive_for_windows_runs_under_wine()
     {
-        const string Wine = "WINEDEBUG=-all /usr/lib/wine/wine64 /opt/mesh/mesh.exe";
+        const string Wine = "LANG=C.UTF-8 WINEDEBUG=-all /usr/lib/wine/wine64 /opt/mesh/mesh.exe";
         using var folder = new TemporaryFolder();
         await ZipFile.ExtractToDirectoryAsync(await Archive.OfAsync("win-x64"), folder.Path);
         await using var windows = await Container.StartAsync("emulators", ["-v", $"{folder.Path}/mesh:/opt/mesh:ro"]);
         var mesh = new InstalledMesh(windows, Wine);
 
         Assert.Contains("win-x64", await mesh.RunAsync("doctor").SucceedsAsync());
-        await windows.RunAsync($"WINEDLLOVERRIDES=vcruntime140=d {Wine} serve").FailsAsync("needs the Microsoft Visual C++ Redistributable");
+        Assert.Contains("needs the Microsoft Visual C++ Redistributable", (await windows.RunAsync($"WINEDLLOVERRIDES=vcruntime140=d {Wine} serve")).Error);
+        Assert.Contains("größer✓", (await mesh.RunAsync("größer✓")).Error);
         await mesh.StartAsync("serve Z:/model.gguf");
         await mesh.AnswersAsync();
         await mesh.VoteAsync();

@@ -16,7 +16,7 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
     public async Task StartAsync(string words)
     {
         await container.RunAsync($"({mesh} {words} & echo $! >pid; wait $!; echo \"ended with $?\") </dev/null >log 2>&1 &").SucceedsAsync();
-        Assert.DoesNotContain("ended with", await LogAsync("The mesh is up."));
+        Assert.DoesNotMatch("ended with|error:|restarting", await LogAsync("The mesh is up."));
     }
 
     public async Task StopAsync()
@@ -32,7 +32,7 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
     public async Task VoteAsync()
     {
         await Eventually.HoldsAsync(async () => (await RunAsync("status --json")).Output.Contains("\"held\""), "governance holds the lease", Limit, pause: Pause);
-        var proposal = (await RunAsync("propose rate-limit 6000 --reason 'a test' --as ada --wait false").SucceedsAsync()).Split('\n')[^1];
+        var proposal = (await RunAsync("propose rate-limit 6000 --reason 'a test' --as ada --wait false").SucceedsAsync()).Split('\n')[^1].Trim();
         foreach (var member in (string[])["ben", "cleo"])
             await RunAsync($"approve {proposal} --as {member} --yes").SucceedsAsync();
         Assert.Contains("promoted", await RunAsync($"show {proposal} --wait").SucceedsAsync());

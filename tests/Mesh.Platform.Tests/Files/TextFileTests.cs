@@ -18,6 +18,16 @@ public sealed class TextFileTests
     };
 
     [Fact]
+    public void A_file_can_be_read_while_it_is_held_as_by_a_rename()
+    {
+        using var folder = new TemporaryFolder();
+        var path = folder.Write("held.json", Text);
+        // On Windows, both take the right to delete it.
+        using var held = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, FileOptions.DeleteOnClose);
+        Assert.Equal(Text, TextFile.Read(path));
+    }
+
+    [Fact]
     public void A_folder_in_place_of_a_file_is_called_one()
     {
         using var folder = new TemporaryFolder();
