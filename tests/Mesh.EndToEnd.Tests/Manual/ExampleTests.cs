@@ -9,12 +9,8 @@ public sealed class ExampleTests
 {
     private static readonly string Base = Path.Combine(Checkout.Shared, "models", "smollm2-135m-instruct.Q4_1.gguf");
 
-    /// <summary>The build has run the first two, and <see cref="PackageTests"/> runs the others with folders of its own.</summary>
-    private static readonly string[] RunElsewhere =
-    [
-        "dotnet test", "dotnet build tools/mesh",
-        "dotnet pack tools/mesh -o artifacts/packages", "dotnet tool install --global Mesh.Tool --source artifacts/packages", "mesh up",
-    ];
+    /// <summary>How such commands begin. The build has run the first two, and the tests of archives run the others.</summary>
+    private static readonly string[] RunElsewhere = ["dotnet test", "dotnet build tools/mesh", "sh install.sh", "mesh run"];
 
     [SkippableTheory]
     [InlineData("README.md")]
@@ -44,8 +40,7 @@ public sealed class ExampleTests
         Skip.IfNot(OperatingSystem.IsLinux(), "The examples need bash, curl and setsid.");
         Skip.IfNot(new DirectoryInfo(AppContext.BaseDirectory.TrimEnd('/')).Parent!.Name == "Debug", "The examples use the debug build.");
         await using var reader = new Reader($"{hub.Url}");
-        // A test must not install a service on the machine that runs it.
-        foreach (var example in examples.Where(example => !RunElsewhere.Contains(example.Command) && !example.Command.StartsWith("mesh service ", StringComparison.Ordinal)))
+        foreach (var example in examples.Where(example => !RunElsewhere.Any(start => example.Command.StartsWith(start, StringComparison.Ordinal))))
             await reader.TypeAsync(example);
     }
 }
