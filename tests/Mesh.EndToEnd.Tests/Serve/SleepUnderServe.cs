@@ -22,7 +22,7 @@ public sealed class SleepUnderServe
         Assert.Matches(@"(?m)^mesh_lease_held\S* 1\b", await router.GetStringAsync("/metrics"));
 
         Assert.Equal(0, MeshFixture.Kill(Assert.Single(serve.Children), Kill));
-        Assert.Contains("42", await router.AskAsync("What is 17 + 25?", "arithmetic"));
+        Assert.Contains("42", await router.AskAsync("What is 17 + 25?", "mesh"));
         await AsleepAsync(router);
         Assert.DoesNotContain("lost contact", serve.Said);
     }
