@@ -69,7 +69,7 @@ internal sealed class ServePlan
         var variables = _mesh.VariablesOf(app.Name, app.Worker);
         foreach (var (name, level) in Verbosity.LogLevels(_configuration))
             variables[name] = level;
-        variables["DOTNET_URLS"] = variables["ASPNETCORE_URLS"] = variables["URLS"] = app.Address;
+        variables["ASPNETCORE_URLS"] = variables["URLS"] = app.Address;
         variables["OTEL_SERVICE_NAME"] = app.Name;
         (variables["DAPR_HTTP_PORT"], variables["DAPR_HTTP_ENDPOINT"]) = ($"{app.SidecarHttp}", $"http://127.0.0.1:{app.SidecarHttp}");
         (variables["DAPR_GRPC_PORT"], variables["DAPR_GRPC_ENDPOINT"]) = ($"{app.SidecarGrpc}", $"http://127.0.0.1:{app.SidecarGrpc}");
