@@ -13,8 +13,7 @@ public sealed class BareDebianTests
         Assert.Matches(@"^Installed mesh \S+ as /home/ann/.local/bin/mesh.$", await debian.RunAsync(Install).SucceedsAsync());
         Assert.DoesNotMatch("dotnet|dapr init|AppHost", await mesh.RunAsync("doctor").SucceedsAsync());
         Assert.Contains("ExecStart=/home/ann/.local/bin/mesh ", await mesh.RunAsync("service install --print").SucceedsAsync());
-        await mesh.StartAsync("serve /model.gguf");
-        await mesh.AnswersAsync();
+        await mesh.AnswersAsync("/model.gguf");
         await mesh.VoteAsync();
         await mesh.HaltAsync();
         var ledger = await LedgerAsync();

@@ -16,7 +16,8 @@ public sealed class EmulatorTests
         await arm.AsRootAsync("/qemu", "/bin/mount", "-t", "binfmt_misc", "none", "/usr/src");
         await arm.AsRootAsync("/qemu", "/bin/bash", "-c", @"echo ':arm64:M:18:\xb7\x00::/qemu:F' >/usr/src/register");
         await arm.RunAsync("sh /release/install.sh").SucceedsAsync();
-        var mesh = new InstalledMesh(arm);
+        // Without this protection of its code, .NET starts faster under an emulator.
+        var mesh = new InstalledMesh(arm, "DOTNET_EnableWriteXorExecute=0 mesh");
 
         Assert.Contains("linux-arm64", await mesh.RunAsync("doctor").SucceedsAsync());
         await mesh.StartAsync("serve /model.gguf");
@@ -41,6 +42,9 @@ public sealed class EmulatorTests
         await mesh.StartAsync("serve Z:/model.gguf");
         await mesh.AnswersAsync();
         await mesh.VoteAsync();
+        await mesh.StopAsync();
+        await mesh.AnswersAsync("Z:/model.gguf");
         await mesh.HaltAsync();
+        await mesh.StopAsync();
     }
 }

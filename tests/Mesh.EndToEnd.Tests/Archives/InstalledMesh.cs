@@ -7,27 +7,28 @@ namespace Mesh.EndToEnd.Tests.Archives;
 /// <param name="mesh">How the shell starts it.</param>
 internal sealed class InstalledMesh(Container container, string mesh = "mesh")
 {
+    private const string Question = "'What is 17 + 25?'";
+
     /// <summary>An emulated processor is slow.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15), Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15), Pause = TimeSpan.FromSeconds(3);
 
     public Task<ChildResult> RunAsync(string words) => container.RunAsync($"{mesh} {words} </dev/null");
 
-    /// <summary>Starts it in the background, and waits until it is up.</summary>
+    /// <summary>Starts a host, and waits until it is up.</summary>
     public async Task StartAsync(string words)
     {
-        await container.RunAsync($"({mesh} {words} & echo $! >pid; wait $!; echo \"ended with $?\") </dev/null >log 2>&1 &").SucceedsAsync();
-        Assert.DoesNotMatch("ended with|error:|restarting", await LogAsync("The mesh is up."));
+        await container.RunAsync($"({mesh} {words}; echo \"ended with $?\") </dev/null >log 2>&1 &").SucceedsAsync();
+        Assert.DoesNotMatch("ended with|error:|restarting", await LogAsync());
     }
 
-    public async Task StopAsync()
+    public async Task StopAsync() => Assert.Equal("The mesh has stopped.", await RunAsync("down").SucceedsAsync());
+
+    /// <summary>Starts a mesh in the background, unless one runs.</summary>
+    public async Task AnswersAsync(string model = "model")
     {
-        await container.RunAsync("kill $(cat pid)").SucceedsAsync();
-        Assert.EndsWith("ended with 0", await LogAsync("ended with"));
+        Assert.Contains("42", await RunAsync($"run {model} {Question} --temperature 0").SucceedsAsync());
+        Assert.Matches("(?m)^model ", await RunAsync("list").SucceedsAsync());
     }
-
-    public Task<ChildResult> AskAsync() => RunAsync("chat model 'What is 17 + 25?' --temperature 0");
-
-    public async Task AnswersAsync() => Assert.Contains("42", await AskAsync().SucceedsAsync());
 
     public async Task VoteAsync()
     {
@@ -44,14 +45,14 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
         await IsHaltedAsync();
     }
 
-    public async Task IsHaltedAsync() => Assert.Contains("halted", (await AskAsync()).Error, StringComparison.OrdinalIgnoreCase);
+    public async Task IsHaltedAsync() => Assert.Contains("halted", (await RunAsync($"run model {Question}")).Error, StringComparison.OrdinalIgnoreCase);
 
-    /// <returns>The log, once it has these words or the mesh has ended.</returns>
-    private async Task<string> LogAsync(string words)
+    /// <returns>The log, once the mesh is up or has ended.</returns>
+    private async Task<string> LogAsync()
     {
         var log = "";
         await Eventually.HoldsAsync(
-            async () => (log = (await container.RunAsync("cat log")).Output).Contains(words) || log.Contains("ended with"), words, Limit, () => log, pause: Pause);
+            async () => (log = (await container.RunAsync("cat log")).Output).Contains("The mesh is up.") || log.Contains("ended with"), "it is up", Limit, () => log, pause: Pause);
         return log;
     }
 }
