@@ -53,9 +53,10 @@ public sealed partial class ArchiveContentTests : IDisposable
         if (platform == "osx-arm64")
             Assert.All(native, file => Assert.True(IsSigned(Bytes(file)), $"{file} has no signature."));
         if (isWindows)
-            Assert.Empty(native.Where(file => file != "mesh.exe").SelectMany(file => NativeFile.Read(Path.Combine(Root, file)).Needs)
-                .Select(name => name.ToLowerInvariant()).Except([.. VisualCpp, .. files.Select(file => Path.GetFileName(file).ToLowerInvariant())])
-                .Where(name => !OfWindows().IsMatch(name)));
+            Assert.All(
+                native.Where(file => file != "mesh.exe").SelectMany(file => NativeFile.Read(Path.Combine(Root, file)).Needs).Select(name => name.ToLowerInvariant())
+                    .Except([.. VisualCpp, .. files.Select(file => Path.GetFileName(file).ToLowerInvariant())]),
+                name => Assert.Matches(OfWindows(), name));
     }
 
     /// <summary>Apple Silicon runs nothing without one. mach-o/loader.h: the load command 0x1D names it. A file for two processors starts with a list of its parts.</summary>

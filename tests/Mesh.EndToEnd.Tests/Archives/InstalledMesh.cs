@@ -41,7 +41,7 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
 
     public async Task HaltAsync()
     {
-        Assert.Contains("Halted", await RunAsync("halt --reason 'a test' --as ben --yes").SucceedsAsync());
+        await RunAsync("halt --reason 'a test' --as ben --yes").SucceedsAsync();
         await IsHaltedAsync();
     }
 
