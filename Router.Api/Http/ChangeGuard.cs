@@ -25,7 +25,10 @@ internal static class ChangeGuard
             throw HttpErrors.ProposalRequired(command());
     }
 
-    public static bool RegistersByVote(IMeshNode node) => node is { IsGoverned: true, Configuration.Policy.GovernedRegistration: true };
+    /// <summary>Whether a registration would pass now.</summary>
+    public static bool MayRegister(HttpContext context) => context.RequestServices.GetRequiredService<IMeshNode>() is { MayChange: true } node && !RegistersByVote(node);
+
+    private static bool RegistersByVote(IMeshNode node) => node is { IsGoverned: true, Configuration.Policy.GovernedRegistration: true };
 
     /// <inheritdoc cref="CheckRegistrationAsync(IMeshNode, Func{string}, CancellationToken)"/>
     public static Task CheckRegistrationAsync(HttpContext context, string command) =>

@@ -32,7 +32,8 @@ public sealed class RoomTests
         ["Protocols/Grpc"] = (["Settings", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
         ["Features"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint"]),
         ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Hub"]),
-        ["Console"] = (["Http"], ["Mesh.Ensemble"]),
+        // The page gets the ensemble's settings and the models' short names as modules.
+        ["Console"] = (["Http"], ["Mesh.Ensemble", "Mesh.Platform"]),
     };
 
     public static TheoryData<string> LibraryNames => [.. Libraries.Keys];

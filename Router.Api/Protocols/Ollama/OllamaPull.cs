@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
-using Mesh.Governance.Http;
 using Mesh.Hub;
 using Mesh.Hub.Names;
 using Mesh.Platform.Catalog;
@@ -18,8 +17,7 @@ namespace Router.Api.Protocols.Ollama;
 
 /// <summary><c>POST /api/pull</c>: registers a model of the hub as an expert and follows its download. Clients also pull models that they have, to be sure of them.</summary>
 internal sealed partial class OllamaPull(
-    ExpertDirectory experts, IPoolRules rules, IMeshNode node, Downloads downloads, AnswerBuffers buffers, IHostApplicationLifetime lifetime, IOptions<RouterOptions> options,
-    TimeProvider time)
+    ExpertDirectory experts, IPoolRules rules, Downloads downloads, AnswerBuffers buffers, IHostApplicationLifetime lifetime, IOptions<RouterOptions> options, TimeProvider time)
 {
     private static readonly Download NotBegun = new(0, 0);
 
@@ -72,7 +70,7 @@ internal sealed partial class OllamaPull(
     /// </summary>
     private async Task KeepAsync(HttpContext context, ExpertId? pulled)
     {
-        if (pulled is not { } id || experts.IsKept(id) || !Authentication.IsAdmin(context) || !node.MayChange || ChangeGuard.RegistersByVote(node)
+        if (pulled is not { } id || experts.IsKept(id) || !Authentication.IsAdmin(context) || !ChangeGuard.MayRegister(context)
             || experts.SpecOf(id) is not { Source.Kind: SourceKind.Hub, KeepAlive: null, Replicas: 1 } spec || spec != new ExpertSpec { Id = id, ModelPath = spec.ModelPath })
             return;
         try
