@@ -54,7 +54,8 @@ public sealed partial class ArchiveContentTests : IDisposable
             Assert.All(native, file => Assert.True(IsSigned(Bytes(file)), $"{file} has no signature."));
         if (isWindows)
             Assert.All(
-                native.Where(file => file != "mesh.exe").SelectMany(file => NativeFile.Read(Path.Combine(Root, file)).Needs).Select(name => name.ToLowerInvariant())
+                native.Where(file => file.StartsWith("llama/", StringComparison.Ordinal) || file is "libsodium.dll" or "e_sqlite3.dll")
+                    .SelectMany(file => NativeFile.Read(Path.Combine(Root, file)).Needs).Select(name => name.ToLowerInvariant())
                     .Except([.. VisualCpp, .. files.Select(file => Path.GetFileName(file).ToLowerInvariant())]),
                 name => Assert.Matches(OfWindows(), name));
     }
@@ -79,6 +80,6 @@ public sealed partial class ArchiveContentTests : IDisposable
     [GeneratedRegex(@"\.(pdb|xml)$|^(AppHost|Aspire|runtimes/)|(cuda|vulkan)[^/]*$")]
     private static partial Regex Unwanted();
 
-    [GeneratedRegex(@"^(api-ms-win-.*|advapi32|bcrypt|crypt32|kernel32|ntdll|ole32|oleaut32|shell32|user32|version|ws2_32)\.dll$")]
+    [GeneratedRegex(@"^(api-ms-win-.*|advapi32|kernel32)\.dll$")]
     private static partial Regex OfWindows();
 }

@@ -14,7 +14,7 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
 
     public Task<ChildResult> RunAsync(string words) => container.RunAsync($"{mesh} {words} </dev/null");
 
-    /// <summary>Starts a host, and waits until it is up.</summary>
+    /// <summary>Starts a host, and waits until it has started.</summary>
     public async Task StartAsync(string words)
     {
         await container.RunAsync($"({mesh} {words}; echo \"ended with $?\") </dev/null >log 2>&1 &").SucceedsAsync();
@@ -47,12 +47,12 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
 
     public async Task IsHaltedAsync() => Assert.Contains("halted", (await RunAsync($"run model {Question}")).Error, StringComparison.OrdinalIgnoreCase);
 
-    /// <returns>The log, once the mesh is up or has ended.</returns>
+    /// <returns>The log, once the mesh has started or ended.</returns>
     private async Task<string> LogAsync()
     {
         var log = "";
         await Eventually.HoldsAsync(
-            async () => (log = (await container.RunAsync("cat log")).Output).Contains("The mesh is up.") || log.Contains("ended with"), "it is up", Limit, () => log, pause: Pause);
+            async () => (log = (await container.RunAsync("cat log")).Output).Contains("Press Ctrl+C") || log.Contains("ended with"), "it has started", Limit, () => log, pause: Pause);
         return log;
     }
 }
