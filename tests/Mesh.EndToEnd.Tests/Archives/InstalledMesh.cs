@@ -52,7 +52,8 @@ internal sealed class InstalledMesh(Container container, string mesh = "mesh")
     {
         var log = "";
         await Eventually.HoldsAsync(
-            async () => (log = (await container.RunAsync("cat log")).Output).Contains("Press Ctrl+C") || log.Contains("ended with"), "it has started", Limit, () => log, pause: Pause);
+            async () => (log = (await container.RunAsync("cat log")).Output).Contains("Press Ctrl+C") || log.Contains("ended with"),
+            "it has started", Limit, () => log, pause: Pause);
         return log;
     }
 }
