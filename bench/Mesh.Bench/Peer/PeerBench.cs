@@ -58,7 +58,7 @@ internal static class PeerBench
         if (gpu)
             await PeerGpu.CheckAsync(Command);
         await Server.BuildAsync();
-        await Server.BuildAsync("AppHost", "Debug");
+        await Server.BuildAsync("AppHost");
         foreach (var model in models)
             Print(model, rounds, await MeasureAsync(model, rounds, gpu));
         return 0;

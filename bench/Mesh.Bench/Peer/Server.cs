@@ -42,15 +42,15 @@ internal sealed class Server : IAsyncDisposable
         _process.BeginErrorReadLine();
     }
 
-    /// <summary><c>mesh serve</c> as <see cref="BuildAsync"/> builds it by default.</summary>
-    public static string[] Mesh(int port) => [Path.Combine(Models.Root, "tools", "mesh", "bin", "Release", "net10.0", "mesh"), "serve"];
+    /// <summary><c>mesh serve</c> as <see cref="BuildAsync"/> builds it. The Debug build is optimized and compiled ahead of time too.</summary>
+    public static string[] Mesh(int port) => [Path.Combine(Models.Root, "tools", "mesh", "bin", "Debug", "net10.0", "mesh"), "serve"];
 
     /// <summary>Builds the mesh. The compiler's server would stay and take memory, so there is none.</summary>
     /// <exception cref="BenchException">It does not build.</exception>
-    public static async Task BuildAsync(string project = "tools/mesh", string configuration = "Release")
+    public static async Task BuildAsync(string project = "tools/mesh")
     {
         Progress.Say($"building {project}");
-        using var build = Start(["dotnet", "build", project, "-c", configuration, "-v", "q", "--disable-build-servers"], []);
+        using var build = Start(["dotnet", "build", project, "-v", "q", "--disable-build-servers"], []);
         var output = await build.StandardOutput.ReadToEndAsync();
         await build.WaitForExitAsync();
         if (build.ExitCode != 0)
