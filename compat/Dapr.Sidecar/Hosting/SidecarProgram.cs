@@ -9,7 +9,9 @@ public static class SidecarProgram
 {
     /// <param name="args">As <see cref="SidecarOptions.Help"/> lists them.</param>
     /// <param name="writeError">Gets each line for standard error.</param>
-    /// <param name="embed">For a process that has other work too: replaces the sidecar's logs and its handling of signals. Paths in components then start at the state folder.</param>
+    /// <param name="embed">
+    /// For a process that has other work too: replaces the sidecar's logs and its handling of signals. Paths in components then start at the state folder.
+    /// </param>
     /// <returns>The exit code: 0, or 1 after a fault.</returns>
     public static async Task<int> RunAsync(IReadOnlyList<string> args, Action<string> writeError, Action<WebApplicationBuilder>? embed = null, CancellationToken stop = default)
     {

@@ -62,7 +62,8 @@ internal sealed class Part(string name, Uri health, Func<ServiceOutput, Cancella
             if (Crashes.IsFinal(code))
                 throw new StartException(faults.IsEmpty ? $"A setting of {name} is invalid. Run with --verbose to see its log." : string.Join(Environment.NewLine, faults));
             var pause = crashes.Add(time.GetElapsedTime(began), _wasHealthy);
-            terminal.Say(name, FormattableString.Invariant($"{(code is > 128 or < 0 ? "crashed or was killed" : $"exited with code {code}")}; restarting in {pause.TotalSeconds:0.##} s"));
+            var end = code is > 128 or < 0 ? "crashed or was killed" : $"exited with code {code}";
+            terminal.Say(name, FormattableString.Invariant($"{end}; restarting in {pause.TotalSeconds:0.##} s"));
             await Task.Delay(pause, time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -20,14 +20,18 @@ internal sealed class InstallVerb(Terminal terminal)
         _format.AcceptOnlyFromAmong([.. LocalService.Formats]);
         var up = new Verb("up", "Run `mesh up` with these settings. This is the default.", "mesh service install up --Mesh:Port=9000");
         var serve = new Verb(ServeVerb.Name, "Run `mesh serve` with these models and settings.", "mesh service install serve model.gguf");
-        var install = new Verb("install", "Install and start the service, with this folder and the mesh's variables.", "mesh service install") { serve, up, Join(), _print, _format };
+        var install = new Verb("install", "Install and start the service, with this folder and the mesh's variables.", "mesh service install")
+        {
+            serve, up, Join(), _print, _format,
+        };
         foreach (var command in new[] { install, serve, up })
         {
             command.TreatUnmatchedTokensAsErrors = false;   // settings
             command.Does(terminal, async (arguments, cancellationToken) =>
             {
                 var settings = UpSettings.Read(arguments.UnmatchedTokens, install);
-                return await InstallAsync(arguments, [command == serve ? serve.Name : up.Name, .. settings.Arguments], settings.Hidden, _ => Installation.Folder is null && command != serve
+                var verb = command == serve ? serve : up;
+                return await InstallAsync(arguments, [verb.Name, .. settings.Arguments], settings.Hidden, _ => Installation.Folder is null && verb == up
                     ? throw ToolException.Usage("A service for `mesh up` needs the installed package. Install one for `mesh serve`, or add --print to see the definition.")
                     : Task.CompletedTask, cancellationToken);
             });
