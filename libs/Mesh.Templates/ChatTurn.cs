@@ -1,3 +1,5 @@
+using Mesh.Contracts.Images;
+
 namespace Mesh.Templates;
 
 /// <param name="Role">"system", "user", "assistant", "tool" or whatever the model's template knows.</param>
@@ -13,6 +15,9 @@ public sealed record ChatTurn(string Role, string Content, string? Thoughts = nu
 
     /// <summary>It came in one message with the turn before it.</summary>
     public bool IsMore { get; init; }
+
+    /// <summary>The images in <see cref="Content"/>, in their order. Whoever changes the content must move them.</summary>
+    public IReadOnlyList<ImagePart> Images { get; init; } = [];
 }
 
 /// <param name="Arguments">JSON, as the model wrote it.</param>

@@ -80,11 +80,15 @@ public sealed record ExpertSpec
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DraftModelPath { get; init; }
 
+    /// <summary>The file with which the model sees images (an <c>mmproj</c> file). A path or a name, as <see cref="ModelPath"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ProjectorPath { get; init; }
+
     /// <summary>Adapters are compared one by one, so that a specification equals its copy from the wire.</summary>
     public bool Equals(ExpertSpec? other) =>
         other is not null && (Id, ModelPath, Threads, GpuLayers, ContextLength, Description, ChatTemplate, DraftModelPath) ==
         (other.Id, other.ModelPath, other.Threads, other.GpuLayers, other.ContextLength, other.Description, other.ChatTemplate, other.DraftModelPath)
-        && ReplicaOf == other.ReplicaOf && Adapters.SequenceEqual(other.Adapters);
+        && ProjectorPath == other.ProjectorPath && ReplicaOf == other.ReplicaOf && Adapters.SequenceEqual(other.Adapters);
 
     public override int GetHashCode() => HashCode.Combine(Id, ModelPath, Threads, GpuLayers, ContextLength, Description, Adapters.Count);
 }

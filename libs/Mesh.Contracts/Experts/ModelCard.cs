@@ -121,7 +121,21 @@ public sealed record ModelCard
     /// <summary>What a token of its draft model costs, as a share of one of its own: the ratio of their sizes, below 1. It is 0 without a draft model.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public float DraftCost { get; init; }
+
+    /// <summary>Set where it sees images. Only then may its steps have any.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ProjectorCard? Projector { get; init; }
+
+    /// <summary>Why its projector is not used, in sentences. The model still serves text.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ProjectorRefusal { get; init; }
 }
+
+/// <summary>The file with which a model sees images.</summary>
+/// <param name="Id">Hex digits that are the same for every copy of the file. Only experts that agree in it answer an image together.</param>
+/// <param name="Type">As llama.cpp names it, such as <c>gemma3</c>.</param>
+/// <param name="MemoryBytes">What it takes from the first image on, beside <see cref="ModelCard.MemoryBytes"/>.</param>
+public sealed record ProjectorCard(string Id, string Type, long MemoryBytes);
 
 /// <summary>The file of a model's weights.</summary>
 /// <param name="Id">Hex digits that change with the file's path, size or date. Experts of one worker that agree in it share one copy of the weights.</param>

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Tokens;
 using Mesh.Templates;
@@ -19,6 +20,9 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
 
     /// <summary>Set by the router alone, where it repeats a question to compare the sides of a canary.</summary>
     public CanarySide? Canary { get; init; }
+
+    /// <summary>The files of the input's images, in their order. Empty until the request is planned, and for a model without a projector.</summary>
+    public IReadOnlyList<ImageFile> Images { get; init; } = [];
 }
 
 /// <summary>The side of a proposal's canary that must answer.</summary>
@@ -53,6 +57,9 @@ public abstract record AnswerInput(string Field)
 /// <param name="ReadsMarkup">Control tokens that are written out in it are read as such.</param>
 public sealed record RawText(string Path, IReadOnlyList<(string? Text, int Token)> Parts, bool ReadsMarkup = false)
 {
+    /// <summary>The images in the text, in their order. With any, <see cref="Parts"/> is one text.</summary>
+    public IReadOnlyList<ImagePart> Images { get; init; } = [];
+
     public static RawText Of(string path, string text, bool readsMarkup = false) => new(path, [(text, 0)], readsMarkup);
 
     /// <summary>With the begin token, where it starts with text and the model wants one.</summary>

@@ -1,0 +1,31 @@
+using Mesh.Contracts.Requests;
+
+namespace Mesh.Contracts.Images;
+
+/// <summary>An image in a text of a request. The text is what a model without a projector reads. A model that sees reads the image in place of a range of it.</summary>
+/// <param name="Source">It is read only for a model that sees.</param>
+/// <param name="Start">Of that range, in UTF-16 characters.</param>
+/// <param name="Length">Of that range, 0 or more.</param>
+public sealed record ImagePart(ImageSource Source, int Start, int Length)
+{
+    /// <summary>What a model without a projector answers. Null: it reads the text.</summary>
+    public ApiException? Refusal { get; init; }
+
+    /// <summary>What the model reads for the image. Null until the request is planned, and for a model without a projector.</summary>
+    public int[]? Tokens { get; init; }
+}
+
+/// <summary>Where a request has an image. It is a class, so that printing a request prints no image.</summary>
+/// <param name="path">The field of the request, for errors.</param>
+public abstract class ImageSource(string path)
+{
+    public string Path { get; } = path;
+}
+
+/// <summary>Gets the files of a request's images.</summary>
+public interface IImageLoader
+{
+    /// <returns>A file for each source, in their order. They are within <see cref="ImageLimits"/> and of a known format, but not decoded yet.</returns>
+    /// <exception cref="ApiException">Invalid: the message names the image and the cause.</exception>
+    Task<IReadOnlyList<ImageFile>> LoadAsync(IReadOnlyList<ImageSource> sources, CancellationToken cancellationToken);
+}
