@@ -1,3 +1,4 @@
+using Mesh.Contracts.Images;
 using Mesh.Platform.Status;
 using Mesh.Pools;
 using Mesh.Serving;
@@ -28,6 +29,7 @@ using Router.Api.Protocols.OpenAI.Completions;
 using Router.Api.Protocols.OpenAI.Embeddings;
 using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.Protocols.Reading;
+using Router.Api.Protocols.Reading.Images;
 using Router.Api.Protocols.Writing;
 using Router.Api.Settings;
 using Router.Api.Workers;
@@ -57,6 +59,7 @@ public static class RouterApi
         services.AddFieldprint();
         services.AddObservations();
         services.AddLabels();
+        services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<IImageLoader, ImageLoader>();
         services.AddSingleton(CreateServer);
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();
         services.AddAdmin();

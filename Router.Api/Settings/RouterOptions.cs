@@ -68,6 +68,9 @@ public sealed record RouterOptions
     /// <summary>Origins allowed by CORS: <c>AllowedOrigins__0=https://example.org</c>, <c>__1</c> and so on.</summary>
     public IReadOnlyList<string> AllowedOrigins { get; init; } = [];
 
+    /// <summary>Hosts from which image URLs are fetched: <c>ImageHosts__0=example.org</c>, <c>*.example.org</c> or <c>example.org:8080</c>.</summary>
+    public IReadOnlyList<string> ImageHosts { get; init; } = [];
+
     /// <summary>Time for completions to finish at shutdown. Up to 1 min.</summary>
     public TimeSpan ShutdownGrace { get; init; } = TimeSpan.FromSeconds(5);
 }
@@ -99,6 +102,8 @@ internal sealed class ValidateRouterOptions : IValidateOptions<RouterOptions>
         foreach (var (index, origin) in options.AllowedOrigins.Index())
             if (OriginName.FaultOf(origin) is { } fault)
                 faults.Add($"{RouterOptions.Section}:{nameof(options.AllowedOrigins)}:{index} {fault}");
+        foreach (var (index, host) in options.ImageHosts.Index())
+            Check(ImageHost.Parse(host) is not null, $"{nameof(options.ImageHosts)}:{index}", "a host, such as example.org, *.example.org or example.org:8080");
         return faults.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(faults);
 
         void Check(bool good, string option, string allowed)

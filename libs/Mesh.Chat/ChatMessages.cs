@@ -24,7 +24,7 @@ public static class ChatMessages
             throw ApiErrors.Invalid("messages", "Invalid 'messages': there is only reasoning in them.");
         // Ollama's, Anthropic's and llama-server's older name for a first system message.
         var system = body.HasSome("system") ? "system" : "system_prompt";
-        return [.. body.HasSome(system) ? turns.Prepend(new("system", TextParts.Read(body, system, required: true, TextPlace.System, "text"))) : turns];
+        return [.. body.HasSome(system) ? turns.Prepend(TextParts.Read(body, system, required: true, TextPlace.System, "text").ToTurn(Roles.System)) : turns];
     }
 
     /// <summary><c>add_generation_prompt</c> and <c>continue_final_message</c>, as vLLM has them: an answer of its own, or more of an assistant's last message.</summary>
@@ -44,7 +44,7 @@ public static class ChatMessages
 
     /// <summary>One turn for each message. A message of reasoning joins the assistant's next one, or is left out where another speaker follows.</summary>
     /// <param name="readContent">The text of a message, given its role and its index.</param>
-    public static List<ChatTurn> ReadTurns(in JsonFields body, Func<JsonFields, string?, int, string> readContent)
+    public static List<ChatTurn> ReadTurns(in JsonFields body, Func<JsonFields, string?, int, TurnContent> readContent)
     {
         var (turns, calls, thoughts) = (new List<ChatTurn>(), new HistoryCalls(), new List<string>());
         var followsUnknown = false;
@@ -55,17 +55,21 @@ public static class ChatMessages
             var content = readContent(message, role, index);
             if (role == Roles.Thinking)
             {
-                thoughts.Add(content);
+                thoughts.Add(content.Text);
                 continue;
             }
             // Many templates refuse two turns of the user in a row.
             var isMore = (role is null || followsUnknown) && turns is [.., { Role: Roles.User }];
             turns.Add(role switch
             {
-                Roles.Assistant => new(role, content, ReadThoughts(message) ?? (thoughts.Count > 0 ? string.Join('\n', thoughts) : null)) { Calls = calls.Read(message, index) },
-                Roles.Tool => new(role, content) { CallId = calls.Answered(message) },
-                Roles.System => new(role, content),
-                _ => new(Roles.User, role is null ? Roles.Introduced(message, content) : content) { IsMore = isMore },
+                Roles.Assistant => content.ToTurn(role) with
+                {
+                    Thoughts = ReadThoughts(message) ?? (thoughts.Count > 0 ? string.Join('\n', thoughts) : null),
+                    Calls = calls.Read(message, index),
+                },
+                Roles.Tool => content.ToTurn(role) with { CallId = calls.Answered(message) },
+                Roles.System => content.ToTurn(role),
+                _ => (role is null ? Roles.Introduced(message, content) : content).ToTurn(Roles.User) with { IsMore = isMore },
             });
             followsUnknown = role is null;
             thoughts.Clear();
@@ -74,7 +78,7 @@ public static class ChatMessages
     }
 
     /// <summary>Without content it is empty.</summary>
-    public static string ReadContent(in JsonFields message, string? role, bool isQuestion) => TextParts.Read(message, "content", required: false,
+    public static TurnContent ReadContent(in JsonFields message, string? role, bool isQuestion) => TextParts.Read(message, "content", required: false,
         role == Roles.System ? TextPlace.System : isQuestion && role is Roles.User or null ? TextPlace.Question : TextPlace.History, "text", "refusal");
 
     private static string? ReadThoughts(JsonFields message) =>

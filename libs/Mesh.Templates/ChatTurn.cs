@@ -18,6 +18,9 @@ public sealed record ChatTurn(string Role, string Content, string? Thoughts = nu
 
     /// <summary>The images in <see cref="Content"/>, in their order. Whoever changes the content must move them.</summary>
     public IReadOnlyList<ImagePart> Images { get; init; } = [];
+
+    /// <summary>So many characters at the end of <see cref="Content"/> are a note for images that stand elsewhere in it. A model that sees does not read them.</summary>
+    public int NoteLength { get; init; }
 }
 
 /// <param name="Arguments">JSON, as the model wrote it.</param>

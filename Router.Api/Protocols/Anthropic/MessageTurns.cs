@@ -21,7 +21,7 @@ internal static class MessageTurns
         var turns = new List<GrowingTurn>();
         var parts = new List<RequestPart>();
         if (body.HasSome(System))
-            Take([new(System, TextParts.Read(body, System, required: true, TextPlace.System, "text"))], Label.Trusted);
+            Take([TextParts.Read(body, System, required: true, TextPlace.System, "text").ToTurn(System)], Label.Trusted);
         var messages = body.Array("messages", ChatMessages.MaxMessages, minimum: 1) ?? throw ApiErrors.Missing("messages");
         var (endsInCall, question) = (false, Attachments.QuestionIn(body, messages));
         foreach (var (index, element) in messages.EnumerateArray().Index())
@@ -30,7 +30,7 @@ internal static class MessageTurns
             var role = Roles.OfSpeaker(message);
             (var said, endsInCall) = ReadContent(message, role ?? User, index == question);
             if (role is null)
-                said = [.. said.Select(turn => turn.Role == User ? turn with { Content = Roles.Introduced(message, turn.Content) } : turn)];
+                said = [.. said.Select(turn => turn.Role == User ? Roles.Introduced(message, new(turn.Content, turn.Images)).ToTurn(User) : turn)];
             Take(said, LabelFields.ReadOf(message));
         }
         if (endsInCall)
@@ -106,11 +106,11 @@ internal static class MessageTurns
             case ("tool_result", User):
                 var answered = block.RequiredText("tool_use_id", MaxId);
                 var result = TextParts.Read(block, "content", required: false, TextPlace.History, "text");
-                return new(Tool, block.Flag("is_error") ? "Error: " + result : result) { CallId = answered };
+                return (block.Flag("is_error") ? result.Behind("Error: ") : result).ToTurn(Tool) with { CallId = answered };
             default:
-                return new(role, Attachments.Read(block, type, isQuestion) ?? throw ApiErrors.Unsupported(block.Path("type"),
+                return Attachments.Read(block, type, isQuestion)?.ToTurn(role) ?? throw ApiErrors.Unsupported(block.Path("type"),
                     $"Unsupported value for '{block.Path("type")}' in a message of the role {role}: '{type}'. " +
-                    "Supported values are: 'text', the assistant's 'tool_use' and 'thinking', and the user's 'tool_result'."));
+                    "Supported values are: 'text', 'image', the assistant's 'tool_use' and 'thinking', and the user's 'tool_result'.");
         }
     }
 }

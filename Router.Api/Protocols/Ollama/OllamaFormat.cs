@@ -122,7 +122,8 @@ internal sealed class OllamaFormat(CompletionSettings asked, bool isChat, bool h
         if (hasContext)
         {
             json.WriteStartArray("context"u8);
-            foreach (var token in completion.PromptOf(choice).ToArray().Concat(_tokens))
+            // The cells of an image have negative ids, which no later request could send.
+            foreach (var token in completion.PromptOf(choice).ToArray().Where(static id => id >= 0).Concat(_tokens))
                 json.WriteNumberValue(token);
             json.WriteEndArray();
         }

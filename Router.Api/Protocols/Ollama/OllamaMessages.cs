@@ -16,7 +16,13 @@ internal static class OllamaMessages
     public static List<ChatTurn> Read(in JsonFields body)
     {
         var last = body.Array("messages", ChatMessages.MaxMessages)?.GetArrayLength() - 1;
-        return ChatMessages.ReadTurns(body, (message, role, index) => ReadContent(message, role, isQuestion: role is Roles.User or null && index == last));
+        var images = 0;
+        return ChatMessages.ReadTurns(body, (message, role, index) =>
+        {
+            var content = ReadContent(message, role, isQuestion: role is Roles.User or null && index == last, images);
+            images += role == Roles.Thinking ? 0 : content.Images.Count;
+            return content;
+        });
     }
 
     /// <summary>Null when there are none.</summary>
@@ -25,11 +31,15 @@ internal static class OllamaMessages
             ? new(tools, ToolMode.Auto, Parallel: true)
             : null;
 
-    /// <summary>An image earlier in the conversation becomes a note, see <see cref="Attachments"/>.</summary>
-    private static string ReadContent(in JsonFields message, string? role, bool isQuestion) =>
-        !message.HasSome("images") ? ChatMessages.ReadContent(message, role, isQuestion)
-        : isQuestion ? throw OllamaErrors.Images(message.Path("images"))
-        : TextParts.Joined(message.Text("content"), Attachments.Read(message, "image", isQuestion: false))!;
+    /// <summary>For images earlier in the conversation, a model without a projector reads a note behind the text. See <see cref="Attachments"/>.</summary>
+    private static TurnContent ReadContent(in JsonFields message, string? role, bool isQuestion, int imagesBefore)
+    {
+        if (!message.HasSome("images"))
+            return ChatMessages.ReadContent(message, role, isQuestion);
+        var text = message.Text("content");
+        var noted = isQuestion ? text ?? "" : TextParts.Joined(text, Attachments.ImageNote)!;
+        return new(noted, OllamaImages.Read(message, isQuestion, imagesBefore).In(text ?? ""), noted.Length - (text?.Length ?? 0));
+    }
 
     private static Tool ReadTool(in JsonFields tool)
     {

@@ -4,11 +4,15 @@ using Mesh.Contracts.Requests;
 namespace Mesh.Chat.Turns;
 
 /// <summary>
-/// Images, sounds and files, which the models cannot read. Clients send the whole history with every request, so a refusal would end a conversation
+/// Images, sounds and files, where a model cannot read them. Clients send the whole history with every request, so a refusal would end a conversation
 /// for good. The model reads a note in their place.
 /// </summary>
 public static class Attachments
 {
+    public const string ImageNote = "[An image" + LeftOut;
+
+    private const string LeftOut = " is left out here: this model reads only text.]";
+
     /// <summary>
     /// The index of the message in which they are refused: the last one, so that whoever asks about an image is told. It is -1 for a request with tools,
     /// because agents put images there that their tools found.
@@ -21,25 +25,36 @@ public static class Attachments
         content.EnumerateArray().Any(part => part.ValueKind == JsonValueKind.Object && new JsonFields(part).Text("type") is "document" or "search_result");
 
     /// <summary>What the model reads for a part that is no plain text. Null for an unknown type.</summary>
-    /// <exception cref="ApiException">It is in the question and cannot be read.</exception>
-    public static string? Read(in JsonFields part, string type, bool isQuestion)
+    /// <param name="around">Stands before and behind it. A model that sees gets nothing around an image, as in llama-server.</param>
+    /// <exception cref="ApiException">It is in the question and no model can read it.</exception>
+    public static TurnContent? Read(in JsonFields part, string type, bool isQuestion, string around = "")
+    {
+        if (!SentImage.IsImage(type))
+            return ReadText(part, type, isQuestion) is { } text ? TurnContent.Of(around + text + around) : null;
+        var note = around + ImageNote + around;
+        return new(note, [new(SentImage.OfPart(part), 0, note.Length) { Refusal = isQuestion ? Refusal(part, type) : null }]);
+    }
+
+    private static string? ReadText(in JsonFields part, string type, bool isQuestion)
     {
         if (type == "tool_reference")
             return $"[The tool {part.RequiredText("tool_name", 256)} can be called now.]";
         if (type == "document" && part.Object("source") is { } source && source.Text("type") == "text")
             return source.RequiredText("data");
         if (type == "search_result")
-            return $"{part.Text("title")} ({part.Text("source")})\n{TextParts.Read(part, "content", required: false, TextPlace.History, "text")}";
+            return $"{part.Text("title")} ({part.Text("source")})\n{TextParts.Read(part, "content", required: false, TextPlace.History, "text").Text}";
         var kind = type switch
         {
-            "image" or "image_url" or "input_image" => "An image",
             "input_audio" or "audio_url" => "A sound",
             "video_url" => "A video",
             "document" or "file" or "input_file" => "A file",
             _ => null,
         };
         if (kind is not null && isQuestion)
-            throw ApiErrors.Unsupported(part.Path("type"), $"Unsupported value for '{part.Path("type")}': '{type}'. The models read only text.");
-        return kind is null ? null : $"[{kind} is left out here: this model reads only text.]";
+            throw Refusal(part, type);
+        return kind is null ? null : $"[{kind}{LeftOut}";
     }
+
+    private static ApiException Refusal(in JsonFields part, string type) =>
+        ApiErrors.Unsupported(part.Path("type"), $"Unsupported value for '{part.Path("type")}': '{type}'. The models read only text.");
 }

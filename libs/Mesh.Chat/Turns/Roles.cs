@@ -29,5 +29,5 @@ public static class Roles
         $"Invalid value for '{message.Path("role")}'. In this API, reasoning and the results of tools have types of their own, and no role.");
 
     /// <summary>The model reads a message of an unknown role as the user's, behind the name of that role.</summary>
-    public static string Introduced(in JsonFields message, string text) => $"{message.Text("role")}: {text}";
+    public static TurnContent Introduced(in JsonFields message, TurnContent content) => content.Behind($"{message.Text("role")}: ");
 }

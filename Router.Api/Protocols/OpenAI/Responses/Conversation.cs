@@ -26,13 +26,13 @@ internal static class Conversation
             switch (item.Kind)
             {
                 case ItemKind.Message:
-                    Add(new(item.Role!, item.Text));
+                    Add(new(item.Role!, item.Text) { Images = item.Images });
                     break;
                 case ItemKind.FunctionCall:
                     Add(new(Assistant, "") { Calls = [item.IsCustom ? CustomTool.Call(item.CallId!, item.Name!, item.Text) : new(item.CallId!, item.Name!, item.Text)] });
                     break;
                 case ItemKind.FunctionCallOutput:
-                    turns.Add(new(new(Tool, item.Text) { CallId = item.CallId }));
+                    turns.Add(new(new(Tool, item.Text) { CallId = item.CallId, Images = item.Images }));
                     break;
             }
             thoughts = null;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Mesh.Chat.Tools;
 using Mesh.Chat.Turns;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
@@ -39,6 +40,9 @@ internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role,
     /// <summary>What the item says of itself; a kept one goes on saying it.</summary>
     public Label Named { get; init; }
 
+    /// <summary>The images in <see cref="Text"/>.</summary>
+    public IReadOnlyList<ImagePart> Images { get; init; } = [];
+
     /// <summary>A user's message that is nothing but its text.</summary>
     public static ConversationItem OfText(JsonElement text, string path) => new(ItemKind.Message, null, "user", JsonFields.TextOf(text, path), null, text.Clone());
 
@@ -76,7 +80,8 @@ internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role,
                 var role = known ?? Roles.User;
                 var place = role == "system" ? TextPlace.System : isQuestion && role == "user" ? TextPlace.Question : TextPlace.History;
                 var said = TextParts.Read(item, "content", !item.Has("content"), place, "input_text", "output_text", "text", "refusal");
-                return new(kind, id, role, known is null ? Roles.Introduced(item, said) : said, null, source);
+                said = known is null ? Roles.Introduced(item, said) : said;
+                return new(kind, id, role, said.Text, null, source) { Images = said.Images };
             case ItemKind.FunctionCall:
                 var call = item.RequiredText("call_id", MaxId);
                 var given = item.RequiredText(isCustom ? "input" : "arguments");
@@ -85,15 +90,16 @@ internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role,
             case ItemKind.FunctionCallOutput:
                 var answered = item.RequiredText("call_id", MaxId);
                 var output = TextParts.Read(item, "output", !item.Has("output"), TextPlace.History, "input_text", "output_text", "text");
-                return new(kind, id, null, output, null, source) { CallId = answered, IsCustom = isCustom };
+                return new(kind, id, null, output.Text, null, source) { CallId = answered, IsCustom = isCustom, Images = output.Images };
             case ItemKind.Hosted:
                 return new(kind, id, null, "", null, source);
             case ItemKind.Reference:
                 return new(kind, item.RequiredText("id", MaxId), null, "", null, source);
             default:
                 // Where the thoughts themselves are kept back, there may be a summary.
-                var thoughts = TextParts.Read(item, "content", required: false, TextPlace.History, "reasoning_text", "text");
-                return new(kind, id, null, thoughts.Length > 0 ? thoughts : TextParts.Read(item, "summary", required: false, TextPlace.History, "summary_text"), null, source);
+                var thoughts = TextParts.Read(item, "content", required: false, TextPlace.History, "reasoning_text", "text").Text;
+                thoughts = thoughts.Length > 0 ? thoughts : TextParts.Read(item, "summary", required: false, TextPlace.History, "summary_text").Text;
+                return new(kind, id, null, thoughts, null, source);
         }
     }
 

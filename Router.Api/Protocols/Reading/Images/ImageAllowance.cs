@@ -1,0 +1,37 @@
+using Mesh.Contracts.Images;
+using Mesh.Contracts.Requests;
+using Router.Api.Http.Json;
+
+namespace Router.Api.Protocols.Reading.Images;
+
+/// <summary>Counts the bytes of one request's images.</summary>
+/// <param name="context">Null outside of an HTTP request.</param>
+internal sealed class ImageAllowance(HttpContext? context)
+{
+    private BodyBudget.Share? _share;
+    private long _loaded, _reserved;
+
+    /// <exception cref="ImageException">The next file may not be so long.</exception>
+    public void Check(long length)
+    {
+        if (length > ImageLimits.Bytes)
+            throw new ImageException($"The file is too large. The limit is {ImageLimits.Bytes >> 20} MiB.");
+        if (_loaded + length > ImageLimits.RequestBytes)
+            throw new ImageException($"The request's images are too large. The limit is {ImageLimits.RequestBytes >> 20} MiB for all of them, earlier turns included.");
+    }
+
+    /// <inheritdoc cref="Check"/>
+    public void Add(ImageFile file)
+    {
+        Check(file.Bytes.Length);
+        _loaded += file.Bytes.Length;
+    }
+
+    /// <summary>Counts bytes that did not come in the body as if they had: a small request may name large images.</summary>
+    /// <exception cref="ApiException">Busy: the budget is used up.</exception>
+    public void Reserve(long bytes)
+    {
+        if (context is not null)
+            (_share ??= BodyBudget.ShareOf(context)).GrowTo(_reserved += bytes);
+    }
+}
