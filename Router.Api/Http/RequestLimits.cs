@@ -1,3 +1,4 @@
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -10,6 +11,10 @@ namespace Router.Api.Http;
 internal static class RequestLimits
 {
     public const double MinBytesPerSecond = 240;   // Kestrel's
+
+    /// <summary>What images may add to a body: their base64, and an eighth more for line breaks and JSON's escapes.</summary>
+    public const int ImageBytes = ImageLimits.RequestBytes / 2 * 3;
+
     private const int MaxUrlBytes = 8 << 10, MaxHeaderBytes = 16 << 10, MaxHeaders = 64;
 
     /// <summary>Kestrel refuses without a body. So it reads this many times the limit, and the router refuses.</summary>
@@ -19,6 +24,11 @@ internal static class RequestLimits
 
     /// <summary>Clients send whole documents there, and Ollama's send a whole history for the server to truncate.</summary>
     private static readonly PathString[] LargeRoutes = ["/api", "/v1/embeddings", "/embeddings", "/embedding", "/v1/rerank", "/v1/reranking", "/rerank", "/reranking"];
+
+    private static readonly PathString[] ImageRoutes =
+    [
+        "/v1/chat/completions", "/v1/responses", "/v1/messages", "/api/chat", "/api/generate", "/completion", "/completions", "/v1/tokenize", "/apply-template", "/mesh/select",
+    ];
 
     public static void Apply(KestrelServerLimits limits, RouterOptions options)
     {
@@ -31,10 +41,13 @@ internal static class RequestLimits
     /// <summary>Before decompression, which takes its limit from here.</summary>
     public static Task LimitBodyAsync(HttpContext context, RequestDelegate next)
     {
-        if (IsLarge(context) && context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
-            body.MaxRequestBodySize = context.RequestServices.GetRequiredService<IOptions<RouterOptions>>().Value.MaxBodyBytes ?? LargeBodyBytes;
+        if ((IsLarge(context) || TakesImages(context)) && context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
+            body.MaxRequestBodySize = TextBytes(context) + (TakesImages(context) ? ImageBytes : 0);
         return next(context);
     }
+
+    /// <summary>The limit on a body without its images, which the body's reader must check. Null on a route without images, where the server checks it.</summary>
+    public static int? TextLimitOf(HttpContext context) => TakesImages(context) ? TextBytes(context) : null;
 
     /// <exception cref="ApiException">414 or 431.</exception>
     public static Task CheckAsync(HttpContext context, RequestDelegate next)
@@ -55,13 +68,18 @@ internal static class RequestLimits
         static ApiException Headers(string message) => new HttpException(StatusCodes.Status431RequestHeaderFieldsTooLarge, message, code: "headers_too_large");
     }
 
-    public static ApiException BodyTooLarge(HttpContext context, RouterOptions options) => new HttpException(
+    public static ApiException BodyTooLarge(HttpContext context, bool mayHaveImages) => new HttpException(
         StatusCodes.Status413PayloadTooLarge,
-        $"The request body is too large. The limit is {Size(options.MaxBodyBytes ?? (IsLarge(context) ? LargeBodyBytes : UsualBodyBytes))}, "
-        + "also after decompression. Mesh__Router__MaxBodyBytes sets it.", code: "body_too_large");
+        $"The request body is too large. The limit is {Size(TextBytes(context))}, also after decompression. Mesh__Router__MaxBodyBytes sets it."
+        + (mayHaveImages && TakesImages(context) ? $" Images do not count: their files may have {ImageLimits.RequestBytes >> 20} MiB together." : ""), code: "body_too_large");
 
     public static ApiException BodyTooSlow() => new HttpException(
         StatusCodes.Status408RequestTimeout, $"The request body arrived too slowly. The minimum is {MinBytesPerSecond} bytes a second.");
+
+    private static int TextBytes(HttpContext context) =>
+        context.RequestServices.GetRequiredService<IOptions<RouterOptions>>().Value.MaxBodyBytes ?? (IsLarge(context) ? LargeBodyBytes : UsualBodyBytes);
+
+    private static bool TakesImages(HttpContext context) => Array.Exists(ImageRoutes, context.Request.Path.StartsWithSegments);
 
     private static bool IsLarge(HttpContext context) => Array.Exists(LargeRoutes, context.Request.Path.StartsWithSegments);
 

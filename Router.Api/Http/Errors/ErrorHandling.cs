@@ -1,13 +1,11 @@
 using Mesh.Contracts.Requests;
 using Mesh.Governance.Http;
-using Microsoft.Extensions.Options;
-using Router.Api.Settings;
 using ServiceDefaults;
 
 namespace Router.Api.Http.Errors;
 
 /// <summary>Turns every failure, and every answer without a body, into an error object.</summary>
-internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node, IOptions<RouterOptions> options, ILogger<ErrorHandling> log)
+internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node, ILogger<ErrorHandling> log)
 {
     public async Task InvokeAsync(HttpContext context)
     {
@@ -39,7 +37,7 @@ internal sealed partial class ErrorHandling(RequestDelegate next, IMeshNode node
             return bad.StatusCode switch
             {
                 StatusCodes.Status408RequestTimeout => RequestLimits.BodyTooSlow(),
-                StatusCodes.Status413PayloadTooLarge => RequestLimits.BodyTooLarge(context, options.Value),
+                StatusCodes.Status413PayloadTooLarge => RequestLimits.BodyTooLarge(context, mayHaveImages: true),
                 _ => new HttpException(bad.StatusCode, BadRequests.Describe(bad)),
             };
         LogDefect(e, context.Request.Method, context.Request.Path);

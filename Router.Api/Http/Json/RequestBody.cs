@@ -5,7 +5,7 @@ using Mesh.Contracts.Requests;
 
 namespace Router.Api.Http.Json;
 
-/// <summary>Reads the JSON object of a request, bounded in size (by the server) and depth.</summary>
+/// <summary>Reads the JSON object of a request, bounded in size (see <see cref="RequestLimits"/>) and depth.</summary>
 internal static class RequestBody
 {
     /// <summary>A request that only announces a large body gets no more memory than this.</summary>
@@ -32,7 +32,8 @@ internal static class RequestBody
         // What the server knew to decode it has decoded, and taken the header away.
         if (request.Headers.ContentEncoding is { Count: > 0 } coding && coding != "identity")
             throw HttpErrors.UnknownEncoding(coding.ToString());
-        var document = Parse(await ReadBytesAsync(request, cancellationToken));
+        var textLimit = RequestLimits.TextLimitOf(request.HttpContext);
+        var document = Parse(request.HttpContext, await ReadBytesAsync(request, textLimit, cancellationToken), textLimit);
         if (document.RootElement.ValueKind == JsonValueKind.Object)
             return document;
         var kind = JsonFields.Kind(document.RootElement);
@@ -40,7 +41,7 @@ internal static class RequestBody
         throw ApiErrors.BadJson($"expected an object, but got {kind} instead.");
     }
 
-    private static async Task<ReadOnlyMemory<byte>> ReadBytesAsync(HttpRequest request, CancellationToken cancellationToken)
+    private static async Task<ReadOnlyMemory<byte>> ReadBytesAsync(HttpRequest request, int? textLimit, CancellationToken cancellationToken)
     {
         using var body = new MemoryStream((int)Math.Min(request.ContentLength ?? 0, MaxReservedBytes));
         BodyBudget.Share? share = null;
@@ -52,20 +53,29 @@ internal static class RequestBody
                 if (body.Length + read > BodyBudget.FreeBytes)
                     (share ??= BodyBudget.ShareOf(request.HttpContext)).GrowTo(body.Length + read);
                 body.Write(buffer.Memory.Span[..read]);
+                if (body.Length > textLimit && body.Length - read <= textLimit && !BodyImages.MayBeginIn(BytesOf(body).Span))
+                    throw RequestLimits.BodyTooLarge(request.HttpContext, mayHaveImages: false);
             }
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException)   // gzip and deflate, Brotli
         {
             throw ApiErrors.Invalid(null, "The request body does not match its 'Content-Encoding' header.", "invalid_encoding");
         }
+        return BytesOf(body);
+    }
+
+    private static ReadOnlyMemory<byte> BytesOf(MemoryStream body)
+    {
         var bytes = body.GetBuffer().AsMemory(0, (int)body.Length);
         return bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes;
     }
 
-    private static JsonDocument Parse(ReadOnlyMemory<byte> body)
+    private static JsonDocument Parse(HttpContext context, ReadOnlyMemory<byte> body, int? textLimit)
     {
         try
         {
+            if (body.Length > textLimit && BodyImages.Measure(body.Span, Options.MaxDepth) is var images && body.Length - images > textLimit)
+                throw RequestLimits.BodyTooLarge(context, mayHaveImages: images > 0);
             return JsonDocument.Parse(body, Options);
         }
         catch (JsonException e)
