@@ -26,7 +26,7 @@ internal enum ItemKind
 /// <param name="Role">Of a message: system, user or assistant.</param>
 /// <param name="Text">What was said or thought, the arguments of a call or its output.</param>
 /// <param name="Name">Of a call's tool, as the model knows it.</param>
-/// <param name="Source">The item's JSON; a text alone is a user's message.</param>
+/// <param name="Source">The item's JSON, without the base64 of <see cref="ItemImages"/>; a text alone is a user's message.</param>
 internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role, string Text, string? Name, JsonElement Source)
 {
     private const int MaxId = 128;
@@ -50,10 +50,11 @@ internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role,
     public static ConversationItem Read(JsonElement element, string path, bool isQuestion = false)
     {
         var item = JsonFields.Of(element, path);
-        return ReadSaid(element, item, path, isQuestion) with { Named = LabelFields.ReadOf(item) };
+        var said = ReadSaid(element, item, isQuestion);
+        return said with { Source = JsonCopy.Of(said.Images.Count > 0 ? ItemImages.Without(element) : element, path), Named = LabelFields.ReadOf(item) };
     }
 
-    private static ConversationItem ReadSaid(JsonElement element, in JsonFields item, string path, bool isQuestion)
+    private static ConversationItem ReadSaid(JsonElement source, in JsonFields item, bool isQuestion)
     {
         var type = item.Text("type");
         var isCustom = type is "custom_tool_call" or "custom_tool_call_output";
@@ -72,7 +73,6 @@ internal sealed record ConversationItem(ItemKind Kind, string? Id, string? Role,
                 "'custom_tool_call', 'custom_tool_call_output', 'item_reference', and 'reasoning'."),
         };
         var id = item.Text("id", MaxId);
-        var source = JsonCopy.Of(element, path);
         switch (kind)
         {
             case ItemKind.Message:

@@ -31,6 +31,6 @@ internal static class ResponseEndpoints
         var chat = new AnswerInput.Chat("input", turns, Truncates: request.Truncate);
         await responder.AnswerAsync(
             context, new(ItemIds.Prefix, chat, request.Settings) { Parts = Conversation.Parts(request.Instructions, items) },
-            new ResponsesFormat(request, input, past.Responses, owner, store, time, log));
+            new ResponsesFormat(request, input, past.Responses, owner, store, new(context), time, log));
     }
 }

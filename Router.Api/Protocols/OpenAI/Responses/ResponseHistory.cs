@@ -43,7 +43,9 @@ internal sealed class ResponseHistory(IResponseStore store)
             if (Interlocked.Add(ref characters, Size(before[i])) > MostCharacters)
                 throw ApiErrors.Invalid("previous_response_id", $"Invalid 'previous_response_id': the conversation has more than {MostCharacters} characters. Send its items as 'input' instead.", "conversation_too_long");
         });
-        return new([.. last.Before, previous], [.. before.Append(last).SelectMany(r => r.Input.Concat(r.Output)).Select(i => ConversationItem.Read(i, "previous_response_id"))]);
+        string[] ids = [.. last.Before, previous];
+        return new(ids, [.. before.Append(last).SelectMany((response, r) => response.Input.Concat(response.Output)
+            .Select((item, i) => ResponseImages.Attach(ConversationItem.Read(item, "previous_response_id"), store, ids[r], response, i)))]);
     }
 
     /// <summary><paramref name="input"/> with the items that it only names.</summary>
@@ -68,9 +70,9 @@ internal sealed class ResponseHistory(IResponseStore store)
                     throw ApiErrors.Invalid($"input[{index}]", $"Invalid 'input': it refers to items of more than {MostReferences} responses.", "array_above_max_length");
                 known[response] = holder = await FindAsync(response, owner, cancellationToken);
             }
-            var found = holder?.Input.Concat(holder.Output).FirstOrDefault(i => i.GetProperty("id").ValueEquals(item.Id)) ?? default;
+            var (place, found) = holder?.Input.Concat(holder.Output).Index().FirstOrDefault(i => i.Item.GetProperty("id").ValueEquals(item.Id)) ?? default;
             items.Add(found.ValueKind == JsonValueKind.Object
-                ? ConversationItem.Read(found, $"input[{index}]")
+                ? ResponseImages.Attach(ConversationItem.Read(found, $"input[{index}]"), store, response!, holder!, place)
                 : throw ApiErrors.NotFound($"Item with id '{item.Id}' not found. Items are stored only when 'store' is true.", $"input[{index}].id"));
         }
         return items;

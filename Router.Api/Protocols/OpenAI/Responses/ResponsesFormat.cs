@@ -5,6 +5,7 @@ using Mesh.Serving.Answers;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
+using Router.Api.Protocols.Reading.Images;
 using Router.Api.Protocols.Writing;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
@@ -13,8 +14,8 @@ namespace Router.Api.Protocols.OpenAI.Responses;
 /// <param name="input">The items that were sent for it.</param>
 /// <param name="before">The responses it goes on from.</param>
 internal sealed partial class ResponsesFormat(
-    ResponseRequest request, IReadOnlyList<ConversationItem> input, IReadOnlyList<string> before, string? owner, IResponseStore store, TimeProvider time, ILogger<ResponsesFormat> log)
-    : AnswerFormat
+    ResponseRequest request, IReadOnlyList<ConversationItem> input, IReadOnlyList<string> before, string? owner, IResponseStore store, ImageAllowance allowance,
+    TimeProvider time, ILogger<ResponsesFormat> log) : AnswerFormat
 {
     private ItemIds _ids = null!;
     private ResponseOutput _output = null!;
@@ -54,9 +55,14 @@ internal sealed partial class ResponsesFormat(
             return;
         try
         {
-            await store.SaveAsync(completion.Id, new(owner, before, _input, ToElement(json => Write(json, completion, isOver: true))), cancellationToken);
+            var images = await ResponseImages.CollectAsync(input, allowance, cancellationToken);
+            var response = new StoredResponse(owner, before, _input, ToElement(json => Write(json, completion, isOver: true)))
+            {
+                Images = images.Count > 0 ? images.ConvertAll(image => image.Place) : null,
+            };
+            await store.SaveAsync(completion.Id, response, images.ConvertAll(image => image.Json), cancellationToken);
         }
-        catch (ResponseStoreException e)
+        catch (Exception e) when (e is ResponseStoreException or ApiException)
         {
             LogNotStored(e, completion.Id);
             _isStored = false;   // the answer is there and is sent; that it was not kept is told in it

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -11,7 +12,18 @@ internal sealed record StoredResponse(string? Owner, IReadOnlyList<string> Befor
 {
     /// <summary>The items of its answer.</summary>
     public IEnumerable<JsonElement> Output => Response.GetProperty("output").EnumerateArray();
+
+    /// <summary>The images of <see cref="Input"/> that are stored apart from it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<StoredImage>? Images { get; init; }
+
+    public IEnumerable<StoredImage> ImagesOf(int item) => Images?.Where(image => image.Item == item) ?? [];
 }
+
+/// <param name="Item">The index of its item in the input.</param>
+/// <param name="Index">Among the images of that item.</param>
+/// <param name="Length">The bytes of its JSON string.</param>
+internal sealed record StoredImage(int Item, int Index, int Length);
 
 /// <summary>Keeps responses for <c>Mesh:Router:ResponseTtl</c>.</summary>
 internal interface IResponseStore
@@ -20,9 +32,14 @@ internal interface IResponseStore
     /// <exception cref="ResponseStoreException">The store does not answer.</exception>
     Task<StoredResponse?> LoadAsync(string id, CancellationToken cancellationToken);
 
-    /// <exception cref="ResponseStoreException">Nothing was stored.</exception>
-    Task SaveAsync(string id, StoredResponse response, CancellationToken cancellationToken);
+    /// <inheritdoc cref="LoadAsync"/>
+    Task<byte[]?> LoadImageAsync(string id, StoredImage image, CancellationToken cancellationToken);
 
+    /// <param name="images">The content of each of <see cref="StoredResponse.Images"/>.</param>
+    /// <exception cref="ResponseStoreException">Nothing was stored.</exception>
+    Task SaveAsync(string id, StoredResponse response, IReadOnlyList<ReadOnlyMemory<byte>> images, CancellationToken cancellationToken);
+
+    /// <summary>With its images.</summary>
     /// <exception cref="ResponseStoreException">The store does not answer.</exception>
     Task DeleteAsync(string id, CancellationToken cancellationToken);
 }

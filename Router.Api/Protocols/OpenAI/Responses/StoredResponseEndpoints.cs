@@ -4,6 +4,7 @@ using Mesh.Contracts.Requests;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Http.Security;
+using Router.Api.Protocols.Reading.Images;
 
 namespace Router.Api.Protocols.OpenAI.Responses;
 
@@ -50,7 +51,7 @@ internal static class StoredResponseEndpoints
         });
     }
 
-    private static async Task ListAsync(HttpContext context, string id, ResponseHistory history)
+    private static async Task ListAsync(HttpContext context, string id, ResponseHistory history, IResponseStore store)
     {
         var query = context.Request.Query;
         var limit = DefaultLimit;
@@ -58,22 +59,29 @@ internal static class StoredResponseEndpoints
             throw ApiErrors.Invalid("limit", $"Invalid 'limit': expected 1 to {MostItems}.");
         if (query["order"] is { Count: > 0 } order && order != "asc" && order != "desc")
             throw ApiErrors.Invalid("order", "Invalid value for 'order'. Supported values are: 'asc' and 'desc'.");
-        var items = (await FindAsync(context, id, history)).Input;
+        var stored = await FindAsync(context, id, history);
+        IReadOnlyList<(int Index, JsonElement Item)> items = [.. stored.Input.Index()];
         if (query["order"] != "asc")
             items = [.. items.Reverse()];
         if (query["after"] is { Count: > 0 } after)
-            items = [.. items.SkipWhile(i => IdOf(i) != after).Skip(1)];
+            items = [.. items.SkipWhile(i => IdOf(i.Item) != after).Skip(1)];
         var page = items.Take(limit).ToArray();
+        var (images, allowance) = (page.ToDictionary(i => i.Index, _ => new Dictionary<int, byte[]>()), new ImageAllowance(context));
+        foreach (var image in page.SelectMany(i => stored.ImagesOf(i.Index)))
+        {
+            allowance.Reserve(image.Length);
+            images[image.Item][image.Index] = await ResponseImages.LoadAsync(store, id, image, context.RequestAborted);
+        }
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();
             json.WriteString(Names.Object, Names.List);
             json.WriteStartArray(Names.Data);
-            foreach (var item in page)
-                item.WriteTo(json);
+            foreach (var (index, item) in page)
+                ItemImages.Write(json, item, images[index]);
             json.WriteEndArray();
-            json.WriteString("first_id"u8, page.Length > 0 ? IdOf(page[0]) : null);
-            json.WriteString("last_id"u8, page.Length > 0 ? IdOf(page[^1]) : null);
+            json.WriteString("first_id"u8, page.Length > 0 ? IdOf(page[0].Item) : null);
+            json.WriteString("last_id"u8, page.Length > 0 ? IdOf(page[^1].Item) : null);
             json.WriteBoolean("has_more"u8, page.Length < items.Count);
             json.WriteEndObject();
         });

@@ -20,7 +20,7 @@ public abstract class ResponseStoreContract : StateStoreTest
         Skip.If(Missing is not null, Missing);
         Assert.Null(await Store().LoadAsync("resp_1", default));
         var response = new StoredResponse("ann", ["resp_0"], [Json("""{"id":"a","type":"message","content":"Köln 😀"}""")], Json("""{"id":"resp_1","temperature":0.5,"output":[{"id":"b"}]}"""));
-        await Store().SaveAsync("resp_1", response, default);
+        await Store().SaveAsync("resp_1", response, [], default);
         var stored = await Store().LoadAsync("resp_1", default);
         Assert.Equal("ann", stored?.Owner);
         Assert.Equal(["resp_0"], stored!.Before);
@@ -35,7 +35,9 @@ public abstract class ResponseStoreContract : StateStoreTest
     public async Task A_response_is_forgotten_in_time()
     {
         Skip.If(Missing is not null, Missing);
-        await Store(ttl: TimeSpan.FromSeconds(1)).SaveAsync("resp_2", new(null, [], [], Json("""{"output":[]}""")), default);
+        var image = new StoredImage(0, 0, 1);
+        await Store(ttl: TimeSpan.FromSeconds(1)).SaveAsync("resp_2", new(null, [], [], Json("""{"output":[]}""")) { Images = [image] }, [new byte[1]], default);
+        await Eventually.HoldsAsync(async () => await Store().LoadImageAsync("resp_2", image, default) is null);
         await Eventually.HoldsAsync(async () => await Store().LoadAsync("resp_2", default) is null);
     }
 
@@ -44,8 +46,31 @@ public abstract class ResponseStoreContract : StateStoreTest
     {
         Skip.If(Missing is not null, Missing);
         var large = new StoredResponse(null, [], [Json($"\"{new string('x', 2 << 20)}\"")], Json("""{"output":[]}"""));
-        await Assert.ThrowsAsync<ResponseStoreException>(() => Store().SaveAsync("resp_3", large, default));
+        await Assert.ThrowsAsync<ResponseStoreException>(() => Store().SaveAsync("resp_3", large, [], default));
         Assert.Contains("'nowhere'", (await Assert.ThrowsAsync<ResponseStoreException>(() => Store("nowhere").LoadAsync("resp_3", default))).Message);
+    }
+
+    [SkippableFact, Trait("Tier", "CI")]
+    public async Task The_base64_of_a_photo_of_20_MB_is_kept_until_its_response_is_deleted()
+    {
+        Skip.If(Missing is not null, Missing);
+        var photo = new byte[27_000_000];
+        new Random(1).NextBytes(photo);
+        await Store().SaveAsync("resp_4", new(null, [], [], Json("""{"output":[]}""")) { Images = [new(0, 1, photo.Length)] }, [photo], default);
+        var image = Assert.Single((await Store().LoadAsync("resp_4", default))!.Images!);
+        Assert.True((await Store().LoadImageAsync("resp_4", image, default)).AsSpan().SequenceEqual(photo));
+        await Store().DeleteAsync("resp_4", default);
+        Assert.Null(await Store().LoadImageAsync("resp_4", image, default));
+    }
+
+    [SkippableFact]
+    public async Task A_response_without_images_has_the_form_of_earlier_releases()
+    {
+        Skip.If(Missing is not null, Missing);
+        var old = Json("""{"owner":null,"before":[],"input":[],"response":{"output":[]},"output":[]}""");
+        await Client.SaveStateAsync("statestore", "response-resp_5", old);
+        await Store().SaveAsync("resp_6", (await Store().LoadAsync("resp_5", default))!, [], default);
+        Assert.True(JsonElement.DeepEquals(old, await Client.GetStateAsync<JsonElement>("statestore", "response-resp_6")));
     }
 
     private static JsonElement Json(string text) => JsonDocument.Parse(text).RootElement;

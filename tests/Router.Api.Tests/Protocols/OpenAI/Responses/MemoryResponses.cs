@@ -7,6 +7,7 @@ namespace Router.Api.Tests.Protocols.OpenAI.Responses;
 internal sealed class MemoryResponses : IResponseStore
 {
     private readonly ConcurrentDictionary<string, StoredResponse> _kept = new();
+    private readonly ConcurrentDictionary<(string, StoredImage), byte[]> _images = new();
 
     public bool IsAway { get; set; }
 
@@ -14,9 +15,14 @@ internal sealed class MemoryResponses : IResponseStore
 
     public Task<StoredResponse?> LoadAsync(string id, CancellationToken cancellationToken) => Task.FromResult(Reach().GetValueOrDefault(id));
 
-    public Task SaveAsync(string id, StoredResponse response, CancellationToken cancellationToken)
+    public Task<byte[]?> LoadImageAsync(string id, StoredImage image, CancellationToken cancellationToken) =>
+        Task.FromResult(Reach().ContainsKey(id) ? _images[(id, image)] : null);
+
+    public Task SaveAsync(string id, StoredResponse response, IReadOnlyList<ReadOnlyMemory<byte>> images, CancellationToken cancellationToken)
     {
         Reach()[id] = response;
+        foreach (var (image, content) in (response.Images ?? []).Zip(images))
+            _images[(id, image)] = content.ToArray();
         return Task.CompletedTask;
     }
 

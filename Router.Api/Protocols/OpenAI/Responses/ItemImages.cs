@@ -1,0 +1,56 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using Mesh.Chat.Turns;
+using Mesh.Contracts.Requests;
+using Router.Api.Protocols.Reading.Images;
+
+namespace Router.Api.Protocols.OpenAI.Responses;
+
+/// <summary>Takes the base64 of images out of an item's JSON, where an empty string remains, and puts it back.</summary>
+internal static class ItemImages
+{
+    private const int MaxInlineBytes = 1024;
+
+    /// <param name="json">See <see cref="SentImage.Json"/>.</param>
+    public static bool IsTakenOut(ReadOnlySpan<byte> json) => json.Length > MaxInlineBytes && !IsUrl(json);
+
+    /// <inheritdoc cref="IsTakenOut"/>
+    public static bool IsUrl(ReadOnlySpan<byte> json) => ImageText.IsUrl(json[1..]);
+
+    public static JsonElement Without(JsonElement item) =>
+        Replace(item, (_, text) => IsTakenOut(JsonMarshal.GetRawUtf8Value(text)) ? [.. "\"\""u8] : null) is { } json ? JsonElement.Parse(json.WrittenSpan) : item;
+
+    /// <param name="images">JSON strings, by their index among the item's images.</param>
+    public static void Write(Utf8JsonWriter json, JsonElement item, IReadOnlyDictionary<int, byte[]> images)
+    {
+        // An image that was fetched is listed by its URL.
+        if (images.Count > 0 && Replace(item, (index, text) => text.ValueEquals("") ? images.GetValueOrDefault(index) : null) is { } whole)
+            json.WriteRawValue(whole.WrittenSpan, skipInputValidation: true);
+        else
+            item.WriteTo(json);
+    }
+
+    /// <returns>Null where nothing was replaced.</returns>
+    private static ArrayBufferWriter<byte>? Replace(JsonElement item, Func<int, JsonElement, byte[]?> replacement)
+    {
+        var fields = new JsonFields(item);
+        if (!fields.TryGet(fields.Text("type") is null or "message" ? "content" : "output", out var parts) || parts.ValueKind != JsonValueKind.Array)
+            return null;
+        ArrayBufferWriter<byte>? json = null;
+        var rest = JsonMarshal.GetRawUtf8Value(item);
+        foreach (var (index, part) in parts.EnumerateArray().Select(part => new JsonFields(part)).Where(part => SentImage.IsImage(part.Text("type"))).Index())
+        {
+            var (owner, name) = SentImage.FieldOf(part);
+            if (!owner.TryGet(name, out var text) || text.ValueKind != JsonValueKind.String || replacement(index, text) is not { } other)
+                continue;
+            var old = JsonMarshal.GetRawUtf8Value(text);
+            _ = rest.Overlaps(old, out var start);
+            (json ??= new()).Write(rest[..start]);
+            json.Write(other);
+            rest = rest[(start + old.Length)..];
+        }
+        json?.Write(rest);
+        return json;
+    }
+}

@@ -1,0 +1,71 @@
+using System.Text.Json;
+using Mesh.Chat.Turns;
+using Mesh.Contracts.Requests;
+using Router.Api.Http;
+using Router.Api.Protocols.Reading.Images;
+
+namespace Router.Api.Protocols.OpenAI.Responses;
+
+/// <summary>
+/// The images of stored responses. No two responses share one, so an image has the owner and the lifetime of its response. It is kept as it was sent, also for a
+/// model without a projector: the next turn may go to one that sees.
+/// </summary>
+internal static class ResponseImages
+{
+    /// <summary>Above the limit for a model that sees, since other models have none.</summary>
+    private const int MaxImages = 1024;
+
+    /// <summary>Those that are stored apart from their items.</summary>
+    /// <exception cref="ResponseStoreException">They are too many or too large.</exception>
+    /// <exception cref="ApiException">One of an earlier response cannot be read now.</exception>
+    public static async Task<List<(StoredImage Place, ReadOnlyMemory<byte> Json)>> CollectAsync(
+        IReadOnlyList<ConversationItem> input, ImageAllowance allowance, CancellationToken cancellationToken)
+    {
+        var (images, bytes) = (new List<(StoredImage, ReadOnlyMemory<byte>)>(), 0L);
+        foreach (var (item, said) in input.Index())
+            foreach (var (index, part) in said.Images.Index())
+            {
+                var json = part.Source switch
+                {
+                    DeferredImage earlier => (await earlier.ReadAsync(allowance, cancellationToken)).Json,
+                    SentImage sent when ItemImages.IsTakenOut(sent.Json.Span) => sent.Json,
+                    // A URL may expire, or show another image by the next turn.
+                    SentImage { File: { } file } sent when ItemImages.IsUrl(sent.Json.Span) => JsonSerializer.SerializeToUtf8Bytes(file.Bytes),
+                    _ => default,
+                };
+                if (!json.IsEmpty)
+                    images.Add((new(item, index, json.Length), json));
+                if ((bytes += json.Length) > RequestLimits.ImageBytes || images.Count > MaxImages)
+                    throw new ResponseStoreException($"At most {MaxImages} images with {RequestLimits.ImageBytes >> 20} MiB can be stored with a response.");
+            }
+        return images;
+    }
+
+    /// <summary>An item of a stored response, whose images are read when a model needs them.</summary>
+    /// <param name="item">Its index in <see cref="StoredResponse.Input"/> and the output behind that.</param>
+    public static ConversationItem Attach(ConversationItem read, IResponseStore store, string id, StoredResponse response, int item)
+    {
+        if (read.Images.Count == 0)
+            return read;
+        var images = read.Images.ToArray();
+        foreach (var image in response.ImagesOf(item))
+            images[image.Index] = images[image.Index] with
+            {
+                Source = new DeferredImage(images[image.Index].Source.Path, image.Length, token => LoadAsync(store, id, image, token)),
+            };
+        return read with { Images = images };
+    }
+
+    /// <exception cref="ApiException">404: it was deleted just now. 503: the store does not answer.</exception>
+    public static async Task<byte[]> LoadAsync(IResponseStore store, string id, StoredImage image, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await store.LoadImageAsync(id, image, cancellationToken) ?? throw ApiErrors.NotFound($"An image of the response with id '{id}' is no longer stored.");
+        }
+        catch (ResponseStoreException e)
+        {
+            throw ResponseHistory.Unavailable(e);
+        }
+    }
+}
