@@ -29,20 +29,30 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
         var fields = run.Plan.Settings.Labels;
         var parts = run.Plan.Request.Input is AnswerInput.Chat
             ? run.Plan.Request.Parts
-            : run.Plan.Request.Parts.Concat(run.Plan.Prompts.Select(prompt => RequestPart.Of(PartSource.People, run.Model.Tokenizer.Decode(prompt.AsSpan()))));
+            : run.Plan.Request.Parts.Concat(run.Plan.Prompts.Select(prompt => RequestPart.Of(PartSource.People, run.Model.Tokenizer.Decode(TextOf(prompt)))));
         var label = fields.Named.Join(Label.Derived);
         var quarantined = new Dictionary<string, string>();   // hashes and reasons
         string? before = null;
+        // An image is never the value before an answer: that is a text, whether or not the next turn's model sees.
+        foreach (var image in run.Plan.Request.Images)
+            Join(new(PartSource.Outside, image.Hash, image.Bytes.Length));
         foreach (var part in parts)
+        {
+            Join(part);
+            if (part.Source != PartSource.Answer)
+                before = part.Hash;
+        }
+        return (new(label, quarantined.Count == 0 ? null : await AllowAsync(run.Plan.Id, fields.Override, quarantined, cancellationToken)), before);
+
+        void Join(RequestPart part)
         {
             var known = LabelOf(part, before, fields.Purpose);
             label = label.Join(known.Label);
             if (known.Label == Label.Quarantined)
                 quarantined.TryAdd(part.Hash, known.Reason ?? "The request labels it 'quarantined'.");
-            if (part.Source != PartSource.Answer)
-                before = part.Hash;
         }
-        return (new(label, quarantined.Count == 0 ? null : await AllowAsync(run.Plan.Id, fields.Override, quarantined, cancellationToken)), before);
+
+        static int[] TextOf(IEnumerable<int> prompt) => [.. prompt.Where(token => token >= 0)];
     }
 
     private KnownLabel LabelOf(RequestPart part, string? before, string? purpose)

@@ -92,7 +92,8 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
             if (window.KeepsTexts && token.Finish != FinishReason.Stop && _tokens.Count < RouterObservations.MostText)
                 _tokens.Add(token.Token);
             // No expert wrote the parts as one text after this prompt, so scoring it would say nothing of the mixture.
-            if (showsText && choice is { Finish: not FinishReason.None, Parts.Count: 0 })
+            // Nor can the agent repeat a prompt with an image, whose cells have negative ids.
+            if (showsText && choice is { Finish: not FinishReason.None, Parts.Count: 0 } && !completion.PromptOf(choice).ContainsAnyInRange(int.MinValue, -1))
                 window.OnAnswer(
                     completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens),
                     choice.MeanLogProbability, choice.Drawn, completion.Family);

@@ -40,6 +40,7 @@ public sealed record OllamaGenerateRequest : OllamaAnswerRequest
 {
     [Description("Without a prompt, the model is loaded, or unloaded if keep_alive is 0.")] public string? Prompt { get; init; }
     public string? System { get; init; }
+    [Description("Base64. Each replaces an `[img]` of the prompt, or stands before it.")] public IReadOnlyList<string>? Images { get; init; }
     [Description("The text after the gap, for a model with the capability `insert`.")] public string? Suffix { get; init; }
     [Description("Do not apply the chat template.")] public bool? Raw { get; init; }
     [Description("The context of an earlier answer, to continue from it.")] public IReadOnlyList<int>? Context { get; init; }
@@ -66,7 +67,8 @@ public sealed record OllamaPullRequest
 }
 
 public sealed record OllamaMessage(
-    string Role, string? Content = null, string? Thinking = null, IReadOnlyList<OllamaCall>? ToolCalls = null, string? ToolName = null, string? ToolCallId = null);
+    string Role, string? Content = null, string? Thinking = null, IReadOnlyList<OllamaCall>? ToolCalls = null, string? ToolName = null, string? ToolCallId = null,
+    [property: Description("Base64. Each replaces an `[img]` of the content, or stands before it.")] IReadOnlyList<string>? Images = null);
 
 public sealed record OllamaCall(OllamaFunction Function, string? Id = null);
 

@@ -102,7 +102,8 @@ public sealed record ChatMessageRequest
 {
     [JsonPropertyName("role"), Description("`system`, `user`, `assistant` or `tool`. A message of an unknown role is read as the user's.")]
     public string Role { get; init; } = "user";
-    [JsonPropertyName("content"), Description("A string, or an array of parts of type `text`.")] public JsonElement? Content { get; init; }
+    [JsonPropertyName("content"), Description("A string, or an array of parts of type `text` or `image_url`. An image's `url` is a data URL, base64 or a URL.")]
+    public JsonElement? Content { get; init; }
     [JsonPropertyName("reasoning_content"), Description("The assistant's earlier reasoning. The chat template decides whether the model reads it.")]
     public string? ReasoningContent { get; init; }
     [JsonPropertyName("tool_calls")] public IReadOnlyList<JsonElement>? ToolCalls { get; init; }
@@ -135,7 +136,9 @@ public sealed record CompletionRequest : SamplingRequest
 public sealed record ResponsesRequest
 {
     [JsonPropertyName("model"), Description("`mesh` (the default) or the name of an expert.")] public string? Model { get; init; }
-    [JsonPropertyName("input"), Description("A string, or items: `message`, `function_call`, `function_call_output`, `item_reference`, `reasoning`. May be left out with previous_response_id.")] public JsonElement? Input { get; init; }
+    [JsonPropertyName("input"), Description("A string, or items: `message`, `function_call`, `function_call_output`, `item_reference`, `reasoning`. "
+        + "Messages and outputs may have parts of type `input_image` with an `image_url`. May be left out with previous_response_id.")]
+    public JsonElement? Input { get; init; }
     [JsonPropertyName("instructions")] public string? Instructions { get; init; }
     [JsonPropertyName("previous_response_id"), Description("The stored response to continue from.")] public string? PreviousResponseId { get; init; }
     [JsonPropertyName("store"), DefaultValue(true), Description("Store the response, so that it can be retrieved and continued.")] public bool? Store { get; init; }
@@ -188,7 +191,9 @@ public sealed record MessagesRequest : CountTokensRequest
 public sealed record MessageRequestItem
 {
     [JsonPropertyName("role"), Required, AllowedValues("user", "assistant", "system")] public string Role { get; init; } = "user";
-    [JsonPropertyName("content"), Required, Description("A string, or an array of blocks: `text`, the assistant's `tool_use` and `thinking`, the user's `tool_result`.")] public JsonElement Content { get; init; }
+    [JsonPropertyName("content"), Required, Description("A string, or an array of blocks: `text`, `image` with a `base64` or `url` source, "
+        + "the assistant's `tool_use` and `thinking`, the user's `tool_result` with text and images.")]
+    public JsonElement Content { get; init; }
 }
 
 public sealed record TokenizeRequest

@@ -37,7 +37,8 @@ internal static class OllamaMessages
         if (!message.HasSome("images"))
             return ChatMessages.ReadContent(message, role, isQuestion);
         var text = message.Text("content");
-        var noted = isQuestion ? text ?? "" : TextParts.Joined(text, Attachments.ImageNote)!;
+        // The question has it too: labels know a turn by its text, which must be the same when it comes back as history.
+        var noted = TextParts.Joined(text, Attachments.ImageNote)!;
         return new(noted, OllamaImages.Read(message, isQuestion, imagesBefore).In(text ?? ""), noted.Length - (text?.Length ?? 0));
     }
 

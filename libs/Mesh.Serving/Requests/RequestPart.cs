@@ -15,7 +15,7 @@ public enum PartSource
     /// <summary>An assistant's message, which clients send back.</summary>
     Answer,
 
-    /// <summary>Results of tools, and files.</summary>
+    /// <summary>Results of tools, files and images.</summary>
     Outside,
 }
 

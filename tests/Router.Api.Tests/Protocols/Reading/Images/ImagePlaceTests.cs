@@ -31,7 +31,7 @@ public sealed class ImagePlaceTests
         "i\n\nx\n#\n|\n#\n", "i\n\nx'A'|'A'", false)]
     [InlineData("responses", "'input':[{'role':'user','content':[{'type':'input_image','file_id':'f'}]}]", "i|\n#\n", "i|(input.content[0].file_id)", false)]
     [InlineData("ollama", "'messages':[{'content':'x','images':['A','B']},{'Images':['C']},{'content':'y'}]", "x\n#|#|y", "'A''B'x|'C'|y", false)]
-    [InlineData("ollama", "'messages':[{'content':'[img]x[img]','images':['A','B','C']}]", "[img]x[img]", "'C''A'x'B'", true)]
+    [InlineData("ollama", "'messages':[{'content':'[img]x[img]','images':['A','B','C']}]", "[img]x[img]\n#", "'C''A'x'B'", true)]
     [InlineData("ollama", "'messages':[{'content':'x','images':'A'},{'content':'y'}]", "x\n#|y", "(messages[0].images)x|y", false)]
     [InlineData("generate", "'prompt':'x','system':'s','images':['A']", "s|x", "s|'A'x", true)]
     [InlineData("generate", "'images':['A']", "", "'A'", true)]
