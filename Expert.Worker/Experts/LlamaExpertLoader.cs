@@ -29,6 +29,7 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
         {
             Neighbours = Math.Max(1, catalogue.Count),
             MachineBytes = SystemMemory.Here.Bytes,
+            EncoderProgram = HardwareSearch.Probe,
             // Several machines may share the data folder.
             GpuFolder = data is null ? null : Path.Combine(data, "gpu", Environment.MachineName),
         };

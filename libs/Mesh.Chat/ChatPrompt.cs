@@ -25,7 +25,9 @@ public static class ChatPrompt
     /// <summary>The conversation alone. Tools and calls are told by the model's template if it can, else as text.</summary>
     /// <exception cref="ApiException">The template refuses the conversation or fails, or fails only with these variables.</exception>
     public static int[] Render(ITokenizer tokenizer, IReadOnlyList<ChatTurn> turns, ChatEnd end, JsonObject? variables, ToolSet? tools = null) =>
-        tokenizer.Encode(Write(tokenizer, turns, end, variables, tools));
+        ImageMarkers.For(turns) is { } images
+            ? images.Encode(tokenizer, Write(tokenizer, [.. turns.Select(images.Mark)], end, variables, tools))
+            : tokenizer.Encode(Write(tokenizer, turns, end, variables, tools));
 
     /// <summary>As <see cref="Render"/>, as text in pieces.</summary>
     public static IReadOnlyList<(string Text, bool IsMarkup)> Write(

@@ -52,6 +52,9 @@ public sealed record InferenceOptions
     /// <summary>Where the workers of a machine note their use of its GPUs; null: nowhere. No setting: the host gives it.</summary>
     public string? GpuFolder { get; init; }
 
+    /// <summary>The assembly that runs the image encoder; null: no expert sees. No setting: the host gives it.</summary>
+    public string? EncoderProgram { get; init; }
+
     /// <summary>All main memory of the machine or its container; 0: not known. No setting: the host gives it.</summary>
     public long MachineBytes { get; init; }
 

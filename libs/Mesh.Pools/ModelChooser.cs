@@ -21,13 +21,14 @@ internal sealed record ModelChoice(ModelPool Pool, IReadOnlyList<ExpertStatus> M
 
 /// <summary>Turns a model's name into a pool and its experts, by their headers and by what people have decided. It loads nothing and waits for nothing.</summary>
 /// <param name="ownMachines">It chooses for requests that keep off untrusted machines.</param>
-internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines)
+/// <param name="projector">It chooses for requests with images, among the replicas with this <see cref="ProjectorCard.Id"/>.</param>
+internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines, string? projector = null)
 {
     private static readonly ExpertId Generalist = ExpertId.Parse("generalist");
 
     private readonly MemberDraw _draw = new();
 
-    public ReplicaLookup Replicas { get; } = new(experts, pools, rules, ownMachines);
+    public ReplicaLookup Replicas { get; } = new(experts, pools, rules, ownMachines, projector);
 
     public ModelPool PoolOf(ExpertId expert) => Replicas.PoolOf(expert);
 
@@ -56,6 +57,21 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
             : MembersOf(ensemble) is { Count: > 0 } members ? Together(members, "model", $"The experts of '{ensemble.Name}'")
             : throw new NotReadyException($"No expert of '{ensemble.Name}' is available. GET /mesh/experts says why.", null);
     }
+
+    /// <summary>Narrows a choice to the experts that share one projector. The default ensemble also hands images to a trusted expert of another family.</summary>
+    /// <returns>Null: no expert sees.</returns>
+    public (ModelChooser Chooser, ModelChoice Choice)? ForImages(ModelChoice choice)
+    {
+        var names = choice.IsOpen || choice.IsPartial ? ImageCandidates() : [.. choice.Members.Select(e => e.Id)];
+        if (FirstThatSees(names) is not { } lead)
+            return null;
+        var (seeing, pool) = (new ModelChooser(experts, pools, rules, ownMachines, lead.Model!.Projector!.Id), PoolOf(lead.Id));
+        var members = names.Where(name => PoolOf(name) == pool && seeing.Replicas.CanAnswer(name)).Select(seeing.WriterOf).OfType<ExpertStatus>().Take(MemberDraw.MaxWhole).ToList();
+        return members.Count == 0 ? null : (seeing, new(pool, members, choice.IsAlone) { Tag = choice.Tag });
+    }
+
+    /// <summary>Whether <see cref="ForImages"/> would find an expert for this name.</summary>
+    public bool Sees(ModelTarget target) => FirstThatSees(target.Expert is { } expert ? [expert.Id] : target.Ensemble?.Experts ?? ImageCandidates()) is not null;
 
     /// <summary>Whether a header that <see cref="Choose"/> lacks will soon be read.</summary>
     /// <param name="expert">Null for an ensemble.</param>
@@ -116,6 +132,14 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
             throw ApiErrors.NoExperts("No expert runs on the mesh's own machines, and the request allows no others.");
         return members.Count <= MemberDraw.MaxWhole ? new(pool, members, IsOpen: true) : new(pool, members) { IsPartial = true };
     }
+
+    private List<ExpertId> ImageCandidates() =>
+        [.. experts.Experts.Where(name => pools.Of(name) == pools.All[0] || !experts.IsUntrusted(name)).OrderBy(name => pools.Of(name) != pools.All[0])];
+
+    /// <summary>Trusted replicas come first, so that a claim to see does not win a machine everybody's images.</summary>
+    private ExpertStatus? FirstThatSees(IEnumerable<ExpertId> names) => names.SelectMany(name => Replicas.Of(name))
+        .Where(replica => replica.Model is { Projector: not null, EmbeddingsOnly: false } && Replicas.IsAvailable(replica) && rules.Admits(PoolOf(replica.Id), replica.Id))
+        .MinBy(replica => experts.IsUntrusted(replica.Id));
 
     private ExpertStatus? WriterOf(ExpertId name) => Replicas.Member(name) is { Model.EmbeddingsOnly: false, State: not ExpertState.Refused } member ? member : null;
 

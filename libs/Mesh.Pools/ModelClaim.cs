@@ -31,6 +31,7 @@ internal sealed class ModelClaim(
         Choice.IsOpen ? null : Members.Select(e => e.Id), Choice.IsOpen && Members.Count < Choice.Members.Count ? Choice.Members.Except(Members).Select(e => e.Id) : null)
     {
         OwnMachines = _replicas.OwnMachines,
+        Projector = _replicas.Projector,
     };
 
     /// <summary>Whether the request would have to wait for a load that is under way.</summary>
@@ -70,7 +71,7 @@ internal sealed class ModelClaim(
     /// <exception cref="ApiException">Unavailable: it failed to load, the wait was too long, or the mesh is halted.</exception>
     public async ValueTask LoadAsync(int longest, long tokens, CancellationToken cancellationToken)
     {
-        Members = Residency.Fitting([.. Members.OrderBy(e => e.Model!.ContextLength <= longest)], tokens);
+        Members = Residency.Fitting([.. Members.OrderBy(e => e.Model!.ContextLength <= longest)], DemandOf(tokens));
         var (isLoaded, claims) = (false, 0);
         do
         {
@@ -91,6 +92,8 @@ internal sealed class ModelClaim(
         ReleaseSpares();
     }
 
+    private Demand DemandOf(long tokens) => new(tokens, HasImages: _replicas.Projector is not null);
+
     private void ReleaseSpares()
     {
         _ofSpares.ForEach(hold => hold.Dispose());
@@ -109,8 +112,8 @@ internal sealed class ModelClaim(
         if (joined.Count == best.Count)
             joined.Clear();
         if (joined.Count > 0)
-            _ofJoined = residency.Hold(joined, tokens, keepAlive, _ofJoined);
-        var hold = _hold = residency.Hold(best.Select(e => e.Id).Except(joined), tokens, keepAlive, _hold);
+            _ofJoined = residency.Hold(joined, DemandOf(tokens), keepAlive, _ofJoined);
+        var hold = _hold = residency.Hold(best.Select(e => e.Id).Except(joined), DemandOf(tokens), keepAlive, _hold);
         // A spare may have the very memory that this request waits for.
         if (!hold.IsGranted)
             ReleaseSpares();
@@ -134,7 +137,7 @@ internal sealed class ModelClaim(
     /// <summary>A hold that waits would later push another model out, for a replica that the request does not need.</summary>
     private void HoldAtOnce(ExpertId spare)
     {
-        var hold = residency.Hold([spare], 0, keepAlive);
+        var hold = residency.Hold([spare], DemandOf(0), keepAlive);
         if (hold.IsGranted)
             _ofSpares.Add(hold);
         else

@@ -35,6 +35,12 @@ public sealed class ModelLease : IDisposable
 
     public ITokenizer Tokenizer { get; }
 
+    /// <summary>The request has images, and its experts see them.</summary>
+    public bool Sees => Wanted.Projector is not null;
+
+    /// <summary>False while the mesh is halted.</summary>
+    public bool MaySpeak => _rules.MaySpeak;
+
     /// <summary>Of the expert that works alone.</summary>
     public ModelCard? Card => _claim.Choice.IsAlone ? _claim.Members[0].Model : null;
 

@@ -6,9 +6,12 @@ namespace Mesh.Pools;
 
 /// <summary>Which replicas could answer for a name, by their states and by what people have decided.</summary>
 /// <param name="ownMachines">Those on untrusted machines are left out.</param>
-internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines)
+/// <param name="projector">Those without this <see cref="ProjectorCard.Id"/> are left out; null: none are.</param>
+internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, IPoolRules rules, bool ownMachines, string? projector = null)
 {
     public bool OwnMachines => ownMachines;
+
+    public string? Projector => projector;
 
     public ModelPool PoolOf(ExpertId expert) => pools.Of(expert) ?? pools.All[0];
 
@@ -19,7 +22,8 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
         var all = experts.Now.Groups.ServingReplicasOf(name);
         for (var i = 0; i < all.Count; i++)
             if (all[(from + i) % all.Count] is var replica && !(ownMachines && experts.IsUntrusted(replica))
-                && !experts.IsOffline(replica) && rules.MayAnswer(PoolOf(replica), replica) && experts.Find(replica) is { } status)
+                && !experts.IsOffline(replica) && rules.MayAnswer(PoolOf(replica), replica) && experts.Find(replica) is { } status
+                && (projector is null || projector == status.Model?.Projector?.Id))
                 yield return status;
     }
 

@@ -1,6 +1,8 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble;
+using Mesh.Ensemble.Experts;
 using Mesh.Pools;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
@@ -10,7 +12,8 @@ namespace Mesh.Serving;
 
 /// <summary>Begins the run of a request: leases its model, writes and checks its prompts, and has the model loaded.</summary>
 /// <param name="defaultTokens">The token limit of an answer whose request names none.</param>
-internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filters, int defaultTokens)
+/// <param name="images">Null: no model gets images.</param>
+internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filters, int defaultTokens, ImagePlanner? images)
 {
     /// <summary>Memory is set aside for an answer of so many tokens. For a longer one the workers report that their caches have grown.</summary>
     private const int UsualAnswer = 256;
@@ -29,18 +32,23 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
         var needs = new ModelNeeds(ModelUse.Write, handedOver?.Experts ?? settings.Ensemble?.Experts, KeepAlive: settings.KeepAlive)
         {
             OwnMachines = settings.Ensemble is { OwnMachines: true },
+            HasImages = images is not null && request.Input.Images.Any(),
         };
         var model = await AwaitModelAsync(models.LeaseAsync(settings.Model, needs, cancellationToken).AsTask(), sink, cancellationToken);
         try
         {
             request = TagDefaults.Apply(request, model, defaultTokens);
+            ImageRefusal.Check(request.Input.Images, model);
+            var readers = new HashSet<ExpertPeer>();
+            if (model.Sees)
+                request = await AwaitModelAsync(images!.PlanAsync(request, model, readers, cancellationToken), sink, cancellationToken);
             var prompts = PromptWriter.Write(request, model);
             Check(request, model, prompts);
             if (model.NeedsDraw)
                 model.Draw(prompts.MaxBy(p => p.Length)!, settings.Sampling.Seed, Options(request, model), await FavouritesAsync(request, model.Pool, cancellationToken));
             var maxTokens = request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens);
             var overflow = await AwaitModelAsync(LoadAsync(request, model, prompts, maxTokens, cancellationToken), sink, cancellationToken);
-            return new(new(request, model, prompts, maxTokens, handedOver?.Id), model) { Overflow = overflow };
+            return new(new(request, model, prompts, maxTokens, handedOver?.Id), model) { Overflow = overflow, ImageReaders = readers };
         }
         catch
         {
@@ -85,6 +93,10 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
         var (settings, field, size, maxConcurrent) = (request.Settings, request.Input.Field, model.Tokenizer.VocabularySize, model.Pool.Queue.Limits.MaxConcurrent);
         if (prompts.Any(p => p.Length == 0))
             throw ApiErrors.Invalid(field, $"Invalid '{field}': it has no tokens.", "empty_prompt");
+        if (prompts.Any(p => ImageCells.IsCell(p[^1])))
+            throw ApiErrors.Invalid(field, $"Invalid '{field}': it ends with an image. Put some text behind that.");
+        if (model.Sees && settings.Echo)
+            throw ApiErrors.Invalid("echo", "Invalid 'echo': a prompt with images cannot be echoed.");
         PromptLimits.CheckTokens(prompts, field, model.Cards);
         var (answers, count) = (prompts.Count * settings.Candidates, settings.Candidates > settings.Choices ? "best_of" : "n");
         if ((prompts.Count > 1 ? Math.Max(maxConcurrent, MaxAnswers) : maxConcurrent) is var allowed && answers > allowed)

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Contracts.Tokens;
 using Mesh.Ensemble.TokenLoop;
@@ -28,7 +29,7 @@ internal sealed class CompletionRunner(IAnswerSource source, TimeProvider time)
         var ending = Ending.Abandoned;
         foreach (var observer in run.Observers)
             observer.OnStart(completion);
-        foreach (var reader in run.GateReaders)
+        foreach (var reader in run.GateReaders.Concat(run.ImageReaders))
             run.OnRead(reader);
         try
         {
@@ -79,6 +80,7 @@ internal sealed class CompletionRunner(IAnswerSource source, TimeProvider time)
         NoExpertException none => ApiErrors.NoExperts(none.Message),
         ContextLengthException length => ApiErrors.ContextLength(
             run.Plan.Request.Input.Field, length.PromptTokens, length.Limit, PromptLimits.CauseOf(run.Writers)),
+        ImageException image => ImagePlanner.ErrorOf(image, run.Plan.Request.Input.Field),
         ConstraintException => new(ErrorKind.Internal, "Failed to generate an answer in the requested format.", code: "constraint_failed"),
         _ => null,
     };

@@ -40,14 +40,14 @@ public sealed class GateFilter : IRoutingFilter
     private static Conversation ConversationOf(AnswerRun run)
     {
         var (settings, chat) = (run.Plan.Settings, run.Plan.Request.Input as AnswerInput.Chat);
-        var earlier = chat?.Turns.Where(turn => turn.Role == "user").SkipLast(1).Select(turn => turn.Content) ?? [];
+        var earlier = chat?.Turns.Where(turn => turn.Role == "user").SkipLast(1).Select(turn => turn.Words) ?? [];
         // The mesh's own work is about one pool, and token ids mean something else in another family.
         var mayLeave = chat is { KeepsFamily: false } && settings is { Kind: not RequestKind.Background, StopTokens.Count: 0, Sampling.LogitBias: null or { Count: 0 } };
         var isFreeText = settings is { Form: { Grammar: null, Tools: null }, LeastTokens: 0, Echo: false };
         var isAlone = run.Routing.Current is IGovernedRouting { EffectivePhase: 0 };
         return new(run.Plan.Question!, earlier)
         {
-            MaySplit = isFreeText && settings.Kind != RequestKind.Background && chat is { End: ChatEnd.NewAnswer, Turns: [.., { Role: "user" }] },
+            MaySplit = isFreeText && !run.Model.Sees && settings.Kind != RequestKind.Background && chat is { End: ChatEnd.NewAnswer, Turns: [.., { Role: "user" }] },
             Reaches = expert => !isAlone && run.Model.Reaches(expert, mayLeave),
         };
     }

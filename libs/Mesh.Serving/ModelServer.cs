@@ -1,4 +1,7 @@
+using Mesh.Chat;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Experts;
 using Mesh.Pools;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
@@ -10,6 +13,8 @@ namespace Mesh.Serving;
 /// <summary>The one way of a request for text: a lease on its model, its prompts, the filters, the source of the answer. Safe for concurrent use.</summary>
 public sealed class ModelServer
 {
+    private readonly ModelDirectory _models;
+    private readonly ImagePlanner? _images;
     private readonly AnswerPlanner _planner;
     private readonly IRoutingFilter[] _routing;
     private readonly CompletionRunner _runner;
@@ -19,16 +24,20 @@ public sealed class ModelServer
     /// <param name="filters">The first is the outermost.</param>
     /// <param name="routing">The routing filters, in their order.</param>
     /// <param name="maxTokens">The token limit of an answer whose request names none, 1 or more.</param>
-    public ModelServer(ModelDirectory models, IEnumerable<IAnswerFilter> filters, IEnumerable<IRoutingFilter> routing, int maxTokens, TimeProvider time, ILogger<ModelServer> log)
-        : this(models, filters, routing, new TokenLoopSource(time, log), maxTokens, time, log)
+    /// <param name="images">Null: every model answers as one without a projector.</param>
+    public ModelServer(
+        ModelDirectory models, IEnumerable<IAnswerFilter> filters, IEnumerable<IRoutingFilter> routing, int maxTokens, TimeProvider time, ILogger<ModelServer> log,
+        IImageLoader? images = null)
+        : this(models, filters, routing, new TokenLoopSource(time, log), maxTokens, time, log, images)
     {
     }
 
     internal ModelServer(
-        ModelDirectory models, IEnumerable<IAnswerFilter> filters, IEnumerable<IRoutingFilter> routing, IAnswerSource source, int maxTokens, TimeProvider time, ILogger log)
+        ModelDirectory models, IEnumerable<IAnswerFilter> filters, IEnumerable<IRoutingFilter> routing, IAnswerSource source, int maxTokens, TimeProvider time, ILogger log,
+        IImageLoader? images = null)
     {
-        _routing = [.. routing];
-        (_planner, _runner, _log) = (new(models, _routing, maxTokens), new(source, time), log);
+        (_routing, _models, _images) = ([.. routing], models, images is null ? null : new(images, time));
+        (_planner, _runner, _log) = (new(models, _routing, maxTokens, _images), new(source, time), log);
         _filtered = filters.Reverse().Aggregate((AnswerStep)RouteAndRunAsync, (next, filter) => (run, sink, stop) => filter.RunAsync(run, sink, next, stop));
     }
 
@@ -46,6 +55,24 @@ public sealed class ModelServer
         {
             throw reason;
         }
+    }
+
+    /// <summary>The tokens of a conversation, with its template, tools and images. Only images have the model loaded.</summary>
+    /// <exception cref="ApiException">The model cannot read it.</exception>
+    public async Task<int> CountAsync(AnswerRequest request, CancellationToken cancellationToken)
+    {
+        var hasImages = _images is not null && request.Input.Images.Any();
+        var needs = new ModelNeeds(ModelUse.Inspect, request.Settings.Ensemble?.Experts)
+        {
+            HasImages = hasImages,
+            OwnMachines = hasImages && request.Settings.Ensemble is { OwnMachines: true },
+        };
+        using var model = await _models.LeaseAsync(request.Settings.Model, needs, cancellationToken);
+        ImageRefusal.Check(request.Input.Images, model);
+        if (model.Sees)
+            request = await _images!.PlanAsync(request, model, new HashSet<ExpertPeer>(), cancellationToken);
+        var chat = (AnswerInput.Chat)request.Input;
+        return ChatPrompt.Encode(model.Tokenizer, TagDefaults.Turns(chat.Turns, model), request.Settings.Form, chat.End).Length;
     }
 
     private async Task RouteAndRunAsync(AnswerRun whole, IAnswerSink sink, CancellationToken cancellationToken)

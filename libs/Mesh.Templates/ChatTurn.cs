@@ -18,6 +18,9 @@ public sealed record ChatTurn(string Role, string Content, string? Thoughts = nu
 
     /// <summary>The images in <see cref="Content"/>, in their order. Whoever changes the content must move them.</summary>
     public IReadOnlyList<ImagePart> Images { get; init; } = [];
+
+    /// <summary>The content without the images that the model sees.</summary>
+    public string Words => Images is [{ Tokens: not null }, ..] ? ImagePart.Replace(Content, Images, _ => " ").Trim() : Content;
 }
 
 /// <param name="Arguments">JSON, as the model wrote it.</param>

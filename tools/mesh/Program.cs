@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Mesh.Inference.Gpus;
+using Mesh.Inference.Images;
 using Mesh.Platform.Network;
 using Mesh.Tool;
 using Mesh.Tool.Background;
@@ -8,13 +9,14 @@ using Mesh.Tool.Verbs;
 using Mesh.Tool.Verbs.Everyday;
 using Router.Api;
 
-if (OperatingSystem.IsWindows() && args is not [GpuProbe.Command or RouterProgram.TrialCommand or WorkerProcess.Command, ..])
+if (OperatingSystem.IsWindows() && args is not [GpuProbe.Command or EncoderProgram.Command or RouterProgram.TrialCommand or WorkerProcess.Command, ..])
     WindowsConsole.UseUnicode();
 
 // This program is also each of its own child processes. They and `mesh serve` start sooner without the parser of all commands.
 return await (args switch
 {
     [GpuProbe.Command, .. var words] => ProbeGpu(words),
+    [EncoderProgram.Command] => EncodeImages(),
     [RouterProgram.TrialCommand, var file] => TryTokenizer(file),
     [WorkerProcess.Command] => WorkerProcess.RunChildAsync(),
     [ServeVerb.Name, .. var words] => ServeAsync(words),
@@ -25,6 +27,8 @@ return await (args switch
 
 // Each in a method of its own, so that only its assemblies are loaded.
 static Task<int> ProbeGpu(string[] words) => Task.FromResult(GpuProbe.Run(words));
+
+static Task<int> EncodeImages() => Task.FromResult(EncoderProgram.Run());
 
 static Task<int> TryTokenizer(string file) => Task.FromResult(RouterProgram.TryTokenizer(file));
 

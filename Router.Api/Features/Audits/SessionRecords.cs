@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Pools.Experts;
@@ -21,9 +22,10 @@ internal sealed class SessionRecords(ExpertId expert, AuditOffice office) : ISes
     {
         if (_records.TryGetValue(request.Session, out var record))
             return record.Ask(sender, request);
-        return office.IsAudit(request.Session)
+        // The limits of an audit are measured for text. Encoders on different hardware may differ by more.
+        return request.Image is not null || office.IsAudit(request.Session)
             ? sender.Send(request)
-            : _records.GetOrAdd(request.Session, new SessionRecord(office.Takes(expert, request.Session))).Ask(sender, request);
+            : _records.GetOrAdd(request.Session, new SessionRecord(ImageCells.End(request.Tokens) == 0 && office.Takes(expert, request.Session))).Ask(sender, request);
     }
 
     public void Answer(ReadOnlySpan<byte> reply)
@@ -40,7 +42,8 @@ internal sealed class SessionRecords(ExpertId expert, AuditOffice office) : ISes
 
     public void Release(SessionId session)
     {
-        _released.Enqueue(session);
+        if (_records.ContainsKey(session))
+            _released.Enqueue(session);
         while (_released.Count > (AreSigned ? MostWaiting : 0) && _released.TryDequeue(out var oldest))
             Miss(oldest);
     }

@@ -25,6 +25,9 @@ public static class ImageLimits
 
     /// <summary>Images in one request, with its history.</summary>
     public const int Count = 256;
+
+    /// <summary>For the encoder's work on one image. A large one takes many minutes on a small CPU.</summary>
+    public static readonly TimeSpan EncodeTimeout = TimeSpan.FromMinutes(30);
 }
 
 /// <summary>An image cannot be used. The message says why in whole sentences, and has nothing of the image's content.</summary>

@@ -13,6 +13,22 @@ public sealed record ImagePart(ImageSource Source, int Start, int Length)
 
     /// <summary>What the model reads for the image. Null until the request is planned, and for a model without a projector.</summary>
     public int[]? Tokens { get; init; }
+
+    /// <summary>The texts before, between and behind the images: one more than there are images.</summary>
+    public static IEnumerable<string> Split(string text, IReadOnlyList<ImagePart> images)
+    {
+        var end = 0;
+        foreach (var image in images)
+        {
+            yield return text[end..image.Start];
+            end = image.Start + image.Length;
+        }
+        yield return text[end..];
+    }
+
+    /// <summary>The text with something else in each image's range.</summary>
+    public static string Replace(string text, IReadOnlyList<ImagePart> images, Func<ImagePart, string> with) =>
+        string.Concat(Split(text, images).Select((part, i) => i == 0 ? part : with(images[i - 1]) + part));
 }
 
 /// <summary>Where a request has an image. It is a class, so that printing a request prints no image.</summary>

@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Text;
+using Mesh.Contracts.Images;
 
 namespace Mesh.Contracts.Steps;
 
@@ -10,6 +12,8 @@ namespace Mesh.Contracts.Steps;
 /// With the status Ok, need-from holds the cached tokens: older workers send 0 there, and older routers do not look at it.
 /// A request with biases has <see cref="Extended"/> added to its continuation, and ends with them. A reply with extra tokens has it added to its count of distributions,
 /// and each distribution is followed by its own. Both are <see cref="TokenValues"/>. Earlier releases refuse such messages, and are never sent any.
+/// The same holds for images. A request with <see cref="AboutImage"/> as its position goes on with an <see cref="ImageStep"/>. Its reply ends with the tokens
+/// (varint count, varints) or the fault (varint length, UTF-8), where its status has those.
 /// </summary>
 public static class StepCodec
 {
@@ -18,11 +22,21 @@ public static class StepCodec
     /// <summary>A bit above every count that it is added to.</summary>
     private const int Extended = 32;
 
+    private const uint AboutImage = 1 << 30;
+    private const int MaxFaultBytes = 1024;
+
     public static void Write(StepRequest request, IBufferWriter<byte> target)
     {
-        var writer = new WireWriter(target.GetSpan(8 + 6 * Varint + 12 + Varint * request.TokenCount + request.Biases.MaxBytes));
+        var writer = new WireWriter(target.GetSpan(8 + 6 * Varint + 12 + Varint * request.TokenCount + request.Biases.MaxBytes + (request.Image?.MaxBytes ?? 0)));
         writer.UInt64(request.Session.Value);
         writer.Varint(request.Turn);
+        if (request.Image is { } image)
+        {
+            writer.Varint(AboutImage);
+            image.Write(ref writer);
+            target.Advance(writer.Written);
+            return;
+        }
         writer.Varint((uint)request.Position);
         writer.Varint((uint)request.TokenCount);
         writer.Varint((uint)request.Drafts);
@@ -47,7 +61,14 @@ public static class StepCodec
         var reader = new WireReader(source);
         var session = new SessionId(reader.UInt64());
         var turn = reader.Varint("turn");
-        into.Reset(session, turn, reader.Varint(StepLimits.Tokens, "position"));
+        var position = reader.Varint("position");
+        if (position == AboutImage)
+        {
+            into.Reset(session, turn, 0);
+            into.Image = ImageStep.Read(ref reader);
+            return Finish(ref source, in reader, out error);
+        }
+        into.Reset(session, turn, reader.AtMost(position, StepLimits.Tokens, "position"));
         var count = reader.Varint(StepLimits.Tokens, "the number of tokens");
         into.Drafts = reader.Varint(StepLimits.Drafts, "drafts");
         into.Scores = reader.Varint(StepLimits.Tokens, "scores");
@@ -63,7 +84,7 @@ public static class StepCodec
         if (reader.Error is null && (count == 0 || into.Drafts >= count || into.Scores > count))
             reader.Fail("A step needs at least one token, more tokens than drafts, and no more scores than tokens.");
         for (var i = 0; i < count && reader.Error is null; i++)
-            into.Append(reader.Varint(StepLimits.Vocabulary - 1, "a token id"));
+            into.Append(ReadToken(ref reader));
         if (hasBiases)
             into.Biases.Read(ref reader, StepLimits.Biases, float.NegativeInfinity, StepLimits.Bias);
         return Finish(ref source, in reader, out error);
@@ -95,6 +116,8 @@ public static class StepCodec
         foreach (var token in reply.Continuation)
             writer.Varint((uint)token);
         target.Advance(writer.Written);
+        if (reply.Status >= StepStatus.ImageReady)
+            WriteImage(reply, target);
     }
 
     /// <summary>Reads one reply from the start of <paramref name="source"/> and moves it behind; on <c>false</c> nothing in <paramref name="into"/> counts.</summary>
@@ -105,7 +128,7 @@ public static class StepCodec
         var turn = reader.Varint("turn");
         into.Reset(session, turn);
         var status = reader.Byte();
-        if (status > (byte)StepStatus.Failed)
+        if (status > (byte)StepStatus.ImageFailed)
             reader.Fail($"{status} is not a valid status.");
         into.Status = (StepStatus)status;
         var position = reader.Varint(StepLimits.Tokens, "need-from");
@@ -130,6 +153,8 @@ public static class StepCodec
         var continuation = reader.Varint(StepLimits.Drafts, "the number of continuation tokens");
         for (var i = 0; i < continuation && reader.Error is null; i++)
             into.AddContinuation(reader.Varint(StepLimits.Vocabulary - 1, "a token id"));
+        if (into.Status >= StepStatus.ImageReady)
+            ReadImage(ref reader, into);
         into.WireBytes = source.Length - reader.Rest.Length;
         return Finish(ref source, in reader, out error);
     }
@@ -142,6 +167,40 @@ public static class StepCodec
         turn = reader.Varint("turn");
         return source.Length > sizeof(ulong);
     }
+
+    private static void WriteImage(StepReply reply, IBufferWriter<byte> target)
+    {
+        var writer = new WireWriter(target.GetSpan(Varint * (1 + reply.ImageTokens.Length) + MaxFaultBytes));
+        if (reply.Status == StepStatus.ImageReady)
+        {
+            writer.Varint((uint)reply.ImageTokens.Length);
+            foreach (var token in reply.ImageTokens)
+                writer.Varint((uint)token);
+        }
+        else
+        {
+            byte[] fault = [.. Encoding.UTF8.GetBytes(reply.ImageFault).Take(MaxFaultBytes)];
+            writer.Varint((uint)fault.Length);
+            writer.Bytes(fault);
+        }
+        target.Advance(writer.Written);
+    }
+
+    private static void ReadImage(ref WireReader reader, StepReply into)
+    {
+        if (into.Status != StepStatus.ImageReady)
+        {
+            var fault = Encoding.UTF8.GetString(reader.Take(reader.Varint(MaxFaultBytes, "the fault's length")));
+            into.ImageFault = string.Concat(fault.Select(letter => char.IsControl(letter) ? ' ' : letter));
+            return;
+        }
+        into.ImageTokens = new int[reader.Varint(Math.Min(StepLimits.Tokens, reader.Rest.Length), "the number of an image's tokens")];
+        for (var i = 0; i < into.ImageTokens.Length && reader.Error is null; i++)
+            into.ImageTokens[i] = ReadToken(ref reader);
+    }
+
+    private static int ReadToken(ref WireReader reader) =>
+        reader.Varint("a token id") is var id && ImageCells.IsCell((int)id) ? (int)id : reader.AtMost(id, StepLimits.Vocabulary - 1, "a token id");
 
     private static int ReadCount(ref WireReader reader, int max, string field, out bool isExtended)
     {

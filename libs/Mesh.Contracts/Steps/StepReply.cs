@@ -16,6 +16,21 @@ public enum StepStatus : byte
     Refused = 5,
     /// <summary>The backend failed; the session's cache there is gone.</summary>
     Failed = 6,
+
+    /// <summary>
+    /// The expert has read up to the image at position <see cref="StepReply.NeedFrom"/>: have that encoded, and send the step again.
+    /// To an <see cref="ImageStep"/>: it lacks the file from that piece on.
+    /// </summary>
+    NeedImage = 7,
+
+    /// <summary>An <see cref="ImageStep"/> is done, see <see cref="StepReply.ImageTokens"/>.</summary>
+    ImageReady = 8,
+
+    /// <summary>The file cannot be read, see <see cref="StepReply.ImageFault"/>.</summary>
+    ImageInvalid = 9,
+
+    /// <summary>The encoder failed, see <see cref="StepReply.ImageFault"/>.</summary>
+    ImageFailed = 10,
 }
 
 /// <summary>An expert's answer to one <see cref="StepRequest"/>. Reusable; filled by the channel.</summary>
@@ -40,6 +55,12 @@ public sealed class StepReply
 
     /// <summary>Bytes this reply took on the wire; 0 in process.</summary>
     public int WireBytes;
+
+    /// <summary>The image's cells, with the tokens that its family puts around and between them.</summary>
+    public int[] ImageTokens { get; set; } = [];
+
+    /// <summary>In sentences, for the client.</summary>
+    public string ImageFault { get; set; } = "";
 
     /// <summary>
     /// Exact natural log-probabilities of the last appended tokens, oldest first. May be fewer than asked for (never more): an expert that no longer

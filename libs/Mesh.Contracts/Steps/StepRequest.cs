@@ -44,6 +44,9 @@ public sealed class StepRequest
     /// </summary>
     public TokenValues Biases { get; } = new();
 
+    /// <summary>Set for a step without tokens. Only for an expert whose card has a projector, as are <see cref="Images.ImageCells"/> among the tokens.</summary>
+    public ImageStep? Image { get; set; }
+
     public ReadOnlySpan<int> Tokens => _tokens.AsSpan(0, TokenCount);
 
     public int TokenCount { get; private set; }
@@ -52,7 +55,7 @@ public sealed class StepRequest
     {
         (Session, Turn, Position) = (session, turn, position);
         Drafts = Scores = Continuation = TokenCount = 0;
-        (DraftTemperature, DraftKey) = (0f, 0);
+        (DraftTemperature, DraftKey, Image) = (0f, 0, null);
         Biases.Clear();
     }
 

@@ -11,6 +11,12 @@ internal ref struct WireWriter(Span<byte> target)
 
     public void Byte(byte value) => _target[Written++] = value;
 
+    public void Bytes(scoped ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(_target[Written..]);
+        Written += bytes.Length;
+    }
+
     public void UInt64(ulong value)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(_target[Written..], value);
@@ -59,9 +65,10 @@ internal ref struct WireReader(ReadOnlySpan<byte> source)
     public float Single() => Take(4) is { Length: 4 } bytes ? BinaryPrimitives.ReadSingleLittleEndian(bytes) : 0;
 
     /// <summary>A varint of at most <paramref name="most"/>, in its shortest form.</summary>
-    public int Varint(int most, string field)
+    public int Varint(int most, string field) => AtMost(Varint(field), most, field);
+
+    public int AtMost(uint value, int most, string field)
     {
-        var value = Varint(field);
         if (value <= (uint)most)
             return (int)value;
         Fail($"{field} is {value}; at most {most} is allowed.");

@@ -14,13 +14,17 @@ public sealed class ExpertFilter
     public ExpertFilter(IEnumerable<ExpertId>? allowed, IEnumerable<ExpertId>? excluded = null, IEnumerable<ExpertId>? barred = null) =>
         (_allowed, _excluded, _barred) = (allowed is null ? [] : [[.. allowed]], SetOf(excluded), SetOf(barred));
 
-    private ExpertFilter(ExpertFilter one, ExpertFilter other) => (_allowed, _excluded, _barred, OwnMachines) =
-        ([.. one._allowed, .. other._allowed], [.. one._excluded, .. other._excluded], [.. one._barred, .. other._barred], one.OwnMachines || other.OwnMachines);
+    private ExpertFilter(ExpertFilter one, ExpertFilter other) => (_allowed, _excluded, _barred, OwnMachines, Projector) =
+        ([.. one._allowed, .. other._allowed], [.. one._excluded, .. other._excluded], [.. one._barred, .. other._barred], one.OwnMachines || other.OwnMachines,
+            one.Projector ?? other.Projector);
 
     public static ExpertFilter All { get; } = new(null);
 
     /// <summary>No replica on an untrusted machine is admitted.</summary>
     public bool OwnMachines { get; init; }
+
+    /// <summary>Only replicas with this <see cref="ProjectorCard.Id"/> are admitted; null: any.</summary>
+    public string? Projector { get; init; }
 
     /// <summary>Of an expert's first replica.</summary>
     public bool Admits(ExpertId expert) => Admits(expert, expert);
@@ -36,7 +40,8 @@ public sealed class ExpertFilter
 
     /// <summary>Whether it may write in the session.</summary>
     public bool Admits(ExpertPeer peer) =>
-        peer.Writes && !(OwnMachines && peer.IsUntrusted) && (!peer.OnlyByName || Names(peer.Replica)) && Admits(peer.Id, peer.Replica.Name);
+        peer.Writes && !(OwnMachines && peer.IsUntrusted) && (!peer.OnlyByName || Names(peer.Replica)) && Admits(peer.Id, peer.Replica.Name)
+        && (Projector is null || Projector == peer.Card.Projector?.Id);
 
     /// <summary>Whether it was asked for by its own name.</summary>
     public bool Names(ReplicaId replica) => IsIn(_allowed, replica.Name);

@@ -1,3 +1,5 @@
+using Mesh.Contracts.Images;
+
 namespace Mesh.Ensemble.Sampling;
 
 /// <summary>The repetition, presence and frequency penalties of one text. Not safe for concurrent use.</summary>
@@ -9,6 +11,8 @@ internal sealed class Penalties(SamplingOptions options)
     /// <param name="generated">1 for a token of the answer, 0 for one of the prompt.</param>
     public void See(int token, int generated)
     {
+        if (ImageCells.IsCell(token))
+            return;
         Count(token, 1, generated);
         if (options.PenaltyWindow is not { } length)
             return;

@@ -1,10 +1,11 @@
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
 
 namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>Writes the questions: what an expert lacks of the text, the drafts that a voter shall verify, and until when the answer is in time.</summary>
 internal sealed class Asking(
-    SessionRouting routing, Roster roster, Round round, SessionText text, Evidence evidence, Drafting drafting, TokenChoice choice, int maxTokens)
+    SessionRouting routing, Roster roster, Round round, SessionText text, Evidence evidence, Drafting drafting, TokenChoice choice, int maxTokens, int images = 0)
 {
     /// <summary>A step gets the timeout once for so many tokens. The pace of short prompts says little of a long one: each token costs more than the one before.</summary>
     private const int TokensPerTimeout = 1024;
@@ -57,6 +58,8 @@ internal sealed class Asking(
         if (extends)
             round.Extend(now + patience);
         var timeout = (long)Math.Min(routing.Options.TokenTimeout.Ticks * Math.Max(1, (double)request.TokenCount / TokensPerTimeout), long.MaxValue / 4);
+        if (from < text.ImagesEnd)
+            timeout += images * ImageLimits.EncodeTimeout.Ticks;
         roster.Ask(lane, round.Number, now, extends ? now + patience : round.Deadline, now + Math.Max(timeout, 2 * patience));
     }
 

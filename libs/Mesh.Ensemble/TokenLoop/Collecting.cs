@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Ensemble.Mixing;
@@ -48,6 +49,12 @@ internal sealed partial class Collecting(
     private bool Judge(Lane lane, long now)
     {
         var (request, reply) = (lane.Request, lane.Reply);
+        if (lane.Step.Failure is ImageException image)
+        {
+            // The same file would crash the encoder again, and that of every replica.
+            lane.Drop(DropReason.Image, now);
+            return roster.Lanes.Exists(static other => other.Admission == Admission.Listed) ? false : throw image;
+        }
         if (lane.Step.Failure is { } failure)
         {
             var reason = failure is OperationCanceledException ? DropReason.Lost : failure is ExpertUnreachableException ? DropReason.Unreachable : DropReason.Failed;
@@ -76,7 +83,9 @@ internal sealed partial class Collecting(
             var (load, compute) = (lane.Peer.Load, TimeSpan.FromMicroseconds(reply.ComputeMicroseconds));
             // The last step of a crowd has waited for sessions that are gone when it ends.
             var others = Math.Max(lane.Step.Others, load.AllSessions - 1);
-            lane.Pace.Record(tokens, reply.ContinuationCount, elapsed, compute, drafts, load.Outstanding == 0, others);
+            // The time of an encoder says nothing of the next prompt.
+            if (ImageCells.End(request.Tokens) <= reply.Cached)
+                lane.Pace.Record(tokens, reply.ContinuationCount, elapsed, compute, drafts, load.Outstanding == 0, others);
             lane.Answer(round.Number);
             // The prompt's scores wait for the end of the first round, when its mixture is known.
             if (round.Number > 1)
@@ -211,6 +220,7 @@ internal static class DropReason
     public const string Refused = "refused";
     public const string ContextFull = "context-full";
     public const string CacheLost = "cache-lost";
+    public const string Image = "image";
     public const string Surplus = "surplus";
     public const string BadNeedFrom = "bad-need-from";
     public const string OnlyPadding = "only-padding";

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Streams;
 using Mesh.Ensemble.Tracing;
 
@@ -45,7 +46,7 @@ internal sealed class Generation : IDisposable
         _selection = new(_routing, _text);
         _drafting = new(_routing, _text, isPaced: request.Pace is not null);
         _choice = new(loop.Lanes, request, _routing, _text, evidence);
-        _asking = new(_routing, _roster, _round, _text, evidence, _drafting, _choice, request.MaxTokens);
+        _asking = new(_routing, _roster, _round, _text, evidence, _drafting, _choice, request.MaxTokens, request.Images.Count);
         _collecting = new(_routing, _roster, _round, evidence, new(_routing, _round, evidence), _selection, _asking, _signal, loop.Logger);
         _outbox = new(request.Hold);
         _rollBack = new(loop, request, _routing, _text, _roster, evidence, _choice, _outbox);
@@ -77,7 +78,7 @@ internal sealed class Generation : IDisposable
             await _signal.WaitAsync();
         }
         var size = Math.Min(_roster.VocabularySize, _roster.Lanes.Max(static lane => lane.Peer.Card.VocabularySize));
-        if (_request.Prompt.Span.IndexOfAnyExceptInRange(0, size - 1) is >= 0 and var index)
+        if (ImageCells.IndexOfUnknown(_request.Prompt.Span, size) is >= 0 and var index)
             throw new ArgumentException($"Token {_request.Prompt.Span[index]} of the prompt is outside the vocabulary of {size}.");
         _text.Window = _roster.Window();
         if (!_text.Fit(_routing.Options.SlideAnchor))

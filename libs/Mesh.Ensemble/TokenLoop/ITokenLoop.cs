@@ -15,6 +15,7 @@ public interface ITokenLoop
     /// </summary>
     /// <exception cref="NoExpertException">None was left, also after <see cref="EnsembleOptions.NoExpertGrace"/>.</exception>
     /// <exception cref="ContextLengthException">The prompt does not fit the <see cref="ContextWindow"/> of the experts that would answer.</exception>
+    /// <exception cref="Contracts.Images.ImageException">No expert could encode an image of the prompt.</exception>
     /// <exception cref="ConstraintException">The constraint of the request allows no token.</exception>
     /// <exception cref="ArgumentException">An empty prompt or a token outside the vocabulary.</exception>
     IAsyncEnumerable<TokenEvent> RunAsync(GenerationRequest request, CancellationToken cancellationToken = default);
@@ -37,6 +38,9 @@ public sealed record GenerationRequest
 {
     /// <summary>The prompt's token ids, at least one.</summary>
     public required ReadOnlyMemory<int> Prompt { get; init; }
+
+    /// <summary>The images whose cells the prompt has. The routing must admit only experts with their projector.</summary>
+    public IReadOnlyList<PromptImage> Images { get; init; } = [];
 
     /// <summary>What the tokens are read with: no token is drawn that it lacks. Null: the experts' vocabularies alone decide.</summary>
     public IVocabulary? Vocabulary { get; init; }

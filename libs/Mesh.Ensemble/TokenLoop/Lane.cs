@@ -260,7 +260,7 @@ internal sealed class Lane
         Peer.Load.OnFailed(now);
         if (reason == DropReason.Unreachable)
             _wasUnreachable = _asked == Peer;
-        if (reason == DropReason.ContextFull)
+        if (reason is DropReason.ContextFull or DropReason.Image)
             Admission = Admission.Retired;
         Held = reason == DropReason.Failed ? 0 : Math.Min(Held, Request.Position);
         _retryAt = now + Math.Min(FirstPause.Ticks << Math.Min(_failures++, 10), LongestPause.Ticks);

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Mesh.Contracts.Images;
 
 namespace Mesh.Ensemble.TokenLoop;
 
@@ -38,6 +39,7 @@ internal sealed class PromptLookup
             for (_count = 0; _count < limit; _count++)
                 _guess[_count] = next + _count < text.Length ? text[next + _count] : _guess[next + _count - text.Length];
 
+        _count = ImageCells.Start(_guess.AsSpan(0, _count));
         var (length, bestRate, tokens, chance) = (0, MinGain, 1.0, 1.0);
         for (var i = 0; i < _count; i++)
         {

@@ -217,7 +217,7 @@ internal sealed class Roster(EnsembleTokenLoop loop, GenerationRequest request, 
         var isKnown = Lanes.Exists(other => other.Peer.Replica == peer.Replica);
         (lane.Seat.Replicas, lane.Seat.Session, lane.Precedence) = (replicas, isKnown ? SessionId.New() : _session, precedence);
         text.ShareFrom(translation?.SharedFrom ?? 0);
-        lane.Step.Reset(loop.Time, signal);
+        lane.Step.Reset(loop.Time, signal, request.Images);
         lock (_closing)
             Lanes.Add(lane);
     }

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Tokens;
 
 namespace Mesh.Ensemble.TokenLoop;
@@ -17,12 +18,18 @@ internal sealed class SessionText
             Vocabulary.Use(token);
         _tokens = new int[prompt.Length + 256];
         _mixture = new float[_tokens.Length];
+        // Nobody predicts a cell, or the token behind one.
+        if ((ImagesEnd = ImageCells.End(prompt)) > 0)
+            _sharedFrom = ImagesEnd + 1;
         Begin(prompt);
     }
 
     public SessionVocabulary Vocabulary { get; }
 
     public int Count { get; private set; }
+
+    /// <summary>The position behind the last image; 0 without images. A text with images does not slide.</summary>
+    public int ImagesEnd { get; }
 
     /// <summary>Tokens of the session, those that were forgotten included.</summary>
     public long Appended { get; private set; }
@@ -114,7 +121,7 @@ internal sealed class SessionText
     /// <param name="anchor">See <see cref="EnsembleOptions.SlideAnchor"/>.</param>
     public bool Fit(int? anchor)
     {
-        if (Count <= Window || anchor is not { } kept)
+        if (Count <= Window || ImagesEnd > 0 || anchor is not { } kept)
             return Count <= Window;
         Slide(kept, _answer.Count);
         return true;

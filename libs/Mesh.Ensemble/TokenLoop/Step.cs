@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
 using Mesh.Contracts.Streams;
 using Mesh.Ensemble.Experts;
@@ -16,6 +17,8 @@ internal sealed class Step
     private Signal _signal = null!;
     private StepUnderWay _load;
     private int _state;
+    private IReadOnlyList<PromptImage> _images = [];
+    private (IExpertChannel Plain, ImageChannel WithImages)? _channel;
 
     /// <param name="goHome">Called when a step ends that was <see cref="Abandon"/>ed.</param>
     public Step(Action goHome) => (_onCompleted, _goHome) = (OnCompleted, goHome);
@@ -34,7 +37,7 @@ internal sealed class Step
 
     /// <summary>A session begins.</summary>
     /// <param name="signal">Set when a step ends.</param>
-    public void Reset(TimeProvider time, Signal signal) => (_time, _signal, _state) = (time, signal, None);
+    public void Reset(TimeProvider time, Signal signal, IReadOnlyList<PromptImage>? images = null) => (_time, _signal, _state, _images) = (time, signal, None, images ?? []);
 
     /// <param name="translation">For an expert that reads the prompt otherwise.</param>
     /// <param name="hasSlid">See <see cref="Translation.StepAsync"/>.</param>
@@ -47,8 +50,8 @@ internal sealed class Step
         try
         {
             var step = translation is null
-                ? peer.Channel.StepAsync(Request, Reply, _cancellation.Token)
-                : translation.StepAsync(peer.Channel, Request, Reply, hasSlid, _cancellation.Token);
+                ? ChannelOf(peer).StepAsync(Request, Reply, _cancellation.Token)
+                : translation.StepAsync(ChannelOf(peer), Request, Reply, hasSlid, _cancellation.Token);
             _awaiter = step.ConfigureAwait(true).GetAwaiter();
         }
         catch (Exception failure)
@@ -68,8 +71,16 @@ internal sealed class Step
     /// <summary>The session is over: the buffers go home, at once or when the step has ended.</summary>
     public void Abandon()
     {
+        (_images, _channel) = ([], null);
         if (Interlocked.CompareExchange(ref _state, Abandoned, UnderWay) != UnderWay)
             _goHome();
+    }
+
+    private IExpertChannel ChannelOf(ExpertPeer peer)
+    {
+        if (_images.Count > 0 && _channel?.Plain != peer.Channel)
+            _channel = (peer.Channel, new(peer.Channel, _images));
+        return _channel?.WithImages ?? peer.Channel;
     }
 
     private void OnCompleted()

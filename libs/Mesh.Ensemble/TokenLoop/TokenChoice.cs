@@ -217,7 +217,9 @@ internal sealed class TokenChoice(LanePool buffers, GenerationRequest request, S
         _sampler.Accept(token);
         if (request.EndTokens.Contains(token))
             return FinishReason.Stop;
-        return text.Answered >= request.MaxTokens || (text.Count > text.Window && routing.Options.SlideAnchor is null) ? FinishReason.Length : FinishReason.None;
+        return text.Answered >= request.MaxTokens || (text.Count > text.Window && (routing.Options.SlideAnchor is null || text.ImagesEnd > 0))
+            ? FinishReason.Length
+            : FinishReason.None;
     }
 }
 

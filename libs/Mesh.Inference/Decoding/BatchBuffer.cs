@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Mesh.Inference.Images;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Decoding;
@@ -6,7 +7,10 @@ namespace Mesh.Inference.Decoding;
 /// <summary>The native arrays behind a llama_batch, allocated once. Every token belongs to one sequence.</summary>
 internal sealed unsafe class BatchBuffer : IDisposable
 {
-    private readonly int* _ints;
+    /// <summary>With M-RoPE, positions come in planes: time, row, column, and one that is not used.</summary>
+    private const int Planes = 4;
+
+    private readonly int* _ints, _grid;
     private readonly int** _sequences;
     private readonly byte* _outputs;
     private Batch _batch;
@@ -15,6 +19,7 @@ internal sealed unsafe class BatchBuffer : IDisposable
     {
         Capacity = capacity;
         _ints = (int*)NativeMemory.AllocZeroed((nuint)capacity * 4, sizeof(int));
+        _grid = (int*)NativeMemory.AllocZeroed((nuint)capacity * Planes, sizeof(int));
         _sequences = (int**)NativeMemory.AllocZeroed((nuint)capacity, (nuint)sizeof(int*));
         _outputs = (byte*)NativeMemory.AllocZeroed((nuint)capacity);
         var ids = _ints + 3 * capacity;
@@ -42,7 +47,32 @@ internal sealed unsafe class BatchBuffer : IDisposable
 
     public Batch Native => _batch;
 
-    public void Clear() => (_batch.TokenCount, Outputs) = (0, 0);
+    /// <summary>Set where the entries are cells of an image, and no tokens.</summary>
+    public ImageChunk? Image { get; private set; }
+
+    public void Clear()
+    {
+        (_batch.TokenCount, Outputs, Image) = (0, 0, null);
+        _batch.Tokens = _ints;
+        _batch.Embeddings = null;
+        _batch.Positions = _ints + Capacity;
+    }
+
+    /// <summary>Fills an empty batch with some cells of a chunk.</summary>
+    /// <param name="position">Of the chunk's start.</param>
+    public void Fill(ImageChunk chunk, int from, int count, int position, int sequence)
+    {
+        for (var i = 0; i < count; i++)
+            Add(0, position + from + i, sequence, output: false);
+        Image = chunk;
+        _batch.Tokens = null;
+        _batch.Embeddings = (float*)Marshal.UnsafeAddrOfPinnedArrayElement(chunk.Embeddings, chunk.Embeddings.Length / chunk.Cells.Length * from);
+        if (chunk.Shape.Columns is not (> 0 and var columns))
+            return;
+        for (var i = 0; i < count; i++)
+            (_grid[i], _grid[count + i], _grid[2 * count + i], _grid[3 * count + i]) = (position, position + (from + i) / columns, position + (from + i) % columns, 0);
+        _batch.Positions = _grid;
+    }
 
     public void Add(int token, int position, int sequence, bool output)
     {
@@ -60,6 +90,7 @@ internal sealed unsafe class BatchBuffer : IDisposable
     public void Dispose()
     {
         NativeMemory.Free(_ints);
+        NativeMemory.Free(_grid);
         NativeMemory.Free(_sequences);
         NativeMemory.Free(_outputs);
     }

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Images;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Decoding;
@@ -53,12 +54,20 @@ internal sealed class BatchPlan
 
     public void Build(List<StepWork> running)
     {
+        var hadImage = Batch.Image is not null;
         Batch.Clear();
         (Works, Coming) = (0, 0);
         foreach (var work in running)
         {
             work.BatchCount = 0;
             Coming += Remaining(work);
+        }
+        // A batch has either tokens or the cells of one image, so the two take turns.
+        if (running.Find(static work => work.Chunk is not null) is { } reader && running.Exists(static work => work.Chunk is null) is var othersWait
+            && (_alone ? reader == running[0] : !(hadImage && othersWait)))
+        {
+            AddImage(reader, _alone || !reader.Chunk!.Shape.IsCausal ? Batch.Capacity : RoomForPrompts(othersWait));
+            return;
         }
         if (_alone)
         {
@@ -73,7 +82,7 @@ internal sealed class BatchPlan
         foreach (var work in running)
             if (Remaining(work) <= ShortStep)
                 Add(work, ShortStep);
-        var room = RoomForPrompts();
+        var room = RoomForPrompts(Works > 0);
         foreach (var work in running)
         {
             if (work.BatchCount > 0)
@@ -93,22 +102,30 @@ internal sealed class BatchPlan
     /// </summary>
     private void AddEqualSteps(List<StepWork> running)
     {
-        var longer = running.Find(static work => Remaining(work) > 1);
+        var longer = running.Find(static work => Remaining(work) > 1 && work.Chunk is null);
         if (longer is null || !_hadSingleTokens)
             foreach (var work in running)
                 if (Remaining(work) == 1)
                     Add(work, 1);
         _hadSingleTokens = Works > 0;
         if (!_hadSingleTokens)
-            Add(longer!, RoomForPrompts());
+            Add(longer!, RoomForPrompts(othersWait: false));
     }
 
-    private int RoomForPrompts()
+    private void AddImage(StepWork work, int most)
     {
-        if (_cost == BatchCost.Fixed || (_cost == BatchCost.Falling && Works == 0))
+        var (chunk, sequence) = (work.Chunk!, work.Sequence!);
+        var start = ImageCells.WholeLength(sequence.Tokens);
+        (work.BatchStart, work.BatchCount, Works) = (0, Math.Min(most, start + chunk.Cells.Length - work.Next), 1);
+        Batch.Fill(chunk, work.Next - start, work.BatchCount, sequence.PositionOf(start), sequence.Number);
+    }
+
+    private int RoomForPrompts(bool othersWait)
+    {
+        if (_cost == BatchCost.Fixed || (_cost == BatchCost.Falling && !othersWait))
             return Batch.Capacity;
         var tokens = _speed.Speed.Prompt * _options.PromptShare.TotalSeconds;
-        return (int)Math.Clamp(Works > 0 ? tokens : Math.Ceiling(Alone * tokens / Tile) * Tile, Math.Min(Works > 0 ? LeastPrompt : Tile, Batch.Capacity), Batch.Capacity);
+        return (int)Math.Clamp(othersWait ? tokens : Math.Ceiling(Alone * tokens / Tile) * Tile, Math.Min(othersWait ? LeastPrompt : Tile, Batch.Capacity), Batch.Capacity);
     }
 
     private static int Remaining(StepWork work) => work.Next < work.End ? work.End - work.Next : 1;
@@ -126,7 +143,9 @@ internal sealed class BatchPlan
             if (output && Batch.Outputs == _outputs)
                 break;
             var token = position < work.End ? work.Request.Tokens[position - work.Request.Position] : work.Continued;
-            Batch.Add(token, position, work.Sequence!.Number, output);
+            if (ImageCells.IsCell(token))
+                break;
+            Batch.Add(token, work.Sequence!.NextPosition + i, work.Sequence.Number, output);
             work.BatchCount++;
         }
         if (work.BatchCount > 0)

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Images;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Decoding;
@@ -61,11 +62,16 @@ internal sealed class CheckpointPlaces(Func<int, bool> endsMessage, bool hasPrea
             (ends, beforePrevious, previous) = (ends + 1, previous, i + Separator);
         }
         Add(beforePrevious);
+        // For another question about the same image.
+        Add(ImageCells.End(prompt));
         // Where two texts have parted, a third may. The last common token is left to be decoded, for its logits.
         foreach (var place in (ReadOnlySpan<int>)[common - 1, last - Question])
             if (place - from >= MinSaving)
                 Add(place);
         places.Add(last);
+        for (var i = places.Count - 1; i >= 0; i--)
+            if (ImageCells.WholeLength(prompt[..places[i]]) < places[i])
+                places.RemoveAt(i);
         places.Sort();
 
         void Add(int place)

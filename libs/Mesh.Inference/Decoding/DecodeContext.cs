@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Numerics;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
@@ -99,6 +100,17 @@ internal sealed class DecodeContext : IDisposable
     public bool TryCut(int sequence, int held, int length) =>
         CanCut(sequence, held, length) && ContextOf(sequence).Remove(NumberOf(sequence), length) && LastPosition(sequence) == length - 1;
 
+    /// <summary>The same for a sequence that may hold images. <paramref name="length"/> lies inside no chunk.</summary>
+    public bool TryCut(Sequence sequence, int held, int length)
+    {
+        var (id, next) = (sequence.Id, sequence.PositionOf(length));
+        // With M-RoPE, all cells of a chunk have the position of its first.
+        var last = length > 0 && ImageCells.IsCell(sequence.Tokens[length - 1]) && _model.HasGridPositions
+            ? sequence.PositionOf(ImageCells.WholeLength(sequence.Tokens[..(length - 1)]))
+            : next - 1;
+        return CanCut(id, held, length) && ContextOf(id).Remove(NumberOf(id), next) && LastPosition(id) == last;
+    }
+
     public int LastPosition(int sequence) => ContextOf(sequence).LastPosition(NumberOf(sequence));
 
     /// <summary>Where sequences share their cells: an empty one gets all that another has.</summary>
@@ -142,15 +154,20 @@ internal sealed class DecodeContext : IDisposable
     {
         _last = ContextOf(sequence);
         var (threads, limit) = _choice.Begin(batch.Count);
-        // What an ended batch leaves of a recurrent state nobody knows.
-        if (Memory.IsRecurrent)
+        // What an ended batch leaves of a recurrent state nobody knows. And an image would have to begin again.
+        if (Memory.IsRecurrent || batch.Image is not null)
             limit = TimeSpan.Zero;
         _last.UseThreads(Threads = threads);
         if (_pollingPool is not null && _pool is not null)
             _last.Attach(threads == _plan.Threads ? _pollingPool : _pool);
         _abort.EndAfter(limit);
         var begun = Stopwatch.GetTimestamp();
+        var seesAhead = batch.Image is { Shape.IsCausal: false };
+        if (seesAhead)
+            _last.SetCausal(false);
         var result = _last.Decode(batch.Native);
+        if (seesAhead)
+            _last.SetCausal(true);
         var took = Stopwatch.GetElapsedTime(begun);
         _choice.End(batch.Count, took, isLate: result == DecodeResult.Aborted && limit > TimeSpan.Zero && took > limit);
         if (result == DecodeResult.Ok && works == 1)

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Inference.Images;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.PromptCache;
@@ -46,7 +47,8 @@ internal sealed class DecodeLane : IDisposable
     /// <summary>Null where nobody turns the phases, or one session is computed at a time.</summary>
     public IPhase? Phase { get; private set; }
 
-    public void Start(ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, PromptCacheFolder? folder, BatchCost cost, ILogger logger)
+    public void Start(
+        ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, PromptCacheFolder? folder, BatchCost cost, ILogger logger, ImageCache? images = null)
     {
         var vocabulary = Native.Vocabulary.llama_vocab_n_tokens(model.Vocabulary);
         var sequences = _sequences = new(_context, plan.Sequences, plan.ContextLength, vocabulary, options, share: !plan.IsExact, CheckpointPlaces.Of(model));
@@ -54,7 +56,7 @@ internal sealed class DecodeLane : IDisposable
         var batches = new BatchPlan(new(_context.BatchTokens), options, plan.IsExact, plan.MostOutputs, _context.Speed, cost, _context.Memory);
         var answer = new StepAnswer(_context, vocabulary, model, _draft);
         Phase = plan.IsExact ? null : options.Phases?.Join(Name);
-        _loop = new(_context, _abort, sequences, promptCache, batches, answer, plan.ContextLength, Window(plan, options), Phase, spec.Id.Value, logger);
+        _loop = new(_context, _abort, sequences, promptCache, batches, answer, plan.ContextLength, Window(plan, options), Phase, spec.Id.Value, logger) { Images = images };
         _loop.Start();
     }
 

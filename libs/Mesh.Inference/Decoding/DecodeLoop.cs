@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Images;
 using Mesh.Inference.Native;
 using Mesh.Inference.Windows;
 using Microsoft.Extensions.Logging;
@@ -50,6 +51,9 @@ internal sealed partial class DecodeLoop : IDisposable
         _metrics = new(name, window);
         _thread = new(Run) { IsBackground = true, Name = $"decode {name}" };
     }
+
+    /// <summary>Null where the expert has no projector.</summary>
+    public ImageCache? Images { get; init; }
 
     public int ActiveSessions => _sequences.Active;
 
@@ -224,8 +228,24 @@ internal sealed partial class DecodeLoop : IDisposable
         }
     }
 
+    /// <summary>A step that has come to a missing image ends there. Its sequence keeps what it has read, for when the step is sent again.</summary>
+    /// <returns>Whether any step has ended.</returns>
+    private bool AskForImages(ImageCache images)
+    {
+        var before = _running.Count;
+        for (var i = before - 1; i >= 0; i--)
+            if (!_running[i].FindChunk(images))
+            {
+                _running[i].Reply.NeedFrom = _running[i].Next;
+                Finish(i, StepStatus.NeedImage, keep: true);
+            }
+        return _running.Count < before;
+    }
+
     private void Decode()
     {
+        if (Images is not null && AskForImages(Images))
+            return;
         _plan.Build(_running);
         _sequences.Reserve(_plan.Coming);
         foreach (var work in _running)
@@ -277,6 +297,9 @@ internal sealed partial class DecodeLoop : IDisposable
     {
         for (var i = _running.Count - 1; i >= 0; i--)
         {
+            // It took no part, and would lose the start of its image.
+            if (_running[i] is { BatchCount: 0, Chunk: not null })
+                continue;
             _sequences.Rewinder.Resync(_running[i].Sequence!);
             if (_running[i].Sequence!.Length < _running[i].Next)
                 Finish(i, _stopping ? StepStatus.Refused : StepStatus.Failed, keep: false);

@@ -77,9 +77,9 @@ internal sealed class DraftModel : IDisposable
 
         var to = Math.Min(_text.Count, from + _batch.Capacity);
         _batch.Clear();
-        // A padded vocabulary may be shorter than the expert's. A wrong token only makes a poor draft.
+        // A padded vocabulary may be shorter than the expert's, and it sees no images. A wrong token only makes a poor draft.
         for (var position = from; position < to; position++)
-            _batch.Add(Math.Min(_text[position], _vocabulary - 1), position, _context.NumberOf(sequence), output: position == _text.Count - 1);
+            _batch.Add(Math.Clamp(_text[position], 0, _vocabulary - 1), position, _context.NumberOf(sequence), output: position == _text.Count - 1);
         var result = _context.Decode(_batch, works: 1, sequence);
         if (result == DecodeResult.Ok)
         {

@@ -1,3 +1,4 @@
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Native;
 
@@ -5,7 +6,7 @@ namespace Mesh.Inference.Decoding;
 
 /// <summary>
 /// Every way back in a sequence. Afterwards the sequence holds what a fresh reading of its remaining tokens would give. Where the model cannot go back to a token,
-/// it goes to the latest checkpoint before it, or to the start. For the decode thread.
+/// it goes to the latest checkpoint before it, or to the start. It never stays inside an image. For the decode thread.
 /// </summary>
 /// <param name="places">Null: it keeps no checkpoints.</param>
 /// <param name="added">Called after a checkpoint has taken memory.</param>
@@ -20,11 +21,13 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
     public long Bytes => _checkpoints.Bytes;
 
     /// <summary>The tokens that a cut to <paramref name="length"/> would leave.</summary>
-    public int Reach(Sequence sequence, int length) => context.CanCut(sequence.Id, sequence.Length, length) ? length : LatestIn(sequence.Tokens[..length]);
+    public int Reach(Sequence sequence, int length) =>
+        ImageCells.WholeLength(sequence.Tokens[..length]) is var whole && context.CanCut(sequence.Id, sequence.Length, whole) ? whole : LatestIn(sequence.Tokens[..length]);
 
     /// <summary>The same for a text that was saved whole and would be restored.</summary>
     public int Reach(ReadOnlySpan<int> saved, int length) =>
-        context.Memory.CanCut(context.Memory.FirstSaved(saved.Length), saved.Length, length) ? length : LatestIn(saved[..length]);
+        ImageCells.WholeLength(saved[..length]) is var whole && context.Memory.CanCut(context.Memory.FirstSaved(saved.Length), saved.Length, whole) ? whole
+        : LatestIn(saved[..length]);
 
     /// <summary>Makes an empty sequence a copy of another. <see cref="Resume"/> must follow before a decode.</summary>
     public void Copy(Sequence source, Sequence target)
@@ -37,8 +40,8 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
     /// <summary>Drops all from <paramref name="length"/> on. The sequence may be left shorter than that.</summary>
     public void Resume(Sequence sequence, int length)
     {
-        length = Math.Min(length, sequence.Length);
-        if (length < sequence.Length && !context.TryCut(sequence.Id, sequence.Length, length))
+        length = ImageCells.WholeLength(sequence.Tokens[..Math.Min(length, sequence.Length)]);
+        if (length < sequence.Length && !context.TryCut(sequence, sequence.Length, length))
         {
             Restore(sequence, length);
         }
@@ -68,8 +71,11 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
     /// <summary>After an aborted or failed decode: drops what it has left of its batch.</summary>
     public void Resync(Sequence sequence)
     {
-        if (context.Memory.IsRecurrent || !context.TryCut(sequence.Id, sequence.Length, sequence.Length))
+        var length = ImageCells.WholeLength(sequence.Tokens);
+        if (context.Memory.IsRecurrent || !context.TryCut(sequence, sequence.Length, length))
             Clear(sequence);
+        else if (length < sequence.Length)
+            sequence.Truncate(length);
     }
 
     /// <summary>Chooses the checkpoints of a prompt, of which the sequence holds the start. Those that exist count as used.</summary>
@@ -140,7 +146,7 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
     private void Restore(Sequence sequence, int length)
     {
         if (_checkpoints.LatestIn(sequence.Tokens[..length]) is { Tokens.Length: var found } checkpoint
-            && context.Restore(sequence.Id, checkpoint.State, StatePart.Checkpoint) && context.TryCut(sequence.Id, found, found))
+            && context.Restore(sequence.Id, checkpoint.State, StatePart.Checkpoint) && context.TryCut(sequence, found, found))
         {
             _checkpoints.Touch(checkpoint.Tokens);
             sequence.Rewind(found);

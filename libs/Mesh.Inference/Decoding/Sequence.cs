@@ -1,3 +1,4 @@
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Loading;
 
@@ -25,6 +26,9 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
     public SessionId Session { get; set; }
 
     public int Length { get; private set; }
+
+    /// <summary>The position that llama.cpp gets for the next token. With M-RoPE, images make it less than <see cref="Length"/>.</summary>
+    public int NextPosition { get; private set; }
 
     /// <summary>Tokens of its session's prompt that others had computed. What an interrupted first step computed is not among them.</summary>
     public int Inherited { get; set; }
@@ -65,6 +69,9 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
     /// <summary>No token fits any more.</summary>
     public bool IsFull => Length == capacity;
 
+    /// <summary>What <see cref="NextPosition"/> would be after a cut to this length.</summary>
+    public int PositionOf(int length) => NextPosition - ImageCells.Positions(Tokens[length..]);
+
     public int CommonPrefix(ReadOnlySpan<int> tokens) => Tokens.CommonPrefixLength(tokens);
 
     public void Append(int token, float score = float.NaN)
@@ -76,6 +83,7 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
             score = _scores[Length];
         (_tokens[Length], _scores[Length]) = (token, score);
         Length++;
+        NextPosition += ImageCells.IsCell(token) ? ImageCells.Positions([token]) : 1;
     }
 
     /// <summary>Goes back further than it was asked to. The tokens that are read again keep their scores.</summary>
@@ -88,6 +96,7 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
 
     public void Truncate(int length)
     {
+        NextPosition = PositionOf(Math.Min(Length, length));
         (Length, _rewoundFrom) = (Math.Min(Length, length), 0);
         _aheadCount = Math.Clamp(Length - _aheadFrom, 0, _aheadCount);
         if (RowPosition >= Length)
@@ -101,6 +110,7 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
         tokens.CopyTo(_tokens);
         _scores.AsSpan(0, tokens.Length).Fill(float.NaN);
         scores.CopyTo(_scores);
+        NextPosition = ImageCells.Positions(tokens);
         (Length, RowPosition, _aheadCount, _rewoundFrom) = (tokens.Length, -1, 0, 0);
     }
 

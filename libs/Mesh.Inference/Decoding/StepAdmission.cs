@@ -1,3 +1,4 @@
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
 
 namespace Mesh.Inference.Decoding;
@@ -24,17 +25,19 @@ internal sealed class StepAdmission(SequenceTable sequences, PromptCacheTable? p
         {
             if (!acceptNewSessions)
                 return StepStatus.Refused;
-            var known = request.Tokens[..Math.Max(0, firstRow)];
+            // Nothing of an image goes to the disk.
+            var text = request.Tokens[..ImageCells.Start(request.Tokens)];
+            var known = text[..Math.Clamp(firstRow, 0, text.Length)];
             if (promptCache?.Waits(work, known) is true)
                 return null;
             sequence = sequences.Allocate(request);
             if (sequence is null)
                 return StepStatus.Busy;
             sequence.Inherited = sequence.Length;
-            promptCache?.Learn(work, request.Tokens);
+            promptCache?.Learn(work, text);
         }
         if (sequence is null || sequence.Length < request.Position)
-            return NeedFrom(reply, sequence?.Length ?? 0);
+            return NeedFrom(reply, sequence is null ? 0 : ImageCells.WholeLength(sequence.Tokens));
         Plan(work, sequence);
         sequences.Rewinder.Resume(sequence, work.Next);
         // It had to go back to a checkpoint, or to its start.
@@ -80,7 +83,7 @@ internal sealed class StepAdmission(SequenceTable sequences, PromptCacheTable? p
             reply.AddDistribution().CopyFrom(known);
         if (start == 0 && request.Scores > 0 && sequences.SharesPrefixes)
             // A cached prefix that lacks scores gets all that a later prompt can ask for, so that it is read again only once.
-            firstRow = Math.Min(firstRow, Math.Max(0, unscored < held ? held - request.Scores - 1 : Math.Max(held, firstRow - ScoreMargin)));
+            firstRow = Math.Min(firstRow, Math.Max(ImageCells.End(request.Tokens), unscored < held ? held - request.Scores - 1 : Math.Max(held, firstRow - ScoreMargin)));
 
         (work.FirstRow, work.FirstScore, work.End, work.Next) = (firstRow, unscored, end, Math.Min(held, firstRow));
         work.NextScore = work.Next == start ? first : work.Next < held ? sequence.Scores[work.Next] : float.NaN;

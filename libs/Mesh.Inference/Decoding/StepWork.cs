@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Threading.Tasks.Sources;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
+using Mesh.Inference.Images;
 using Mesh.Inference.PromptCache;
 
 namespace Mesh.Inference.Decoding;
@@ -60,6 +62,12 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
 
     public long Enqueued;
 
+    /// <summary>The image that is being read. The cache may drop it meanwhile.</summary>
+    private EncodedImage? _image;
+
+    /// <summary>The chunk that <see cref="Next"/> lies in, as of <see cref="FindChunk"/>; null at a token.</summary>
+    public ImageChunk? Chunk { get; private set; }
+
     public bool IsCancelled => _cancelled;
 
     public ValueTask Begin(DecodeLoop loop, StepRequest request, StepReply reply, CancellationToken cancellationToken)
@@ -77,6 +85,16 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
         // After it is queued: a token that is cancelled already calls back right here.
         _registration = cancellationToken.UnsafeRegister(static work => ((StepWork)work!).Cancel(), this);
         return task;
+    }
+
+    /// <returns>False: the next position is a cell, and its embeddings are not here.</returns>
+    public bool FindChunk(ImageCache images)
+    {
+        Chunk = null;
+        if (Next >= End || !ImageCells.IsCell(Request.Tokens[Next - Request.Position]))
+            return true;
+        var rest = Request.Tokens[(ImageCells.WholeLength(Sequence!.Tokens) - Request.Position)..];
+        return (Chunk = _image?.ChunkAt(rest) ?? (_image = images.Find(rest))?.ChunkAt(rest)) is not null;
     }
 
     public void Complete(StepStatus status)
@@ -121,7 +139,7 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
 
     private void Finish(bool cancelled)
     {
-        Sequence = null;
+        (Sequence, Chunk, _image) = (null, null, null);
         _wasCancelled = cancelled;
         _loop!.OnEnded();
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);

@@ -1,7 +1,9 @@
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Decoding;
+using Mesh.Inference.Images;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 using Mesh.Inference.PromptCache;
@@ -57,10 +59,11 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
                 IsRecurrent = model.Card.IsRecurrent || model.Weights.IsRecurrent,
             };
             var promptCache = PromptCacheFolder.Open(model, logger);
+            Images = Card.Projector is { } projector ? ImageEncoder.Open(EncoderSettingsOf(projector), options, logger) : null;
             foreach (var lane in _lanes)
             {
                 lane.Context.Speed.Guess(speed);
-                lane.Start(model.Weights, spec, plan, joins ? options : options with { Phases = null }, promptCache, CostOf(model), logger);
+                lane.Start(model.Weights, spec, plan, joins ? options : options with { Phases = null }, promptCache, CostOf(model), logger, Images?.Cache);
             }
         }
         catch
@@ -84,10 +87,10 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     public int ActiveSessions => _lanes.Sum(lane => lane.Loop.ActiveSessions);
 
     /// <summary>Whether a step is under way.</summary>
-    public bool IsStepping => _lanes.Any(lane => !lane.Loop.IsIdle);
+    public bool IsStepping => _lanes.Any(lane => !lane.Loop.IsIdle) || Images is { IsBusy: true };
 
-    /// <summary>The memory that the expert reserves, and what its cache, its checkpoints and finished sessions have taken beyond that.</summary>
-    public long UsedBytes => Card.MemoryBytes + _lanes.Sum(lane => lane.GrownBytes);
+    /// <summary>The memory that the expert reserves, and what its cache, its checkpoints, finished sessions and its projector have taken beyond that.</summary>
+    public long UsedBytes => Card.MemoryBytes + _lanes.Sum(lane => lane.GrownBytes) + (Images is { ProcessId: > 0 } ? Card.Projector!.MemoryBytes : 0);
 
     /// <summary>Tokens computed since the expert was loaded; one read from the cache is none.</summary>
     public long DecodedTokens => _lanes.Sum(lane => lane.Loop.DecodedTokens);
@@ -119,6 +122,9 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The weights may be gone.</exception>
     internal LlamaModel Model => _disposed == 0 ? _model : throw new ObjectDisposedException(nameof(LlamaExpert));
 
+    /// <summary>Null without a projector.</summary>
+    internal ImageEncoder? Images { get; }
+
     /// <summary>Bytes of managed memory that the decode threads ever took.</summary>
     internal long AllocatedBytes => _lanes.Sum(lane => lane.Loop.AllocatedBytes);
 
@@ -144,6 +150,8 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <summary>An encoder refuses every step: it has no next token (<see cref="ModelCard.EmbeddingsOnly"/>).</summary>
     public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
     {
+        if (_disposed == 0 && request.Image is not null && Images is not null)
+            return Images.StepAsync(request, reply, cancellationToken);
         if (_disposed == 0 && _lanes.Length > 0 && IsSound(request))
             return _lanes[_table.LaneOf(request.Session, begins: request.Position == 0)].Loop.StepAsync(request, reply, cancellationToken);
         reply.Reset(request.Session, request.Turn, StepStatus.Refused);
@@ -228,7 +236,18 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         && request.Scores >= 0 && request.Scores <= request.TokenCount
         && request.Continuation is >= 0 and <= StepLimits.Drafts && request.DraftTemperature is >= 0f and <= StepLimits.Temperature
         && request.Biases.Ids is [] or [>= 0, ..]
-        && request.Tokens.IndexOfAnyExceptInRange(0, Card.VocabularySize - 1) < 0;
+        && ImageCells.IndexOfUnknown(request.Tokens, Card.VocabularySize) < 0
+        // A cell has no logits.
+        && (ImageCells.End(request.Tokens) is not (> 0 and var end) || (Images is not null && end + Math.Max(request.Drafts, request.Scores) < request.TokenCount));
+
+    private EncoderSettings EncoderSettingsOf(ProjectorCard projector)
+    {
+        var (spec, weights, options) = (_model.Spec, _model.Weights, _model.Options);
+        var threads = new FileInfo(spec.ProjectorPath!) is { Exists: true, Length: < ModelPlan.SmallModel } ? 1
+            : (spec.Threads ?? options.Threads) is null ? (int)Math.Ceiling(options.ThreadsFor(null) * FastCores.Share)
+            : options.ThreadsFor(spec.Threads);
+        return new(spec.ModelPath, spec.ProjectorPath!, projector.Id, weights.InputLength, weights.HasGridPositions, _lanes[0].Context.BatchTokens, threads, weights.IsOnGpu);
+    }
 
     /// <summary>The lanes first, the model last: each uses the next.</summary>
     private void Free()
@@ -236,6 +255,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         foreach (var lane in _lanes)
             lane?.Dispose();
         _embedder?.Dispose();
+        Images?.Dispose();
         if (_ownsModel)
             _model.Dispose();
         // An idle process would keep its garbage, the headers of models above all, for as long as it stays idle.

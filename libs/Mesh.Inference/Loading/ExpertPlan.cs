@@ -18,6 +18,8 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
     /// <summary>Null where crashes are not remembered.</summary>
     public GpuCrashes.Watch? Crashes { get; init; }
 
+    private ProjectorPlan? Projector { get; init; }
+
     /// <summary>The least that a GPU keeps room for from the start. A longer cache takes what is free then.</summary>
     public CacheSize UsualCache => new(Model.IsExact ? Model.FirstCells : Math.Max(Model.FirstCells, Model.Context.UsualLength), Model.FirstSequences);
 
@@ -54,6 +56,8 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         Examples = ExampleQuestions.OrNull(Model.File.Strings("mesh.examples")),
         Sampling = Model.Header.Sampling,
         TakesBiases = true,
+        Projector = Projector?.Card,
+        ProjectorRefusal = Projector?.Refusal,
         EmbeddingsOnly = Model.Embeddings.OnlyEmbeds,
         Ranks = Model.Embeddings.Pooling == Pooling.Rank,
         KeepsContinuation = Draft is null,
@@ -73,7 +77,8 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         options = options with { UsesGpu = hasGpu && reason is null };
         var plan = ModelPlan.Make(spec, options);
         var draft = spec.DraftModelPath is { } path ? MakeDraft(spec, options, plan, path) with { Crashes = crashes } : null;
-        return new(spec, options, draft is null ? plan : ModelPlan.Make(spec, options, draft.BytesAsDraft), draft) { CpuReason = reason, Crashes = crashes };
+        var projector = ProjectorPlan.Make(spec, options, draft is null ? plan : ModelPlan.Make(spec, options, draft.BytesAsDraft), draft?.BytesAsDraft ?? 0);
+        return new(spec, options, projector.Model, draft) { CpuReason = reason, Crashes = crashes, Projector = projector };
     }
 
     /// <summary>What its layers take on a GPU with a cache of this size.</summary>

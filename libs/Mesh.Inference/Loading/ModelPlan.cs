@@ -36,7 +36,7 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
     /// <summary>Weights, vocabulary and adapters.</summary>
     private long LoadedBytes { get; init; }
 
-    /// <summary>The budget, less what a draft model takes.</summary>
+    /// <summary>The budget, less what a draft model and a projector take.</summary>
     private long BudgetBytes { get; init; }
 
     /// <summary>The buffers of a lane's batch, without its masks.</summary>
@@ -48,7 +48,7 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
     /// <summary>The claim to GPU memory for the KV cache, set once the model is loaded. Null: no layer is on a GPU.</summary>
     public GpuCache? GpuCache { get; init; }
 
-    /// <param name="besideBytes">What the expert's draft model takes of the budget.</param>
+    /// <param name="besideBytes">What the expert's draft model and projector take of the budget.</param>
     /// <exception cref="ModelLoadException">The file cannot be used or takes more than the budget.</exception>
     public static ModelPlan Make(ExpertSpec spec, InferenceOptions options, long besideBytes = 0)
     {

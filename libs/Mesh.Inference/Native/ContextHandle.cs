@@ -105,6 +105,9 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
 
     public void UseThreads(int threads) => llama_set_n_threads(this, threads, threads);
 
+    /// <summary>False: the entries of a batch see each other, also those that come later.</summary>
+    public void SetCausal(bool isCausal) => llama_set_causal_attn(this, isCausal ? (byte)1 : (byte)0);
+
     public void Attach(ThreadPoolHandle pool) => llama_attach_threadpool(this, pool, pool);
 
     public void SetAdapters(ReadOnlySpan<nint> adapters, ReadOnlySpan<float> scales)
@@ -130,6 +133,7 @@ internal sealed unsafe partial class ContextHandle() : SafeHandle(0, ownsHandle:
     [LibraryImport(LlamaLibrary.Name)] private static partial nint llama_get_memory(ContextHandle context);
     [LibraryImport(LlamaLibrary.Name)] private static partial DecodeResult llama_decode(ContextHandle context, Batch batch);
     [LibraryImport(LlamaLibrary.Name)] private static partial void llama_synchronize(ContextHandle context);
+    [LibraryImport(LlamaLibrary.Name)] private static partial void llama_set_causal_attn(ContextHandle context, byte isCausal);
     [LibraryImport(LlamaLibrary.Name)] private static partial float* llama_get_logits_ith(ContextHandle context, int index);
     [LibraryImport(LlamaLibrary.Name)] private static partial float* llama_get_embeddings_seq(ContextHandle context, int sequence);
     [LibraryImport(LlamaLibrary.Name)] private static partial float* llama_get_embeddings_ith(ContextHandle context, int index);

@@ -30,7 +30,9 @@ internal static unsafe partial class LlamaLog
         return errors is null ? null : string.Join("; ", errors.Where((line, i) => i == 0 || !line.EndsWith("failed to load model", StringComparison.Ordinal)));
     }
 
-    public static void Install() => llama_log_set(&Receive, 0);
+    public static delegate* unmanaged[Cdecl]<int, nint, nint, void> Callback => &Receive;
+
+    public static void Install() => llama_log_set(Callback, 0);
 
     /// <summary>A decode that this process itself aborted, since nobody waits for it any more, is an error to llama.cpp only (GGML_STATUS_ABORTED is 1, llama_decode's 2).</summary>
     internal static bool IsAbort(string line) =>

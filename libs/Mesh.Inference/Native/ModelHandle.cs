@@ -35,7 +35,12 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     /// <exception cref="ModelLoadException">llama.cpp refused the file.</exception>
     public static ModelHandle LoadVocabulary(string path, string? preTokenizer) => Load(path, vocabularyOnly: true, kernels: null, progress: null, split: null, preTokenizer);
 
-    private static ModelHandle Load(string path, bool vocabularyOnly, CpuVariant? kernels, Func<float, bool>? progress, WeightsSplit? split, string? preTokenizer)
+    /// <summary>The vocabulary and the shapes, without memory for the weights.</summary>
+    /// <exception cref="ModelLoadException">llama.cpp refused the file.</exception>
+    public static ModelHandle LoadShapes(string path) => Load(path, vocabularyOnly: false, kernels: null, progress: null, split: null, preTokenizer: null, shapesOnly: true);
+
+    private static ModelHandle Load(
+        string path, bool vocabularyOnly, CpuVariant? kernels, Func<float, bool>? progress, WeightsSplit? split, string? preTokenizer, bool shapesOnly = false)
     {
         LlamaLibrary.EnsureLoaded();
         var gpus = (split ??= WeightsSplit.Cpu).Gpus;
@@ -53,6 +58,8 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
         }
         if (!split.MayMap(LlamaLibrary.Build?.Backend))
             parameters.LoadMode = Unmapped;
+        if (shapesOnly)
+            (parameters.NoAlloc, parameters.LoadMode) = (1, Unmapped);
         // An empty one ends the list.
         var overrides = stackalloc TextOverride[] { preTokenizer is null ? default : new("tokenizer.ggml.pre", preTokenizer), default };
         if (preTokenizer is not null)
@@ -115,6 +122,12 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     /// <summary>llama_rope_type: 0 turns adjacent numbers, 2 halves.</summary>
     public int RopeType => llama_model_rope_type(this);
 
+    /// <summary>M-RoPE: an embedding in a batch has four positions.</summary>
+    public bool HasGridPositions => RopeType is 8 or 40;
+
+    /// <summary>Numbers of an embedding in a batch.</summary>
+    public int InputLength => llama_model_n_embd_inp(this);
+
     protected override bool ReleaseHandle()
     {
         using var change = ResidentMemory.BeginChange();
@@ -161,6 +174,7 @@ internal sealed unsafe partial class ModelHandle() : SafeHandle(0, ownsHandle: t
     [LibraryImport(LlamaLibrary.Name)] private static partial nint llama_model_get_vocab(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial int llama_model_n_ctx_train(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial int llama_model_n_swa(ModelHandle model);
+    [LibraryImport(LlamaLibrary.Name)] private static partial int llama_model_n_embd_inp(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial int llama_model_n_embd_out(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial uint llama_model_n_cls_out(ModelHandle model);
     [LibraryImport(LlamaLibrary.Name)] private static partial ulong llama_model_size(ModelHandle model);

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text;
 using System.Text.Json.Nodes;
+using Mesh.Contracts.Images;
 using Mesh.Inference.Gguf;
 using Mesh.Inference.Native;
 using Mesh.Templates;
@@ -140,6 +141,8 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
 
     public ReadOnlySpan<byte> Piece(int token)
     {
+        if (ImageCells.IsCell(token))
+            return [];
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)token, (uint)VocabularySize, nameof(token));
         var start = token == 0 ? 0 : _ends[token - 1];
         return _pieces.AsSpan(start, _ends[token] - start);
@@ -161,7 +164,7 @@ public sealed unsafe class ModelTokenizer : ITokenizer, IDisposable
         foreach (var token in tokens)
         {
             text.Write(Piece(token));
-            if (Piece(token).IsEmpty && PieceInto(buffer, token, special: true) is > 0 and var length)
+            if (Piece(token).IsEmpty && !ImageCells.IsCell(token) && PieceInto(buffer, token, special: true) is > 0 and var length)
                 text.Write(buffer, 0, length);
         }
         return Encoding.UTF8.GetString(text.GetBuffer(), 0, (int)text.Length);

@@ -137,12 +137,12 @@ internal sealed class Accounts(TimeProvider time, TimerCallback onExpiry, Action
                     mustWait = true;
                     continue;
                 }
-                if (Array.TrueForAll(wanted, r => r.IsIn && r.With(hold.Tokens) == r.With(0)))
+                if (Array.TrueForAll(wanted, r => r.IsIn && r.With(hold.Demand) == r.With(0)))
                     continue;
-                var fits = !Array.Exists(wanted, r => r.IsLeaving) && account.BytesOn(budget, wanted, hold.Tokens) <= budget.BudgetBytes;
+                var fits = !Array.Exists(wanted, r => r.IsLeaving) && account.BytesOn(budget, wanted, hold.Demand) <= budget.BudgetBytes;
                 if (fits && (isFirst || Array.TrueForAll(wanted, r => r.IsIn && hold.Ticket <= r.OpenUntil)))
                     continue;
-                var victims = isFirst ? account.MakeRoom(budget, wanted, hold.Tokens) : [];
+                var victims = isFirst ? account.MakeRoom(budget, wanted, hold.Demand) : [];
                 if (victims.Exists(r => !r.TakesMemory))
                     return true;
                 // With nothing left to wait for, the worker's own check has the last word.

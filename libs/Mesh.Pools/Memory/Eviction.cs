@@ -11,14 +11,14 @@ internal static class Eviction
     /// <param name="wanted">The request's experts on that machine.</param>
     /// <param name="budget">Bytes.</param>
     /// <returns>None if it fits once those have left that are leaving. All that would help if it cannot fit.</returns>
-    public static List<Resident> Choose(IReadOnlyList<Resident> staying, IReadOnlyList<Resident> wanted, long tokens, long budget)
+    public static List<Resident> Choose(IReadOnlyList<Resident> staying, IReadOnlyList<Resident> wanted, Demand demand, long budget)
     {
         var victims = new List<Resident>();
         foreach (var next in staying.OrderBy(wanted.Contains).ThenBy(r => r.IsHeld).ThenBy(r => !r.IsFurther).ThenBy(r => r.IsHeld ? 0 : r.IdleSince).ThenBy(r => r.LastTicket))
         {
             if (Fits(victims))
                 break;
-            if (!wanted.Contains(next) || next.With(tokens).Bytes > Footprint.Of(next.Facts!, tokens).Bytes)
+            if (!wanted.Contains(next) || next.With(demand).Bytes > Footprint.Of(next.Facts!, demand).Bytes)
                 victims.Add(next);
         }
         Spare(victims, Fits);
@@ -26,7 +26,7 @@ internal static class Eviction
 
         bool Fits(List<Resident> gone) => budget >= Footprint.Sum(
             staying.Except(wanted).Except(gone).Select(r => r.With(0))
-                .Concat(wanted.Select(r => staying.Contains(r) && !gone.Contains(r) ? r.With(tokens) : Footprint.Of(r.Facts!, tokens))));
+                .Concat(wanted.Select(r => staying.Contains(r) && !gone.Contains(r) ? r.With(demand) : Footprint.Of(r.Facts!, demand))));
     }
 
     /// <summary>A large one that came late may make the small ones before it needless.</summary>

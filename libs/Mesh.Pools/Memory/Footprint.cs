@@ -11,11 +11,11 @@ internal readonly record struct Footprint(long Bytes, string? Worker, WeightsFil
     public long BytesBesideWeights => Bytes - Math.Min(Weights?.Bytes ?? 0, Bytes);
 
     /// <param name="status">With a card.</param>
-    /// <param name="tokens">Of all its sessions together.</param>
-    public static Footprint Of(ExpertStatus status, long tokens)
+    public static Footprint Of(ExpertStatus status, Demand demand)
     {
         var card = status.Model!;
-        return new(card.MemoryBytes + Math.Max(0, Math.Min(tokens, card.ContextLength) - card.ReservedTokens) * card.BytesPerToken, status.Worker, card.Weights);
+        var cache = Math.Max(0, Math.Min(demand.Tokens, card.ContextLength) - card.ReservedTokens) * card.BytesPerToken;
+        return new(card.MemoryBytes + cache + (demand.HasImages ? card.Projector?.MemoryBytes ?? 0 : 0), status.Worker, card.Weights);
     }
 
     /// <summary>What they take together. Shared weights count once.</summary>

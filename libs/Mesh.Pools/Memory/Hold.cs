@@ -7,8 +7,8 @@ public sealed class Hold : IDisposable
     private TaskCompletionSource? _granted;
     private bool _isGranted;
 
-    internal Hold(Residency residency, long ticket, IReadOnlyList<Resident> experts, long tokens, TimeSpan? keepAlive) =>
-        (_residency, Ticket, Experts, Tokens, KeepAlive) = (residency, ticket, experts, tokens, keepAlive);
+    internal Hold(Residency residency, long ticket, IReadOnlyList<Resident> experts, Demand demand, TimeSpan? keepAlive) =>
+        (_residency, Ticket, Experts, Demand, KeepAlive) = (residency, ticket, experts, demand, keepAlive);
 
     /// <summary>Its experts are loaded or being loaded, and none is unloaded before this is disposed.</summary>
     public bool IsGranted
@@ -39,7 +39,7 @@ public sealed class Hold : IDisposable
 
     internal IReadOnlyList<Resident> Experts { get; }
 
-    internal long Tokens { get; }
+    internal Demand Demand { get; }
 
     internal TimeSpan? KeepAlive { get; }
 

@@ -34,10 +34,10 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
     public MachineMemory[] BudgetsOver(MachineMemory[] budgets) =>
         [.. budgets.Union(_residents.Where(r => r.TakesMemory && Array.Exists(budgets, r.Machine!.Covers)).Select(r => r.Machine!))];
 
-    /// <summary>What counts against the budget now, and these experts with so many tokens more.</summary>
+    /// <summary>What counts against the budget now, and these experts with one more request.</summary>
     /// <param name="isLeftOut">Null: none is.</param>
-    public long BytesOn(MachineMemory budget, Resident[] wanted, long tokens, Predicate<Resident>? isLeftOut = null) =>
-        Footprint.Sum(On(budget).Where(r => r.TakesMemory && isLeftOut?.Invoke(r) != true).Except(wanted).Select(r => r.With(0)).Concat(wanted.Select(r => r.With(tokens))))
+    public long BytesOn(MachineMemory budget, Resident[] wanted, Demand demand, Predicate<Resident>? isLeftOut = null) =>
+        Footprint.Sum(On(budget).Where(r => r.TakesMemory && isLeftOut?.Invoke(r) != true).Except(wanted).Select(r => r.With(0)).Concat(wanted.Select(r => r.With(demand))))
         + Copies.Where(c => budget.Covers(c.Machine)).Sum(c => c.Bytes);
 
     /// <summary>Whether it can be loaded into free memory that nobody waits for. Idle further replicas give way to an expert's first one.</summary>
@@ -69,11 +69,11 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
     public bool IsFreeing(MachineMemory budget) => On(budget).Any(r => r.IsLeaving) || Copies.Exists(c => budget.Covers(c.Machine));
 
     /// <returns>The experts that have to go. The idle ones are on their way.</returns>
-    public List<Resident> MakeRoom(MachineMemory budget, Resident[] wanted, long tokens)
+    public List<Resident> MakeRoom(MachineMemory budget, Resident[] wanted, Demand demand)
     {
         foreach (var copy in Copies.Where(c => budget.Covers(c.Machine)))
             copy.Recall();
-        var victims = Eviction.Choose(Staying(budget), wanted, tokens, budget.BudgetBytes);
+        var victims = Eviction.Choose(Staying(budget), wanted, demand, budget.BudgetBytes);
         victims.FindAll(r => !r.IsHeld).ForEach(r => r.Leave());
         return victims;
     }

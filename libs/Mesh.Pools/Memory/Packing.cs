@@ -8,13 +8,12 @@ internal sealed class Packing
     private readonly Dictionary<string, List<Total>> _machines = [];
     private readonly HashSet<(Total, string? Worker, string Weights)> _counted = [];
     private readonly List<Total> _used = [];
-    private readonly long _tokens;
+    private readonly Demand _demand;
 
     /// <param name="experts">All that may be added.</param>
-    /// <param name="tokens">That each of them will hold.</param>
-    public Packing(IReadOnlyList<ExpertStatus> experts, long tokens)
+    public Packing(IReadOnlyList<ExpertStatus> experts, Demand demand)
     {
-        _tokens = tokens;
+        _demand = demand;
         foreach (var expert in experts)
         {
             if (expert is not { Model: not null, Memory: { } budget })
@@ -50,7 +49,7 @@ internal sealed class Packing
         expert is { Model: not null, Memory: { } own } ? _machines[own.Machine].Where(total => total.Budget.Covers(own)) : [];
 
     private long BytesOf(ExpertStatus expert, Total total) =>
-        Footprint.Of(expert, _tokens) is var own && own.Weights is { } weights && _counted.Contains((total, own.Worker, weights.Id)) ? own.BytesBesideWeights : own.Bytes;
+        Footprint.Of(expert, _demand) is var own && own.Weights is { } weights && _counted.Contains((total, own.Worker, weights.Id)) ? own.BytesBesideWeights : own.Bytes;
 
     private sealed class Total(MachineMemory budget)
     {

@@ -49,10 +49,9 @@ public sealed class Residency : IDisposable
 
     /// <summary>Claims memory for a request. Experts whose memory is not known are passed over, and so are replicas that have no worker.</summary>
     /// <param name="experts">They fit together, see <see cref="Fitting"/>.</param>
-    /// <param name="tokens">That each of them will hold for the request.</param>
     /// <param name="keepAlive">How long they stay loaded afterwards. Negative: until memory is short. Null: as their entries or machines say.</param>
     /// <param name="earlier">Of the same request. It ends, and the new one takes its place in the order.</param>
-    public Hold Hold(IEnumerable<ExpertId> experts, long tokens, TimeSpan? keepAlive, Hold? earlier = null)
+    public Hold Hold(IEnumerable<ExpertId> experts, Demand demand, TimeSpan? keepAlive, Hold? earlier = null)
     {
         lock (Gate)
         {
@@ -61,7 +60,7 @@ public sealed class Residency : IDisposable
             var asked = Find(experts).FindAll(r => !r.IsBarred);
             // Where the first replica is asked for too, it has the first right to free memory.
             var held = asked.FindAll(r => !r.IsFurther || r.IsIn || !asked.Exists(first => first.Id == r.Expert));
-            var hold = new Hold(this, earlier?.Ticket ?? ++LastTicket, held, tokens, keepAlive);
+            var hold = new Hold(this, earlier?.Ticket ?? ++LastTicket, held, demand, keepAlive);
             _accounts.Enqueue(hold);
             Settle();
             return hold;
@@ -123,10 +122,9 @@ public sealed class Residency : IDisposable
     }
 
     /// <summary>Those of the experts, from the first on, that their machines can hold at the same time.</summary>
-    /// <param name="tokens">That each of them will hold.</param>
-    public static IReadOnlyList<ExpertStatus> Fitting(IReadOnlyList<ExpertStatus> experts, long tokens)
+    public static IReadOnlyList<ExpertStatus> Fitting(IReadOnlyList<ExpertStatus> experts, Demand demand)
     {
-        var (packing, fitting) = (new Packing(experts, tokens), new List<ExpertStatus>(experts.Count));
+        var (packing, fitting) = (new Packing(experts, demand), new List<ExpertStatus>(experts.Count));
         foreach (var expert in experts)
             if (packing.Fits(expert))
             {
@@ -139,9 +137,9 @@ public sealed class Residency : IDisposable
     }
 
     /// <summary>Bytes that the experts need of a machine that cannot hold them at the same time, and its budget. Null: all fit.</summary>
-    public static (long Needed, long Budget)? Shortage(IReadOnlyList<ExpertStatus> experts, long tokens)
+    public static (long Needed, long Budget)? Shortage(IReadOnlyList<ExpertStatus> experts, Demand demand)
     {
-        var packing = new Packing(experts, tokens);
+        var packing = new Packing(experts, demand);
         foreach (var expert in experts)
             packing.Add(expert);
         return packing.Shortage;

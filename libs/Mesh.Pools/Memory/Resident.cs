@@ -121,6 +121,9 @@ public sealed class Resident : IDisposable
     /// <summary>A cache does not shrink, and the worker tells its size only a moment later.</summary>
     private long PeakTokens { get; set; }
 
+    /// <summary>A projector stays loaded as long as its model.</summary>
+    private bool HadImages { get; set; }
+
     /// <param name="replaces">Memory that was counted for it in another way so far. It is freed in the same step, so that nobody gets it in between.</param>
     public void Report(ExpertStatus status, IEnumerable<IDisposable>? replaces = null) => _residency.Report(this, status, replaces ?? []);
 
@@ -130,10 +133,10 @@ public sealed class Resident : IDisposable
 
     public void Dispose() => _residency.Remove(this);
 
-    /// <summary>As it is now, with so many tokens more.</summary>
-    internal Footprint With(long tokens)
+    /// <summary>As it is now, with one more request.</summary>
+    internal Footprint With(Demand demand)
     {
-        var planned = Footprint.Of(Facts!, Math.Max(PeakTokens, Tokens + tokens));
+        var planned = Footprint.Of(Facts!, new(Math.Max(PeakTokens, Tokens + demand.Tokens), HadImages || demand.HasImages));
         return planned with { Bytes = Math.Max(planned.Bytes, IsAtWorker ? Facts!.UsedBytes : 0) };
     }
 
@@ -159,11 +162,12 @@ public sealed class Resident : IDisposable
     internal void Grant(Hold hold)
     {
         Enter();
-        (Holds, Tokens, LastTicket, AskedKeepAlive) = (Holds + 1, Tokens + hold.Tokens, Math.Max(LastTicket, hold.Ticket), hold.KeepAlive);
+        (Holds, Tokens, LastTicket, AskedKeepAlive) = (Holds + 1, Tokens + hold.Demand.Tokens, Math.Max(LastTicket, hold.Ticket), hold.KeepAlive);
         PeakTokens = Math.Max(PeakTokens, Tokens);
+        HadImages |= hold.Demand.HasImages;
     }
 
-    internal void Release(Hold hold) => (Holds, Tokens, IdleSince) = (Holds - 1, Tokens - hold.Tokens, _residency.Now);
+    internal void Release(Hold hold) => (Holds, Tokens, IdleSince) = (Holds - 1, Tokens - hold.Demand.Tokens, _residency.Now);
 
     /// <summary>Another replica of its expert got the request.</summary>
     internal void Renew(Hold hold) => (AskedKeepAlive, IdleSince) = (hold.KeepAlive, _residency.Now);
@@ -204,7 +208,7 @@ public sealed class Resident : IDisposable
             return;
         _wanted = wanted;
         if (wanted == WantedState.Unloaded)
-            (PeakTokens, AskedKeepAlive, IsReady, WasReady) = (0, null, false, false);
+            (PeakTokens, AskedKeepAlive, IsReady, WasReady, HadImages) = (0, null, false, false, false);
         _residency.OnChanged(this);
     }
 }

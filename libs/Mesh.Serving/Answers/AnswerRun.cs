@@ -36,6 +36,9 @@ public sealed class AnswerRun
     /// <summary>The replicas that were given the question for the gate.</summary>
     internal IReadOnlyList<ExpertPeer> GateReaders { get; set; } = [];
 
+    /// <summary>The replicas that were given an image to tokenize.</summary>
+    internal IEnumerable<ExpertPeer> ImageReaders { get; init; } = [];
+
     /// <summary>The experts that have read the prompt. All choices share them.</summary>
     internal SharedReaders Readers { get; } = new();
 

@@ -32,6 +32,22 @@ public sealed record CanarySide(string Proposal, bool IsCandidate);
 /// <param name="Field">The field of the request that an empty or over-long prompt is blamed on.</param>
 public abstract record AnswerInput(string Field)
 {
+    /// <summary>All its images, in their order.</summary>
+    public IEnumerable<ImagePart> Images => this switch
+    {
+        Chat chat => chat.Turns.SelectMany(turn => turn.Images),
+        Text text => text.Texts.SelectMany(one => one.Images),
+        _ => [],
+    };
+
+    /// <param name="change">Is called for each of <see cref="Images"/>, in their order.</param>
+    public AnswerInput WithImages(Func<ImagePart, ImagePart> change) => this switch
+    {
+        Chat chat => chat with { Turns = [.. chat.Turns.Select(turn => turn with { Images = [.. turn.Images.Select(change)] })] },
+        Text text => text with { Texts = [.. text.Texts.Select(one => one with { Images = [.. one.Images.Select(change)] })] },
+        _ => this,
+    };
+
     /// <summary>A conversation, which each model's chat template writes.</summary>
     /// <param name="Truncates">The oldest turns are left out where it does not fit.</param>
     public sealed record Chat(string Field, IReadOnlyList<ChatTurn> Turns, ChatEnd End = ChatEnd.NewAnswer, bool Truncates = false) : AnswerInput(Field)
@@ -66,6 +82,9 @@ public sealed record RawText(string Path, IReadOnlyList<(string? Text, int Token
     /// <exception cref="ApiException">Invalid: an id is no token of this vocabulary.</exception>
     public int[] Encode(IVocabulary tokenizer, bool addSpecial = true)
     {
+        if (Images is [{ Tokens: not null }, ..])
+            return [.. ImagePart.Split(Parts[0].Text!, Images)
+                .SelectMany((text, i) => (i > 0 ? Images[i - 1].Tokens! : []).Concat(tokenizer.Encode(text, addSpecial && i == 0, ReadsMarkup)))];
         var tokens = new List<int>();
         foreach (var (i, (text, token)) in Parts.Index())
             if (text is not null)

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 
@@ -23,7 +24,7 @@ internal static class PromptLimits
     {
         var size = members.Select(card => card.VocabularySize).DefaultIfEmpty(int.MaxValue).Max();
         foreach (var prompt in prompts)
-            if (prompt.AsSpan().IndexOfAnyExceptInRange(0, size - 1) is >= 0 and var index)
+            if (ImageCells.IndexOfUnknown(prompt, size) is >= 0 and var index)
                 throw ApiErrors.UnknownToken(field, index, size);
     }
 }

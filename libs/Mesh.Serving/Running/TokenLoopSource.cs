@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Mesh.Contracts.Experts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Grammar.Tokens;
 using Mesh.Pools.Queueing;
@@ -62,6 +63,7 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
         return new()
         {
             Prompt = prompt.AsMemory(),
+            Images = [.. plan.Request.Images.Zip(plan.Request.Input.Images, (file, part) => new PromptImage(file, part.Tokens!))],
             Vocabulary = tokenizer,
             OwnPrompts = plan.Request.Input is AnswerInput.Chat chat && model.Only is null ? new PromptWriter(chat, settings, model, log) : null,
             // Answers to one prompt must differ though they share a seed.

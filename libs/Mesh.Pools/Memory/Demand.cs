@@ -1,0 +1,9 @@
+namespace Mesh.Pools.Memory;
+
+/// <summary>What a request needs of each of its experts, beyond what a loaded expert has.</summary>
+/// <param name="Tokens">That the expert will hold.</param>
+/// <param name="HasImages">The expert will load its projector.</param>
+public readonly record struct Demand(long Tokens, bool HasImages)
+{
+    public static implicit operator Demand(long tokens) => new(tokens, HasImages: false);
+}

@@ -1,0 +1,95 @@
+using System.Collections.Concurrent;
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
+using Mesh.Contracts.Requests;
+using Mesh.Ensemble.Experts;
+using Mesh.Pools;
+using Mesh.Serving.Requests;
+
+namespace Mesh.Serving;
+
+/// <summary>
+/// Gives the images of a request their tokens. Only an expert's encoder knows those, so the model is loaded first. No projector runs yet, so a broken file or a prompt
+/// that is too long is refused before the long work begins. Safe for concurrent use.
+/// </summary>
+internal sealed class ImagePlanner(IImageLoader loader, TimeProvider time)
+{
+    private const int MaxReplicas = 3, MaxKnownTokens = 4 << 20;
+
+    /// <summary>The tokens of earlier turns' images. Only trusted replicas add to it.</summary>
+    private readonly ConcurrentDictionary<(string Models, string Hash), int[]> _known = [];
+    private int _knownTokens;
+
+    /// <param name="readers">Gets the replicas that were given an image.</param>
+    /// <exception cref="ApiException">An image is refused, or no expert could read it.</exception>
+    public async Task<AnswerRequest> PlanAsync(AnswerRequest request, ModelLease model, ISet<ExpertPeer> readers, CancellationToken cancellationToken)
+    {
+        var parts = request.Input.Images.ToList();
+        var files = await loader.LoadAsync(parts.ConvertAll(part => part.Source), cancellationToken);
+        await model.LoadAsync(0, 0, cancellationToken);
+        var tokens = new Queue<int[]>();
+        foreach (var (part, file) in parts.Zip(files))
+            tokens.Enqueue(await TokenizeAsync(file, part.Source.Path, model, readers, cancellationToken));
+        return request with { Images = files, Input = request.Input.WithImages(part => part with { Tokens = tokens.Dequeue() }) };
+    }
+
+    /// <param name="path">The request's field.</param>
+    public static ApiException ErrorOf(ImageException fault, string path) => fault.IsInvalid
+        ? ApiErrors.Invalid(path, $"Invalid image in '{path}'. {fault.Message}", "invalid_image")
+        : new(ErrorKind.Internal, fault.Message, code: "image_encoder_failed");
+
+    private async Task<int[]> TokenizeAsync(ImageFile file, string path, ModelLease model, ISet<ExpertPeer> readers, CancellationToken cancellationToken)
+    {
+        var key = (model.Wanted.Projector + model.Tokenizer.Fingerprint, file.Hash);
+        if (_known.TryGetValue(key, out var known))
+            return known;
+        var reason = "No expert that sees images is ready.";
+        foreach (var replica in model.Pool.Experts.Peers.Where(model.Routing.Current.Experts.Admits).OrderBy(peer => (peer.IsUntrusted, peer.Backlog)).Take(MaxReplicas))
+            try
+            {
+                readers.Add(replica);
+                var tokens = await AskAsync(replica, file, model, cancellationToken);
+                if (!replica.IsUntrusted)
+                    Remember(key, tokens);
+                return tokens;
+            }
+            catch (ExpertUnreachableException fault)
+            {
+                reason = model.MaySpeak ? fault.Message : throw ApiErrors.Halted();
+            }
+            catch (ImageException fault)
+            {
+                throw ErrorOf(fault, path);
+            }
+        throw ApiErrors.NoExperts(reason);
+    }
+
+    private async Task<int[]> AskAsync(ExpertPeer replica, ImageFile file, ModelLease model, CancellationToken cancellationToken)
+    {
+        // It may have to wait until another image is encoded.
+        using var deadline = new CancellationTokenSource(ImageLimits.EncodeTimeout, time);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token, model.Pool.Queue.Shutdown.Over);
+        using var load = replica.Load.Begin(time);
+        try
+        {
+            var tokens = await ImageChannel.TokenizeAsync(replica.Channel, file, stop.Token);
+            return ImageCells.End(tokens) > 0 && ImageCells.IndexOfUnknown(tokens, model.Tokenizer.VocabularySize) < 0 ? tokens
+                : throw new ExpertUnreachableException(replica.Replica.Name, "It gave invalid tokens for an image.");
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw model.StopReason ?? ApiErrors.NoExperts($"Expert '{replica.Id}' did not read an image within {ImageLimits.EncodeTimeout.TotalMinutes} minutes.");
+        }
+    }
+
+    private void Remember((string, string) key, int[] tokens)
+    {
+        const int EntryTokens = 128;   // an entry and its key take as much memory
+        if (Interlocked.Add(ref _knownTokens, tokens.Length + EntryTokens) > MaxKnownTokens)
+        {
+            _known.Clear();
+            Volatile.Write(ref _knownTokens, 0);
+        }
+        _known[key] = tokens;
+    }
+}
