@@ -15,7 +15,7 @@ public sealed class PublishTests(PublishTests.Artifacts artifacts) : IClassFixtu
     public async Task It_has_the_libraries_of_its_system(string system, int processor, string extension)
     {
         var files = await PublishAsync("Router.Api", system);
-        foreach (var library in (string[])["llama", "ggml-base", "sodium"])
+        foreach (var library in (string[])["llama", "ggml-base", "mtmd", "libSkiaSharp", "sodium"])
         {
             var found = files.Where(file => Path.GetFileName(file) is var name && (name.StartsWith(library, StringComparison.Ordinal) || name.StartsWith("lib" + library, StringComparison.Ordinal))).ToArray();
             Assert.True(found.Length > 0, $"{library} is missing for {system}.");

@@ -20,6 +20,18 @@ public sealed class ImageTargetsTests : IDisposable
     }
 
     [Fact]
+    public async Task The_encoder_gets_this_machines_libgomp_or_the_build_warns()
+    {
+        var said = await _checkout.SucceedAsync("-t:ComputeContainerConfig", "-t:GatherImageFiles", Host + "win-x64");
+
+        var files = _checkout.FilesIn("Expert.Worker/obj/Release/net10.0/image/encoder");
+        var hasOpenMp = File.Exists("/usr/lib/x86_64-linux-gnu/libgomp.so.1");
+        Assert.Equal(["avx2/libmtmd.so", "avx512/libmtmd.so", "noavx/libmtmd.so"], files.Where(file => file.Contains("mtmd")));
+        Assert.Equal((hasOpenMp ? 3 : 0, !hasOpenMp), (files.Count(file => file.EndsWith("/libgomp.so.1", StringComparison.Ordinal)), said.Contains("warning MESH002")));
+        Assert.Contains("avx2/mtmd.dll", _checkout.FilesIn("Expert.Worker/bin/Release/net10.0/publish/encoder"));
+    }
+
+    [Fact]
     public async Task A_build_for_another_platform_leaves_the_libraries_of_the_first_in_place()
     {
         await _checkout.PublishAsync("-p:MeshGpu=vulkan", "-r", "win-x64");

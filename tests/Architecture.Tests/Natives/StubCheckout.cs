@@ -12,7 +12,7 @@ public sealed class StubCheckout : IDisposable
     public StubCheckout()
     {
         foreach (var file in (string[])
-            [$"{Llama}/Llama.targets", $"{Llama}/Npm.targets", $"{Llama}/Pins.props", "deploy/Images.targets", "Directory.Packages.props", "global.json"])
+            [$"{Llama}/Llama.targets", $"{Llama}/Encoder.targets", $"{Llama}/Npm.targets", $"{Llama}/Pins.props", "deploy/Images.targets", "Directory.Packages.props", "global.json"])
             Write(file, File.ReadAllText(Path.Combine(Repository.Root, file)));
         Write("Directory.Build.props", """
             <Project>
@@ -86,7 +86,7 @@ public sealed class StubCheckout : IDisposable
     /// <returns>The names below the image's <c>llama/</c>.</returns>
     public async Task<string[]> GatherImageAsync(params string[] options)
     {
-        var folder = await SucceedAsync(["-t:ComputeContainerConfig", "-t:GatherImageFiles", "-getProperty:PublishDir", .. options]);
+        var folder = await SucceedAsync(["-t:ComputeContainerConfig", "-t:GatherImageFiles", "-getProperty:PublishDir", "-warnAsMessage:MESH002", .. options]);
         Assert.True(File.Exists(Path.Combine(folder.Trim(), "Expert.Worker.dll")), folder);
         return FilesIn(Path.Combine(folder.Trim(), "llama"));
     }

@@ -42,12 +42,12 @@ public sealed partial class ArchiveContentTests : IDisposable
         Assert.Equal(["mesh.runtimeconfig.json"], files.Where(file => file.EndsWith("runtimeconfig.json", StringComparison.Ordinal)));
         Assert.DoesNotContain(files, file => Unwanted().IsMatch(file));
         var notices = File.ReadAllText(Path.Combine(Root, "THIRD-PARTY-NOTICES"));
-        Assert.All(["llama.cpp", "Microsoft.NETCore.App.Runtime", "libsodium", "Dapr.Client", "Apache License", "DOMPurify"], part => Assert.Contains(part, notices));
+        Assert.All(["llama.cpp", "Microsoft.NETCore.App.Runtime", "libsodium", "libwebp", "Dapr.Client", "Apache License", "DOMPurify"], part => Assert.Contains(part, notices));
         Assert.All(["mesh.dll", "Router.Api.dll", "Mesh.Inference.dll"], file => Assert.NotEqual(0, Headers(file).CorHeader!.ManagedNativeHeaderDirectory.Size));
 
         string[] native = [.. files.Where(file => !IsAssembly(file) && NativeHeader.PlatformsOf(Bytes(file)).Length > 0)];
         Assert.All(native, file => Assert.Contains(platform, NativeHeader.PlatformsOf(Bytes(file))));
-        string[] needed = [@"^mesh(\.exe)?$", "coreclr", "clrjit", "e_sqlite3", "sodium", @"^llama/(lib)?llama\.", "^llama/.*ggml-cpu"];
+        string[] needed = [@"^mesh(\.exe)?$", "coreclr", "clrjit", "e_sqlite3", "sodium", @"^llama/(lib)?llama\.", "^llama/.*ggml-cpu", "^encoder/.*mtmd", "^encoder/skia/"];
         Assert.All(needed, pattern => Assert.Contains(native, file => Regex.IsMatch(file, pattern)));
         Assert.Equal(platform == "osx-arm64", native.Any(file => file.Contains("ggml-metal")));
         if (platform == "osx-arm64")

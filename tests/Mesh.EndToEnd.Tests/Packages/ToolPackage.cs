@@ -52,7 +52,8 @@ internal sealed partial class ToolPackage : IDisposable
         Assert.Empty(native.Where(file => !file.Platforms.Contains(_platform) && file.Name != Emulated).Select(file => $"{file.Name} is for {string.Join(", ", file.Platforms)}"));
         string[] names = [.. native.Select(file => file.Name)];
         Assert.All(Executables, file => Assert.Contains(file, names));
-        string[] libraries = [@"^llama/(.*/)?(lib)?llama\.", @"^llama/.*ggml-base\.", "^llama/.*ggml-cpu", "^runtimes/.*e_sqlite3", "^runtimes/.*sodium"];
+        string[] libraries =
+            [@"^llama/(.*/)?(lib)?llama\.", @"^llama/.*ggml-base\.", "^llama/.*ggml-cpu", "^encoder/.*mtmd", "^encoder/skia/", "^runtimes/.*e_sqlite3", "^runtimes/.*sodium"];
         Assert.All(libraries, pattern => Assert.Contains(names, name => Regex.IsMatch(name, pattern)));
         Assert.Equal(_platform == "osx-arm64", names.Any(name => name.Contains("ggml-metal")));
         Assert.DoesNotContain(_files.Keys, name => GpuLibrary().IsMatch(name));
