@@ -21,9 +21,7 @@ public static class ImageHeader
             _ => Bmp(file),
         };
         if (width <= 0 || height <= 0)
-        {
             throw new ImageException($"The image's {format} header is broken or cut off. Send the whole file, or save it again.");
-        }
 
         CheckPixels(width, height);
     }
@@ -32,18 +30,14 @@ public static class ImageHeader
     public static void CheckBytes(long length)
     {
         if (length > ImageLimits.Bytes)
-        {
             throw new ImageException($"The image is larger than the limit of {ImageLimits.Bytes >> 20} MiB. Scale it down, or save it as JPEG.");
-        }
     }
 
     /// <exception cref="ImageException">These are too many pixels.</exception>
     public static void CheckPixels(int width, int height)
     {
         if ((long)width * height > ImageLimits.Pixels)
-        {
             throw new ImageException($"The image has {width} x {height} pixels, more than the limit of {ImageLimits.Pixels / 1_000_000} million. Scale it down.");
-        }
     }
 
     /// <returns>PNG, JPEG, WebP, GIF or BMP. In lower case, that is its media subtype.</returns>
