@@ -21,6 +21,9 @@ public sealed record ChatTurn(string Role, string Content, string? Thoughts = nu
 
     /// <summary>The content without the images that the model sees.</summary>
     public string Words => Images is [{ Tokens: not null }, ..] ? ImagePart.Replace(Content, Images, _ => " ").Trim() : Content;
+
+    /// <summary>So many characters at the end of <see cref="Content"/> are a note for images that stand elsewhere in it. A model that sees does not read them.</summary>
+    public int NoteLength { get; init; }
 }
 
 /// <param name="Arguments">JSON, as the model wrote it.</param>
