@@ -32,6 +32,8 @@ internal sealed partial class ExpertHost
                 return;
             }
             var (spec, bytes) = roots.Resolve(expert.Spec, await FetchAsync(expert, expert.Spec.ModelPath), await FetchAsync(expert, expert.Spec.DraftModelPath));
+            var refusal = await FindProjectorAsync(expert);
+            spec = spec with { ProjectorPath = expert.Projector.Path };
             var found = await hardware.WaitAsync(expert);
             (expert.Memory, expert.Computer) = (budget.With(found), OwnComputer.With(found));
             var most = budget.BytesFor(spec, bytes);
@@ -39,6 +41,9 @@ internal sealed partial class ExpertHost
             var card = await InTurnAsync(_inspections, () => Task.FromResult(loader.Inspect(spec, most)), expert.Stopping);
             if (card.MemoryBytes > most)
                 throw MemoryBudget.Exceeded(card.MemoryBytes, most);
+            if (refusal is not null)
+                card = card with { ProjectorRefusal = refusal };
+            WarnOfProjector(expert, card);
             lock (_gate)
             {
                 expert.Inspected(card, spec.ModelPath);
@@ -101,6 +106,22 @@ internal sealed partial class ExpertHost
         return path;
     }
 
+    /// <returns>Null, or why its projector cannot be had.</returns>
+    private async Task<string?> FindProjectorAsync(HostedExpert expert)
+    {
+        if (expert.Spec.ProjectorPath is { } name && ModelName.IsOfHub(name))
+            expert.ProjectorFailure ??= await hub.FetchProjectorAsync(expert, name);
+        expert.Projector = ProjectorSearch.Find(expert.Spec, roots, hub);
+        return expert.Projector.Refusal is { } refusal ? expert.ProjectorFailure ?? refusal : null;
+    }
+
+    /// <summary>Once, and not at every load: until it gets this card, the expert has its last one.</summary>
+    private void WarnOfProjector(HostedExpert expert, ModelCard card)
+    {
+        if (card.ProjectorRefusal is { } refusal && refusal != expert.Card?.ProjectorRefusal)
+            LogProjectorRefused(expert.Spec.Id, refusal);
+    }
+
     /// <summary>Only a model that main memory cannot hold waits for the GPUs to be found: that may be a download too.</summary>
     /// <exception cref="ExpertRefusedException">Its weights alone are more than the budget.</exception>
     private async Task CheckSizeAsync(HostedExpert expert, long bytes)
@@ -125,6 +146,7 @@ internal sealed partial class ExpertHost
         LogLoaded(spec.Id, backend.Card.MemoryBytes >> 20, time.GetElapsedTime(started).TotalMilliseconds);
         if (backend.Card is { ContextLimit: ContextLimit.Memory, ContextLength: < ShortContext })
             LogShortContext(spec.Id, backend.Card.ContextLength, Sizes.Of(mostBytes));
+        WarnOfProjector(expert, backend.Card);
         return backend;
     }
 

@@ -89,8 +89,8 @@ internal sealed partial class ExpertHost(
         return expert;
     }
 
-    private static bool IsOutdated(HostedExpert expert) =>
-        expert is { State: ExpertState.Unloaded, Card: { Weights: { } weights } card } && FileStamp.Of(card.ModelPath).Id != weights.Id;
+    private bool IsOutdated(HostedExpert expert) => expert is { State: ExpertState.Unloaded, Card: { Weights: { } weights } card }
+        && (FileStamp.Of(card.ModelPath).Id != weights.Id || ProjectorSearch.Find(expert.Spec, roots, hub) != expert.Projector);
 
     /// <summary>To be called under the lock.</summary>
     private HostedExpert Replace(HostedExpert? old, ExpertSpec spec, bool isWanted)
@@ -208,6 +208,9 @@ internal sealed partial class ExpertHost(
     [LoggerMessage(LogLevel.Warning, "Memory limits the context of expert {Expert} to {Tokens} tokens. "
         + "Raise Mesh__Worker__MemoryBudget (now {Budget}), set Mesh__Inference__CacheType=q8_0, or use a smaller model.")]
     private partial void LogShortContext(ExpertId expert, int tokens, string budget);
+
+    [LoggerMessage(LogLevel.Warning, "Expert {Expert} reads text, but no images: {Reason}")]
+    private partial void LogProjectorRefused(ExpertId expert, string reason);
 
     [LoggerMessage(LogLevel.Debug, "Expert {Expert} is ready on the machine {Machine}")]
     private partial void LogReached(ExpertId expert, string machine);

@@ -37,7 +37,7 @@ internal sealed class HostedExpert : IProgress<float>
         Touch();
         if (before is not { Machine: null, IsRefused: false } || before.Spec != spec)
             return;
-        (_card, Downloads) = (before._card, before.Downloads);
+        (_card, Downloads, Projector, ProjectorFailure) = (before._card, before.Downloads, before.Projector, before.ProjectorFailure);
         (_freeing, _freed) = (before.HoldsMemory || before._freeing, before.UsedBytes);
     }
 
@@ -69,13 +69,19 @@ internal sealed class HostedExpert : IProgress<float>
     /// <summary>The paths of its models from the hub, by their names.</summary>
     public ConcurrentDictionary<string, string> Downloads { get; } = [];
 
+    /// <summary>As it was when the expert was last inspected.</summary>
+    public FoundProjector Projector { get; set; } = new();
+
+    /// <summary>Why the projector that it names was not downloaded. Later loads do not wait for another try.</summary>
+    public string? ProjectorFailure { get; set; }
+
     /// <summary>Null until <see cref="ModelIdentities"/> is asked for it.</summary>
     public Task<string>? Digest { get; set; }
 
     public bool IsRefused => _refusal is not null;
 
     /// <summary>Null until it is inspected.</summary>
-    public ModelCard? Card => _backend?.Card ?? _card;
+    public ModelCard? Card => _backend?.Card is not { } loaded ? _card : Projector.Refusal is null ? loaded : loaded with { ProjectorRefusal = _card?.ProjectorRefusal };
 
     /// <summary>Whether it is loaded, or its weights are being read.</summary>
     public bool HoldsMemory => _modelFile is not null && !_unloaded && !IsRefused;

@@ -22,6 +22,28 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
     /// <exception cref="HubException">The name or a setting is wrong.</exception>
     public string? Find(ExpertSpec spec) => new ModelCache(Settings()).Find(HubName.Parse(spec.ModelPath))?.Path;
 
+    /// <inheritdoc cref="ModelCache.ProjectorOf"/>
+    public (string? Path, string? Failure) ProjectorOf(ExpertSpec spec) => new ModelCache(Settings()).ProjectorOf(HubName.Parse(spec.ModelPath));
+
+    /// <summary>For a projector that has a name of its own. It does not wait for a network, because the model can serve text.</summary>
+    /// <returns>Null, or why it cannot be had.</returns>
+    public async Task<string?> FetchProjectorAsync(HostedExpert expert, string name)
+    {
+        try
+        {
+            await PullAsync(expert, name, null);
+            return null;
+        }
+        catch (Exception fault) when (fault is HubException or IOException or UnauthorizedAccessException)
+        {
+            return $"The projector was not downloaded. {fault.Message}";
+        }
+        finally
+        {
+            expert.Fetched();
+        }
+    }
+
     /// <summary>Tries on while there is no network.</summary>
     /// <param name="name">Of another model than its own.</param>
     /// <param name="checkSize">See <see cref="ModelHub.CheckSize"/>.</param>
@@ -53,7 +75,7 @@ internal sealed partial class HubModels(IConfiguration configuration, TextWriter
     {
         expert.Download = null;
         // Made anew each time: by then there may be a token.
-        using var hub = new ModelHub(Settings(), time) { CheckSize = checkSize };
+        using var hub = new ModelHub(Settings(), time) { CheckSize = checkSize, WithProjectors = name == expert.Spec.ModelPath && expert.Spec.ProjectorPath is null };
         var progress = new Watching(expert, new(people, isTerminal: false, time));
         return (await hub.PullAsync(HubName.Parse(name), progress, expert.Stopping)).Path;
     }

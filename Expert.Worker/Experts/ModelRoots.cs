@@ -73,13 +73,17 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
 
     /// <summary>One file, with every link followed.</summary>
     /// <exception cref="ExpertRefusedException">The path is relative or outside the roots, or there is no such file.</exception>
-    public string Resolve(string path)
+    public string Resolve(string path) => Resolve(path, path);
+
+    /// <inheritdoc cref="Resolve(string)"/>
+    /// <param name="model">The file that it was found for. Whoever has allowed a model has allowed its projector, also one that came later.</param>
+    public string Resolve(string path, string model)
     {
         if (!Path.IsPathFullyQualified(path))
             throw new ExpertRefusedException($"'{path}' is not an absolute path.");
         var real = RealPath(path);
         // Judged before it is looked at: outside the roots nobody learns what exists.
-        if (!Allows(real) && Allowed?.Has(path) != true && !(ReadAgain() && Allows(real)))
+        if (!Allows(real) && Allowed?.Has(model) != true && !(ReadAgain() && Allows(real)))
             throw new ExpertRefusedException(
                 $"'{path}' is outside the worker's model roots (Mesh:ModelRoots; by default the folders of Mesh:Models, and 'models' in the data folder).");
         return File.Exists(real) ? real : throw new ExpertRefusedException($"The file '{path}' does not exist.");
@@ -113,7 +117,7 @@ internal sealed class ModelRoots(IReadOnlyList<string> roots, IReadOnlyList<stri
     }
 
     /// <summary>The path with every link in it followed; what does not exist is taken as written.</summary>
-    private static string RealPath(string path)
+    public static string RealPath(string path)
     {
         var full = Path.GetFullPath(path);
         for (var links = 0; links < 40; links++)

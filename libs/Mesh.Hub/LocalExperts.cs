@@ -18,6 +18,7 @@ public static class LocalExperts
         try
         {
             return [.. ModelCatalog.Read(Preset.ExpandAll(models, Installation.Models), baseDirectory, variable)
+                .Select(spec => spec with { ProjectorPath = null }) // these programs only read text
                 .Select(spec => ModelName.IsOfHub(spec.ModelPath) ? spec with { ModelPath = PathOf(spec.ModelPath, variable) } : spec)];
         }
         catch (HubException fault)

@@ -20,10 +20,39 @@ public sealed class ModelFetch(HubSettings settings, TextWriter people, bool isT
     public Task<IReadOnlyList<CachedModel>> GetAsync(string entry, CancellationToken cancellationToken = default) =>
         EachAsync(entry, (name, lines) => _hub.PullAsync(name, lines, cancellationToken));
 
+    /// <summary>As <see cref="GetAsync"/>, but a model that is here already gets the projector that it lacks. People are told where that fails.</summary>
+    public async Task<IReadOnlyList<CachedModel>> PullAsync(string entry, CancellationToken cancellationToken = default)
+    {
+        var models = await EachAsync(entry, async (name, lines) =>
+        {
+            var before = _cache.Find(name) ?? _cache.FindClosest(name);
+            var model = await _hub.PullAsync(name, lines, cancellationToken);
+            if (model.Name == before?.Name && Preset.Find(entry) is null)
+                await _hub.AddProjectorAsync(name, lines, cancellationToken);
+            return model;
+        });
+        await SayFailuresAsync(entry);
+        return models;
+    }
+
+    /// <inheritdoc cref="ModelHub.AddProjectorAsync"/>
+    public async Task<bool> AddProjectorAsync(string entry, CancellationToken cancellationToken = default)
+    {
+        var added = await EachAsync(entry, (name, lines) => _hub.AddProjectorAsync(name, lines, cancellationToken));
+        await SayFailuresAsync(entry);
+        return added.Contains(true);
+    }
+
     /// <inheritdoc cref="ModelHub.NameFileAsync"/>
     /// <param name="entry"><c>hf:...</c> or <c>preset:...</c>.</param>
     public Task<IReadOnlyList<HubName>> NameFilesAsync(string entry, CancellationToken cancellationToken = default) =>
         EachAsync(entry, (name, lines) => _hub.NameFileAsync(name, lines, cancellationToken));
+
+    private async Task SayFailuresAsync(string entry)
+    {
+        foreach (var failure in Preset.ModelsOf(entry, settings.Endpoint).Select(name => _cache.ProjectorOf(name).Failure).OfType<string>())
+            await people.WriteLineAsync($"{failure} Until then the model reads only text.");
+    }
 
     private async Task<IReadOnlyList<T>> EachAsync<T>(string entry, Func<HubName, ProgressLines, Task<T>> get)
     {

@@ -8,7 +8,7 @@ using Mesh.Platform.Catalog;
 namespace Mesh.Hub;
 
 /// <summary>Models by their names: those that are on this machine, and downloads of the others.</summary>
-public sealed class ModelHub : IDisposable
+public sealed partial class ModelHub : IDisposable
 {
     /// <summary>Left free: a full disk stops more than a download.</summary>
     private const long Reserve = 256 << 20;
@@ -127,11 +127,16 @@ public sealed class ModelHub : IDisposable
     {
         var retries = RetriesFor(name, progress);
         var needed = PresetBase.Of(name);
-        var (revision, commit, model, parts) = needed is null ? await DescribeAsync(name, retries, cancellationToken) : await DescribeAsync(needed, retries, cancellationToken);
+        var offer = needed is null ? await DescribeAsync(name, retries, cancellationToken) : await DescribeAsync(needed, retries, cancellationToken);
+        var (revision, (commit, _), model, parts) = offer;
         var snapshot = folder.SnapshotOf(commit);
-        var (before, total) = (0L, parts.Sum(p => p.Bytes));
+        var total = parts.Sum(p => p.Bytes);
         await (CheckSize?.Invoke(total) ?? Task.CompletedTask);
         MustFit(folder, snapshot, parts);
+        // The projector comes first: once the model is here, no start goes on with a download that was interrupted.
+        var isNew = !parts.All(part => folder.Has(snapshot, part.Path, part.ETag));
+        var before = WithProjectors && isNew ? await DownloadProjectorAsync(name, offer, progress, cancellationToken) : 0;
+        total += before;
         var download = new FileDownload(_api, folder, name.Repository, retries, _time) { AnswerBytes = AnswerBytes, Link = Link };
         foreach (var part in parts)
         {
@@ -148,7 +153,7 @@ public sealed class ModelHub : IDisposable
         var parts = new List<RemoteFile>();
         foreach (var part in model.Parts)
             parts.Add(await _api.DescribeAsync(name.Repository, listing.Commit, part, retries, cancellationToken));
-        return new(name.Revision ?? RepositoryFolder.Main, listing.Commit, model, parts);
+        return new(name.Revision ?? RepositoryFolder.Main, listing, model, parts);
     }
 
     /// <summary>From the main branch, which every mirror has; where that has moved on, from the commit that the preset names.</summary>
@@ -191,5 +196,5 @@ public sealed class ModelHub : IDisposable
     }
 
     /// <summary>A model as the hub has it at one commit.</summary>
-    private sealed record Offer(string Revision, string Commit, ModelFile Model, IReadOnlyList<RemoteFile> Parts);
+    private sealed record Offer(string Revision, Listing Listing, ModelFile Model, IReadOnlyList<RemoteFile> Parts);
 }

@@ -45,6 +45,7 @@ internal sealed class ScriptedLoader : IExpertLoader
         Parameters = 1,
         MemoryBytes = MemoryBytes,
         ContextLimit = ContextLimit,
+        Projector = spec.ProjectorPath is { } projector ? new("ab", File.ReadAllText(projector), 1) : null,
         TokensPerSecond = 0,
         PromptTokensPerSecond = 0,
     };

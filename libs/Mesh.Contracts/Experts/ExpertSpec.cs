@@ -10,6 +10,9 @@ public sealed record ExpertSpec
 
     public const int MaxReplicas = 64;
 
+    /// <summary>As <see cref="ProjectorPath"/>: the model gets no projector, even if one lies beside it.</summary>
+    public const string NoProjector = "";
+
     public required ExpertId Id { get; init; }
 
     /// <summary>What a catalogue calls it, where that is no id: <c>Heron-4B:Q8_0</c>. Only the router's clients use it; it is neither sent, stored nor compared.</summary>
@@ -80,7 +83,7 @@ public sealed record ExpertSpec
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DraftModelPath { get; init; }
 
-    /// <summary>The file with which the model sees images (an <c>mmproj</c> file). A path or a name, as <see cref="ModelPath"/>.</summary>
+    /// <summary>The file with which the model sees images (an <c>mmproj</c> file). A path or a name, as <see cref="ModelPath"/>; null: its worker looks for one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ProjectorPath { get; init; }
 

@@ -196,6 +196,8 @@ public static class ConfigurationCheck
         faults.Unless(IsPath(spec.ModelPath) || IsHubFile(spec.ModelPath), $"The model of '{spec.Id}' must be an absolute path or hf:OWNER/REPO/FILE.gguf.");
         faults.Unless(spec.DraftModelPath is not { } draft || IsPath(draft) || IsHubFile(draft),
             $"The draft model of '{spec.Id}' must be an absolute path or hf:OWNER/REPO/FILE.gguf.");
+        faults.Unless(spec.ProjectorPath is not { Length: > 0 } projector || IsPath(projector) || IsHubFile(projector),
+            $"The projector of '{spec.Id}' must be an absolute path or hf:OWNER/REPO/FILE.gguf.");
         faults.Unless(spec.Threads is null or (>= 1 and <= 1024), $"The threads of '{spec.Id}' must be 1 to 1024.");
         faults.Unless(spec.GpuLayers is >= -1 and <= 10_000, $"The GPU layers of '{spec.Id}' must be -1 (all) to 10000.");
         faults.Unless(spec.ContextLength is null or (>= 1 and <= 16_777_216), $"The context length of '{spec.Id}' must be 1 to 16777216.");

@@ -16,14 +16,24 @@ public sealed class ModelCache(HubSettings settings)
     /// <summary>For whoever cannot ask the hub: a name without a quantisation takes the best that is here.</summary>
     public CachedModel? FindClosest(HubName name) => Locate(name) is var (snapshot, model) ? snapshot.Of(model) : null;
 
-    /// <summary>Deletes a model, and what is left of broken downloads of its repository.</summary>
+    /// <summary>The projector of a model that is here, or why its download failed. With neither, none is known.</summary>
+    public (string? Path, string? Failure) ProjectorOf(HubName name)
+    {
+        if (LocateBest(name) is not var (own, model))
+            return default;
+        var projectors = new CachedProjectors(RepositoryOf(name.Repository));
+        return projectors.Find(own, model, RepositoryFolder.IsCommit(name.Revision)) is var (snapshot, file) ? (snapshot.PathOf(file), null)
+            : (null, projectors.FailureOf(model) is { } failure ? $"{failure} `mesh models pull {name}` tries again." : null);
+    }
+
+    /// <summary>Deletes a model, its projector unless another model uses that, and what is left of broken downloads of its repository.</summary>
     /// <returns>How many bytes are free now: none when another version of the repository needs the same file. Null: there is no such model.</returns>
     public long? Remove(HubName name)
     {
         var repository = RepositoryOf(name.Repository);
         foreach (var snapshot in repository.Snapshots(name.Revision))
             if (ModelFile.Choose(name, snapshot.Models) is { } model)
-                return repository.Remove(snapshot, model);
+                return new CachedProjectors(repository).RemoveWith(snapshot, model);
         return repository.RemoveLeftovers() is > 0 and var freed ? freed : null;
     }
 
@@ -39,6 +49,9 @@ public sealed class ModelCache(HubSettings settings)
                 return (snapshot, model);
         return null;
     }
+
+    /// <summary>As a pull without a network chooses.</summary>
+    internal (Snapshot Snapshot, ModelFile Model)? LocateBest(HubName name) => Locate(Usual(name)) ?? Locate(name);
 
     internal RepositoryFolder RepositoryOf(string repository) => new(settings.Cache, repository);
 }

@@ -60,6 +60,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
             Replicas = ReplicasOf(entry, $"{at}.replicas"),
             ModelPath = model,
             DraftModelPath = entry.Draft is null ? null : ModelOf(entry.Draft, $"{at}.draft"),
+            ProjectorPath = entry.Projector is { } projector ? ProjectorOf(projector, $"{at}.projector") : null,
             Adapters = [.. (entry.Adapters ?? []).Select((adapter, i) => AdapterOf(adapter, $"{at}.adapters[{i}]"))],
             Threads = entry.Threads,
             GpuLayers = entry.GpuLayers ?? ExpertSpec.FittingLayers,
@@ -119,6 +120,14 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         }
     }
 
+    private string? ProjectorOf(JsonElement given, string at) => given.ValueKind switch
+    {
+        JsonValueKind.True => null,
+        JsonValueKind.False => ExpertSpec.NoProjector,
+        JsonValueKind.String when ModelOf(given.Deserialize<string>(), at) is var file && (!ModelName.IsOfHub(file) || ModelFiles.IsGguf(file)) => file,
+        _ => throw Wrong(at, $"is {Shown(given)}; it must be a file, hf:OWNER/REPO/FILE.gguf, or false for none."),
+    };
+
     private AdapterSpec AdapterOf(AdapterSpec? adapter, string at) =>
         adapter is null ? throw Wrong(at, "is null; it must be an object with a 'path'.")
         : !float.IsFinite(adapter.Scale) ? throw Wrong($"{at}.scale", "is out of range; it must be a number such as 0.7.")
@@ -160,6 +169,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         public string? Name { get; init; }
         public required string? Path { get; init; }
         public string? Draft { get; init; }
+        public JsonElement? Projector { get; init; }
         public IReadOnlyList<AdapterSpec?>? Adapters { get; init; }
         public int? Threads { get; init; }
         public int? GpuLayers { get; init; }

@@ -77,7 +77,8 @@ public sealed class LiveCatalogue(string models, string baseDirectory, TimeProvi
         var places = known.Experts.Index().ToDictionary(expert => expert.Item.Id, expert => expert.Index);
         var renamed = known.Experts.ExceptBy(found.Experts.Select(spec => spec.Id), spec => spec.Id).ToLookup(spec => spec.ModelPath);
         var ids = new Dictionary<ExpertId, ExpertId>();
-        var whole = found.Experts.Select(UnderItsId).Where(spec => places.ContainsKey(spec.Id) || !FileStamp.FilesOf(spec).Any(watch.IsBeingWritten));
+        var whole = found.Experts.Select(UnderItsId).Where(spec => places.ContainsKey(spec.Id)
+            || !FileStamp.FilesOf(spec with { ProjectorPath = ExpertSpec.NoProjector }).Any(watch.IsBeingWritten));
         ExpertSpec[] experts = [.. whole.OrderBy(spec => places.GetValueOrDefault(spec.Id, int.MaxValue))];
         return new(experts, [.. found.Ensembles.Select(ensemble => ensemble with { Experts = [.. ensemble.Experts.Select(id => ids.GetValueOrDefault(id, id))] })]);
 

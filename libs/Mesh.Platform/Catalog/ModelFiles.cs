@@ -13,6 +13,9 @@ public static partial class ModelFiles
     /// <summary>Converters write the architecture and the type first.</summary>
     private const int HeaderBytes = 4096;
 
+    /// <summary>The sizes come after the model's card, and before the vocabulary.</summary>
+    private const int SizesBytes = 32 << 10;
+
     public static bool IsGguf(string path) => path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase);
 
     /// <param name="path">Within a repository or a folder, with '/'.</param>
@@ -38,6 +41,23 @@ public static partial class ModelFiles
     /// <summary>Whether its architecture is one that only embeds, such as <c>nomic-bert</c>.</summary>
     internal static bool SaysItIsEncoder(FileInfo file) => ArchitectureOf(HeaderOf(file, stackalloc byte[HeaderBytes])) is { } name
         && (name.Contains("bert", StringComparison.Ordinal) || name.Contains("embed", StringComparison.Ordinal));
+
+    internal static bool SaysItIsProjector(FileInfo file) => ArchitectureOf(HeaderOf(file, stackalloc byte[SizesBytes])) is "clip";
+
+    internal static PairingFacts PairingOf(FileInfo file)
+    {
+        var header = HeaderOf(file, stackalloc byte[SizesBytes]);
+        var (name, architecture) = (TextOf(header, "general.name\b\0\0\0"u8), ArchitectureOf(header));
+        return architecture is "clip"
+            ? new(name, TextOf(header, "clip.projector_type\b\0\0\0"u8) ?? TextOf(header, "clip.vision.projector_type\b\0\0\0"u8), NumberOf(header, "clip.vision.projection_dim"))
+            : new(name, architecture, NumberOf(header, $"{architecture}.embedding_length"));
+    }
+
+    private static uint? NumberOf(ReadOnlySpan<byte> header, string name)
+    {
+        var key = Encoding.UTF8.GetBytes(name + "\u0004\0\0\0");
+        return header.IndexOf(key) is >= 0 and var at && BinaryPrimitives.TryReadUInt32LittleEndian(header[(at + key.Length)..], out var number) ? number : null;
+    }
 
     private static string? ArchitectureOf(ReadOnlySpan<byte> header) => TextOf(header, "general.architecture\b\0\0\0"u8);
 

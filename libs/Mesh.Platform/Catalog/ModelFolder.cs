@@ -98,7 +98,7 @@ internal sealed class ModelFolder
         .Where(f => new FileInfo(RealPath(f)) is var real && !IsBeingDownloaded(f, real) && !ModelFiles.SaysItIsNoModel(real)).Order(StringComparer.Ordinal);
 
     /// <summary>aria2 writes into the file itself and keeps a note beside it. Firefox holds the name with an empty file.</summary>
-    private static bool IsBeingDownloaded(string path, FileInfo real) => File.Exists(path + ".aria2") || (real is { Exists: true, Length: 0 } && File.Exists(path + ".part"));
+    public static bool IsBeingDownloaded(string path, FileInfo real) => File.Exists(path + ".aria2") || (real is { Exists: true, Length: 0 } && File.Exists(path + ".part"));
 
     private static bool IsComplete(string model) => SplitFile.All(model).All(part => File.Exists(RealPath(part)));
 

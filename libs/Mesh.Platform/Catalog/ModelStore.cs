@@ -15,6 +15,9 @@ internal sealed record StoredModel(IReadOnlyList<string> Names, string Path, IRe
     /// <summary>Null outside of Ollama's folder.</summary>
     public ModelTag? Tag { get; init; }
 
+    /// <summary>Null unless the program says which file it is.</summary>
+    public string? Projector { get; init; }
+
     public static StoredModel Unusable(IReadOnlyList<string> names, string fault) => new(names, "", [], "") { Fault = fault };
 }
 

@@ -81,7 +81,7 @@ public static class ModelStores
         ModelTag[] tags = model.Tag is { } own ? [own] : [];
         if (experts.FindIndex(expert => expert.Weights == model.Weights) is >= 0 and var at)
         {
-            var known = experts[at].Spec;
+            var known = experts[at].Spec with { ProjectorPath = experts[at].Spec.ProjectorPath ?? model.Projector };
             experts[at] = experts[at] with { Spec = known with { Aliases = [.. known.Aliases, .. model.Names], Tags = [.. known.Tags.UnionBy(tags, tag => tag.Names[0])] } };
             return;
         }
@@ -93,6 +93,7 @@ public static class ModelStores
             Aliases = [.. model.Names.Skip(1)],
             Tags = tags,
             ModelPath = model.Path,
+            ProjectorPath = model.Projector,
             Adapters = model.Adapters,
         };
         experts.Add(new(spec, Weights: model.Weights));

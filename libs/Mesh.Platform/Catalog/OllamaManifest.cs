@@ -28,6 +28,11 @@ internal sealed partial class OllamaManifest
         ? [.. Layers("adapter").Prepend(weights).Select(FileOf)]
         : throw new InvalidDataException(Layers("tensor").Length > 0 ? "it is not in the GGUF format." : "it has no weights on this machine, as is usual for a cloud model.");
 
+    /// <summary>Its file may be missing: the model still serves text.</summary>
+    public string? Projector => PathOf(Layers("projector").FirstOrDefault());
+
+    public bool HasWeights(string file) => PathOf(Layers("model").LastOrDefault()) == file;
+
     public ModelTag Tag(IReadOnlyList<string> names)
     {
         var bytes = (_content.Layers ?? []).Append(_content.Config).Sum(layer => Math.Clamp(layer?.Size ?? 0, 0, 1L << 42));

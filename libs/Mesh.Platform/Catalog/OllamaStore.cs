@@ -5,7 +5,7 @@ namespace Mesh.Platform.Catalog;
 
 /// <summary>
 /// Ollama's folder: <c>manifests/HOST/NAMESPACE/MODEL/TAG</c> lists a model's layers, and <c>blobs/sha256-HASH</c> holds each. A pull writes the manifest last.
-/// Weights and adapters make the expert, and the other layers its <see cref="ModelTag"/>. A projector is not used.
+/// Weights, adapters and a projector make the expert, and the other layers its <see cref="ModelTag"/>.
 /// </summary>
 internal sealed partial class OllamaStore(Func<string, string?> variable) : ModelStore(variable)
 {
@@ -37,6 +37,30 @@ internal sealed partial class OllamaStore(Func<string, string?> variable) : Mode
     public override IEnumerable<StoredModel> Read(string folder)
     {
         var root = Path.Combine(folder, Manifests);
+        return ManifestsIn(root).Select(manifest => ModelOf(folder, manifest, Path.GetRelativePath(root, manifest).Split(Path.DirectorySeparatorChar)))
+            .OrderBy(model => model.Names[0], StringComparer.OrdinalIgnoreCase).ThenBy(model => model.Names[0], StringComparer.Ordinal);
+    }
+
+    /// <summary>For weights that were added by their path. Null for a file that is no blob.</summary>
+    public static string? ProjectorOf(string weights)
+    {
+        if (!Digest().IsMatch(Path.GetFileName(weights)) || Path.GetDirectoryName(Path.GetDirectoryName(weights)) is not { } folder)
+            return null;
+        foreach (var path in ManifestsIn(Path.Combine(folder, Manifests)).Order(StringComparer.Ordinal))
+            try
+            {
+                if (new OllamaManifest(folder, path) is { Projector: { } projector } manifest && manifest.HasWeights(weights))
+                    return projector;
+            }
+            catch (InvalidDataException)
+            {
+                // It may be another model's.
+            }
+        return null;
+    }
+
+    private static IEnumerable<string> ManifestsIn(string root)
+    {
         string[] level = [root];
         for (var depth = 0; depth < 4; depth++)
         {
@@ -45,8 +69,7 @@ internal sealed partial class OllamaStore(Func<string, string?> variable) : Mode
             if (level.Length > MaxEntries)
                 throw new CatalogException($"'{root}' holds more than {MaxEntries:n0} models.");
         }
-        return level.Where(File.Exists).Select(manifest => ModelOf(folder, manifest, Path.GetRelativePath(root, manifest).Split(Path.DirectorySeparatorChar)))
-            .OrderBy(model => model.Names[0], StringComparer.OrdinalIgnoreCase).ThenBy(model => model.Names[0], StringComparer.Ordinal);
+        return level.Where(File.Exists);
     }
 
     private static StoredModel ModelOf(string folder, string path, string[] parts)
@@ -56,7 +79,11 @@ internal sealed partial class OllamaStore(Func<string, string?> variable) : Mode
         {
             var manifest = new OllamaManifest(folder, path);
             var files = manifest.Files();
-            return new(names, files[0], [.. files[1..].Select(file => new AdapterSpec(file))], string.Join('+', files.Select(Path.GetFileName))) { Tag = manifest.Tag(names) };
+            return new(names, files[0], [.. files[1..].Select(file => new AdapterSpec(file))], string.Join('+', files.Select(Path.GetFileName)))
+            {
+                Tag = manifest.Tag(names),
+                Projector = manifest.Projector,
+            };
         }
         catch (InvalidDataException fault)
         {

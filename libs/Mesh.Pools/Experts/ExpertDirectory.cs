@@ -188,10 +188,10 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
     /// <param name="ids">Null: all, but for files that are still being written.</param>
     public async ValueTask<bool> FollowFilesAsync(IEnumerable<ExpertId>? ids, CancellationToken cancellationToken)
     {
-        if (_files.Changed(ids ?? _files.All, ids is null ? IsSettled : null) is not { Count: > 0 } changed)
+        if ((ids is null ? _files.Changed(_files.All, IsSettled) : _files.ChangedForRequest(ids, IsSettled)) is not { Count: > 0 } changed)
             return false;
         using var turn = await TakeTurnAsync(cancellationToken);
-        await RestartAsync(_files.Changed(changed));
+        await RestartAsync(_files.Changed(changed, _ => true));
         return true;
     }
 

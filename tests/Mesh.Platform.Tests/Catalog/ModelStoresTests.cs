@@ -34,6 +34,18 @@ public sealed class ModelStoresTests : IDisposable
     }
 
     [Fact]
+    public void A_projector_layer_is_found_for_a_name_and_for_the_path_of_the_weights_even_if_its_file_is_gone()
+    {
+        Pull($"{Library}/heron/3b", ("model", 'a'));
+        Pull($"{Library}/heron/latest", ("model", 'a'), ("projector", 'e'));
+        Pull($"{Library}/wren/latest", ("model", 'b'));
+        File.Delete(Blob('e'));
+
+        Assert.Equal([Blob('e'), null], ModelCatalog.Read("ollama:", _home.Path, Variable).Select(spec => spec.ProjectorPath));
+        Assert.Equal((Blob('e'), null), (ProjectorFiles.Of(Blob('a')), ProjectorFiles.Of(Blob('b'))));
+    }
+
+    [Fact]
     public void Each_tag_has_its_own_layers_and_what_does_not_apply_is_named()
     {
         Pull($"{Library}/heron/latest", ("model", 'a'), ("template", 'f'));

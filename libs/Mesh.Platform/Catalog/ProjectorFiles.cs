@@ -1,0 +1,58 @@
+using Mesh.Contracts.Experts;
+
+namespace Mesh.Platform.Catalog;
+
+/// <summary>Finds the projector of a model's file. Whether it may be read, and whether it works, is for a worker to say.</summary>
+public static class ProjectorFiles
+{
+    private const int MaxLinks = 8, MaxFiles = 4096;
+    private static readonly EnumerationOptions AnyCase = new() { MatchCasing = MatchCasing.CaseInsensitive, IgnoreInaccessible = true };
+
+    /// <summary>Beside it, or in a manifest of Ollama that lists it. Null: there is none.</summary>
+    public static string? Of(string model) => Search(model, path => OllamaStore.ProjectorOf(path) ?? Beside(path));
+
+    /// <summary>Whether its header says so.</summary>
+    public static bool IsProjector(string path) => ModelFiles.SaysItIsProjector(new(ModelFolder.RealPath(path)));
+
+    /// <summary>The one that it names, or else the one beside its model. A catalogue names Ollama's, so no manifest is read.</summary>
+    public static string? Of(ExpertSpec spec) => spec.ProjectorPath ?? Search(spec.ModelPath, Beside);
+
+    /// <summary>Link by link: in the hub's cache only the last link has a name and neighbours, and the file itself has neither.</summary>
+    private static string? Search(string model, Func<string, string?> find)
+    {
+        if (!Path.IsPathFullyQualified(model) || model.Contains('\0'))
+            return null;
+        try
+        {
+            for (var links = 0; links <= MaxLinks && File.Exists(model); links++)
+            {
+                if (find(model) is { } found)
+                    return found;
+                if (new FileInfo(model).LinkTarget is not { } target)
+                    break;
+                model = Path.GetFullPath(target, ModelFolder.RealPath(Path.GetDirectoryName(model)!));
+            }
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or CatalogException)
+        {
+            // A model in a folder that cannot be listed still serves text.
+        }
+        return null;
+    }
+
+    private static string? Beside(string model)
+    {
+        var folder = Path.GetDirectoryName(model)!;
+        return In(folder, model) ?? (ProjectorChoice.IsQuantisationFolder(Path.GetFileName(folder), model) ? In(Path.GetDirectoryName(folder)!, model) : null);
+    }
+
+    private static string? In(string folder, string model) => ProjectorsIn(folder) is { Length: > 0 } projectors
+        ? ProjectorChoice.Choose(model, projectors, new(() => ModelsIn(folder)), path => ModelFiles.PairingOf(new(ModelFolder.RealPath(path))))
+        : null;
+
+    private static string[] ProjectorsIn(string folder) => [.. Directory.EnumerateFiles(folder, "*mmproj*", AnyCase).Take(MaxFiles)
+        .Where(path => ProjectorChoice.HasProjectorName(Path.GetFileName(path)) && !ModelFolder.IsBeingDownloaded(path, new(ModelFolder.RealPath(path))))];
+
+    private static string[] ModelsIn(string folder) => [.. Directory.EnumerateFiles(folder, "*.gguf", AnyCase).Take(MaxFiles)
+        .Where(path => ModelFiles.HasModelName(Path.GetFileName(path))).Select(SplitFile.First).Distinct()];
+}
