@@ -28,21 +28,31 @@ internal sealed class ExpertOffers(ModelRoots roots, HubModels hub, FileHashes h
     /// <summary>Null: this machine does not get it.</summary>
     /// <param name="one">The router's answer for one expert.</param>
     public Task<OfferedFiles>? Describe(MeshNeeds one, bool isOwn) => Allowed(one, isOwn) is { } spec && FilesOf(spec) is var (parts, adapters)
-        ? DescribeAsync(spec, parts, adapters)
+        ? DescribeAsync(spec, parts, adapters, ProjectorOf(one, spec, isOwn))
         : null;
 
     /// <inheritdoc cref="Describe"/>
     public string? PathOf(MeshNeeds one, bool isOwn, int file) =>
-        Allowed(one, isOwn) is { } spec && FilesOf(spec) is var (parts, adapters) ? parts.Concat(adapters).ElementAtOrDefault(file) : null;
+        Allowed(one, isOwn) is { } spec && FilesOf(spec) is var (parts, adapters)
+            ? parts.Concat(adapters).Append(ProjectorOf(one, spec, isOwn)).ElementAtOrDefault(file)
+            : null;
+
+    /// <summary>The projector that the mesh sends; the machine downloads one of the hub itself. A file that only has a projector's name is not sent.</summary>
+    private string? ProjectorOf(MeshNeeds needs, ExpertSpec spec, bool isOwn) => (isOwn || needs.UntrustedReplicas) && !ModelName.IsOfHub(spec.ProjectorPath ?? spec.ModelPath)
+        && ProjectorSearch.Find(spec, roots, hub).Path is { } path && ProjectorFiles.IsProjector(path) ? path : null;
 
     private static ExpertSpec? Allowed(MeshNeeds one, bool isOwn) => one.Experts is [{ Spec: var spec }] && MayHave(one, spec, isOwn) ? spec : null;
 
     private static bool MayHave(MeshNeeds needs, ExpertSpec spec, bool isOwn) =>
         isOwn || needs.UntrustedReplicas || (HubModels.IsNamed(spec) && spec is { Adapters.Count: 0, ChatTemplate: null });
 
-    private async Task<OfferedFiles> DescribeAsync(ExpertSpec spec, string[] parts, string[] adapters) => new(
+    private async Task<OfferedFiles> DescribeAsync(ExpertSpec spec, string[] parts, string[] adapters, string? projector) => new(
         await Task.WhenAll(parts.Select(path => DescribeAsync(path, 1f))),
-        await Task.WhenAll(adapters.Select((path, i) => DescribeAsync(path, spec.Adapters[i].Scale))), spec.ChatTemplate, spec.Description, spec.ContextLength);
+        await Task.WhenAll(adapters.Select((path, i) => DescribeAsync(path, spec.Adapters[i].Scale))), spec.ChatTemplate, spec.Description, spec.ContextLength)
+    {
+        Projector = projector is null ? null : await DescribeAsync(projector, 1f),
+        ProjectorName = projector is not null || spec.ProjectorPath is not { } named ? null : ModelName.IsOfHub(named) ? named : ExpertSpec.NoProjector,
+    };
 
     private async Task<OfferedFile> DescribeAsync(string path, float scale) => new(await hashes.OfAsync(path), new FileInfo(path).Length, scale);
 

@@ -13,9 +13,16 @@ internal sealed record Offers(IReadOnlyList<Offer> Experts, int Withheld, int Mi
 /// <param name="MemoryBytes">With its weights.</param>
 internal sealed record Offer(ExpertId Expert, string? Hub, int Weights, long WeightBytes, long AdapterBytes, long MemoryBytes);
 
-/// <summary>What an expert is made of. Its files are numbered from 0: the parts of the model, then the adapters.</summary>
+/// <summary>What an expert is made of. Its files are numbered from 0: the parts of the model, the adapters, then the projector.</summary>
 /// <param name="Parts">None for a model of the hub.</param>
-internal sealed record OfferedFiles(IReadOnlyList<OfferedFile> Parts, IReadOnlyList<OfferedFile> Adapters, string? ChatTemplate, string? Description, int? ContextLength);
+internal sealed record OfferedFiles(IReadOnlyList<OfferedFile> Parts, IReadOnlyList<OfferedFile> Adapters, string? ChatTemplate, string? Description, int? ContextLength)
+{
+    /// <summary>Set where the mesh sends it. Machines of earlier releases ignore it, and serve text.</summary>
+    public OfferedFile? Projector { get; init; }
+
+    /// <summary>The projector's name on the hub, or <see cref="ExpertSpec.NoProjector"/>. Without either field, a model of the hub has that of its repository.</summary>
+    public string? ProjectorName { get; init; }
+}
 
 /// <param name="Scale">Of an adapter.</param>
 internal sealed record OfferedFile(string Sha256, long Bytes, float Scale = 1f);

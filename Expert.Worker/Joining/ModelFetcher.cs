@@ -51,7 +51,10 @@ internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>,
             foreach (var old in before.Where(file => !names.Contains(file.Name.Replace(Partial, "", StringComparison.Ordinal))))
                 old.Delete();
             foreach (var expert in experts)
-                await DownloadAsync(expert, cancellationToken);
+                await DownloadAsync(expert.Offer.Expert, expert.Required, cancellationToken);
+            // Last, so that they take no model's room.
+            foreach (var expert in experts)
+                await DownloadProjectorAsync(expert, cancellationToken);
             DurableFile.Write(CatalogueIn(folder), JsonSerializer.SerializeToUtf8Bytes(new JsonObject { ["experts"] = new JsonArray([.. experts.Select(EntryOf)]) }));
             return CatalogueIn(folder);
         }
@@ -76,18 +79,38 @@ internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>,
                 say($"The mesh is computing the hash of the files of {expert}.");
             await RetryAsync(async source => files = await source.FilesAsync(expert, cancellationToken), cancellationToken);
         }
-        return files.Parts.Concat(files.Adapters).All(file => file is { Sha256.Length: 64, Bytes: >= 0 } && file.Sha256.All(char.IsAsciiHexDigitLower))
+        return files.Parts.Concat(files.Adapters).Concat(files.Projector is { } projector ? [projector] : [])
+            .All(file => file is { Sha256.Length: 64, Bytes: >= 0 } && file.Sha256.All(char.IsAsciiHexDigitLower))
             ? files
             : throw new InvalidDataException($"The list of the files of '{expert}' is invalid.");
     }
 
-    private async Task DownloadAsync(Fetched expert, CancellationToken cancellationToken)
+    /// <summary>Without it the model serves text. The catalogue names it all the same, so the expert's card says that it is missing.</summary>
+    private async Task DownloadProjectorAsync(Fetched expert, CancellationToken cancellationToken)
     {
-        var (id, lines) = (expert.Offer.Expert, new ProgressLines(progress, isTerminal: false, time));
-        var (done, total) = (0L, expert.All.Sum(file => file.Bytes));
-        foreach (var (index, file) in expert.All.Index())
+        if (expert.Files.Projector is not { } file)
+            return;
+        var (id, name) = (expert.Offer.Expert, expert.Names[^1]);
+        try
         {
-            var path = Path.Combine(folder, expert.Names[index]);
+            var missing = file.Bytes - new DirectoryInfo(folder).GetFiles(name + "*").Sum(there => there.Length);
+            if (missing > 0 && missing > new DriveInfo(folder).AvailableFreeSpace - Reserve)
+                throw new IOException($"It needs {Sizes.Of(missing)} of disk space.");
+            await DownloadAsync(id, [(expert.Names.Length - 1, file, name)], cancellationToken);
+        }
+        catch (Exception fault) when (fault is HttpRequestException or IOException or InvalidDataException)
+        {
+            say($"Failed to fetch the projector of {id}, so it reads only text here. {fault.Message}");
+        }
+    }
+
+    private async Task DownloadAsync(ExpertId id, (int Index, OfferedFile File, string Name)[] files, CancellationToken cancellationToken)
+    {
+        var lines = new ProgressLines(progress, isTerminal: false, time);
+        var (done, total) = (0L, files.Sum(one => one.File.Bytes));
+        foreach (var (index, file, name) in files)
+        {
+            var path = Path.Combine(folder, name);
             // What an earlier try has left may be damaged, so a wrong hash gets a second download.
             for (var tries = 0; !File.Exists(path) || await hashes.OfAsync(path).WaitAsync(cancellationToken) != file.Sha256; tries++)
             {
@@ -149,7 +172,7 @@ internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>,
         var (files, template) = (expert.Files, $"{expert.Offer.Expert}.jinja");
         if (files.ChatTemplate is { } text)
             DurableFile.Write(Path.Combine(folder, template), Encoding.UTF8.GetBytes(text));
-        return new()
+        var entry = new JsonObject
         {
             ["name"] = expert.Offer.Expert.Value,
             ["path"] = files.Parts.Count > 0 ? expert.Names[0]
@@ -160,14 +183,21 @@ internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>,
             ["description"] = files.Description,
             ["contextLength"] = files.ContextLength,
         };
+        // Left out otherwise: an earlier release refuses a catalogue with a field that it does not know.
+        if (files.Projector is not null)
+            entry["projector"] = expert.Names[^1];
+        else if (files.ProjectorName is { } projector)
+            entry["projector"] = ModelName.IsOfHub(projector) && ModelFiles.IsGguf(projector) ? projector : (JsonNode)false;
+        return entry;
     }
 
     private sealed record Fetched(Offer Offer, OfferedFiles Files)
     {
-        public OfferedFile[] All { get; } = [.. Files.Parts, .. Files.Adapters];
+        /// <summary>All but the projector.</summary>
+        public (int Index, OfferedFile File, string Name)[] Required => [.. Files.Parts.Concat(Files.Adapters).Select((file, i) => (i, file, Names[i]))];
 
-        /// <summary>Of <see cref="All"/>, in the folder.</summary>
-        public string[] Names { get; } = [.. NamesOf(Files.Parts), .. Files.Adapters.Select(adapter => $"{adapter.Sha256}.gguf")];
+        /// <summary>Of its files in the folder, by their numbers.</summary>
+        public string[] Names { get; } = [.. NamesOf(Files.Parts), .. Files.Adapters.Append(Files.Projector).OfType<OfferedFile>().Select(file => $"{file.Sha256}.gguf")];
 
         /// <summary>llama.cpp finds the parts of a model by their common name.</summary>
         private static IEnumerable<string> NamesOf(IReadOnlyList<OfferedFile> parts)

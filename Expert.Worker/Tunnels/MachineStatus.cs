@@ -58,6 +58,10 @@ internal static class MachineStatus
         Sampling = card.Sampling?.Checked(card.VocabularySize),
         DraftCost = Clamp(card.DraftCost, 1),
         Offload = card.Offload is { } offload ? Clean(offload) : null,
+        Projector = card.Projector is { Id.Length: > 0 and <= 64 } projector && projector.Id.All(char.IsAsciiHexDigit)
+            ? new(projector.Id, Line(projector.Type, MostNameLength) ?? "unknown", Math.Clamp(projector.MemoryBytes, 0, MostBytes))
+            : null,
+        ProjectorRefusal = Line(card.ProjectorRefusal, MostReasonLength),
     };
 
     private static MachineMemory Clean(MachineMemory memory, string machine)

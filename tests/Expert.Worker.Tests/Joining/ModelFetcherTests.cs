@@ -3,6 +3,7 @@ using Expert.Worker.Gateway;
 using Expert.Worker.Joining;
 using Mesh.Contracts.Experts;
 using Mesh.Platform.Catalog;
+using Mesh.Testing.Models;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -39,6 +40,37 @@ public sealed class ModelFetcherTests : IOfferSource, IDisposable
         _starts.Clear();
         await FetchAsync();
         Assert.Empty(_starts);
+    }
+
+    [Fact]
+    public async Task The_projector_comes_too_and_leaves_the_digest_as_it_is()
+    {
+        var spec = Spec("a") with { Adapters = [new(Write("lora.gguf", "adapter"))] };
+        var (digest, projector) = (await DigestAsync(spec), Write("mmproj-F16.gguf", "no projector"));
+        Need(spec);
+        await FetchAsync();
+        Assert.DoesNotContain("projector", File.ReadAllText(ModelFetcher.CatalogueIn(Cache)));
+
+        File.WriteAllBytes(projector, PairingHeader.OfProjector());
+        var fetched = Assert.Single(await FetchAsync());
+        Assert.Equal(PairingHeader.OfProjector(), File.ReadAllBytes(fetched.ProjectorPath!));
+        Assert.Equal(digest, await DigestAsync(fetched));
+
+        File.Delete(fetched.ProjectorPath!);
+        _line = bytes => new byte[bytes.Length];
+        Assert.False(File.Exists(Assert.Single(await FetchAsync()).ProjectorPath));
+    }
+
+    [Fact]
+    public async Task An_untrusted_machine_gets_the_name_of_a_projector_but_no_file()
+    {
+        var named = new ExpertSpec { Id = ExpertId.Parse("a"), ModelPath = "hf:ada/b/b.gguf", ProjectorPath = "hf:ada/b/mmproj.gguf" };
+        var local = named with { Id = ExpertId.Parse("b"), ProjectorPath = Write("own.gguf", "") };
+        File.WriteAllBytes(local.ProjectorPath, PairingHeader.OfProjector());
+        _isOwn = false;
+        Need(named, local);
+        Assert.Equal([named.ProjectorPath, ExpertSpec.NoProjector], (await FetchAsync()).Select(spec => spec.ProjectorPath));
+        Assert.Null(_gateway.PathOf(One(local.Id), isOwn: false, 0));
     }
 
     [Fact]

@@ -25,6 +25,22 @@ public sealed class MachineStatusTests
     }
 
     [Fact]
+    public void What_it_says_of_a_projector_is_passed_on_within_bounds()
+    {
+        Assert.Equal(new("ab12", "gemma3", 5), Told(new("ab12", "gemma3", 5)).Projector);
+        Assert.Equal(new("ab12", "unknown", 1L << 46), Told(new("ab12", null!, long.MaxValue)).Projector);
+        Assert.All([null!, "", "not hex", new string('a', 65)], id => Assert.Null(Told(new(id, "gemma3", 5)).Projector));
+        Assert.Equal(new('x', 2000), Told(null, new('x', 9999)).ProjectorRefusal);
+
+        static ModelCard Told(ProjectorCard? projector, string? refusal = null) => MachineStatus.Clean(new()
+        {
+            Id = ExpertId.Parse("sam"),
+            State = ExpertState.Ready,
+            Model = new ScriptedLoader().Inspect(Checkout.Spec("unix"), 0) with { Projector = projector, ProjectorRefusal = refusal },
+        }, "sam").Model!;
+    }
+
+    [Fact]
     public void Its_reason_cannot_steer_a_terminal() =>
         Assert.Equal("[2Jno room", MachineStatus.Clean(new() { Id = ExpertId.Parse("sam"), State = ExpertState.Refused, Reason = "\e[2Jno\nroom" }, "sam").Reason);
 
