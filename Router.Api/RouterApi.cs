@@ -136,7 +136,8 @@ public static class RouterApi
             new GateFilter(),
             provider.GetRequiredService<Guide>(),
         ],
-        provider.GetRequiredService<IOptions<RouterOptions>>().Value.MaxTokens, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<ModelServer>>());
+        provider.GetRequiredService<IOptions<RouterOptions>>().Value.MaxTokens, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<ModelServer>>(),
+        provider.GetRequiredService<IImageLoader>());
 
     /// <summary>HEAD answers what GET does; the server leaves the body out.</summary>
     private static Task HeadIsGet(HttpContext context, RequestDelegate next)
