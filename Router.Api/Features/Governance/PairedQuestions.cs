@@ -31,8 +31,9 @@ internal sealed class PairedQuestions(PoolGovernance governance)
     {
         var mesh = pool.Routing.Current;
         // Quarantined text is answered only with an override, which allows it once. Ratings have no say in background work, so pairs would miss a change of learning.
+        // A waiting question would keep its images outside of every budget, even those that its model did not read.
         if (run.Plan is { Prompts: [{ Length: <= MaxPromptTokens } prompt], MaxTokens: > 0, Settings.Labels.Override: null }
-            && !HasImages(run.Plan.Request.Input) && mesh.Candidate?.Learning == mesh.Control.Learning && pool.Meter.Pairs is { } counts)
+            && !run.Plan.Request.Input.Images.Any() && mesh.Candidate?.Learning == mesh.Control.Learning && pool.Meter.Pairs is { } counts)
             run.AddObserver(new Taker(_waiting.Writer, new(Repeated(run.Plan), counts), prompt));
     }
 
@@ -49,11 +50,6 @@ internal sealed class PairedQuestions(PoolGovernance governance)
         run.RouteBy(new MeshSession(side.IsCandidate ? Arm.Candidate : Arm.Control, null, pool, run.Model.Wanted));
         run.AddObserver(measurement);
     }
-
-    /// <summary>A waiting question would keep its images outside of every budget, even those that its model did not read.</summary>
-    private static bool HasImages(AnswerInput input) => input is AnswerInput.Chat chat
-        ? chat.Turns.Any(turn => turn.Images.Count > 0)
-        : input is AnswerInput.Text raw && raw.Texts.Any(text => text.Images.Count > 0);
 
     /// <summary>
     /// At temperature 0 two answers differ by the change alone. The model, the named experts, <c>own_machines</c> and the labels stay as the user sent them, so the text

@@ -29,7 +29,7 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
         var fields = run.Plan.Settings.Labels;
         var parts = run.Plan.Request.Input is AnswerInput.Chat
             ? run.Plan.Request.Parts
-            : run.Plan.Request.Parts.Concat(run.Plan.Prompts.Select(prompt => RequestPart.Of(PartSource.People, run.Model.Tokenizer.Decode(TextOf(prompt)))));
+            : run.Plan.Request.Parts.Concat(run.Plan.Prompts.Select(prompt => RequestPart.Of(PartSource.People, run.Model.Tokenizer.Decode(prompt.AsSpan()))));
         var label = fields.Named.Join(Label.Derived);
         var quarantined = new Dictionary<string, string>();   // hashes and reasons
         string? before = null;
@@ -51,8 +51,6 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
             if (known.Label == Label.Quarantined)
                 quarantined.TryAdd(part.Hash, known.Reason ?? "The request labels it 'quarantined'.");
         }
-
-        static int[] TextOf(IEnumerable<int> prompt) => [.. prompt.Where(token => token >= 0)];
     }
 
     private KnownLabel LabelOf(RequestPart part, string? before, string? purpose)

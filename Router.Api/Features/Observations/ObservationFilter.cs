@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Observations;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Governance.Configurations;
@@ -92,8 +93,8 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
             if (window.KeepsTexts && token.Finish != FinishReason.Stop && _tokens.Count < RouterObservations.MostText)
                 _tokens.Add(token.Token);
             // No expert wrote the parts as one text after this prompt, so scoring it would say nothing of the mixture.
-            // Nor can the agent repeat a prompt with an image, whose cells have negative ids.
-            if (showsText && choice is { Finish: not FinishReason.None, Parts.Count: 0 } && !completion.PromptOf(choice).ContainsAnyInRange(int.MinValue, -1))
+            // Nor can the agent repeat a prompt with an image.
+            if (showsText && choice is { Finish: not FinishReason.None, Parts.Count: 0 } && ImageCells.End(completion.PromptOf(choice)) == 0)
                 window.OnAnswer(
                     completion.Id, completion.Tokenizer, completion.PromptOf(choice), CollectionsMarshal.AsSpan(_tokens),
                     choice.MeanLogProbability, choice.Drawn, completion.Family);

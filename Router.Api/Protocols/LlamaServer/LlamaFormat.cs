@@ -73,7 +73,7 @@ internal sealed class LlamaFormat(bool listProbabilities, ResponseFields? fields
         json.WriteString(Names.Model, completion.Settings.Model);
         WriteCounts(json, completion, choice);
         WriteSettings(json, completion);
-        json.WriteString("prompt"u8, completion.Tokenizer.DecodeWhole([.. completion.PromptOf(choice).ToArray().Where(static id => id >= 0)]));   // without images
+        json.WriteString("prompt"u8, completion.Tokenizer.DecodeWhole(completion.PromptOf(choice)));
         json.WriteBoolean("has_new_line"u8, _broken.Contains(choice.Index));
         json.WriteBoolean("truncated"u8, false);
         json.WriteString("stop_type"u8, choice.Finish != FinishReason.Stop ? "limit" : choice.StoppedBy.IsEmpty ? "eos" : "word");

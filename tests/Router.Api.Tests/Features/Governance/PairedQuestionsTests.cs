@@ -96,6 +96,16 @@ public sealed class PairedQuestionsTests
     }
 
     [Fact]
+    public async Task A_conversation_with_an_image_is_not_repeated()
+    {
+        await using var router = await RouterHost.StartToysAsync();
+        await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new())));
+        object[] messages = [new { content = new[] { new { type = "image_url", image_url = "AAAA" } } }, new { content = "Why?" }];
+        await router.AskAsync(Path, new { model = "mesh", max_tokens = 8, ignore_eos = true, messages });
+        Assert.Equal(0, (await PairsAsync(router)).Own.Count);
+    }
+
+    [Fact]
     public void Only_so_many_questions_wait_and_only_so_many_are_taken_in_all()
     {
         var (counts, taken) = (new PairCounts("p"), PairCounts.MaxWaiting);
