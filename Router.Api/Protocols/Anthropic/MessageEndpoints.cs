@@ -1,6 +1,3 @@
-using Mesh.Chat;
-using Mesh.Pools;
-using Mesh.Serving.Requests;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
@@ -23,16 +20,14 @@ internal static class MessageEndpoints
     private static async Task CreateAsync(HttpContext context, SettingsReader reader, Responder responder) =>
         await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader)), new MessagesFormat(context));
 
-    private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models)
+    private static async Task CountAsync(HttpContext context, SettingsReader reader, Responder responder)
     {
         var request = await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader));
-        using var model = await models.LeaseAsync(request.Settings.Model, new(ModelUse.Inspect, request.Settings.Ensemble?.Experts), context.RequestAborted);
-        var chat = (AnswerInput.Chat)request.Input;
-        var prompt = ChatPrompt.Encode(model.Tokenizer, TagDefaults.Turns(chat.Turns, model), request.Settings.Form, chat.End);
+        var tokens = await responder.CountAsync(context, request);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();
-            json.WriteNumber("input_tokens"u8, prompt.Length);
+            json.WriteNumber("input_tokens"u8, tokens);
             json.WriteEndObject();
         });
     }

@@ -2,6 +2,7 @@ using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Sampling;
 using Mesh.Pools;
@@ -72,9 +73,13 @@ internal static class LlamaProps
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
-            var tokenizer = model.Tokenizer;
             var turns = ChatMessages.Read(body);
+            var images = turns.SelectMany(turn => turn.Images).ToList();
+            using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect) { HasImages = images.Count > 0 }, context.RequestAborted);
+            var tokenizer = model.Tokenizer;
+            ImageRefusal.Check(images, model);
+            if (model.Sees)
+                turns = [.. turns.Select(turn => turn with { Content = ImagePart.Replace(turn.Content, turn.Images, _ => LlamaPrompts.MediaMarker), Images = [] })];
             prompt = ChatPrompt.Write(tokenizer, TagDefaults.Turns(turns, model), ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
         }
         await context.SendJsonAsync(json =>

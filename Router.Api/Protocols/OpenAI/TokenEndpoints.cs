@@ -58,6 +58,8 @@ internal static class TokenEndpoints
     private static int[] EncodeChat(ModelLease model, in JsonFields body)
     {
         var turns = ChatMessages.Read(body);
+        // An image has no token ids that a client could use.
+        ImageRefusal.Check(turns.SelectMany(turn => turn.Images), model);
         return ChatPrompt.Render(model.Tokenizer, TagDefaults.Turns(turns, model), ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
     }
 
