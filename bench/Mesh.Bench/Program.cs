@@ -26,6 +26,7 @@ internal static class Program
     [
         new("peer", "[rounds] [model...] [--gpu]", "The mesh with one expert and llama-server with the same model, started in turns.", PeerBench.Help, PeerBench.RunAsync),
         new("switch", "[rounds] [first] [second]", "Switching between two models, against starting llama-server on each.", SwitchBench.Help, SwitchBench.RunAsync),
+        new("images", "[rounds]", "The first token after an image, against llama-server with the same projector.", ImageBench.Help, ImageBench.RunAsync),
         new("speculation", "[rounds] [models...]", "The same greedy answers with and without speculative decoding.", SpeculationBench.Help, SpeculationBench.RunAsync),
         new("ensemble", "[rounds] [model]", "Four experts that answer together, against four bare libllama loops.", EnsembleBench.Help, EnsembleBench.RunAsync),
         new("adapter", "[rounds]", "A model with a LoRA adapter, against the model alone.", AdapterBench.Help, AdapterBench.RunAsync),

@@ -12,7 +12,6 @@ namespace Mesh.EndToEnd.Tests;
 /// </summary>
 public sealed class FamilyReplayTests(ITestOutputHelper output)
 {
-    private static readonly string Peer = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".peer", "run");
     private static readonly TimeSpan ReplayTimeout = TimeSpan.FromMinutes(15);
 
     /// <summary>Full attention, recurrent layers with a mixture of experts, and sliding windows.</summary>
@@ -24,7 +23,7 @@ public sealed class FamilyReplayTests(ITestOutputHelper output)
 
     private async Task ReplayAsync(string[] families, int seed)
     {
-        Skip.IfNot(File.Exists(Peer), "llama-server is not installed: ../shared/peer/install does that.");
+        LlamaServer.SkipIfMissing();
         var models = families.Select(family => TodayModels.Path(family, seed)).ToArray();
         using var data = new TemporaryFolder();
         var port = MeshFixture.FreePort();
@@ -52,13 +51,9 @@ public sealed class FamilyReplayTests(ITestOutputHelper output)
 
     private static async Task<(int Code, string Table)> JudgeAsync(int meshPort, string family, string model, int seed)
     {
-        var port = MeshFixture.FreePort();
-        await using var peer = new ChildProcess(Peer, ["llama-server", "-m", model, "--host", "127.0.0.1", "--port", $"{port}", "-t", "1"], Checkout.Root, [], comesBack: false);
-        using var client = new HttpClient { BaseAddress = new($"http://127.0.0.1:{port}") };
-        await Eventually.AnswersAsync(
-            async () => peer.ExitCode is null ? (await client.GetAsync("/health")).IsSuccessStatusCode : throw new InvalidOperationException(string.Join('\n', peer.Lines)),
-            "llama-server is ready", MeshRun.Limit);
-        string[] arguments = [$"http://127.0.0.1:{meshPort}", family.Replace('.', '-'), $"http://127.0.0.1:{port}", $"{seed}"];
+        await using var peer = new LlamaServer(model);
+        await peer.ReadyAsync();
+        string[] arguments = [$"http://127.0.0.1:{meshPort}", family.Replace('.', '-'), $"http://127.0.0.1:{peer.Client.BaseAddress!.Port}", $"{seed}"];
         await using var replay = new ChildProcess(Path.Combine(TodayModels.Scripts, "replay.py"), arguments, Checkout.Root, [], comesBack: false);
         await Eventually.HoldsAsync(() => replay.ExitCode is not null, $"the replay of {family} ends", ReplayTimeout);
         return (replay.ExitCode!.Value, string.Join('\n', replay.Lines));

@@ -7,8 +7,8 @@ using Mesh.Testing.Sidecars;
 namespace Mesh.EndToEnd.Tests;
 
 /// <summary>A mesh whose two workers take in machines that join.</summary>
-public abstract class JoinableMesh(string sidecar, int gateway, string address = "127.0.0.1", string transport = "direct")
-    : MeshFixture($"--Mesh:Sidecar={sidecar}", $"--Mesh:Gateway:Address={address}", $"--Mesh:Gateway:Port={gateway}", $"--Mesh:Transport={transport}")
+public abstract class JoinableMesh(string sidecar, int gateway, string address = "127.0.0.1", string transport = "direct", params string[] more)
+    : MeshFixture([$"--Mesh:Sidecar={sidecar}", $"--Mesh:Gateway:Address={address}", $"--Mesh:Gateway:Port={gateway}", $"--Mesh:Transport={transport}", .. more])
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 

@@ -31,7 +31,7 @@ internal sealed class LongAnswer : IDisposable
     public static Task<LongAnswer> BeginSumAsync(HttpClient router, string model) => BeginAsync(router, "What is 17 + 25?", model, length: 490);
 
     /// <summary>Reads the first tokens and pauses.</summary>
-    public static async Task<LongAnswer> BeginAsync(HttpClient router, string question, string model = "mesh", int length = 440)
+    public static async Task<LongAnswer> BeginAsync(HttpClient router, object question, string model = "mesh", int length = 440)
     {
         // The log probabilities and the trace make a token about 2 KB large.
         var answer = new LongAnswer(router.BaseAddress!, length, new

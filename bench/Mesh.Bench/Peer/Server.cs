@@ -89,11 +89,11 @@ internal sealed class Server : IAsyncDisposable
     /// <param name="drafts">False turns the mesh's speculation off.</param>
     /// <param name="keepAlive">Seconds; negative is for ever.</param>
     public async Task<double> AskAsync(string text, int tokens, string? system = null, bool drafts = true, string? model = null, int? keepAlive = null) =>
-        (await AskAsync(system is null ? [("user", text)] : [("system", system), ("user", text)], tokens, drafts, model, keepAlive)).Seconds;
+        (await AskAsync<string>(system is null ? [("user", text)] : [("system", system), ("user", text)], tokens, drafts, model, keepAlive)).Seconds;
 
     /// <summary>The same for a conversation, with the tokens of its prompt that were not cached.</summary>
-    public async Task<(double Seconds, int Computed)> AskAsync(
-        IReadOnlyList<(string Role, string Content)> conversation, int tokens, bool drafts = true, string? model = null, int? keepAlive = null)
+    public async Task<(double Seconds, int Computed)> AskAsync<TContent>(
+        IReadOnlyList<(string Role, TContent Content)> conversation, int tokens, bool drafts = true, string? model = null, int? keepAlive = null)
     {
         var messages = conversation.Select(message => new { role = message.Role, content = message.Content });
         var request = new Dictionary<string, object> { ["temperature"] = 0, ["max_tokens"] = tokens, ["ignore_eos"] = true, ["messages"] = messages };

@@ -89,7 +89,7 @@ internal static class SwitchBench
         return seconds;
     }
 
-    private static async Task<Server> StartAsync(Func<int, string[]> command, string catalogue)
+    internal static async Task<Server> StartAsync(Func<int, string[]> command, string catalogue)
     {
         var mesh = new Server(command, catalogue);
         try
@@ -105,7 +105,7 @@ internal static class SwitchBench
         }
     }
 
-    private static void Print(string figure, double[] ours, double[] other, string target, Func<double, bool> isMet)
+    internal static void Print(string figure, double[] ours, double[] other, string target, Func<double, bool> isMet)
     {
         var ratio = ours.Median() / other.Median();
         Console.WriteLine($"| {figure} | {PeerBench.Spread(ours)} | {PeerBench.Spread(other)} | {ratio:0.00} | {target}: {(isMet(ratio) ? "met" : "missed")} |");

@@ -20,6 +20,9 @@ internal sealed class EncoderProcess(string program, EncoderSettings settings) :
     /// <summary>The child's process id; 0 without a child. May be read by any thread.</summary>
     public int Id { get; private set; }
 
+    /// <summary>How often a child was asked.</summary>
+    public int Calls { get; private set; }
+
     /// <summary>Blocks until the child has answered. Cancelling ends the child, because nothing else stops libmtmd.</summary>
     /// <exception cref="ImageException">The file is broken, or the child failed.</exception>
     public EncodedImage Run(ImageFile file, bool encodes, CancellationToken cancellationToken)
@@ -28,6 +31,7 @@ internal sealed class EncoderProcess(string program, EncoderSettings settings) :
         {
             var child = _child is { HasExited: false } ? _child : Start();
             using var stop = cancellationToken.Register(child.Kill);
+            Calls++;
             var (input, output) = (child.StandardInput.BaseStream, child.StandardOutput.BaseStream);
             EncoderMessages.Write(input, new(file.Hash, file.Bytes.Length, encodes), EncoderMessages.Default.EncoderRequest);
             input.Write(file.Bytes.Span);

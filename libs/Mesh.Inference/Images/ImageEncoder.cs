@@ -29,6 +29,9 @@ internal sealed partial class ImageEncoder : IDisposable
     /// <inheritdoc cref="EncoderProcess.Id"/>
     public int ProcessId => _process.Id;
 
+    /// <inheritdoc cref="EncoderProcess.Calls"/>
+    public int Calls => _process.Calls;
+
     public bool IsBusy => _turn.CurrentCount == 0;
 
     /// <summary>How often the projector has run.</summary>

@@ -1,4 +1,6 @@
+using Mesh.Contracts.Images;
 using Mesh.Inference.Decoding;
+using Mesh.Inference.Images;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
 
@@ -24,6 +26,9 @@ internal sealed class FreshReader : IDisposable
 
     public int EndOfMessage { get; }
 
+    /// <summary>Those that texts may have.</summary>
+    public List<ImageChunk> Images { get; } = [];
+
     /// <summary>The tokens of a to z.</summary>
     public int[] Letters { get; }
 
@@ -32,11 +37,17 @@ internal sealed class FreshReader : IDisposable
     {
         var rows = new List<double[]>();
         _context.Clear();
-        for (var from = 0; from < text.Length; from += BatchTokens)
+        for (var (from, position) = (0, 0); from < text.Length; from += _batch.Count)
         {
             _batch.Clear();
-            for (var position = from; position < Math.Min(text.Length, from + BatchTokens); position++)
-                _batch.Add(text[position], position, 0, output: position >= text.Length - count);
+            if (text[from] is var first && Images.Find(image => image.Cells[0] == first) is { Shape: var shape } chunk)
+            {
+                _batch.Fill(chunk, 0, shape.Cells, position, 0);
+                position += shape.Columns > 0 ? Math.Max(shape.Columns, shape.Cells / shape.Columns) : shape.Cells;
+            }
+            for (var i = from; i < Math.Min(text.Length, from + BatchTokens) && !ImageCells.IsCell(text[i]); i++)
+                _batch.Add(text[i], position++, 0, output: i >= text.Length - count);
+            _context.SetCausal(_batch.Image?.Shape.IsCausal ?? true);
             Assert.Equal(DecodeResult.Ok, _context.Decode(_batch.Native));
             for (var i = 0; i < _batch.Count; i++)
                 if (_batch.HasOutput(i))

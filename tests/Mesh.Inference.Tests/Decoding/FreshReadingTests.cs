@@ -1,3 +1,5 @@
+using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Experts;
 using Mesh.Inference.Tests.Gguf;
@@ -25,8 +27,14 @@ public sealed class FreshReadingTests
     [SkippableTheory, MemberData(nameof(AllFamilies)), Trait("Tier", "Full")]
     public Task Random_steps_answer_as_a_fresh_reading_in_every_family(string family, int seed) => Traffic.PlayAsync(family, seed);
 
+    [SkippableTheory, InlineData("gemma4", 1), InlineData("qwen35", 1), InlineData("qwen3vl", 1), Trait("Tier", "CI")]
+    public Task Random_steps_with_images_answer_as_a_fresh_reading(string family, int seed) => Traffic.PlayAsync(family, seed, hasImages: true);
+
+    [SkippableTheory, InlineData("gemma3", 3), InlineData("gemma4", 5), InlineData("qwen35", 3), InlineData("qwen3vl", 3), InlineData("qwen3vl", 5), Trait("Tier", "Full")]
+    public Task More_random_steps_with_images_answer_as_a_fresh_reading(string family, int seed) => Traffic.PlayAsync(family, seed, hasImages: true);
+
     /// <summary>Sessions as routers drive them, several at once. Even seeds have so little memory that caches are evicted, and copied through a file.</summary>
-    private sealed class Traffic(string path, int seed, FreshReader fresh, string folder) : IAsyncDisposable
+    private sealed class Traffic(string path, int seed, FreshReader fresh, string folder, string? projector) : IAsyncDisposable
     {
         /// <summary>Rounding stays below 0.07 in these models, and a hole in a window makes whole nats.</summary>
         private const double Rounding = 0.15;
@@ -36,11 +44,12 @@ public sealed class FreshReadingTests
         private readonly Random _random = new(seed);
         private readonly List<Chat> _chats = [];
         private readonly List<int[]> _texts = [];
+        private readonly List<PromptImage> _images = [];
         private LlamaExpert _expert = null!;
         private InferenceOptions _options = new() { Threads = 1, PromptCacheFolder = folder };
         private int _compared, _cached;
 
-        public static async Task PlayAsync(string family, int seed)
+        public static async Task PlayAsync(string family, int seed, bool hasImages = false)
         {
             // With a shorter window, short texts pass through several.
             var model = TodayModels.Path(family);
@@ -48,7 +57,7 @@ public sealed class FreshReadingTests
             using var file = new TemporaryFile().Write(isGemma ? new GgufBytes(model).With($"{family}.attention.sliding_window", 192u) : File.ReadAllBytes(model));
             using var folder = new TemporaryFolder();
             using var fresh = new FreshReader(file.Path);
-            await using var traffic = new Traffic(file.Path, seed, fresh, folder.Path);
+            await using var traffic = new Traffic(file.Path, seed, fresh, folder.Path, hasImages ? TodayModels.Projector(family) : null);
             await traffic.PlayAsync();
         }
 
@@ -56,7 +65,12 @@ public sealed class FreshReadingTests
 
         private async Task PlayAsync()
         {
-            _expert = await Session.LoadAsync(path, _options);
+            // Such batches cut a causal image into several.
+            if (projector is not null)
+                _options = _options with { BatchTokens = 96 };
+            _expert = await Session.LoadSeeingAsync(path, projector, _options);
+            for (var i = 0; i < 4 && projector is not null; i++)
+                await AddImageAsync(new(NoiseImage.Bmp(90 + 140 * i, 400, i)));
             if (seed % 2 == 0)
             {
                 var plan = _expert.Model.Plan;
@@ -86,9 +100,21 @@ public sealed class FreshReadingTests
         private async Task RestartAsync()
         {
             await _expert.DisposeAsync();
-            _expert = await Session.LoadAsync(path, _options);
-            _chats.ForEach(chat => chat.Session = new(_expert));
+            _expert = await Session.LoadSeeingAsync(path, projector, _options);
+            _chats.ForEach(chat => chat.Session = new(_expert) { Images = _images });
         }
+
+        private async Task AddImageAsync(ImageFile file)
+        {
+            var (tokens, session) = (await ImageChannel.TokenizeAsync(_expert, file, default), new Session(_expert) { Images = _images });
+            _images.Add(new(file, tokens));
+            await session.StepAsync(0, tokens);
+            session.Release();
+            fresh.Images.AddRange(_expert.Images!.Cache.Find(tokens.AsSpan(ImageCells.Start(tokens)))!.Chunks);
+        }
+
+        /// <summary>A text goes on behind an image, and has no part of one.</summary>
+        private static int[] ToLastToken(int[] text) => text[..(Array.FindLastIndex(text, token => !ImageCells.IsCell(token)) + 1)];
 
         private void End(Chat chat)
         {
@@ -102,26 +128,28 @@ public sealed class FreshReadingTests
         {
             var earlier = _texts.Count == 0 ? systems[1] : _texts[^(1 + _random.Next(Math.Min(_texts.Count, 8)))];
             var question = fresh.Message(_random, _random.Next(3) == 0 ? _random.Next(200, 600) : _random.Next(6, 60));
+            while (_images.Count > 0 && _random.Next(2) == 0)
+                question = [.. _images[_random.Next(_images.Count)].Tokens, .. question];
             int[] prompt = _random.Next(7) switch
             {
                 0 => question,
                 1 or 2 => [.. systems[_random.Next(systems.Length)], .. question],
                 3 => earlier,
                 4 => [.. earlier, .. question],
-                5 => [.. earlier[..Math.Max(0, earlier.Length - _random.Next(6))], .. question],
-                _ => [.. earlier[.._random.Next(earlier.Length)], .. question],
+                5 => [.. ToLastToken(earlier[..Math.Max(0, earlier.Length - _random.Next(6))]), .. question],
+                _ => [.. ToLastToken(earlier[.._random.Next(earlier.Length)]), .. question],
             };
-            prompt = prompt[..Math.Min(prompt.Length, MaxTokens)];
+            prompt = ToLastToken(prompt[..Math.Min(prompt.Length, MaxTokens)]);
             _texts.Add(prompt);
-            _chats.Add(new(new(_expert), [.. prompt]));
-            return new(_chats[^1], From: 0, Scores: _random.Next(4) == 0 ? Math.Min(prompt.Length - 1, 40) : 0, IsCancelled: _random.Next(5) == 0);
+            _chats.Add(new(new(_expert) { Images = _images }, [.. prompt]));
+            return new(_chats[^1], From: 0, Scores: _random.Next(4) == 0 ? Math.Min(prompt.Length - ImageCells.End(prompt) - 1, 40) : 0, IsCancelled: _random.Next(5) == 0);
         }
 
         /// <summary>After the last step's drafts were rejected or not: a roll-back, drafts with a continuation, a long or a short step.</summary>
         private Step Next(Chat chat)
         {
             var kind = _random.Next(8);
-            var kept = Math.Max(1, chat.Text.Count - _random.Next(1 + (kind == 0 ? 400 : chat.Drafts)));
+            var kept = Math.Max(1 + ImageCells.End([.. chat.Text]), chat.Text.Count - _random.Next(1 + (kind == 0 ? 400 : chat.Drafts)));
             chat.Text.RemoveRange(kept, chat.Text.Count - kept);
             chat.Drafts = kind is 1 or 2 or 3 ? _random.Next(1, StepLimits.Drafts + 1) : 0;
             chat.Text.AddRange(kind == 4 ? fresh.Message(_random, _random.Next(100, 400)) : _random.GetItems(fresh.Letters, 1 + chat.Drafts));

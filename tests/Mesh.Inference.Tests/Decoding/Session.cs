@@ -15,6 +15,8 @@ internal sealed class Session(LlamaExpert expert)
     private uint _turn;
 
     public SessionId Id { get; } = SessionId.New();
+    public IReadOnlyList<PromptImage> Images { get; init; } = [];
+
     public StepReply Reply { get; } = new();
     public Dictionary<int, float> Biases { get; } = [];
 
@@ -23,6 +25,10 @@ internal sealed class Session(LlamaExpert expert)
         var spec = new ExpertSpec { Id = ExpertId.Parse("test"), ModelPath = model };
         return LlamaExpert.LoadAsync(with?.Invoke(spec) ?? spec, options ?? new(), NullLogger.Instance).WaitAsync(Limit);
     }
+
+    /// <param name="projector">Null for none.</param>
+    public static Task<LlamaExpert> LoadSeeingAsync(string model, string? projector, InferenceOptions? options = null) =>
+        LoadAsync(model, (options ?? new()) with { EncoderProgram = typeof(Session).Assembly.GetName().Name }, spec => spec with { ProjectorPath = projector });
 
     public async Task<StepReply> StepAsync(
         int position, int[] tokens, int drafts = 0, int scores = 0, int continuation = 0, (float Temperature, ulong Key) draws = default, CancellationToken cancellationToken = default)
@@ -33,7 +39,8 @@ internal sealed class Session(LlamaExpert expert)
         (_request.DraftTemperature, _request.DraftKey) = draws;
         foreach (var (token, bias) in Biases)
             _request.Biases.Set(token, bias);
-        await expert.StepAsync(_request, Reply, cancellationToken).AsTask().WaitAsync(Limit, CancellationToken.None);
+        await (Images.Count > 0 ? new ImageChannel(expert, Images) : (IExpertChannel)expert)
+            .StepAsync(_request, Reply, cancellationToken).AsTask().WaitAsync(Limit, CancellationToken.None);
         Assert.Equal((Id, _turn), (Reply.Session, Reply.Turn));
         return Reply;
     }

@@ -17,7 +17,7 @@ public static class TodayModels
     public static string Scripts { get; } = System.IO.Path.GetFullPath(System.IO.Path.Combine(Checkout.Root, "..", "shared", "families", "today"));
 
     /// <summary>The file FAMILY.gguf, made once for each process. Do not change it.</summary>
-    /// <param name="family">One of <see cref="Families"/>, gemma4-sampling, or a real shape without weights: gemma4-12b, gemma4-31b, qwen35-9b.</param>
+    /// <param name="family">One of <see cref="Families"/>, gemma4-sampling, qwen3vl, or a real shape without weights: gemma4-12b, gemma4-31b, qwen35-9b.</param>
     public static string Path(string family, int seed = 1)
     {
         Skip.IfNot(Directory.Exists(Scripts) && File.Exists("/usr/bin/python3"), "The shared folder with today's families is not beside this repository, or Python is missing.");
@@ -26,10 +26,22 @@ public static class TodayModels
         return path;
     }
 
+    /// <param name="family">gemma3, gemma4, qwen35 or qwen3vl.</param>
+    public static string Projector(string family) => Path($"{family}-projector");
+
     private static string? Make(string family, int seed)
     {
-        var path = System.IO.Path.Combine(Directory.CreateDirectory(System.IO.Path.Combine(Files.Value, $"{seed}")).FullName, $"{family}.gguf");
-        using var process = Process.Start(new ProcessStartInfo(System.IO.Path.Combine(Scripts, "tiny"), [family, path, $"{seed}"]) { RedirectStandardError = true })!;
+        // A model must not find a projector beside it unless its test wants that.
+        var folder = family.EndsWith("-projector", StringComparison.Ordinal) ? $"projectors-{seed}" : $"{seed}";
+        var path = System.IO.Path.Combine(Directory.CreateDirectory(System.IO.Path.Combine(Files.Value, folder)).FullName, $"{family}.gguf");
+        string[] command = family switch
+        {
+            "gemma4-projector" => [OwnScript("projector"), "gemma4v", "64", path],
+            "qwen35-projector" or "qwen3vl-projector" => [OwnScript("projector"), "qwen3vl", "64", path],
+            "qwen3vl" => [OwnScript(family), Scripts, path],
+            _ => [System.IO.Path.Combine(Scripts, "tiny"), family, path, $"{seed}"],
+        };
+        using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true })!;
         if (!process.WaitForExit(Timeout))
         {
             process.Kill();
@@ -38,6 +50,8 @@ public static class TodayModels
         var errors = process.StandardError.ReadToEnd();
         return process.ExitCode == 0 ? path : errors.Contains("No module named 'numpy'") ? null : throw new InvalidOperationException(errors);
     }
+
+    private static string OwnScript(string name) => System.IO.Path.Combine(Checkout.Root, "tests", "Mesh.Testing", "Models", name);
 
     private static string CreateFolder()
     {
