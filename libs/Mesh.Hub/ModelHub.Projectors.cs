@@ -22,6 +22,9 @@ public sealed partial class ModelHub
     {
         if (_settings.IsOffline || PresetBase.Of(name) is not null || _cache.ProjectorOf(name).Path is not null || _cache.LocateBest(name) is not var (_, model))
             return false;
+        // A file that was copied into the cache is on no branch, and the hub is never asked about it.
+        if (_cache.RepositoryOf(name.Repository).Snapshots(name.Revision ?? RepositoryFolder.Main) is [])
+            return false;
         using var deadline = new CancellationTokenSource(ListingTimeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         Listing listing;

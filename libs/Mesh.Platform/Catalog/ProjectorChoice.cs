@@ -27,31 +27,32 @@ public static partial class ProjectorChoice
             return null;
         string[] models = [.. files.Where(ModelFiles.HasModelName)];
         return files.Where(HasProjectorName).GroupBy(ScopeOf).Where(scope => model.StartsWith(scope.Key, StringComparison.Ordinal)).OrderByDescending(scope => scope.Key.Length)
-            .Select(scope => Choose(model, scope, new(models), headerOf: null)).FirstOrDefault(found => found is not null);
+            .Select(scope => Choose(model, scope, models, headerOf: null)).FirstOrDefault(found => found is not null);
 
-        static string ScopeOf(string path) => string.Concat(path.Split('/')[..^1].Where(step => !step.Equals(Word, StringComparison.OrdinalIgnoreCase)).Select(step => step + "/"));
+        static string ScopeOf(string path) =>
+            string.Concat(path.Split('/')[..^1].Where(step => !step.Equals(Word, StringComparison.OrdinalIgnoreCase)).Select(step => step + "/"));
     }
 
     /// <summary>Whether a folder only holds one quantisation of the model, such as <c>Q8_0</c> or <c>NAME-Q8_0</c>. Publishers put the projector above it.</summary>
     internal static bool IsQuantisationFolder(string name, string model) => Quantisation().IsMatch(name) && (WordsOf(name) is "" || Same(WordsOf(name), NameOf(model)));
 
-    /// <param name="models">Those that the projectors may be meant for.</param>
+    /// <param name="models">Those that the projectors may be meant for. It is read only as far as needed: a router asks for each model of a folder, again and again.</param>
     /// <param name="headerOf">Null: the files are of one repository, and cannot be read.</param>
-    internal static string? Choose(string model, IEnumerable<string> projectors, Lazy<string[]> models, Func<string, PairingFacts>? headerOf)
+    internal static string? Choose(string model, IEnumerable<string> projectors, IEnumerable<string> models, Func<string, PairingFacts>? headerOf)
     {
         var name = NameOf(model);
         (string Path, string Name)[] all = [.. projectors.OrderBy(RankOf).ThenBy(path => path, StringComparer.Ordinal).Select(path => (path, NameOf(path)))];
         if (Array.Find(all, projector => Same(projector.Name, name)).Path is { } namesake)
             return namesake;
-        var others = new Lazy<string[]>(() => [.. models.Value.Where(other => NameOf(other) != name)]);
+        var others = models.Where(other => NameOf(other) != name);
         var own = headerOf?.Invoke(model) ?? default;
         // A model that is alone also gets a projector that does not fit, so that people are told why it does not see.
         return all.OrderByDescending(projector => projector.Name.Length).FirstOrDefault(projector => projector.Name is "" ? IsOnlyFit(projector.Path) : IsMeant(projector)).Path
-            ?? Array.Find(all, projector => projector.Name is "" && others.Value.Length == 0).Path;
+            ?? Array.Find(all, projector => projector.Name is "" && !others.Any()).Path;
 
         bool IsMeant((string Path, string Name) projector) =>
-            (IsVariant(name, projector.Name) || Same(WordsOf(own.Name), projector.Name)) && !Array.Exists(others.Value, other => Same(NameOf(other), projector.Name))
-            && (headerOf is null || others.Value.Length == 0 || Fits(own, headerOf(projector.Path)));
+            (IsVariant(name, projector.Name) || Same(WordsOf(own.Name), projector.Name)) && !others.Any(other => Same(NameOf(other), projector.Name))
+            && (headerOf is null || !others.Any() || Fits(own, headerOf(projector.Path)));
 
         bool IsOnlyFit(string path)
         {
@@ -60,7 +61,7 @@ public static partial class ProjectorChoice
             var projector = headerOf(path);
             var meant = WordsOf(projector.Name);
             return Fits(own, projector) && (Same(meant, name) || Same(meant, WordsOf(own.Name))
-                || !Array.Exists(others.Value, other => Same(meant, NameOf(other)) || Fits(headerOf(other), projector)));
+                || !others.Any(other => Same(meant, NameOf(other)) || Fits(headerOf(other), projector)));
         }
     }
 

@@ -47,12 +47,17 @@ public static class ProjectorFiles
     }
 
     private static string? In(string folder, string model) => ProjectorsIn(folder) is { Length: > 0 } projectors
-        ? ProjectorChoice.Choose(model, projectors, new(() => ModelsIn(folder)), path => ModelFiles.PairingOf(new(ModelFolder.RealPath(path))))
+        ? ProjectorChoice.Choose(model, projectors, ModelsIn(folder), path => ModelFiles.PairingOf(new(ModelFolder.RealPath(path))))
         : null;
 
     private static string[] ProjectorsIn(string folder) => [.. Directory.EnumerateFiles(folder, "*mmproj*", AnyCase).Take(MaxFiles)
         .Where(path => ProjectorChoice.HasProjectorName(Path.GetFileName(path)) && !ModelFolder.IsBeingDownloaded(path, new(ModelFolder.RealPath(path))))];
 
-    private static string[] ModelsIn(string folder) => [.. Directory.EnumerateFiles(folder, "*.gguf", AnyCase).Take(MaxFiles)
-        .Where(path => ModelFiles.HasModelName(Path.GetFileName(path))).Select(SplitFile.First).Distinct()];
+    /// <summary>An iterator, because a listing opens its folder at once, even if nobody reads it.</summary>
+    private static IEnumerable<string> ModelsIn(string folder)
+    {
+        foreach (var path in Directory.EnumerateFiles(folder, "*.gguf", AnyCase).Take(MaxFiles))
+            if (ModelFiles.HasModelName(Path.GetFileName(path)) && SplitFile.First(path) == path && !ModelFiles.SaysItIsNoModel(new(ModelFolder.RealPath(path))))
+                yield return path;
+    }
 }

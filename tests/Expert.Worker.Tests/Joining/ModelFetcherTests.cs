@@ -46,7 +46,7 @@ public sealed class ModelFetcherTests : IOfferSource, IDisposable
     public async Task The_projector_comes_too_and_leaves_the_digest_as_it_is()
     {
         var spec = Spec("a") with { Adapters = [new(Write("lora.gguf", "adapter"))] };
-        var (digest, projector) = (await DigestAsync(spec), Write("mmproj-F16.gguf", "no projector"));
+        var (digest, projector) = (await DigestAsync(spec), Write("mmproj-a-F16.gguf", "no projector"));
         Need(spec);
         await FetchAsync();
         Assert.DoesNotContain("projector", File.ReadAllText(ModelFetcher.CatalogueIn(Cache)));

@@ -57,6 +57,7 @@ public sealed class ProjectorFilesTests : IDisposable
     public void A_projector_that_comes_or_is_replaced_changes_the_stamp_but_not_the_specification()
     {
         Write("a");
+        Write("draft-head", PairingHeader.OfModel("eagle3", 64));
         var spec = Assert.Single(ModelCatalog.Read(_folder.Path, _folder.Path));
         HashSet<string> stamps = [FileStamp.Of(spec).Id];
         foreach (var size in new[] { 1, 2 })

@@ -107,7 +107,11 @@ internal sealed record ExpertAnswer(
     public bool IsCalled(string name) => name == Id || name == Name || Aliases?.Contains(name) == true;
 }
 
-internal sealed record ModelAnswer(string? TokenizerFingerprint = null, int ContextLength = 0, long MemoryBytes = 0, float TokensPerSecond = 0, bool EmbeddingsOnly = false);
+internal sealed record ModelAnswer(
+    string? TokenizerFingerprint = null, int ContextLength = 0, long MemoryBytes = 0, float TokensPerSecond = 0, bool EmbeddingsOnly = false,
+    ProjectorAnswer? Projector = null, string? ProjectorRefusal = null);
+
+internal sealed record ProjectorAnswer(string? Type = null);
 
 /// <param name="TokenizerFingerprint">Of the pool of <c>mesh</c>.</param>
 internal sealed record RouterStatusAnswer(string? TokenizerFingerprint = null, RouterGovernanceAnswer? Governance = null);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Mesh.Hub;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Pulling;
 
@@ -24,8 +25,19 @@ internal static class PullVerb
             if (model.Files is not null || expert.IsDownload)
                 await pull.KeepAsync(expert, model, cancellationToken);
             terminal.Print(Plain.Of($"The mesh has {expert.Called}."));
+            if (expert is { IsDownload: true, Model: { Projector: null, EmbeddingsOnly: false } } && models.Data is not null)
+                await AddProjectorAsync(expert, terminal, cancellationToken);
             return ExitCode.Ok;
         }));
         return verb;
+    }
+
+    /// <summary>An earlier release has downloaded the model alone, or the projector's download has failed. A worker does not ask the hub about a model that it has.</summary>
+    private static async Task AddProjectorAsync(ExpertAnswer expert, Terminal terminal, CancellationToken cancellationToken)
+    {
+        var people = terminal.Error.Profile.Out;
+        using var fetch = new ModelFetch(HubSettings.From(terminal.Variable), people.Writer, people.IsTerminal, terminal.Clock);
+        if (await fetch.AddProjectorAsync(expert.Source!, cancellationToken))
+            terminal.Say($"Downloaded its projector, which is used from the model's next load on. `mesh stop {expert.Id}` unloads it.");
     }
 }

@@ -32,7 +32,7 @@ internal static class PullVerb
             var people = terminal.Error.Profile.Out;
             using var fetch = new ModelFetch(settings, people.Writer, people.IsTerminal, terminal.Clock);
             foreach (var name in arguments.GetValue(names)!)
-                foreach (var model in await fetch.GetAsync(name, cancellationToken))
+                foreach (var model in await fetch.PullAsync(name, cancellationToken))
                     terminal.Print(model.Path);
             return ExitCode.Ok;
         });
