@@ -15,18 +15,20 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
     /// <summary>An answer waits so long for the ledger; then its receipt goes without.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <summary>Null where people do not govern: nobody could check it. Null also for an answer of more texts than a statement takes.</summary>
+    /// <summary>Null where people do not govern: nobody could check it. Null also for an answer of more texts and images than a statement takes.</summary>
     /// <param name="texts">See <see cref="AnswerStatement.Texts"/>.</param>
+    /// <param name="images">See <see cref="AnswerStatement.Images"/>.</param>
     /// <param name="weights">Every replica that was given the text, and what it weighed in all tokens together.</param>
     public async Task<AnswerReceipt?> MakeAsync(
-        Completion completion, Label label, string[] texts, IReadOnlyDictionary<ExpertPeer, double> weights, CancellationToken cancellationToken)
+        Completion completion, Label label, string[] texts, string[] images, IReadOnlyDictionary<ExpertPeer, double> weights, CancellationToken cancellationToken)
     {
-        if (node.Configuration is not { } configuration || texts.Length > AnswerStatement.MostTexts)
+        if (node.Configuration is not { } configuration || texts.Length + images.Length > AnswerStatement.MostTexts)
             return null;
         var parts = await answerParts.OfAsync(weights, cancellationToken);
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var act = new AnswerStatement(configuration.Mesh, node.Name, completion.Id, completion.Created, label, texts, parts, Spans: SpansOf(completion));
+        var act = new AnswerStatement(
+            configuration.Mesh, node.Name, completion.Id, completion.Created, label, texts, parts, Spans: SpansOf(completion), Images: images is [] ? null : images);
         // Without joined machines and replicas the list says nothing new, and earlier releases cannot read it.
         if (AnswerParts.MachinesOf(weights) is var machines && (configuration.Machines is not null || machines.Any(one => one.Untrusted || one.Replica != one.Expert)))
             act = act.With(machines);

@@ -19,7 +19,8 @@ internal sealed class ReceiptFilter(ReceiptDesk receipts) : IAnswerFilter
         run.AddObserver(notes);
         await next(run, notes, cancellationToken);
         using var stop = run.Model.StopWith(cancellationToken);
-        if (await receipts.MakeAsync(notes.Completion!, notes.Label, notes.TextHashes(), notes.Weights, stop.Token) is { } receipt)
+        string[] images = [.. run.Plan.Request.Images.Select(image => image.Hash)];
+        if (await receipts.MakeAsync(notes.Completion!, notes.Label, notes.TextHashes(), images, notes.Weights, stop.Token) is { } receipt)
             await sink.WriteAsync(new AnswerEvent.Receipt(receipt.ToJson()), stop.Token);
     }
 

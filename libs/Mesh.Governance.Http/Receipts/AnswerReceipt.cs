@@ -39,15 +39,19 @@ public sealed record AnswerReceipt(int Version, string Note, LedgerPart? Ledger 
 
     /// <summary>What it proves.</summary>
     /// <param name="texts">Hashes of the answer that it came with; null: it stands alone.</param>
+    /// <param name="images">Hashes of all the request's images, in their order; null: they are not checked.</param>
     /// <exception cref="FormatException">A part of it is malformed.</exception>
     /// <exception cref="UnprovenReceiptException">It does not prove it; the message says why.</exception>
     /// <exception cref="NewerFormatException">All its signatures and hashes hold, and a newer release made it.</exception>
-    public AnswerStatement Verify(GenesisDocument genesis, IReadOnlyList<string>? texts = null)
+    public AnswerStatement Verify(GenesisDocument genesis, IReadOnlyList<string>? texts = null, IReadOnlyList<string>? images = null)
     {
         var answer = RouterNote<AnswerStatement>.Read(Note, genesis);
         var unknown = Ledger?.Verify(Note, genesis);
         if (texts is not null && !texts.SequenceEqual(answer.Facts.Texts ?? []))
             throw new UnprovenReceiptException("The receipt is valid, but it does not match the answer's text.");
+        if (images is not null && !images.SequenceEqual(answer.Facts.Images ?? []))
+            throw new UnprovenReceiptException("The receipt is valid, but it does not match these images. "
+                + (answer.Facts.Images is { } named ? $"It names {named.Count}: give each file as it was sent, in the request's order." : "It names none."));
         return (answer.Unknown ?? unknown ?? (Version > Newest ? $"its version {Version}" : null)) is { } newer
             ? throw new NewerFormatException("The receipt's signatures hold, but it", newer)
             : answer.Act!;

@@ -8,7 +8,7 @@ using Mesh.Ledger.Signing;
 namespace Mesh.Governance.Http.Receipts;
 
 /// <summary>The fields of an answer's statement and of a report that a receipt is checked by. Later releases must keep them, or this one calls their receipts forged.</summary>
-internal sealed record NoteFacts(string Mesh, string Router, IReadOnlyList<string>? Texts = null, int? Heads = null, string? Root = null);
+internal sealed record NoteFacts(string Mesh, string Router, IReadOnlyList<string>? Texts = null, int? Heads = null, string? Root = null, IReadOnlyList<string>? Images = null);
 
 /// <summary>A note of a receipt whose signature holds.</summary>
 /// <param name="Act">Null if a newer release wrote it.</param>

@@ -16,16 +16,18 @@ namespace Mesh.Governance.Acts;
 /// Null in a mesh without joined machines, unless a further replica read it.</param>
 /// <param name="MoreMachines">How many of them did not fit into the statement; null: none.</param>
 /// <param name="Spans">Who wrote what, where an answer was written in parts; at most <see cref="MaxSpans"/>. Null otherwise.</param>
+/// <param name="Images">SHA-256 of the file of each image that the model was given, in their order. Null without images.</param>
 public sealed record AnswerStatement(
     string Mesh, string Router, string Answer, long Created, Label Label, IReadOnlyList<string> Texts, IReadOnlyList<AnswerPart> Experts,
-    IReadOnlyList<AnswerMachine>? Machines = null, int? MoreMachines = null, IReadOnlyList<AnswerSpan>? Spans = null) : IAct<AnswerStatement>
+    IReadOnlyList<AnswerMachine>? Machines = null, int? MoreMachines = null, IReadOnlyList<AnswerSpan>? Spans = null, IReadOnlyList<string>? Images = null)
+    : IAct<AnswerStatement>
 {
     public const int MostExperts = 64, MostMachines = 256, MaxSpans = 32;
 
     /// <summary>Room in a note for the router's signature.</summary>
     private const int SignatureBytes = 512;
 
-    /// <summary>Enough for 128 answers, which is as many as one request can have, with a call each.</summary>
+    /// <summary>Enough for 128 answers, which is as many as one request can have, with a call each. Images count too: a note has no room for more hashes.</summary>
     public const int MostTexts = 384;
 
     static string IAct<AnswerStatement>.Kind => "answer";
@@ -53,8 +55,10 @@ public sealed record AnswerStatement(
         SignedAct.Require<AnswerStatement>(MoreMachines is null or > 0, "the number of machines that are not listed must be 1 or more.");
         SignedAct.Require<AnswerStatement>(Spans is null || (Spans.Count <= MaxSpans && Spans.All(s => s is { Choice: >= 0, From: >= 0 } && s.To >= s.From)),
             $"it can have at most {MaxSpans} spans, and none can end before it begins.");
-        foreach (var text in Texts)
-            SignedAct.CheckHash<AnswerStatement>(text);
+        SignedAct.Require<AnswerStatement>(Images is null || (Images.Count > 0 && Texts.Count + Images.Count <= MostTexts),
+            $"its list of images cannot be empty, and it can have at most {MostTexts} texts and images.");
+        foreach (var hash in Texts.Concat(Images ?? []))
+            SignedAct.CheckHash<AnswerStatement>(hash ?? "");
         foreach (var part in Experts.Where(p => p.Model is not null))
             SignedAct.CheckHash<AnswerStatement>(part.Model!);
     }

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
@@ -53,6 +54,17 @@ public sealed class AnswerReceiptTests
             {"answer":"chatcmpl-1","created":1800000000,"experts":[{"expert":"code","share":10000}],"label":"derived","mesh":"{{TestMesh.Name}}","router":"router","texts":[]}
             """ + "\n";
         Assert.Null(new AnswerReceipt(1, SignedNote.Sign(text, Router).ToString()).Verify(Genesis).Machines);
+    }
+
+    [Fact]
+    public void It_covers_as_many_images_as_a_request_can_have_in_their_order_and_has_no_such_field_without_any()
+    {
+        string[] images = [.. Enumerable.Range(0, ImageLimits.Count).Select(i => new ImageFile(new[] { (byte)i }).Hash)];
+        var receipt = new AnswerReceipt(1, SignedNote.Sign(SignedAct.TextOf(_answer with { Images = images }), Router).ToString());
+        Assert.Equal(images, receipt.Verify(Genesis, images: images).Images);
+        Assert.Throws<UnprovenReceiptException>(() => receipt.Verify(Genesis, images: [.. images[1..], images[0]]));
+        Assert.Throws<UnprovenReceiptException>(() => Make().Verify(Genesis, images: images));
+        Assert.DoesNotContain("images", SignedAct.TextOf(_answer));
     }
 
     [Theory, InlineData(1, 3, false), InlineData(1, 1000, true), InlineData(AnswerStatement.MostTexts, 100, true)]

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Texts;
 using Mesh.Governance.Acts;
@@ -17,19 +18,21 @@ internal static class ReceiptVerb
     public static Command Create(Terminal terminal)
     {
         var file = new Argument<string>("file") { Description = "Answer or receipt; - for stdin." };
-        var command = new Verb("verify", "Verify an answer's receipt offline.", "mesh verify answer.json\nmesh verify answer.json --genesis genesis.json") { file };
+        var image = new Option<string[]>("--image") { Description = "Check the request's images too. Repeat it for each, in order.", HelpName = "file" };
+        var command = new Verb("verify", "Verify an answer's receipt offline.", "mesh verify answer.json\nmesh verify answer.json --genesis genesis.json") { file, image };
         var ledger = new LedgerOptions(command, terminal);
         command.Does(terminal, (arguments, _) =>
         {
             var genesis = ledger.RequiredGenesis(arguments);
             var text = Files.ReadText(arguments.GetValue(file)!);
+            string[] images = [.. (arguments.GetValue(image) ?? []).Select(path => new ImageFile(Files.ReadBytes(path, ImageLimits.Bytes)).Hash)];
             try
             {
                 using var json = JsonDocument.Parse(text);
                 var receipt = AnswerReceipt.Parse(Find(json.RootElement) ?? throw new FormatException("The file has no receipt. Request one with \"mesh\": {\"receipt\": true}."));
                 var texts = Texts(text);
-                var act = receipt.Verify(genesis, texts.Count > 0 ? texts : null);
-                Print(terminal, act, texts.Count > 0, receipt.Ledger is not null);
+                var act = receipt.Verify(genesis, texts.Count > 0 ? texts : null, images.Length > 0 ? images : null);
+                Print(terminal, act, texts.Count > 0, images.Length > 0, receipt.Ledger is not null);
                 return Task.FromResult(ExitCode.Ok);
             }
             catch (Exception fault) when (fault is FormatException or JsonException or UnprovenReceiptException)
@@ -54,7 +57,7 @@ internal static class ReceiptVerb
             (c.Message?.ToolCalls ?? []).SelectMany(call => new[] { call.Function?.Name, call.Function?.Arguments }).Prepend(c.Message?.Content ?? c.Text)).Select(text => ValueHash.Of(text ?? ""))];
     }
 
-    private static void Print(Terminal terminal, AnswerStatement act, bool hasText, bool isInLedger)
+    private static void Print(Terminal terminal, AnswerStatement act, bool hasText, bool hasImages, bool isInLedger)
     {
         terminal.Print($"Verified: '{Plain.Of(act.Answer)}' was answered by {act.Router} of the mesh {act.Mesh} "
             + $"at {DateTimeOffset.FromUnixTimeSeconds(act.Created):u}{(hasText ? ", with this text" : "")}.");
@@ -63,6 +66,8 @@ internal static class ReceiptVerb
                 $"{part.Share / 100.0,6:0.0} %  {part.Expert}  {(part.Model is { } model ? $"model {model[..16]}" : "unknown model")}"));
         foreach (var span in act.Spans ?? [])
             terminal.Print($"{span.Expert} wrote characters {span.From + 1} to {span.To}{(act.Spans!.Any(other => other.Choice > 0) ? $" of answer {span.Choice + 1}" : "")}.");
+        foreach (var (index, hash) in (act.Images ?? []).Index())
+            terminal.Print($"Image {index + 1}: SHA-256 {hash}{(hasImages ? ", matches its file" : "")}");
         if (act.Machines is { } machines)
             Print(terminal, machines, act.MoreMachines);
         var signers = isInLedger ? "It is in the ledger, cosigned by a quorum of the mesh's nodes." : "It did not reach the ledger in time, so only the router signed it.";
