@@ -116,6 +116,12 @@ public sealed record ModelView(
 
     public long? FileBytes { get; init; }
 
+    [Description("The file with which it sees images. Null: it reads only text.")]
+    public ProjectorCard? Projector { get; init; }
+
+    [Description("Why its projector is not used. Null if it is, or if there is none.")]
+    public string? ProjectorRefusal { get; init; }
+
     internal static ModelView Of(ModelCard card, ExpertSpeed? speed) => new(
         card.Name, card.TokenizerFingerprint, card.VocabularySize, card.ContextLength, card.Parameters, card.MemoryBytes,
         speed?.TokensPerSecond ?? card.TokensPerSecond, speed?.PromptTokensPerSecond ?? card.PromptTokensPerSecond, speed?.Threads ?? card.Threads, card.Description)
@@ -124,6 +130,8 @@ public sealed record ModelView(
         Architecture = card.Weights?.Architecture,
         Quantization = card.Weights?.Quantization,
         FileBytes = card.Weights?.Bytes,
+        Projector = card.Projector,
+        ProjectorRefusal = card.ProjectorRefusal is { } why ? ModelOrigin.WithoutFolders(why) : null,
     };
 }
 

@@ -16,6 +16,9 @@ public sealed record ServedModel(string Name, IReadOnlyList<ExpertStatus> Member
 
     public string? Description { get; init; }
 
+    /// <summary>Whether it takes images.</summary>
+    public bool Sees { get; init; } = Members.Any(member => member.Model?.Projector is not null);
+
     /// <summary>In tokens; null until a header is read.</summary>
     public int? ContextLength => ContextWindow.Of(Members.Select(m => m.Model).OfType<ModelCard>()) is > 0 and var length ? length : null;
 }

@@ -122,13 +122,23 @@ public sealed record MessageErrorResponse(
 
 public sealed record MessageErrorDetail([property: JsonPropertyName("type")] string Type, [property: JsonPropertyName("message")] string Message);
 
-public sealed record ModelList([property: JsonPropertyName("object")] string Object, [property: JsonPropertyName("data")] IReadOnlyList<ModelInfo> Data);
+public sealed record ModelList(
+    [property: JsonPropertyName("object")] string Object, [property: JsonPropertyName("data")] IReadOnlyList<ModelInfo> Data,
+    [property: JsonPropertyName("models")] IReadOnlyList<ModelCapabilities> Models);
+
+/// <summary>As llama-server lists them.</summary>
+public sealed record ModelCapabilities(
+    [property: JsonPropertyName("name")] string Name, [property: JsonPropertyName("model")] string Model,
+    [property: JsonPropertyName("capabilities")] IReadOnlyList<string> Capabilities);
 
 public sealed record ModelInfo(
     [property: JsonPropertyName("id")] string Id, [property: JsonPropertyName("object")] string Object,
     [property: JsonPropertyName("created")] long Created, [property: JsonPropertyName("owned_by")] string OwnedBy,
     [property: JsonPropertyName("context_length")] int? ContextLength, [property: JsonPropertyName("max_model_len")] int? MaxModelLength,
-    [property: JsonPropertyName("description")] string? Description);
+    [property: JsonPropertyName("description")] string? Description, [property: JsonPropertyName("architecture")] ModelModalities Architecture);
+
+public sealed record ModelModalities(
+    [property: JsonPropertyName("input_modalities")] IReadOnlyList<string> Input, [property: JsonPropertyName("output_modalities")] IReadOnlyList<string> Output);
 
 public sealed record TokenizeResponse(
     [property: JsonPropertyName("count")] int Count, [property: JsonPropertyName("tokens")] IReadOnlyList<int> Tokens, [property: JsonPropertyName("pieces")] IReadOnlyList<string>? Pieces);

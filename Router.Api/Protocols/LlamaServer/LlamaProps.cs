@@ -22,7 +22,7 @@ internal static class LlamaProps
     {
         var name = string.IsNullOrEmpty(model) ? ModelDirectory.Mixture : model;
         using var lease = await models.LeaseAsync(name, new(ModelUse.Inspect, Waits: false), context.RequestAborted);
-        var tokenizer = lease.Tokenizer;
+        var (tokenizer, sees) = (lease.Tokenizer, models.Describe(models.Find(name)).Sees);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();
@@ -35,9 +35,10 @@ internal static class LlamaProps
             json.WriteNumber("total_slots"u8, lease.Pool.Queue.Limits.MaxConcurrent);
             json.WriteString("model_alias"u8, name);
             json.WriteStartObject("modalities"u8);
-            json.WriteBoolean("vision"u8, false);
+            json.WriteBoolean("vision"u8, sees);
             json.WriteBoolean("audio"u8, false);
             json.WriteEndObject();
+            json.WriteString("media_marker"u8, "<__media__>"u8);
             json.WriteString("chat_template"u8, tokenizer.ChatTemplate);
             json.WriteString("bos_token"u8, TextOf(tokenizer, tokenizer.Begin));
             json.WriteString("eos_token"u8, TextOf(tokenizer, tokenizer.End));

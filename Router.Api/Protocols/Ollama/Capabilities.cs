@@ -10,12 +10,12 @@ internal static class Capabilities
     public const string Thinking = "thinking", Insert = "insert";
     private const string Embedding = "embedding";
 
-    public static List<string> Of(ModelLease model)
+    public static List<string> Of(ModelLease model, bool sees = false)
     {
         if (model.Card?.EmbeddingsOnly == true)
             return [Embedding];
         var (hasTools, thinks) = OfTemplate(model.Tokenizer);
-        return OfWriter(hasTools, model.Tokenizer.EncodeInfill("", "", []) is not null, thinks);
+        return OfWriter(hasTools, model.Tokenizer.EncodeInfill("", "", []) is not null, thinks, sees);
     }
 
     /// <summary>The same from its header alone, so that a list loads no tokenizer. Empty while no header is read.</summary>
@@ -23,12 +23,12 @@ internal static class Capabilities
     {
         null => [],
         { EmbeddingsOnly: true } => [Embedding],
-        { Details: var details } => OfWriter(details?.CallsTools == true, details?.Infills == true, details?.Reasons == true),
+        { Details: var details } => OfWriter(details?.CallsTools == true, details?.Infills == true, details?.Reasons == true, model.Sees),
     };
 
-    private static List<string> OfWriter(bool hasTools, bool infills, bool thinks)
+    private static List<string> OfWriter(bool hasTools, bool infills, bool thinks, bool sees)
     {
-        (string Name, bool IsThere)[] all = [("completion", true), ("tools", hasTools), (Insert, infills), (Thinking, thinks)];
+        (string Name, bool IsThere)[] all = [("completion", true), ("vision", sees), ("tools", hasTools), (Insert, infills), (Thinking, thinks)];
         return [.. all.Where(one => one.IsThere).Select(one => one.Name)];
     }
 

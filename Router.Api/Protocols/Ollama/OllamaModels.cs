@@ -51,7 +51,7 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
         using var lease = await models.LeaseAsync(name, new(ModelUse.Inspect), context.RequestAborted);
         // By now the headers are read.
         var model = models.Describe(models.Find(name));
-        var (tag, capabilities) = (lease.Tag, Capabilities.Of(lease));
+        var (tag, capabilities) = (lease.Tag, Capabilities.Of(lease, model.Sees));
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();

@@ -21,12 +21,17 @@ internal static class ModelEndpoints
 
     private static Task ListAsync(HttpContext context, ModelDirectory models, RouterClock clock) => context.SendJsonAsync(json =>
     {
+        (string Name, ServedModel Model)[] listed = [.. models.List().SelectMany(model =>
+            model.Aliases.Prepend(model.Name).DistinctBy(name => name.Contains(':') ? name : $"{name}:latest").Select(name => (name, model)))];
         json.WriteStartObject();
         json.WriteString(Names.Object, Names.List);
         json.WriteStartArray(Names.Data);
-        foreach (var model in models.List())
-            foreach (var name in model.Aliases.Prepend(model.Name).DistinctBy(name => name.Contains(':') ? name : $"{name}:latest"))
-                WriteModel(json, name, model, clock);
+        foreach (var (name, model) in listed)
+            WriteModel(json, name, model, clock);
+        json.WriteEndArray();
+        json.WriteStartArray("models"u8);
+        foreach (var (name, model) in listed)
+            WriteCapabilities(json, name, model);
         json.WriteEndArray();
         json.WriteEndObject();
     });
@@ -56,6 +61,28 @@ internal static class ModelEndpoints
         }
         if (model.Description is { Length: > 0 } description)
             json.WriteString("description"u8, description);
+        json.WriteStartObject("architecture"u8);
+        WriteTexts(json, "input_modalities"u8, model.Sees ? ["text", "image"] : ["text"]);
+        WriteTexts(json, "output_modalities"u8, ["text"]);
         json.WriteEndObject();
+        json.WriteEndObject();
+    }
+
+    /// <summary>An entry of llama-server's second list, where its clients look for <c>multimodal</c>.</summary>
+    private static void WriteCapabilities(Utf8JsonWriter json, string name, ServedModel model)
+    {
+        json.WriteStartObject();
+        json.WriteString("name"u8, name);
+        json.WriteString(Names.Model, name);
+        WriteTexts(json, "capabilities"u8, model.Sees ? ["completion", "multimodal"] : model.Expert?.Model?.EmbeddingsOnly == true ? ["embedding"] : ["completion"]);
+        json.WriteEndObject();
+    }
+
+    private static void WriteTexts(Utf8JsonWriter json, ReadOnlySpan<byte> name, ReadOnlySpan<string> texts)
+    {
+        json.WriteStartArray(name);
+        foreach (var text in texts)
+            json.WriteStringValue(text);
+        json.WriteEndArray();
     }
 }

@@ -28,7 +28,8 @@ internal static class ExpertsVerb
                 var name = expert.Name is { } given && given != expert.Id ? $"{expert.Id} ({given})" : expert.Id;
                 var reason = expert.Reason ?? expert.DeviceReason ?? expert.OnlyByName
                     ?? (expert.State == "unloaded" ? "It loads on request." : expert.ReplicaOf is { } first ? $"A replica of {first}." : "");
-                table.AddRow(ProposalView.Cells(name, expert.State, share, expert.Worker ?? "", reason, expert.Processor ?? ""));
+                var images = expert.Model?.Projector is null ? expert.Model?.ProjectorRefusal : "It sees images.";
+                table.AddRow(ProposalView.Cells(name, expert.State, share, expert.Worker ?? "", $"{reason} {images}".Trim(), expert.Processor ?? ""));
             }
             terminal.Out.Write(table);
             return ExitCode.Ok;

@@ -55,7 +55,7 @@ function update(row, expert) {
   set(part(".state"), state);
   part(".state").className = `state ${state}`;
   Object.assign(part("progress"), { hidden: state !== "loading", value: expert.progress, ariaLabel: `Progress of ${name}` });
-  set(part(".why"), expert.reason ?? expert.only_by_name ?? expert.device_reason ?? "");
+  set(part(".why"), [expert.reason ?? expert.only_by_name ?? expert.device_reason, model?.projector_refusal].filter(Boolean).join(" "));
   for (const [fact, [main, more]] of Object.entries(factsOf(expert))) {
     set(part(`.${fact} div`), main || "–");
     set(part(`.${fact} .more`), more || "");
@@ -73,8 +73,9 @@ function factsOf(expert) {
   const { model, pool, loaded, device, used_bytes: used, budget_bytes: budget } = expert;
   // A family's hash tells people nothing, so it is named after its first expert.
   const relatives = meshStatus()?.pools.find(({ family }) => family === pool)?.experts ?? [];
+  const traits = [model?.projector && "sees images", relatives.length > 1 && `family of ${nameOf(relatives[0])}`];
   return {
-    family: [model?.architecture, model?.embeddings_only ? "embeddings only" : relatives.length > 1 && `family of ${nameOf(relatives[0])}`],
+    family: [model?.architecture, model?.embeddings_only ? "embeddings only" : traits.filter(Boolean).join(", ")],
     size: [model?.file_bytes && bytes(model.file_bytes), model && [parameters(model.parameters), model.quantization].filter(Boolean).join(", ")],
     memory: [loaded && bytes(used), loaded ? budget && `of ${bytes(budget)}` : model?.memory_bytes && `needs ${bytes(model.memory_bytes)}`],
     device: [device === "cpu" ? "CPU" : device, gpuLayers(expert)],

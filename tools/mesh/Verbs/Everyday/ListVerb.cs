@@ -34,11 +34,16 @@ internal static class ListVerb
 
     public static void Print(JsonElement experts, Action<string> print)
     {
-        List<string[]> rows = [["NAME", "SIZE", "STATE", "SOURCE"]];
+        List<string[]> rows = [["NAME", "SIZE", "STATE", "SOURCE", ""]];
         foreach (var expert in experts.EnumerateArray())
         {
             var size = Field(Field(expert, "model"), "file_bytes") is { ValueKind: JsonValueKind.Number } number && number.TryGetInt64(out var bytes) ? Sizes.Of(bytes) : "-";
-            rows.Add([Text(expert, "name") ?? Text(expert, "id") ?? "-", size, Text(expert, "state") ?? "-", Text(expert, "source") ?? "-"]);
+            var images = Field(Field(expert, "model"), "projector").ValueKind == JsonValueKind.Object ? "yes"
+                : Text(Field(expert, "model"), "projector_refusal") is null ? "" : "refused";
+            // The column shows only where a model has a projector.
+            if (images.Length > 0)
+                rows[0][^1] = "IMAGES";
+            rows.Add([Text(expert, "name") ?? Text(expert, "id") ?? "-", size, Text(expert, "state") ?? "-", Text(expert, "source") ?? "-", images]);
         }
         Columns.Print(rows, print);
     }
