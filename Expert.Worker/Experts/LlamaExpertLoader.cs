@@ -73,7 +73,7 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     private async Task<long> KeepAsync(ExpertSpec spec, long mostBytes, CancellationToken cancellationToken)
     {
         Forget(spec);
-        var stamp = FileStamp.Of(spec.ModelPath);
+        var stamp = FileStamp.Of(spec);
         var model = await LlamaModel.LoadAsync(spec, OptionsFor(mostBytes), LoggerOf(spec), null, cancellationToken);
         try
         {
@@ -111,7 +111,7 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     }
 
     private LlamaModel? Find(ExpertSpec spec) =>
-        _prepared.TryGetValue(spec.Id, out var prepared) && prepared.Model.Spec == spec && prepared.File == FileStamp.Of(spec.ModelPath) ? prepared.Model : null;
+        _prepared.TryGetValue(spec.Id, out var prepared) && prepared.Model.Spec == spec && prepared.File == FileStamp.Of(spec) ? prepared.Model : null;
 
     private InferenceOptions OptionsFor(long mostBytes) =>
         _options with { MemoryBudget = _options.MemoryBudget > 0 ? Math.Min(_options.MemoryBudget, mostBytes) : mostBytes };

@@ -77,9 +77,15 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
                 Aliases = experts.AliasesOf(expert.Id),
                 Tags = experts.TagsOf(expert.Id),
                 Description = expert.Model?.Description,
+                Sees = _chooser.Sees(target),
             };
         var entry = target.Ensemble ?? experts.Ensembles.FirstOrDefault(e => e.Name == Mixture);
-        return new(entry?.Name ?? Mixture, Residency.Fitting(_chooser.MembersOf(target.Ensemble), 0)) { Aliases = entry?.Aliases ?? [], Description = entry?.Description };
+        return new(entry?.Name ?? Mixture, Residency.Fitting(_chooser.MembersOf(target.Ensemble), 0))
+        {
+            Aliases = entry?.Aliases ?? [],
+            Description = entry?.Description,
+            Sees = _chooser.Sees(target),
+        };
     }
 
     /// <summary>The name of the tag that it last worked for, or else its own.</summary>

@@ -17,7 +17,7 @@ public sealed record ServedModel(string Name, IReadOnlyList<ExpertStatus> Member
     public string? Description { get; init; }
 
     /// <summary>Whether it takes images.</summary>
-    public bool Sees { get; init; } = Members.Any(member => member.Model?.Projector is not null);
+    public bool Sees { get; init; }
 
     /// <summary>In tokens; null until a header is read.</summary>
     public int? ContextLength => ContextWindow.Of(Members.Select(m => m.Model).OfType<ModelCard>()) is > 0 and var length ? length : null;

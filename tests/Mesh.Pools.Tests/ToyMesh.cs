@@ -12,7 +12,7 @@ internal sealed class ToyMesh : SimulatedRouter
     private readonly OrderedDictionary<ExpertId, (string Template, ToyExpert Toy)> _toys;
     private bool _isStarted;
 
-    /// <param name="families">Of each pool its chat template, and the names of its experts. The one named "encoder" only embeds.</param>
+    /// <param name="families">Of each pool its chat template, and the names of its experts. The one named "encoder" only embeds, and "NAME-sees-ID" has a projector.</param>
     public ToyMesh(params (string Template, string[] Experts)[] families) : this(64, families)
     {
     }
@@ -31,6 +31,7 @@ internal sealed class ToyMesh : SimulatedRouter
         Family = toys[spec.Id].Template,
         TokenizerFile = "",
         EmbeddingsOnly = spec.Id.Value == "encoder",
+        Projector = spec.Id.Value.Split('-') is [_, "sees", var projector] ? new(projector, "toy", Budget / 3 * (projector == "large" ? 2 : 0)) : null,
     })
     {
         (_toys, Hosts.ChannelOf) = (toys, name => toys[name].Toy);
