@@ -2,6 +2,7 @@ using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Sampling;
 using Mesh.Pools;
@@ -22,7 +23,7 @@ internal static class LlamaProps
     {
         var name = string.IsNullOrEmpty(model) ? ModelDirectory.Mixture : model;
         using var lease = await models.LeaseAsync(name, new(ModelUse.Inspect, Waits: false), context.RequestAborted);
-        var tokenizer = lease.Tokenizer;
+        var (tokenizer, sees) = (lease.Tokenizer, models.Describe(models.Find(name)).Sees);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();
@@ -35,9 +36,10 @@ internal static class LlamaProps
             json.WriteNumber("total_slots"u8, lease.Pool.Queue.Limits.MaxConcurrent);
             json.WriteString("model_alias"u8, name);
             json.WriteStartObject("modalities"u8);
-            json.WriteBoolean("vision"u8, false);
+            json.WriteBoolean("vision"u8, sees);
             json.WriteBoolean("audio"u8, false);
             json.WriteEndObject();
+            json.WriteString("media_marker"u8, "<__media__>"u8);
             json.WriteString("chat_template"u8, tokenizer.ChatTemplate);
             json.WriteString("bos_token"u8, TextOf(tokenizer, tokenizer.Begin));
             json.WriteString("eos_token"u8, TextOf(tokenizer, tokenizer.End));
@@ -72,9 +74,13 @@ internal static class LlamaProps
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect), context.RequestAborted);
-            var tokenizer = model.Tokenizer;
             var turns = ChatMessages.Read(body);
+            var images = turns.SelectMany(turn => turn.Images).ToList();
+            using var model = await models.LeaseAsync(reader.ReadModel(body), new(ModelUse.Inspect) { HasImages = images.Count > 0 }, context.RequestAborted);
+            var tokenizer = model.Tokenizer;
+            ImageRefusal.Check(images, model);
+            if (model.Sees)
+                turns = [.. turns.Select(turn => turn with { Content = ImagePart.Replace(turn.Content, turn.Images, _ => LlamaPrompts.MediaMarker), Images = [] })];
             prompt = ChatPrompt.Write(tokenizer, TagDefaults.Turns(turns, model), ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
         }
         await context.SendJsonAsync(json =>
