@@ -1,5 +1,6 @@
 // Starts the parts of the page.
 
+import { startAttachments } from "./chat/attachments.js";
 import { startComposer } from "./chat/composer.js";
 import { startList } from "./chat/list.js";
 import { startLog } from "./chat/log.js";
@@ -30,6 +31,7 @@ on("grew", ({ tokens }) => tokens.forEach(remember));
 startLog();
 startList();
 startComposer();
+startAttachments();
 startMeter();
 startPicker();
 startBanner();

@@ -2,6 +2,7 @@
 
 import { expertOf } from "../experts/experts.js";
 import { $, announce } from "../page/dom.js";
+import { attaching, hasAttachments, takeAttachments } from "./attachments.js";
 import { clear, fail } from "./failure.js";
 import { answerAgain, ask, isRunning, on, startNew, stop } from "./session.js";
 
@@ -31,6 +32,7 @@ export function startComposer() {
     if (failure) fail(failure.message, () => { answerAgain(message); $("question").focus(); });
   });
   on("unkept", () => fail("Browser storage is full. This conversation will be lost when you close the page."));
+  on("images unkept", () => fail("Browser storage is full or turned off. The images will be lost when you leave this conversation."));
   $("question").focus();
 }
 
@@ -42,12 +44,13 @@ function showExamples() {
 }
 
 function submit() {
+  if (attaching()) return attaching().then(areAttached => areAttached && submit());
   const question = $("question").value.trim();
-  if (!question) return;
+  if (!question && !hasAttachments()) return;
   if (isRunning()) return announce("An answer is running. Escape stops it.");
   $("question").value = "";
   $("question").dispatchEvent(new Event("input"));
-  ask(question);
+  ask(question, takeAttachments());
 }
 
 function busy(on) {

@@ -1,5 +1,6 @@
 // The conversations and where they are kept: each under a name of its own, so that two tabs do not write over each other's.
 
+import { isImage } from "../images/files.js";
 import { forget, names, read, watch, write } from "../page/store.js";
 
 const folder = "chat.";
@@ -9,6 +10,7 @@ const isText = value => typeof value === "string" && value.length <= most.charac
 const isCall = value => isText(value?.id) && isText(value.name) && isText(value.arguments) && (value.result === undefined || isText(value.result));
 const isMessage = value => (value?.role === "user" || value?.role === "assistant")
   && typeof value.content === "string" && value.content.length + (value.thought?.length ?? 0) <= most.characters
+  && (value.images === undefined || Array.isArray(value.images) && value.images.every(isImage))
   && (Array.isArray(value.calls) ? value.calls.every(isCall) : value.calls === undefined && value.finish !== "tool_calls");
 
 /** A conversation as it was kept; null when something else lies there. */
@@ -45,4 +47,4 @@ export const remove = conversation => forget(folder + conversation.id);
 
 export const onOtherTab = changed => watch(folder, changed);
 
-const titleOf = conversation => conversation.messages[0].content.replace(/\s+/g, " ").trim().slice(0, most.title);
+const titleOf = ({ messages: [first] }) => (first.content || first.images?.[0]?.name || "").replace(/\s+/g, " ").trim().slice(0, most.title);

@@ -1,9 +1,12 @@
 // What the model is shown of a conversation.
 
+import { dataUrlOf } from "../images/files.js";
+import { checkTotal } from "../images/read.js";
+
 /** An answer that was cut off inside of a call has none that could be told. */
 const callsOf = message => message.finish === "tool_calls" ? message.calls ?? [] : [];
 
-const hasSaid = message => message.content !== "" || callsOf(message).length > 0;
+const hasSaid = message => message.content !== "" || message.images?.length > 0 || callsOf(message).length > 0;
 
 /** The system prompt and every question that got an answer, calls and their results included, and the question asked now. */
 export function historyOf(messages, system) {
@@ -11,10 +14,22 @@ export function historyOf(messages, system) {
   return [...(system ? [{ role: "system", content: system }] : []), ...turns.flatMap(tell)];
 }
 
+export const imagesOf = messages => messages.flatMap(message => message.images ?? []);
+
+/** A history as it is sent: the files of each question's images, and then its text. */
+export function withFiles(history) {
+  checkTotal(imagesOf(history));
+  return Promise.all(history.map(async ({ images, ...message }) => {
+    if (!images) return message;
+    const parts = (await Promise.all(images.map(dataUrlOf))).map(url => ({ type: "image_url", image_url: { url } }));
+    return { ...message, content: message.content ? [...parts, { type: "text", text: message.content }] : parts };
+  }));
+}
+
 function tell(message) {
-  const { role, content } = message;
+  const { role, content, images } = message;
   const calls = callsOf(message);
-  if (calls.length === 0) return [{ role, content }];
+  if (calls.length === 0) return [{ role, content, images }];
   const results = calls.filter(call => call.result !== undefined);
   return [
     { role, content, tool_calls: calls.map(call => ({ id: call.id, type: "function", function: { name: call.name, arguments: call.arguments } })) },

@@ -4,7 +4,7 @@ import { post } from "../page/client.js";
 import { $ } from "../page/dom.js";
 import { requestOf } from "../settings/settings.js";
 import { contextLength } from "../experts/experts.js";
-import { historyOf } from "./history.js";
+import { historyOf, imagesOf } from "./history.js";
 import { conversation, isRunning, on } from "./session.js";
 
 const pause = 400;   // ms without a key before the router is asked
@@ -35,9 +35,13 @@ async function recount() {
   counting = new AbortController();
   const draft = $("question").value.trim();
   const { model, system, tools } = requestOf();
-  const messages = historyOf([...conversation().messages, ...(draft ? [{ role: "user", content: draft }] : [])], system);
+  // Images are not uploaded at every pause in typing. The last answer's usage has their tokens, so only what follows it is counted.
+  const all = [...conversation().messages, ...(draft ? [{ role: "user", content: draft }] : [])];
+  const last = imagesOf(all).length > 0 ? all.findLastIndex(message => message.usage) : -1;
+  const messages = historyOf(all.slice(last + 1), last < 0 ? system : "").map(({ images, ...message }) => message);
+  const request = { model, messages, tools: last < 0 ? tools : undefined, add_generation_prompt: draft !== "" };
   try {
-    used = messages.length ? (await (await post("/v1/tokenize", { model, messages, tools, add_generation_prompt: draft !== "" }, counting.signal)).json()).count : 0;
+    used = (all[last]?.usage.total_tokens ?? 0) + (messages.length ? (await (await post("/v1/tokenize", request, counting.signal)).json()).count : 0);
     draw();
   } catch (error) {
     if (error.name !== "AbortError") $("meter").hidden = true;   // no expert is there yet, or the key is missing: the status says so

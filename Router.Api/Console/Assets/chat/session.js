@@ -1,10 +1,11 @@
 // The conversation in view and the answer that is running, if one is. Who shows them listens to what happens here.
 
+import { keep } from "../images/files.js";
 import { stream } from "../page/client.js";
 import { requestOf } from "../settings/settings.js";
 import { take } from "./chunks.js";
 import { create, list, save } from "./conversations.js";
-import { historyOf } from "./history.js";
+import { historyOf, withFiles } from "./history.js";
 
 const events = new EventTarget();
 export const on = (event, handler) => events.addEventListener(event, ({ detail }) => handler(detail));
@@ -25,17 +26,18 @@ export function open(other) {
 
 export const startNew = () => open(create());
 
-export function ask(question) {
+export function ask(question, images) {
   stop();
-  current.messages.push({ role: "user", content: question });
+  current.messages.push({ role: "user", content: question, ...(images.length > 0 && { images }) });
+  keep(images).catch(() => tell("images unkept"));
   return answer();
 }
 
 /** Asks a question that was changed; what followed it is gone. */
-export function askAgain(message, question) {
+export function askAgain(message, question, images) {
   stop();
   current.messages.length = current.messages.indexOf(message);
-  return ask(question);
+  return ask(question, images);
 }
 
 /** Has another answer in the place of one. */
@@ -68,7 +70,8 @@ async function answer() {
   if (!save(current)) tell("unkept");
   tell("started", run);
   try {
-    for await (const chunk of stream("/v1/chat/completions", request, run.controller.signal)) {
+    const messages = await withFiles(request.messages);
+    for await (const chunk of stream("/v1/chat/completions", { ...request, messages }, run.controller.signal)) {
       if (running !== run) return;   // what is still on its way belongs to nobody
       tell("grew", { message, tokens: take(message, chunk, request) });
     }

@@ -1,5 +1,6 @@
 // One question or one answer in the log.
 
+import { thumbnails } from "../images/thumbnails.js";
 import { show } from "../markdown/view.js";
 import { copyButton } from "../page/clipboard.js";
 import { element, iconButton } from "../page/dom.js";
@@ -14,7 +15,8 @@ import { labelOf } from "./labels.js";
 import { answerAgain } from "./session.js";
 
 export function questionTurn(message) {
-  const body = element("div", { className: "question", textContent: message.content });
+  const body = element("div", {}, message.images && thumbnails(message.images),
+    element("div", { className: "question", textContent: message.content, hidden: message.content === "" }));
   const turn = element("article", { className: "turn you" }, element("h3", { textContent: "You" }), body);
   const tools = element("div", { className: "tools" },
     iconButton("pencil", "Edit the question", () => edit(turn, body, tools, message)), copyButton("Copy the question", () => message.content));

@@ -31,6 +31,7 @@ const lines = {
   check: "M4 13l5 5L20 6",
   close: "M6 6l12 12M18 6L6 18",
   copy: "M9 9h11v11H9zM15 9V4H4v11h5",
+  image: "M3 4h18v16H3zM3 17l6-6 5 5 3-3 4 4M16 8h.5",
   pencil: "M4 20l1-5L16 4l4 4L9 19zM14 6l4 4",
   up: "M3 11h4v9H3zM7 18l2 2h8c1 0 2-1 2-2l2-6c0-1-1-2-2-2h-6l1-5c0-1-1-2-2-1L7 11",
   down: "M3 13h4V4H3zM7 6l2-2h8c1 0 2 1 2 2l2 6c0 1-1 2-2 2h-6l1 5c0 1-1 2-2 1L7 13",

@@ -1,0 +1,62 @@
+// The files of images are in IndexedDB, since one photo would fill localStorage. A message has only { id, name, size } of each.
+
+import { subPath } from "../page/address.js";
+import { readImage } from "./read.js";
+
+const store = "files";
+const timeout = 30_000;   // ms
+const held = new WeakMap();   // image -> its file. It serves until the image is sent, and where storage is full or forbidden.
+
+export const isImage = value => typeof value?.id === "string" && typeof value.name === "string" && Number.isFinite(value.size);
+
+export async function imageOf(file) {
+  const image = { id: crypto.getRandomValues(new Uint32Array(3)).join("-"), name: file.name.slice(0, 255), size: file.size };
+  held.set(image, await readImage(file));
+  return image;
+}
+
+/** { blob, thumbnail }, or undefined if the browser has lost it. */
+export const fileOf = async image => held.get(image) ?? await transact("readonly", files => files.get(image.id)).catch(() => undefined);
+
+/** Rejects if they will not survive a reload. */
+export const keep = images => Promise.all(images.filter(image => held.has(image)).map(image => transact("readwrite", files => files.put(held.get(image), image.id))));
+
+/** Deletes the files of all images but those that the function returns. It is asked last, since another tab may add one meanwhile. */
+export async function sweep(usedImages) {
+  try {
+    const ids = await transact("readonly", files => files.getAllKeys());
+    const used = new Set(usedImages().map(({ id }) => id));
+    for (const id of ids.filter(id => !used.has(id))) await transact("readwrite", files => files.delete(id));
+  } catch {
+    // Without storage nothing was kept.
+  }
+}
+
+export async function dataUrlOf(image) {
+  const file = await fileOf(image);
+  return new Promise((done, fail) => {
+    const lost = () => fail(new Error(`This browser no longer has ${image.name}. Edit its question to remove it, or start a new chat.`));
+    if (!file) return lost();
+    Object.assign(new FileReader(), { onload: ({ target }) => done(target.result), onerror: lost }).readAsDataURL(file.blob);
+  });
+}
+
+function transact(mode, act) {
+  return new Promise((done, fail) => {
+    setTimeout(fail, timeout);
+    const opening = indexedDB.open(`mesh${subPath}.images`, 1);
+    opening.onupgradeneeded = () => opening.result.createObjectStore(store);
+    opening.onerror = fail;
+    opening.onsuccess = () => {
+      try {
+        const transaction = opening.result.transaction(store, mode);
+        const request = act(transaction.objectStore(store));
+        transaction.oncomplete = () => done(request.result);
+        transaction.onabort = fail;
+      } catch (error) {
+        fail(error);
+      }
+      opening.result.close();   // once the transaction has ended
+    };
+  });
+}

@@ -1,0 +1,44 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Mesh.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+
+namespace Router.Api.Tests.Console;
+
+/// <summary>Answers in place of a model that sees, and keeps what the client sent.</summary>
+internal sealed class RecordedChats
+{
+    private const string Answer = """
+        data: {"choices":[{"delta":{"content":"A cat."},"finish_reason":"stop"}],"usage":{"prompt_tokens":297,"completion_tokens":3,"total_tokens":300}}
+
+        data: [DONE]
+
+
+        """;
+
+    /// <summary>Of each request, the texts and the images' URLs in their order.</summary>
+    public ConcurrentQueue<string[]> Requests { get; } = [];
+
+    public ConcurrentQueue<string[]> Counted { get; } = [];
+
+    public static string FileOf(string name) => Path.Combine(Checkout.Root, "tests/Mesh.Inference.Tests/Images/Pictures/files", name);
+
+    public static string UrlOf(string name, string type) => $"data:image/{type};base64,{Convert.ToBase64String(File.ReadAllBytes(FileOf(name)))}";
+
+    public void Map(WebApplication app) => app.Use(async (context, next) =>
+    {
+        var isChat = context.Request.Path == "/v1/chat/completions";
+        if (!isChat && context.Request.Path != "/v1/tokenize")
+        {
+            await next(context);
+            return;
+        }
+        var request = await context.Request.ReadFromJsonAsync<JsonElement>(context.RequestAborted);
+        (isChat ? Requests : Counted).Enqueue([.. request.GetProperty("messages").EnumerateArray().SelectMany(message => PartsOf(message.GetProperty("content")))]);
+        await context.Response.WriteAsync(isChat ? Answer : """{"count":10}""", context.RequestAborted);
+    });
+
+    private static IEnumerable<string> PartsOf(JsonElement content) => content.ValueKind == JsonValueKind.String ? [content.GetString()!] : content.EnumerateArray()
+        .Select(part => (part.GetProperty("type").ValueEquals("image_url") ? part.GetProperty("image_url").GetProperty("url") : part.GetProperty("text")).GetString()!);
+}
