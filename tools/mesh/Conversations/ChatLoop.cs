@@ -6,11 +6,12 @@ using Spectre.Console;
 namespace Mesh.Tool.Conversations;
 
 /// <summary>A conversation at the keyboard. Ctrl+C ends only what is going on: an answer, or the typing of a question.</summary>
-internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversation conversation)
+internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversation conversation, Attachments attachments)
 {
     private const string Quotes = "\"\"\"";
 
     private const string Help = $"""""
+        /image   Attach images to the next message: /image FILE...
         /clear   Forget the conversation
         /bye     Exit, as Ctrl+D does
         /help    Show this help
@@ -47,12 +48,13 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
             // Not disposed, since the signal may come at any time.
             var step = _step = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             var isTyping = true;
+            IReadOnlyList<byte[]> images = [];
             try
             {
                 if (await ReadQuestionAsync(step.Token) is not { } question)
                     break;
-                (isTyping, code) = (false, ExitCode.Ok);
-                await session.AskAsync(question, step.Token);
+                (isTyping, code, images) = (false, ExitCode.Ok, attachments.Take());
+                await session.AskAsync(new("user", question) { Images = images }, step.Token);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -61,6 +63,8 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
             catch (ToolException fault)
             {
                 terminal.Say($"[red]{fault.Message}[/]");
+                if (images.Count > 0)
+                    Screen.WriteLine("If you repeat the message, attach its images again.");
                 code = fault.Code;
             }
             Screen.WriteLine();
@@ -81,10 +85,14 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
                     return null;
                 case "/clear":
                     conversation.Clear();
+                    attachments.Take();
                     Screen.WriteLine("Cleared the conversation.");
                     break;
                 case "/help" or "/?":
                     Screen.WriteLine(Help);
+                    break;
+                case var command when command.Split((char[]?)null, 2) is ["/image", .. var paths]:
+                    Attach(TypedPaths.Of(string.Concat(paths), Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), OperatingSystem.IsWindows()));
                     break;
                 // A path, as in "/etc/hosts is what?", is no command.
                 case ['/', .. var rest] when !rest.Contains('\n') && rest.Split(' ')[0].All(char.IsAsciiLetter):
@@ -101,6 +109,14 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
                     break;
             }
         return null;
+    }
+
+    private void Attach(IReadOnlyList<string> paths)
+    {
+        if (paths.Count == 0)
+            throw ToolException.Usage("Name the image: /image FILE. You can drop the file on the terminal.");
+        attachments.Add(paths);
+        Screen.WriteLine($"Attached {Plain.Of(string.Join(", ", paths.Select(Path.GetFileName)))} to your next message.");
     }
 
     /// <summary>Reads up to the closing quotes. What is too long is read to its end too, or its rest would be taken for questions.</summary>

@@ -12,6 +12,9 @@ internal sealed class ChatModel(GovernanceClient router, string name)
 
     private const int MaxName = 256, MaxListed = 50;
 
+    /// <summary>Images are uploaded to be counted, and the model may have to load.</summary>
+    private static readonly TimeSpan ImageCountTimeout = TimeSpan.FromMinutes(10);
+
     public string Name => name;
 
     /// <exception cref="ToolException">The router has no such model, or it cannot chat.</exception>
@@ -38,7 +41,9 @@ internal sealed class ChatModel(GovernanceClient router, string name)
 
     /// <summary>The tokens of the prompt that these messages make.</summary>
     public async Task<int> CountAsync(Message[] messages, CancellationToken cancellationToken) => router.Read(
-        await router.PostAsync("v1/tokenize", JsonSerializer.Serialize(new(name, messages), ChatWire.Default.CountRequest), cancellationToken), ChatWire.Default.CountAnswer).Count;
+        await router.PostAsync("v1/tokenize", JsonSerializer.Serialize(new(name, messages), ChatWire.Default.CountRequest), cancellationToken,
+            more: messages.Any(message => message.Images.Count > 0) ? ImageCountTimeout : default),
+        ChatWire.Default.CountAnswer).Count;
 
     /// <summary>What a request for it waits for; null if no model.</summary>
     public async Task<string?> LoadingAsync(CancellationToken cancellationToken)

@@ -13,12 +13,13 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
 
     /// <summary>An answer that was stopped or broke off is remembered as far as it came.</summary>
     /// <exception cref="ToolException">There is no answer, or not all of it.</exception>
-    public async Task AskAsync(string question, CancellationToken cancellationToken)
+    public async Task AskAsync(Message question, CancellationToken cancellationToken)
     {
         var writer = new AnswerWriter(terminal.Out.Profile.Out.Writer, showsReasoning, terminal.Out.Profile.Capabilities.Ansi);
         string? finish = null;
         try
         {
+            MakeRoomForImages(question);
             await MakeRoomAsync(question, cancellationToken);
             finish = await StreamAsync(question, writer, cancellationToken);
         }
@@ -33,7 +34,16 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
             Note($"The answer was cut off: it reached {(settings.MaxTokens is { } most ? $"--max-tokens {most} or " : "")}the end of the context window.");
     }
 
-    private async Task MakeRoomAsync(string question, CancellationToken cancellationToken)
+    private void MakeRoomForImages(Message question)
+    {
+        var dropped = 0;
+        for (; !Attachments.Fit([.. conversation.With(question).SelectMany(message => message.Images)]); dropped++)
+            conversation.DropOldest();
+        if (dropped > 0)
+            Note($"{Attachments.Limit} Dropped the oldest {(dropped == 1 ? "turn" : $"{dropped} turns")}.");
+    }
+
+    private async Task MakeRoomAsync(Message question, CancellationToken cancellationToken)
     {
         if (conversation.IsEmpty || await model.ContextLengthAsync(cancellationToken) is not { } context)
             return;
@@ -52,7 +62,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
     }
 
     /// <returns>Why the answer ended; null if nobody reads it any more.</returns>
-    private async Task<string?> StreamAsync(string question, AnswerWriter writer, CancellationToken cancellationToken)
+    private async Task<string?> StreamAsync(Message question, AnswerWriter writer, CancellationToken cancellationToken)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         // Asked first, because a small model is loaded before a second look.

@@ -14,6 +14,7 @@ internal sealed class ChatOptions
 
     private readonly Terminal _terminal;
     private readonly Argument<string[]> _words = new("prompt") { Description = "Answer this once and exit. Piped input is appended." };
+    private readonly Option<string[]> _images = new("--image") { Description = "Image for the first message: PNG, JPEG, WebP, GIF or BMP. Repeatable.", HelpName = "file" };
     private readonly Option<string?> _system = new("--system") { Description = "System prompt." };
     private readonly Option<double?> _temperature = new("--temperature") { Description = $"Sampling temperature, 0 to {MaxTemperature}." };
     private readonly Option<int?> _maxTokens = new("--max-tokens") { Description = "Maximum tokens per answer." };
@@ -25,7 +26,7 @@ internal sealed class ChatOptions
     {
         (_terminal, verb.HandlesInterrupt) = (terminal, true);
         verb.Arguments.Add(_words);
-        foreach (var option in new Option[] { _system, _temperature, _maxTokens, _seed, _keepAlive })
+        foreach (var option in new Option[] { _images, _system, _temperature, _maxTokens, _seed, _keepAlive })
             verb.Options.Add(option);
     }
 
@@ -38,8 +39,16 @@ internal sealed class ChatOptions
         return settings;
     }
 
+    /// <exception cref="ToolException">A file cannot be used.</exception>
+    public Attachments ReadImages(ParseResult arguments)
+    {
+        var images = new Attachments();
+        images.Add(arguments.GetValue(_images) ?? []);
+        return images;
+    }
+
     /// <returns>The exit code.</returns>
-    public async Task<int> TalkAsync(ParseResult arguments, GovernanceClient router, ChatRequest settings, CancellationToken cancellationToken)
+    public async Task<int> TalkAsync(ParseResult arguments, GovernanceClient router, ChatRequest settings, Attachments images, CancellationToken cancellationToken)
     {
         var (conversation, pipe, given) = (new Conversation(arguments.GetValue(_system)), _terminal.Streams.Pipe, arguments.GetValue(_words) ?? []);
         var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -50,11 +59,11 @@ internal sealed class ChatOptions
             session = new(_terminal, model, settings, conversation, showsReasoning: pipe is null && _terminal.Streams.IsOutputTerminal);
             if (pipe is not null || given.Length > 0)
             {
-                await session.AskAsync(await PromptAsync(given, pipe, stop.Token), stop.Token);
+                await session.AskAsync(new("user", await PromptAsync(given, pipe, stop.Token)) { Images = images.Take() }, stop.Token);
                 return ExitCode.Ok;
             }
         }
-        return await new ChatLoop(_terminal, session, conversation).RunAsync(settings.Model, cancellationToken);
+        return await new ChatLoop(_terminal, session, conversation, images).RunAsync(settings.Model, cancellationToken);
     }
 
     /// <summary>The parser takes a misspelt option for a word of the prompt. After <c>--</c> it is one.</summary>

@@ -18,9 +18,10 @@ internal static class ChatVerb
         verb.Does(terminal, async (arguments, cancellationToken) =>
         {
             var settings = chat.Read(arguments, arguments.GetValue(name)!);
+            var images = chat.ReadImages(arguments);
             using var router = mesh.Open(arguments);
             router.Service = Problem.Router;
-            return await chat.TalkAsync(arguments, router, settings, cancellationToken);
+            return await chat.TalkAsync(arguments, router, settings, images, cancellationToken);
         });
         return verb;
     }

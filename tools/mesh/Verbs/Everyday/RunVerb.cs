@@ -12,7 +12,7 @@ internal static class RunVerb
     {
         var name = new Argument<string?>("model") { Description = $"{GivenModel.Forms} Without one, models that fit are suggested.", Arity = ArgumentArity.ZeroOrOne };
         var verb = new Verb("run", "Chat with a model. Downloads it, and starts the mesh if none runs.",
-            "mesh run\nmesh run qwen3.5:4b\nmesh run model.gguf 'Summarize this:' < notes.txt")
+            "mesh run\nmesh run qwen3.5:4b\nmesh run model.gguf 'Summarize this:' < notes.txt\nmesh run qwen3.5:4b --image photo.jpg 'What is this?'")
         { name };
         var chat = new ChatOptions(verb, terminal);
         var mesh = new MeshOptions(verb, terminal, hasJson: false);
@@ -20,6 +20,7 @@ internal static class RunVerb
         {
             var access = new MeshAccess(mesh, arguments, terminal);
             var settings = chat.Read(arguments, arguments.GetValue(name) ?? "");
+            var images = chat.ReadImages(arguments);
             // Not disposed, since the signal may come at any time.
             var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             using var interrupt = terminal.Streams.OnInterrupt(stop.Cancel);
@@ -34,7 +35,8 @@ internal static class RunVerb
             interrupt.Dispose();
             // Beside the conversation, because it waits for governance.
             var keeping = access.HasStarted && expert is not null && model.Hub is not null ? pull.KeepAsync(expert, model, cancellationToken) : Task.CompletedTask;
-            var code = await access.ExplainAsync(() => chat.TalkAsync(arguments, models.Router, settings with { Model = NameOf(expert, model) }, cancellationToken), stop.Token);
+            var code = await access.ExplainAsync(
+                () => chat.TalkAsync(arguments, models.Router, settings with { Model = NameOf(expert, model) }, images, cancellationToken), stop.Token);
             await ReportAsync(keeping, terminal, cancellationToken);
             return code;
         }));
