@@ -12,7 +12,10 @@ public sealed class StubCheckout : IDisposable
     public StubCheckout()
     {
         foreach (var file in (string[])
-            [$"{Llama}/Llama.targets", $"{Llama}/Encoder.targets", $"{Llama}/Npm.targets", $"{Llama}/Pins.props", "deploy/Images.targets", "Directory.Packages.props", "global.json"])
+            [
+                $"{Llama}/Llama.targets", $"{Llama}/Encoder.targets", $"{Llama}/Npm.targets", $"{Llama}/Pins.props",
+                "deploy/Images.targets", "Directory.Packages.props", "global.json",
+            ])
             Write(file, File.ReadAllText(Path.Combine(Repository.Root, file)));
         Write("Directory.Build.props", """
             <Project>
