@@ -17,7 +17,7 @@ internal sealed class ImageMarkers
     /// <summary>Null where no image has tokens: the model reads the turns' texts.</summary>
     public static ImageMarkers? For(IReadOnlyList<ChatTurn> turns) => turns.Any(turn => turn.Images is [{ Tokens: not null }, ..]) ? new() : null;
 
-    public ChatTurn Mark(ChatTurn turn) => turn with { Content = ImagePart.Replace(turn.Content, turn.Images, Add), Images = [] };
+    public ChatTurn Mark(ChatTurn turn) => turn.WithMarkers(Add);
 
     /// <param name="chat">What the template made of the marked turns.</param>
     public int[] Encode(ITokenizer tokenizer, IReadOnlyList<(string Text, bool IsMarkup)> chat)

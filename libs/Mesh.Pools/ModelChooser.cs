@@ -60,10 +60,10 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
 
     /// <summary>Narrows a choice to the experts that share one projector. The default ensemble also hands images to a trusted expert of another family.</summary>
     /// <returns>Null: no expert sees.</returns>
-    public (ModelChooser Chooser, ModelChoice Choice)? ForImages(ModelChoice choice)
+    public (ModelChooser Chooser, ModelChoice Choice)? ForImages(ModelChoice choice, bool keepsFamily)
     {
         var names = choice.IsOpen || choice.IsPartial ? ImageCandidates() : [.. choice.Members.Select(e => e.Id)];
-        if (FirstThatSees(names) is not { } lead)
+        if (FirstThatSees(names.Where(name => !keepsFamily || PoolOf(name) == choice.Pool)) is not { } lead)
             return null;
         var (seeing, pool) = (new ModelChooser(experts, pools, rules, ownMachines, lead.Model!.Projector!.Id), PoolOf(lead.Id));
         var members = names.Where(name => PoolOf(name) == pool && seeing.Replicas.CanAnswer(name)).Select(seeing.WriterOf).OfType<ExpertStatus>().Take(MemberDraw.MaxWhole).ToList();

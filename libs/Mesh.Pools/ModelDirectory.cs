@@ -28,6 +28,9 @@ public readonly record struct ModelNeeds(ModelUse Use, IReadOnlyList<string>? Ex
 
     /// <summary>If any of the model's experts sees, only such experts take part.</summary>
     public bool HasImages { get; init; }
+
+    /// <summary>The request names token ids, so no expert of another family may take its images.</summary>
+    public bool KeepsFamily { get; init; }
 }
 
 /// <summary>All models that clients can name: the default ensemble, the ensembles of the catalogue, and each expert. Safe for concurrent use.</summary>
@@ -110,7 +113,7 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
         // A file that has just been replaced may have another tokenizer and template.
         if (await experts.FollowFilesAsync(choice.Members.Select(member => member.Id), cancellationToken))
             choice = await ChooseAsync(chooser, model ?? Mixture, needs, cancellationToken);
-        if (needs.HasImages && chooser.ForImages(choice) is { } seeing)
+        if (needs.HasImages && chooser.ForImages(choice, needs.KeepsFamily) is { } seeing)
             (chooser, choice) = seeing;
         if (choice.Tag is { } tag && needs.Use != ModelUse.Inspect)
             _lastTags[choice.Members[0].Id] = tag.Names[0];

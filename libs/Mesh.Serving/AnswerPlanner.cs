@@ -33,6 +33,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
         {
             OwnMachines = settings.Ensemble is { OwnMachines: true },
             HasImages = images is not null && request.Input.Images.Any(),
+            KeepsFamily = settings is { StopTokens.Count: > 0 } or { Sampling.LogitBias.Count: > 0 } || request.Input is AnswerInput.Chat { Before.Parts.Count: > 0 },
         };
         var model = await AwaitModelAsync(models.LeaseAsync(settings.Model, needs, cancellationToken).AsTask(), sink, cancellationToken);
         try

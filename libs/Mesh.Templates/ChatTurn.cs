@@ -20,10 +20,18 @@ public sealed record ChatTurn(string Role, string Content, string? Thoughts = nu
     public IReadOnlyList<ImagePart> Images { get; init; } = [];
 
     /// <summary>The content without the images that the model sees.</summary>
-    public string Words => Images is [{ Tokens: not null }, ..] ? ImagePart.Replace(Content, Images, _ => " ").Trim() : Content;
+    public string Words => Images is [{ Tokens: not null }, ..] ? WithMarkers(_ => " ").Content.Trim() : Content;
 
     /// <summary>So many characters at the end of <see cref="Content"/> are a note for images that stand elsewhere in it. A model that sees does not read them.</summary>
     public int NoteLength { get; init; }
+
+    /// <summary>The turn for a model that sees: with a marker for each image, and without notes.</summary>
+    public ChatTurn WithMarkers(Func<ImagePart, string> markerOf) => this with
+    {
+        Content = string.Concat(ImagePart.Split(Content[..^NoteLength], Images).Select((text, i) => i == 0 ? text : markerOf(Images[i - 1]) + text)),
+        Images = [],
+        NoteLength = 0,
+    };
 }
 
 /// <param name="Arguments">JSON, as the model wrote it.</param>

@@ -19,6 +19,8 @@ public sealed class ImageChoiceTests
         using var lease = await mesh.Models.LeaseAsync(null, Images, default);
         Assert.Equal(writers, string.Join(' ', lease.Pool.Writers(lease.Routing.Current).Select(peer => peer.Id.Value).Order()));
         Assert.Equal((writers != "a", writers != "a"), (lease.Sees, mesh.Models.List()[0].Sees));
+        using var withIds = await mesh.Models.LeaseAsync(null, Images with { KeepsFamily = true }, default);
+        Assert.Same(mesh.Models.Default, withIds.Pool);
     }
 
     [Fact]

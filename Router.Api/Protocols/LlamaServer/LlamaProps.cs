@@ -2,7 +2,6 @@ using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Contracts.Experts;
-using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Sampling;
 using Mesh.Pools;
@@ -80,7 +79,7 @@ internal static class LlamaProps
             var tokenizer = model.Tokenizer;
             ImageRefusal.Check(images, model);
             if (model.Sees)
-                turns = [.. turns.Select(turn => turn with { Content = ImagePart.Replace(turn.Content, turn.Images, _ => LlamaPrompts.MediaMarker), Images = [] })];
+                turns = [.. turns.Select(turn => turn.WithMarkers(_ => LlamaPrompts.MediaMarker))];
             prompt = ChatPrompt.Write(tokenizer, TagDefaults.Turns(turns, model), ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
         }
         await context.SendJsonAsync(json =>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
@@ -122,8 +123,8 @@ internal sealed class OllamaFormat(CompletionSettings asked, bool isChat, bool h
         if (hasContext)
         {
             json.WriteStartArray("context"u8);
-            // The cells of an image have negative ids, which no later request could send.
-            foreach (var token in completion.PromptOf(choice).ToArray().Where(static id => id >= 0).Concat(_tokens))
+            // An image has no ids that a later request could send, and an expert of another family may have answered it.
+            foreach (var token in ImageCells.End(completion.PromptOf(choice)) > 0 ? [] : completion.PromptOf(choice).ToArray().Concat(_tokens))
                 json.WriteNumberValue(token);
             json.WriteEndArray();
         }

@@ -56,7 +56,7 @@ public sealed class ImageChannel(IExpertChannel channel, IReadOnlyList<PromptIma
         if ((uint)index >= (uint)tokens.Length || !ImageCells.IsCell(tokens[index]))
             return null;
         foreach (var image in images)
-            if (image.Tokens.IndexOf(tokens[index]) is >= 0 and var start && tokens[index..].StartsWith(image.Tokens.AsSpan(start)))
+            if (image.Tokens.IndexOf(tokens[index]) is >= 0 and var start && tokens[index..].StartsWith(image.Tokens.AsSpan(start..ImageCells.End(image.Tokens))))
                 return image;
         return null;
     }

@@ -25,10 +25,6 @@ public sealed record ImagePart(ImageSource Source, int Start, int Length)
         }
         yield return text[end..];
     }
-
-    /// <summary>The text with something else in each image's range.</summary>
-    public static string Replace(string text, IReadOnlyList<ImagePart> images, Func<ImagePart, string> with) =>
-        string.Concat(Split(text, images).Select((part, i) => i == 0 ? part : with(images[i - 1]) + part));
 }
 
 /// <summary>Where a request has an image. It is a class, so that printing a request prints no image.</summary>

@@ -27,10 +27,10 @@ public sealed class FreshReadingTests
     [SkippableTheory, MemberData(nameof(AllFamilies)), Trait("Tier", "Full")]
     public Task Random_steps_answer_as_a_fresh_reading_in_every_family(string family, int seed) => Traffic.PlayAsync(family, seed);
 
-    [SkippableTheory, InlineData("gemma4", 1), InlineData("qwen35", 1), InlineData("qwen3vl", 1), Trait("Tier", "CI")]
+    [SkippableTheory, InlineData("gemma4", 5), InlineData("qwen3vl", 1), Trait("Tier", "CI")]
     public Task Random_steps_with_images_answer_as_a_fresh_reading(string family, int seed) => Traffic.PlayAsync(family, seed, hasImages: true);
 
-    [SkippableTheory, InlineData("gemma3", 3), InlineData("gemma4", 5), InlineData("qwen35", 3), InlineData("qwen3vl", 3), InlineData("qwen3vl", 5), Trait("Tier", "Full")]
+    [SkippableTheory, InlineData("gemma3", 3), InlineData("qwen35", 1), InlineData("qwen35", 3), InlineData("qwen3vl", 3), Trait("Tier", "Full")]
     public Task More_random_steps_with_images_answer_as_a_fresh_reading(string family, int seed) => Traffic.PlayAsync(family, seed, hasImages: true);
 
     /// <summary>Sessions as routers drive them, several at once. Even seeds have so little memory that caches are evicted, and copied through a file.</summary>

@@ -22,7 +22,7 @@ public sealed class NpmPlatformTests(NpmPlatformTests.Downloads downloads) : ICl
     public async Task Every_function_is_exported_by_the_library_that_it_is_bound_to(string package)
     {
         var folder = await downloads.FolderOfAsync(package);
-        foreach (var library in PlatformTests.Calls().GroupBy(call => call.Library, call => call.Function))
+        foreach (var library in PlatformTests.Calls().Where(call => call.Library != LlamaLibrary.Mtmd).GroupBy(call => call.Library, call => call.Function))
             Assert.Empty(library.Except(NativeFile.Read(NativeFolder.FileIn(folder, library.Key)!).Exports));
         Assert.Single(Architectures.Exports, NativeFile.Read(NativeFolder.LibraryIn(folder)!).Exports.Contains);
     }

@@ -29,14 +29,14 @@ public sealed class PlatformTests
             foreach (var need in library.Needs.Select(NameOf).Where(n => n != name && (n.Contains("ggml") || n.Contains("llama"))))
                 Assert.True(Order(need) >= 0 && Order(need) < Order(name), $"{name} needs {need}.");
 
-        static int Order(string name) => LlamaLibrary.InOrder.ToList().IndexOf(name);
+        static int Order(string name) => LlamaLibrary.InOrder.Append(LlamaLibrary.Mtmd).ToList().IndexOf(name);
     }
 
     [Theory, InlineData("win-x64"), InlineData("win-arm64"), InlineData("osx-x64"), InlineData("osx-arm64"), InlineData("linux-x64"), InlineData("linux-arm64")]
     public void Every_platform_has_its_libraries(string platform) => Assert.NotNull(NativeFolder.Resolve(Path.Combine(Platforms, platform, "native")) ?? NativeFolder.Resolve(Path.Combine(Platforms, platform, "native", "noavx")));
 
     private static Dictionary<string, NativeFile> Libraries(string folder) =>
-        Directory.EnumerateFiles(Path.Combine(Platforms, folder)).Where(file => !file.Contains("mtmd")).ToDictionary(NameOf, NativeFile.Read);
+        Directory.EnumerateFiles(Path.Combine(Platforms, folder)).ToDictionary(NameOf, NativeFile.Read);
 
     /// <summary><c>@rpath/libggml-base.0.dylib</c> and <c>ggml-base.dll</c> are ggml-base.</summary>
     private static string NameOf(string file) => Path.GetFileName(file).Split('.')[0] is var name && name.StartsWith("lib", StringComparison.Ordinal) ? name[3..] : name;

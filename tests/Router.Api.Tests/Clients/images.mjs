@@ -68,7 +68,7 @@ await run({
   async "ollama generate"() {
     const answer = await ollama.generate({ model, options, prompt: text, images: [file] });
     assert.deepEqual([answer.prompt_eval_count, answer.response], expected);
-    assert.ok(answer.context.every(id => id >= 0));
+    assert.deepEqual(answer.context, []);
     assert.ok((await ollama.generate({ model, options, prompt: text, context: answer.context })).done);
   },
   async errors() {
