@@ -1,4 +1,4 @@
-using Mesh.Contracts.Images;
+using Mesh.Contracts.Requests;
 using Mesh.Platform.Status;
 using Mesh.Pools;
 using Mesh.Serving;

@@ -42,7 +42,10 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
             ImageRefusal.Check(request.Input.Images, model);
             var readers = new HashSet<ExpertPeer>();
             if (model.Sees)
-                request = await AwaitModelAsync(images!.PlanAsync(request, model, readers, cancellationToken), sink, cancellationToken);
+            {
+                var (input, files) = await AwaitModelAsync(images!.PlanAsync(request.Input, model, readers, cancellationToken), sink, cancellationToken);
+                request = request with { Input = input, Images = files };
+            }
             var prompts = PromptWriter.Write(request, model);
             Check(request, model, prompts);
             if (model.NeedsDraw)

@@ -22,15 +22,16 @@ internal sealed class ImagePlanner(IImageLoader loader, TimeProvider time)
 
     /// <param name="readers">Gets the replicas that were given an image.</param>
     /// <exception cref="ApiException">An image is refused, or no expert could read it.</exception>
-    public async Task<AnswerRequest> PlanAsync(AnswerRequest request, ModelLease model, ISet<ExpertPeer> readers, CancellationToken cancellationToken)
+    public async Task<(AnswerInput Input, IReadOnlyList<ImageFile> Files)> PlanAsync(
+        AnswerInput input, ModelLease model, ISet<ExpertPeer> readers, CancellationToken cancellationToken)
     {
-        var parts = request.Input.Images.ToList();
+        var parts = input.Images.ToList();
         var files = await loader.LoadAsync(parts.ConvertAll(part => part.Source), cancellationToken);
         await model.LoadAsync(0, 0, cancellationToken);
         var tokens = new Queue<int[]>();
         foreach (var (part, file) in parts.Zip(files))
             tokens.Enqueue(await TokenizeAsync(file, part.Source.Path, model, readers, cancellationToken));
-        return request with { Images = files, Input = request.Input.WithImages(part => part with { Tokens = tokens.Dequeue() }) };
+        return (input.WithImages(part => part with { Tokens = tokens.Dequeue() }), files);
     }
 
     /// <param name="path">The request's field.</param>

@@ -1,11 +1,10 @@
-using Mesh.Chat;
-using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Running;
+using Mesh.Templates;
 using Microsoft.Extensions.Logging;
 
 namespace Mesh.Serving;
@@ -13,7 +12,6 @@ namespace Mesh.Serving;
 /// <summary>The one way of a request for text: a lease on its model, its prompts, the filters, the source of the answer. Safe for concurrent use.</summary>
 public sealed class ModelServer
 {
-    private readonly ModelDirectory _models;
     private readonly ImagePlanner? _images;
     private readonly AnswerPlanner _planner;
     private readonly IRoutingFilter[] _routing;
@@ -36,7 +34,7 @@ public sealed class ModelServer
         ModelDirectory models, IEnumerable<IAnswerFilter> filters, IEnumerable<IRoutingFilter> routing, IAnswerSource source, int maxTokens, TimeProvider time, ILogger log,
         IImageLoader? images = null)
     {
-        (_routing, _models, _images) = ([.. routing], models, images is null ? null : new(images, time));
+        (_routing, _images) = ([.. routing], images is null ? null : new(images, time));
         (_planner, _runner, _log) = (new(models, _routing, maxTokens, _images), new(source, time), log);
         _filtered = filters.Reverse().Aggregate((AnswerStep)RouteAndRunAsync, (next, filter) => (run, sink, stop) => filter.RunAsync(run, sink, next, stop));
     }
@@ -57,22 +55,15 @@ public sealed class ModelServer
         }
     }
 
-    /// <summary>The tokens of a conversation, with its template, tools and images. Only images have the model loaded.</summary>
-    /// <exception cref="ApiException">The model cannot read it.</exception>
-    public async Task<int> CountAsync(AnswerRequest request, CancellationToken cancellationToken)
+    /// <summary>The turns with their images' tokens, for a count. If the lease sees, that loads its model.</summary>
+    /// <exception cref="ApiException">An image is refused, or no expert could read it.</exception>
+    public async Task<IReadOnlyList<ChatTurn>> TokenizeImagesAsync(IReadOnlyList<ChatTurn> turns, ModelLease model, CancellationToken cancellationToken)
     {
-        var hasImages = _images is not null && request.Input.Images.Any();
-        var needs = new ModelNeeds(ModelUse.Inspect, request.Settings.Ensemble?.Experts)
-        {
-            HasImages = hasImages,
-            OwnMachines = hasImages && request.Settings.Ensemble is { OwnMachines: true },
-        };
-        using var model = await _models.LeaseAsync(request.Settings.Model, needs, cancellationToken);
-        ImageRefusal.Check(request.Input.Images, model);
-        if (model.Sees)
-            request = await _images!.PlanAsync(request, model, new HashSet<ExpertPeer>(), cancellationToken);
-        var chat = (AnswerInput.Chat)request.Input;
-        return ChatPrompt.Encode(model.Tokenizer, TagDefaults.Turns(chat.Turns, model), request.Settings.Form, chat.End).Length;
+        AnswerInput input = new AnswerInput.Chat("messages", turns);
+        ImageRefusal.Check(input.Images, model);
+        if (model.Sees && _images is not null)
+            (input, _) = await _images.PlanAsync(input, model, new HashSet<ExpertPeer>(), cancellationToken);
+        return ((AnswerInput.Chat)input).Turns;
     }
 
     private async Task RouteAndRunAsync(AnswerRun whole, IAnswerSink sink, CancellationToken cancellationToken)

@@ -1,4 +1,4 @@
-using Mesh.Contracts.Images;
+using Mesh.Contracts.Requests;
 
 namespace Mesh.Templates;
 

@@ -1,3 +1,8 @@
+using Mesh.Chat;
+using Mesh.Pools;
+using Mesh.Serving;
+using Mesh.Serving.Requests;
+using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
@@ -20,14 +25,19 @@ internal static class MessageEndpoints
     private static async Task CreateAsync(HttpContext context, SettingsReader reader, Responder responder) =>
         await responder.AnswerAsync(context, await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader)), new MessagesFormat(context));
 
-    private static async Task CountAsync(HttpContext context, SettingsReader reader, Responder responder)
+    private static async Task CountAsync(HttpContext context, SettingsReader reader, ModelDirectory models, ModelServer server)
     {
         var request = await RequestBody.ReadAsync(context, body => MessageRequest.Read(body, reader));
-        var tokens = await responder.CountAsync(context, request);
+        var (chat, needs) = ((AnswerInput.Chat)request.Input, new ModelNeeds(ModelUse.Inspect, request.Settings.Ensemble?.Experts));
+        if (chat.Images.Any())
+            needs = needs with { HasImages = true, OwnMachines = OwnMachines.AreDemanded(context.Request) || request.Settings.Ensemble is { OwnMachines: true } };
+        using var model = await models.LeaseAsync(request.Settings.Model, needs, context.RequestAborted);
+        var turns = await server.TokenizeImagesAsync(chat.Turns, model, context.RequestAborted);
+        var prompt = ChatPrompt.Encode(model.Tokenizer, TagDefaults.Turns(turns, model), request.Settings.Form, chat.End);
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();
-            json.WriteNumber("input_tokens"u8, tokens);
+            json.WriteNumber("input_tokens"u8, prompt.Length);
             json.WriteEndObject();
         });
     }

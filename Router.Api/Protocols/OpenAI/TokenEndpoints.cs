@@ -2,11 +2,14 @@ using System.Text.Json;
 using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
+using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
+using Mesh.Serving;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
+using Router.Api.Http;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
 using Router.Api.Protocols.Reading;
@@ -26,7 +29,7 @@ internal static class TokenEndpoints
     }
 
     /// <summary><c>{"text": ...}</c> or <c>{"messages": [...]}</c>.</summary>
-    private static async Task TokenizeAsync(HttpContext context, ModelDirectory models)
+    private static async Task TokenizeAsync(HttpContext context, ModelDirectory models, ModelServer server)
     {
         int[] tokens;
         bool pieces;
@@ -34,17 +37,22 @@ internal static class TokenEndpoints
         using (var document = await RequestBody.ReadAsync(context.Request, context.RequestAborted))
         {
             var body = new JsonFields(document.RootElement);
-            using var model = await models.LeaseAsync(body.Text("model", 256), new(ModelUse.Inspect), context.RequestAborted);
+            var (turns, needs) = (body.Has("messages") ? ChatMessages.Read(body) : [], new ModelNeeds(ModelUse.Inspect));
+            if (turns.Any(turn => turn.Images.Count > 0))
+                needs = needs with { HasImages = true, OwnMachines = OwnMachines.AreDemanded(body, context.Request) };
+            using var model = await models.LeaseAsync(body.Text("model", 256), needs, context.RequestAborted);
             tokenizer = model.Tokenizer;
             pieces = body.Flag("with_pieces");
             tokens = body.Has("messages")
-                ? EncodeChat(model, body)
+                ? EncodeChat(model, await server.TokenizeImagesAsync(turns, model, context.RequestAborted), body)
                 : tokenizer.Encode(body.RequiredText("text"), addSpecial: body.Flag("add_special"));
         }
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();
             json.WriteNumber(Count, tokens.Length);
+            // The cells of an image count, but have no ids that a client could use.
+            tokens = Array.FindAll(tokens, token => !ImageCells.IsCell(token));
             json.WriteStartArray(Names.Tokens);
             foreach (var token in tokens)
                 json.WriteNumberValue(token);
@@ -55,13 +63,8 @@ internal static class TokenEndpoints
         });
     }
 
-    private static int[] EncodeChat(ModelLease model, in JsonFields body)
-    {
-        var turns = ChatMessages.Read(body);
-        // An image has no token ids that a client could use.
-        ImageRefusal.Check(turns.SelectMany(turn => turn.Images), model);
-        return ChatPrompt.Render(model.Tokenizer, TagDefaults.Turns(turns, model), ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
-    }
+    private static int[] EncodeChat(ModelLease model, IReadOnlyList<ChatTurn> turns, in JsonFields body) =>
+        ChatPrompt.Render(model.Tokenizer, TagDefaults.Turns(turns, model), ChatMessages.ReadEnd(body, turns), TemplateVariables.Read(body), ToolSet.Read(body));
 
     private static void WritePieces(Utf8JsonWriter json, ITokenizer tokenizer, int[] tokens)
     {

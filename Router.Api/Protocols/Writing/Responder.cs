@@ -23,7 +23,8 @@ internal sealed class Responder(ModelServer server, AnswerBuffers buffers, ILogg
         if (request.Settings.Kind != RequestKind.Preview && context.Request.Headers[SessionHeader].ToString() is { Length: > 0 } session)
             request = session.Length <= MaxSession ? request with { Session = session } : throw ApiErrors.Invalid(SessionHeader,
                 $"Invalid '{SessionHeader}': string too long. Expected at most {MaxSession} characters, but got {session.Length} instead.", "string_above_max_length");
-        request = WithOwnMachines(context, request);
+        if (OwnMachines.AreDemanded(context.Request))
+            request = request with { Settings = request.Settings with { Ensemble = (request.Settings.Ensemble ?? new()) with { OwnMachines = true } } };
         if (request.Settings.Kind == RequestKind.Background)
             BackgroundRequests.Mark(context);
         var reply = request.Settings.Stream ? new StreamedReply(context, format, buffers, log) : new Reply(context, format, buffers);
@@ -37,11 +38,4 @@ internal sealed class Responder(ModelServer server, AnswerBuffers buffers, ILogg
             throw;
         }
     }
-
-    /// <inheritdoc cref="ModelServer.CountAsync"/>
-    public Task<int> CountAsync(HttpContext context, AnswerRequest request) => server.CountAsync(WithOwnMachines(context, request), context.RequestAborted);
-
-    private static AnswerRequest WithOwnMachines(HttpContext context, AnswerRequest request) => OwnMachines.AreDemanded(context.Request)
-        ? request with { Settings = request.Settings with { Ensemble = (request.Settings.Ensemble ?? new()) with { OwnMachines = true } } }
-        : request;
 }

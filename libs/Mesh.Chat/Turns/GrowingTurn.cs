@@ -1,5 +1,5 @@
 using System.Text;
-using Mesh.Contracts.Images;
+using Mesh.Contracts.Requests;
 using Mesh.Templates;
 
 namespace Mesh.Chat.Turns;

@@ -1,4 +1,3 @@
-using Mesh.Contracts.Images;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
 

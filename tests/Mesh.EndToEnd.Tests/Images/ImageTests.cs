@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Testing;
 using Mesh.Testing.Models;
 using Xunit.Abstractions;
@@ -90,6 +91,23 @@ public abstract class ImageContract(SeeingMesh mesh, ITestOutputHelper output)
         using var response = await Router.PostAsJsonAsync("/v1/chat/completions", Chat(model, User(cut, Question)));
         Assert.Contains(words, await response.Content.ReadAsStringAsync());
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+    }
+
+    [SkippableFact]
+    public async Task A_receipt_and_a_count_cover_the_image()
+    {
+        using var folder = new TemporaryFolder();
+        var (file, image, request) = (Path.Combine(folder.Path, "answer.json"), Path.Combine(folder.Path, "image.bmp"), Chat("gemma3", User(NoiseImage.Part(90, 90, 11), Question)));
+        using var counted = await Router.PostAsJsonAsync("/v1/tokenize", request);
+        var answer = await AskAsync(Router, With(request, "mesh", new { receipt = true }));
+        Assert.Equal(PromptTokens(answer), (await counted.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("count").GetInt32());
+        await File.WriteAllTextAsync(file, answer.GetRawText());
+        foreach (var seed in new[] { 11, 12 })
+        {
+            await File.WriteAllBytesAsync(image, NoiseImage.Bmp(90, 90, seed));
+            var (code, said) = await MeshTool.RunAsync(mesh.Data, "verify", file, "--image", image);
+            Assert.True(code == 0 == (seed == 11), said);
+        }
     }
 
     [SkippableFact]

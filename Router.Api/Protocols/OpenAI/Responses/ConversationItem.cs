@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Mesh.Chat.Tools;
 using Mesh.Chat.Turns;
-using Mesh.Contracts.Images;
 using Mesh.Contracts.Labels;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;

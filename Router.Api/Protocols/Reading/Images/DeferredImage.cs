@@ -1,5 +1,5 @@
 using Mesh.Chat.Turns;
-using Mesh.Contracts.Images;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Protocols.Reading.Images;
 

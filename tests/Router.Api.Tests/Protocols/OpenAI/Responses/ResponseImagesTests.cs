@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Mesh.Chat.Turns;
 using Mesh.Contracts.Images;
+using Mesh.Contracts.Requests;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Protocols.Reading.Images;

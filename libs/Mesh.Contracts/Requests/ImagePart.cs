@@ -1,6 +1,6 @@
-using Mesh.Contracts.Requests;
+using Mesh.Contracts.Images;
 
-namespace Mesh.Contracts.Images;
+namespace Mesh.Contracts.Requests;
 
 /// <summary>An image in a text of a request. The text is what a model without a projector reads. A model that sees reads the image in place of a range of it.</summary>
 /// <param name="Source">It is read only for a model that sees.</param>
