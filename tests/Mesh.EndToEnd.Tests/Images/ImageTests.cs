@@ -40,6 +40,7 @@ public abstract class ImageContract(SeeingMesh mesh, ITestOutputHelper output)
             Chat(model, User(Question)),
             // Gemma 3's template has no tools, so each server tells of them in its own words.
             With(Chat(model, first), "tools", model == "gemma3" ? [] : Tools),
+            With(Chat(model, first), "response_format", new { type = "json_schema", json_schema = new { name = "place", schema = City } }),
         ];
         await peer.ReadyAsync();
         var right = new List<JsonElement>();
@@ -149,7 +150,7 @@ public abstract class ImageContract(SeeingMesh mesh, ITestOutputHelper output)
     private static JsonElement Message(JsonElement answer) => answer.GetProperty("choices")[0].GetProperty("message");
 
     private static IEnumerable<JsonElement> Votes(JsonElement answer) =>
-        answer.GetProperty("mesh").GetProperty("tokens").EnumerateArray().SelectMany(token => token.GetProperty("votes").EnumerateArray());
+        answer.GetProperty("choices")[0].GetProperty("mesh").GetProperty("tokens").EnumerateArray().SelectMany(token => token.GetProperty("votes").EnumerateArray());
 
     private static int PromptTokens(JsonElement answer) => answer.GetProperty("usage").GetProperty("prompt_tokens").GetInt32();
 
@@ -161,14 +162,15 @@ public abstract class ImageContract(SeeingMesh mesh, ITestOutputHelper output)
         var differences = new List<double>();
         foreach (var (theirs, ours) in Places(right).Zip(Places(found)))
         {
-            differences.AddRange(theirs.Take(3).Select(top => Math.Abs(top.Log - ours.FirstOrDefault(same => same.Token == top.Token, ("", -100)).Item2)));
-            if (theirs[0].Token != ours[0].Token)
+            differences.AddRange(theirs.Top.Take(3).Select(top => Math.Abs(top.Log - ours.Top.FirstOrDefault(same => same.Token == top.Token, ("", -100)).Item2)));
+            if (theirs.Chosen != ours.Chosen)
                 break;
         }
         return differences.Max();
 
-        static IEnumerable<(string Token, double Log)[]> Places(JsonElement answer) =>
+        static IEnumerable<(string? Chosen, (string Token, double Log)[] Top)> Places(JsonElement answer) =>
             from place in answer.GetProperty("choices")[0].GetProperty("logprobs").GetProperty("content").EnumerateArray()
-            select place.GetProperty("top_logprobs").EnumerateArray().Select(top => (top.GetProperty("token").GetString()!, top.GetProperty("logprob").GetDouble())).ToArray();
+            let top = place.GetProperty("top_logprobs").EnumerateArray().Select(one => (one.GetProperty("token").GetString()!, one.GetProperty("logprob").GetDouble()))
+            select (place.GetProperty("token").GetString(), top.ToArray());
     }
 }
