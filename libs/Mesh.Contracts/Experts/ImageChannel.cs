@@ -17,9 +17,7 @@ public sealed class ImageChannel(IExpertChannel channel, IReadOnlyList<PromptIma
     /// <summary>An expert may drop an image for those of others before it has used it.</summary>
     private const int MaxTries = 4;
 
-    /// <summary>A stream with megabytes of backlog is given up, so a channel carries only so many pieces at once.</summary>
-    private const int MaxPieces = 4;
-
+    /// <summary>A channel carries one file at a time. Many half files would push each other out of the expert's cache.</summary>
     private static readonly ConditionalWeakTable<IExpertChannel, SemaphoreSlim> Uploads = [];
 
     public ExpertId Expert => channel.Expert;
@@ -65,12 +63,12 @@ public sealed class ImageChannel(IExpertChannel channel, IReadOnlyList<PromptIma
     private static async Task<int[]> AskAsync(IExpertChannel channel, ImageAction action, ImageFile file, CancellationToken cancellationToken)
     {
         var (request, reply, session) = (new StepRequest(), new StepReply(), SessionId.New());
-        var (question, uploads) = (new ImageStep(action, file.Hash, file.Bytes.Length), Uploads.GetValue(channel, _ => new(MaxPieces)));
+        var (question, uploads) = (new ImageStep(action, file.Hash, file.Bytes.Length), Uploads.GetValue(channel, _ => new(1)));
         try
         {
             await SendAsync(question);
-            while (reply.Status == StepStatus.NeedImage && request.Turn < MaxTries * (question.Pieces + 1))
-                await (reply.NeedFrom < question.Pieces ? UploadAsync(reply.NeedFrom) : SendAsync(question));
+            while (LacksFile())
+                await UploadAndAskAsync();
         }
         finally
         {
@@ -91,17 +89,24 @@ public sealed class ImageChannel(IExpertChannel channel, IReadOnlyList<PromptIma
             return channel.StepAsync(request, reply, cancellationToken);
         }
 
-        async ValueTask UploadAsync(int piece)
+        bool LacksFile() => reply.Status == StepStatus.NeedImage && request.Turn < MaxTries * (question.Pieces + 1);
+
+        async Task UploadAndAskAsync()
         {
+            Task asking;
             await uploads.WaitAsync(cancellationToken);
             try
             {
-                await SendAsync(question with { Action = ImageAction.Upload, Piece = piece, Bytes = file.Bytes.Slice(piece * ImageStep.PieceBytes, question.BytesOf(piece)) });
+                while (LacksFile() && reply.NeedFrom is var piece && piece < question.Pieces)
+                    await SendAsync(question with { Action = ImageAction.Upload, Piece = piece, Bytes = file.Bytes.Slice(piece * ImageStep.PieceBytes, question.BytesOf(piece)) });
+                // The question goes ahead of the next file, and keeps this one while it waits for the encoder.
+                asking = SendAsync(question).AsTask();
             }
             finally
             {
                 uploads.Release();
             }
+            await asking;
         }
     }
 

@@ -40,7 +40,8 @@ public abstract class ImageContract(SeeingMesh mesh, ITestOutputHelper output)
             Chat(model, User(Question)),
             // Gemma 3's template has no tools, so each server tells of them in its own words.
             With(Chat(model, first), "tools", model == "gemma3" ? [] : Tools),
-            With(Chat(model, first), "response_format", new { type = "json_schema", json_schema = new { name = "place", schema = City } }),
+            // The tiny Gemmas have two equally likely tokens for each sign of JSON, so the servers soon go different ways.
+            With(With(Chat(model, first), "max_tokens", 1), "response_format", new { type = "json_schema", json_schema = new { name = "place", schema = City } }),
         ];
         await peer.ReadyAsync();
         var right = new List<JsonElement>();
@@ -92,6 +93,13 @@ public abstract class ImageContract(SeeingMesh mesh, ITestOutputHelper output)
         using var response = await Router.PostAsJsonAsync("/v1/chat/completions", Chat(model, User(cut, Question)));
         Assert.Contains(words, await response.Content.ReadAsStringAsync());
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+    }
+
+    [SkippableFact, Trait("Tier", "Full")]
+    public async Task More_photos_at_once_than_an_expert_caches_are_all_answered()
+    {
+        var requests = Enumerable.Range(100, 20).Select(seed => Chat("gemma3", User(NoiseImage.Part(1500, 1500, seed), Question))).ToList();
+        Assert.Single((await Task.WhenAll(requests.Select(request => AskAsync(Router, request)))).DistinctBy(PromptTokens));
     }
 
     [SkippableFact]
