@@ -12,7 +12,7 @@ internal sealed class ImageMarkers
     private const int Digits = 4;
 
     private readonly string _word = RandomNumberGenerator.GetHexString(32, lowercase: true);
-    private readonly List<int[]> _images = [];
+    private readonly List<IReadOnlyList<int>> _images = [];
 
     /// <summary>Null where no image has tokens: the model reads the turns' texts.</summary>
     public static ImageMarkers? For(IReadOnlyList<ChatTurn> turns) => turns.Any(turn => turn.Images is [{ Tokens: not null }, ..]) ? new() : null;

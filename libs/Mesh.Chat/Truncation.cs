@@ -24,7 +24,7 @@ public static class Truncation
         var turnMarkup = MarkupOf(tokenizer, new("assistant", "x"), new("user", "x")) / 2;
         var callMarkup = !turns.Any(turn => turn.Calls.Count > 0) ? 0
             : MarkupOf(tokenizer, new("assistant", "") { Calls = [new(SampleId, "x", "{}")] }, new("tool", "x") { CallId = SampleId }) - 2 * turnMarkup;
-        int[] sizes = [.. turns.Select(turn => turnMarkup + Count(turn.Content) + turn.Images.Sum(image => image.Tokens?.Length ?? 0)
+        int[] sizes = [.. turns.Select(turn => turnMarkup + Count(turn.Content) + turn.Images.Sum(image => image.Tokens?.Count ?? 0)
             + turn.Calls.Sum(call => Math.Max(0, callMarkup) + Count(call.Arguments)))];
         var free = room - sizes.TakeWhile((_, i) => turns[i].Role == "system").Sum() - (form.Tools?.Tools.Sum(tool => Count(tool.Definition)) ?? 0);
         var cuts = Cuts(turns, sizes, StepOf(free));

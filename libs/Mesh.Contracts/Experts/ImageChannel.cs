@@ -45,7 +45,8 @@ public sealed class ImageChannel(IExpertChannel channel, IReadOnlyList<PromptIma
             if (tries == MaxTries * images.Count || Find(request.Tokens, reply.NeedFrom - request.Position) is not { } image)
                 throw Dropped(channel);
             if (!(await AskAsync(channel, ImageAction.Encode, image.File, cancellationToken)).SequenceEqual(image.Tokens))
-                throw new ImageException($"'{Expert}' makes other tokens of an image than another replica. Give both the same release and Mesh__Inference__BatchTokens.", isInvalid: false);
+                throw new ImageException(
+                    $"'{Expert}' makes other tokens of an image than another replica. Give both the same release and Mesh__Inference__BatchTokens.", isInvalid: false);
         }
     }
 

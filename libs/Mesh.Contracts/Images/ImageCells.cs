@@ -5,16 +5,16 @@ using System.Text;
 namespace Mesh.Contracts.Images;
 
 /// <summary>
-/// An image among tokens. Each of its embeddings takes one cell of the KV cache, and stands in the prompt as a negative id with 28 bits of the image's hash.
+/// An image among tokens. Each of its embeddings takes one cell of the KV cache, and stands in the prompt as a negative id with 27 bits of the image's hash.
 /// So whatever counts or compares tokens works for images too. The cells that are encoded together are a chunk: a whole image, or one tile of it.
 /// A cache must never be cut inside a chunk. That also makes a match depend on the bits of all its cells.
 /// </summary>
 public static class ImageCells
 {
-    private const int Min = int.MinValue, Max = int.MinValue + (1 << 30) - 1;
-    private const int EndsChunk = 1 << 29, TakesNoPosition = 1 << 28, HashBits = (1 << 28) - 1;
+    private const int Min = -3 << 29, Max = Min + (1 << 29) - 1;
+    private const int EndsChunk = 1 << 28, TakesNoPosition = 1 << 27, HashBits = (1 << 27) - 1;
 
-    public static bool IsCell(int token) => token <= Max;
+    public static bool IsCell(int token) => token is >= Min and <= Max;
 
     /// <summary>The index of the first cell; the length where there is none.</summary>
     public static int Start(ReadOnlySpan<int> tokens) => tokens.IndexOfAnyInRange(Min, Max) is >= 0 and var first ? first : tokens.Length;

@@ -8,11 +8,18 @@ namespace Mesh.Contracts.Requests;
 /// <param name="Length">Of that range, 0 or more.</param>
 public sealed record ImagePart(ImageSource Source, int Start, int Length)
 {
+    /// <summary>A request is plain data, and an exception changes when it is thrown.</summary>
+    private readonly (ErrorKind, string, string?, string?)? _refusal;
+
     /// <summary>What a model without a projector answers. Null: it reads the text.</summary>
-    public ApiException? Refusal { get; init; }
+    public ApiException? Refusal
+    {
+        get => _refusal is var (kind, message, parameter, code) ? new(kind, message, parameter, code) : null;
+        init => _refusal = value is null ? null : (value.Kind, value.Message, value.Parameter, value.Code);
+    }
 
     /// <summary>What the model reads for the image. Null until the request is planned, and for a model without a projector.</summary>
-    public int[]? Tokens { get; init; }
+    public IReadOnlyList<int>? Tokens { get; init; }
 
     /// <summary>The texts before, between and behind the images: one more than there are images.</summary>
     public static IEnumerable<string> Split(string text, IReadOnlyList<ImagePart> images)

@@ -45,7 +45,8 @@ public sealed record ImageStep(ImageAction Action, string Hash, int Length, int 
     internal static ImageStep Read(ref WireReader reader)
     {
         var step = new ImageStep(
-            (ImageAction)reader.Byte(), Convert.ToHexStringLower(reader.Take(HashBytes)), reader.Varint(ImageLimits.Bytes, "the image's length"), reader.Varint(int.MaxValue, "the piece"));
+            (ImageAction)reader.Byte(), Convert.ToHexStringLower(reader.Take(HashBytes)),
+            reader.Varint(ImageLimits.Bytes, "the image's length"), reader.Varint(int.MaxValue, "the piece"));
         if (step.Action > ImageAction.Encode || step.Piece >= step.Pieces)
             reader.Fail("A step about an image needs a known action, and a piece that lies within the file.");
         return reader.Error is null && step.Action == ImageAction.Upload ? step with { Bytes = reader.Take(step.BytesOf(step.Piece)).ToArray() } : step;

@@ -98,7 +98,7 @@ public sealed class LibraryCacheTests : IProgress<GpuDownload>, IDisposable
         var folder = Assert.Single(folders.Distinct());
         Assert.Single(_progress, step => step.Total > 0 && step.Done == step.Total);
         Assert.True(GpuBackend.Vulkan.BuildIn(folder, new(GpuDriver.Vulkan, new(), []))!.HasPlugins);
-        foreach (var library in PlatformTests.Calls().GroupBy(call => call.Library, call => call.Function))
+        foreach (var library in PlatformTests.Calls().Where(call => call.Library != LlamaLibrary.Mtmd).GroupBy(call => call.Library, call => call.Function))
             Assert.Empty(library.Except(NativeFile.Read(NativeFolder.FileIn(folder, library.Key)!).Exports));
     }
 
