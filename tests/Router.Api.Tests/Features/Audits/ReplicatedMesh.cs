@@ -96,6 +96,10 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
         host.Unsigned = "";
         _machines[name] = (host, model);
         await host.LoadAsync(WorkerHost.Spec(model) with { Id = ExpertId.Parse(name) });
+        // An audit asks a machine only once, and skips the session while the machine still reads its files.
+        await Eventually.HoldsAsync(
+            async () => await host.CallAsync(ExpertActorContract.ActorType, new(ExpertId.Parse(name)), ExpertActorContract.Identify, null) is string { Length: > 0 },
+            $"{name} has read its files");
         _feed.Add(name, isConnected: true);
         using var key = SigningKey.Create(name);
         var (before, machine) = (_node.Configuration!, new Machine(name, key.Verifier.Text, [ExpertId.Parse(name)], isOwn));
@@ -133,7 +137,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
 
     public async Task<ExpertAudits> AuditsAsync(string replica, int sessions = 1)
     {
-        await Eventually.HoldsAsync(() => Book.Of(ExpertId.Parse(replica)).Sessions >= sessions, $"{sessions} sessions of {replica} are audited");
+        await Eventually.HoldsAsync(() => Book.Of(ExpertId.Parse(replica)).Sessions >= sessions, $"{sessions} sessions of {replica} are audited", seen: () => string.Join('\n', Log));
         return Book.Of(ExpertId.Parse(replica));
     }
 
