@@ -66,7 +66,8 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
         if (FirstThatSees(names.Where(name => !keepsFamily || PoolOf(name) == choice.Pool)) is not { } lead)
             return null;
         var (seeing, pool) = (new ModelChooser(experts, pools, rules, ownMachines, lead.Model!.Projector!.Id), PoolOf(lead.Id));
-        var members = names.Where(name => PoolOf(name) == pool && seeing.Replicas.CanAnswer(name)).Select(seeing.WriterOf).OfType<ExpertStatus>().Take(MemberDraw.MaxWhole).ToList();
+        var members = names.Where(name => PoolOf(name) == pool && seeing.Replicas.CanAnswer(name))
+            .Select(seeing.WriterOf).OfType<ExpertStatus>().Take(MemberDraw.MaxWhole).ToList();
         return members.Count == 0 ? null : (seeing, new(pool, members, choice.IsAlone) { Tag = choice.Tag });
     }
 

@@ -98,7 +98,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
         if (prompts.Any(p => p.Length == 0))
             throw ApiErrors.Invalid(field, $"Invalid '{field}': it has no tokens.", "empty_prompt");
         if (prompts.Any(p => ImageCells.IsCell(p[^1])))
-            throw ApiErrors.Invalid(field, $"Invalid '{field}': it ends with an image. Put some text behind that.");
+            throw ApiErrors.Invalid(field, $"Invalid '{field}': it ends with an image. Add text after the image.");
         if (model.Sees && settings.Echo)
             throw ApiErrors.Invalid("echo", "Invalid 'echo': a prompt with images cannot be echoed.");
         PromptLimits.CheckTokens(prompts, field, model.Cards);

@@ -36,7 +36,7 @@ internal sealed class ImagePlanner(IImageLoader loader, TimeProvider time)
 
     /// <param name="path">The request's field.</param>
     public static ApiException ErrorOf(ImageException fault, string path) => fault.IsInvalid
-        ? ApiErrors.Invalid(path, $"Invalid image in '{path}'. {fault.Message}", "invalid_image")
+        ? ApiErrors.InvalidImage(path, fault.Message)
         : new(ErrorKind.Internal, fault.Message, code: "image_encoder_failed");
 
     private async Task<int[]> TokenizeAsync(ImageFile file, string path, ModelLease model, ISet<ExpertPeer> readers, CancellationToken cancellationToken)

@@ -46,7 +46,7 @@ public sealed class ImageChannel(IExpertChannel channel, IReadOnlyList<PromptIma
                 throw Dropped(channel);
             if (!(await AskAsync(channel, ImageAction.Encode, image.File, cancellationToken)).SequenceEqual(image.Tokens))
                 throw new ImageException(
-                    $"'{Expert}' makes other tokens of an image than another replica. Give both the same release and Mesh__Inference__BatchTokens.", isInvalid: false);
+                    $"'{Expert}' and another replica tokenize this image differently. Give both the same release and Mesh__Inference__BatchTokens.", isInvalid: false);
         }
     }
 

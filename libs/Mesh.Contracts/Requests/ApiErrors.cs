@@ -21,6 +21,8 @@ public static class ApiErrors
 
     public static ApiException Unsupported(string parameter, string message) => Invalid(parameter, message, UnsupportedValue);
 
+    public static ApiException InvalidImage(string parameter, string reason) => Invalid(parameter, $"Invalid image in '{parameter}'. {reason}", "invalid_image");
+
     public static ApiException BadJson(string detail) =>
         Invalid(null, $"We could not parse the JSON body of your request: {detail}", null);
 

@@ -97,8 +97,7 @@ internal sealed class DecodeContext : IDisposable
 
     /// <summary>Drops all from <paramref name="length"/> on, and what an aborted batch has left behind the <paramref name="held"/> tokens.</summary>
     /// <returns>False: what would remain is not what a fresh reading gives. Clear the sequence, or restore a checkpoint.</returns>
-    public bool TryCut(int sequence, int held, int length) =>
-        CanCut(sequence, held, length) && ContextOf(sequence).Remove(NumberOf(sequence), length) && LastPosition(sequence) == length - 1;
+    public bool TryCut(int sequence, int held, int length) => CanCut(sequence, held, length) && RemoveFrom(sequence, length) == length - 1;
 
     /// <summary>The same for a sequence that may hold images. <paramref name="length"/> lies inside no chunk.</summary>
     public bool TryCut(Sequence sequence, int held, int length)
@@ -108,7 +107,7 @@ internal sealed class DecodeContext : IDisposable
         var last = length > 0 && ImageCells.IsCell(sequence.Tokens[length - 1]) && _model.HasGridPositions
             ? sequence.PositionOf(ImageCells.WholeLength(sequence.Tokens[..(length - 1)]))
             : next - 1;
-        return CanCut(id, held, length) && ContextOf(id).Remove(NumberOf(id), next) && LastPosition(id) == last;
+        return CanCut(id, held, length) && RemoveFrom(id, next) == last;
     }
 
     public int LastPosition(int sequence) => ContextOf(sequence).LastPosition(NumberOf(sequence));
@@ -222,6 +221,9 @@ internal sealed class DecodeContext : IDisposable
     }
 
     private ContextHandle ContextOf(int sequence) => _contexts[_plan.IsExact && sequence >= FirstStreams ? BitOperations.Log2((uint)sequence) - 1 : 0];
+
+    /// <returns>The last position that remains; null: llama.cpp refused.</returns>
+    private int? RemoveFrom(int sequence, int position) => ContextOf(sequence).Remove(NumberOf(sequence), position) ? LastPosition(sequence) : null;
 
     private bool TryResize(int cells, int sequences, Action resize)
     {

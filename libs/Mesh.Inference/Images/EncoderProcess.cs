@@ -48,7 +48,8 @@ internal sealed class EncoderProcess(string program, EncoderSettings settings) :
             var code = Stop();
             cancellationToken.ThrowIfCancellationRequested();
             throw new ImageException(
-                code is null ? $"The image encoder failed: {fault.Message}" : $"The image encoder crashed (exit code {code}). It starts again with the next image.", isInvalid: false);
+                code is null ? $"The image encoder failed: {fault.Message}" : $"The image encoder crashed (exit code {code}). It starts again with the next image.",
+                isInvalid: false);
         }
         finally
         {
@@ -89,7 +90,7 @@ internal sealed class EncoderProcess(string program, EncoderSettings settings) :
 
     /// <summary>llama.cpp would end this process for these, or read behind a batch.</summary>
     private string? FaultOf(ChunkShape[] chunks) =>
-        chunks.Sum(chunk => (long)chunk.Cells) * settings.InputLength * sizeof(float) is <= 0 or > MaxEmbeddingBytes ? "It makes no tokens of the image, or too many."
+        chunks.Sum(chunk => (long)chunk.Cells) * settings.InputLength * sizeof(float) is <= 0 or > MaxEmbeddingBytes ? "It produced no tokens for the image, or too many."
         : chunks.Any(chunk => chunk.Cells > 0 && chunk.Columns > 0 != settings.HasGridPositions) ? "It places an image's tokens in a way that is not supported."
         : chunks.Max(chunk => chunk.IsCausal ? 0 : chunk.Cells) is var cells && cells > settings.BatchTokens
             ? $"The image's {cells} tokens must fit one batch. Raise Mesh__Inference__BatchTokens."

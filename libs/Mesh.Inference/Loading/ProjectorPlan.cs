@@ -31,7 +31,7 @@ internal sealed record ProjectorPlan(ModelPlan Model, ProjectorCard? Card = null
             return Beside(besideBytes + bytes) is { } shorter && shorter.ContextLength >= model.Context.UsualLength
                 ? new(shorter, new(projector.Id, projector.Type, bytes))
                 : throw new ModelLoadException(
-                    $"It needs {bytes >> 20} MiB beside the model, which the memory budget does not have. Raise Mesh__Worker__MemoryBudget, or give the model a shorter context.");
+                    $"It needs {bytes >> 20} MiB, and the memory budget has no room for that. Raise Mesh__Worker__MemoryBudget, or give the model a shorter context.");
         }
         catch (Exception fault) when (fault is ModelLoadException or IOException or UnauthorizedAccessException)
         {

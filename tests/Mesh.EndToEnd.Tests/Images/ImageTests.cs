@@ -106,7 +106,8 @@ public abstract class ImageContract(SeeingMesh mesh, ITestOutputHelper output)
     public async Task A_receipt_and_a_count_cover_the_image()
     {
         using var folder = new TemporaryFolder();
-        var (file, image, request) = (Path.Combine(folder.Path, "answer.json"), Path.Combine(folder.Path, "image.bmp"), Chat("gemma3", User(NoiseImage.Part(90, 90, 11), Question)));
+        var (file, image) = (Path.Combine(folder.Path, "answer.json"), Path.Combine(folder.Path, "image.bmp"));
+        var request = Chat("gemma3", User(NoiseImage.Part(90, 90, 11), Question));
         using var counted = await Router.PostAsJsonAsync("/v1/tokenize", request);
         var answer = await AskAsync(Router, With(request, "mesh", new { receipt = true }));
         Assert.Equal(PromptTokens(answer), (await counted.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("count").GetInt32());

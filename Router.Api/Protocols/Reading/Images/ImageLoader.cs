@@ -48,5 +48,5 @@ internal sealed class ImageLoader(ImageFetcher fetcher, IHttpContextAccessor htt
         return new(bytes);
     }
 
-    private static ApiException Refusal(ImageSource source, string reason) => ApiErrors.Invalid(source.Path, $"Invalid image in '{source.Path}'. {reason}", "invalid_image");
+    private static ApiException Refusal(ImageSource source, string reason) => ApiErrors.InvalidImage(source.Path, reason);
 }

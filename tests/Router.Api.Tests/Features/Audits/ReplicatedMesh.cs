@@ -137,7 +137,8 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
 
     public async Task<ExpertAudits> AuditsAsync(string replica, int sessions = 1)
     {
-        await Eventually.HoldsAsync(() => Book.Of(ExpertId.Parse(replica)).Sessions >= sessions, $"{sessions} sessions of {replica} are audited", seen: () => string.Join('\n', Log));
+        await Eventually.HoldsAsync(
+            () => Book.Of(ExpertId.Parse(replica)).Sessions >= sessions, $"{sessions} sessions of {replica} are audited", seen: () => string.Join('\n', Log));
         return Book.Of(ExpertId.Parse(replica));
     }
 
