@@ -87,11 +87,15 @@ public sealed record ExpertSpec
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ProjectorPath { get; init; }
 
+    /// <summary>1 forbids a split, and 2 to <see cref="Chain.MaxStages"/> asks for at least so many stages. Null: it is split if it does not fit its worker.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Stages { get; init; }
+
     /// <summary>Adapters are compared one by one, so that a specification equals its copy from the wire.</summary>
     public bool Equals(ExpertSpec? other) =>
         other is not null && (Id, ModelPath, Threads, GpuLayers, ContextLength, Description, ChatTemplate, DraftModelPath) ==
         (other.Id, other.ModelPath, other.Threads, other.GpuLayers, other.ContextLength, other.Description, other.ChatTemplate, other.DraftModelPath)
-        && ProjectorPath == other.ProjectorPath && ReplicaOf == other.ReplicaOf && Adapters.SequenceEqual(other.Adapters);
+        && ProjectorPath == other.ProjectorPath && Stages == other.Stages && ReplicaOf == other.ReplicaOf && Adapters.SequenceEqual(other.Adapters);
 
     public override int GetHashCode() => HashCode.Combine(Id, ModelPath, Threads, GpuLayers, ContextLength, Description, Adapters.Count);
 }

@@ -65,6 +65,14 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsTooLarge { get; init; }
 
+    /// <summary>Above 0 where it is refused only until more own machines join: about so many bytes of memory are missing for a split.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long MissingBytes { get; init; }
+
+    /// <summary>Set while it is split, and loaded or being loaded. It can change while <see cref="Model"/> and the stream stay.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Chain? Chain { get; init; }
+
     /// <summary>Set once the header of the model is read. The speeds in it are 0 until it is loaded.</summary>
     public ModelCard? Model { get; init; }
 

@@ -65,6 +65,14 @@ public sealed record ModelCard
     /// <summary>Bytes that are reserved for weights and the first KV cache. A long conversation takes more, out of the memory that no expert has reserved.</summary>
     public required long MemoryBytes { get; init; }
 
+    /// <summary>Above 0 where it is split: what it would reserve on one host. <see cref="MemoryBytes"/> is then only the worker's own stage, and may be 0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long WholeBytes { get; init; }
+
+    /// <summary>It runs as a <see cref="Chain"/>. It gives no embeddings and no hidden states, and continues a text only with a draft model.</summary>
+    [JsonIgnore]
+    public bool IsSplit => WholeBytes > 0;
+
     /// <summary>Bytes of GPU memory that it takes if all its layers fit, with its weights. 0 where it gets no GPU.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long GpuBytes { get; init; }

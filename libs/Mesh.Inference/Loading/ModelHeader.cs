@@ -21,6 +21,9 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
 
     public ModelSampling? Sampling { get; private init; }
 
+    /// <summary>Null for a whole model.</summary>
+    public StageFacts? Stage { get; } = StageFacts.Read(File);
+
     /// <inheritdoc cref="ModelDetails.Infills"/>
     public bool Infills { get; private init; }
 
