@@ -1,6 +1,8 @@
 using Aspire.Hosting.Testing;
+using Mesh.Hosting.Starting;
 using Mesh.Testing;
 using Mesh.Testing.Sidecars;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace AppHost.Tests.Containers;
 
@@ -23,6 +25,9 @@ public sealed class SameProcessesTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         await using var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>([$"--Mesh:Data={_data.Path}", $"--Mesh:Port={Ports.Free(1)[0]}", "--Mesh:Sidecar=embedded"]);
+        // Disposing the builder lets AppHost's program run on. Without this service it ends before it writes to the folder that the test deletes.
+        using var held = (DataFolder)builder.Services.Single(service => service.ServiceType == typeof(DataFolder)).ImplementationInstance!;
+        builder.Services.RemoveAll<DataFolder>();
         foreach (var process in builder.Resources.OfType<ProjectResource>())
         {
             var environment = new Dictionary<string, object>();
