@@ -74,6 +74,20 @@ internal sealed unsafe class BatchBuffer : IDisposable
         _batch.Positions = _grid;
     }
 
+    /// <summary>The entries that were added get these rows in the place of their tokens.</summary>
+    /// <param name="rows">Pinned.</param>
+    public void UseRows(float[] rows, bool hasGridPositions)
+    {
+        _batch.Tokens = null;
+        _batch.Embeddings = (float*)Marshal.UnsafeAddrOfPinnedArrayElement(rows, 0);
+        if (!hasGridPositions)
+            return;
+        // These are the planes that llama.cpp gives a token.
+        for (var i = 0; i < Count; i++)
+            (_grid[i], _grid[Count + i], _grid[2 * Count + i], _grid[3 * Count + i]) = (_batch.Positions[i], _batch.Positions[i], _batch.Positions[i], 0);
+        _batch.Positions = _grid;
+    }
+
     public void Add(int token, int position, int sequence, bool output)
     {
         var i = _batch.TokenCount++;

@@ -22,7 +22,9 @@ internal enum BatchCost
 /// </summary>
 internal sealed class BatchPlan
 {
-    private const int ShortStep = 2 * Contracts.Steps.StepLimits.Drafts;
+    /// <summary>A step of at most so many tokens is a token with its drafts. A longer one is read in chunks, as a prompt.</summary>
+    public const int ShortStep = 2 * Contracts.Steps.StepLimits.Drafts;
+
     private const int LeastPrompt = 32;
 
     /// <summary>llama.cpp's attention on CPUs takes so many tokens of a prompt at once; fewer take as long.</summary>
@@ -93,7 +95,7 @@ internal sealed class BatchPlan
     }
 
     /// <summary>The shape of a batch changes how sums are rounded. So drafts are decoded one by one here, as they would be without speculation.</summary>
-    private static int TokensOfPlainStep(StepWork work) =>
+    public static int TokensOfPlainStep(StepWork work) =>
         work.RepeatsFirst && work.Next == work.Request.Position ? 1 : Math.Max(1, work.End - work.Request.Drafts - work.Next);
 
     /// <summary>
@@ -133,6 +135,8 @@ internal sealed class BatchPlan
     private void Add(StepWork work, int most)
     {
         var count = Math.Min(Math.Min(most, Remaining(work)), Batch.Capacity - Batch.Count);
+        if (work.Stage is { } stage)
+            count = Math.Min(count, stage.Limit - work.Next);
         if (work.Checkpoints.Count > 0)
             count = Math.Min(count, work.Checkpoints[^1] - work.Next);
         work.BatchStart = Batch.Count;

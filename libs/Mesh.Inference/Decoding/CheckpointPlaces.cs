@@ -26,6 +26,11 @@ internal sealed class CheckpointPlaces(Func<int, bool> endsMessage, bool hasPrea
     /// <summary>Fewer tokens are read again in about the time that it takes to interrupt a prompt for a checkpoint.</summary>
     private const int MinSaving = 16;
 
+    /// <summary>Only the last stage of a chain has the vocabulary. The others are told this and <see cref="HasPreamble"/>.</summary>
+    public Func<int, bool> EndsMessage { get; set; } = endsMessage;
+
+    public bool HasPreamble { get; set; } = hasPreamble;
+
     public static unsafe CheckpointPlaces Of(ModelHandle model)
     {
         // gpt-oss has a preamble, and ends its messages with a token that does not end an answer.
@@ -51,13 +56,13 @@ internal sealed class CheckpointPlaces(Func<int, bool> endsMessage, bool hasPrea
         var (ends, previous, beforePrevious, spaced) = (0, 0, 0, 0);
         for (var i = 0; i < prompt.Length; i++)
         {
-            if (!endsMessage(prompt[i]))
+            if (!EndsMessage(prompt[i]))
                 continue;
             // After the system prompt, and now and then. The last end is left out: the answer begins there.
-            if (ends == (hasPreamble ? 2 : 1) || previous - spaced >= Spacing)
+            if (ends == (HasPreamble ? 2 : 1) || previous - spaced >= Spacing)
                 Add(spaced = previous);
             // The preamble's last token may merge with what is added.
-            if (ends == 0 && hasPreamble)
+            if (ends == 0 && HasPreamble)
                 Add(i - 1);
             (ends, beforePrevious, previous) = (ends + 1, previous, i + Separator);
         }

@@ -31,6 +31,7 @@ internal sealed class DecodeContext : IDisposable
     private readonly ThreadPoolHandle? _pollingPool;
 
     private readonly ThreadChoice _choice;
+    private readonly HiddenTap? _tap;
     private readonly nint[] _adapters;
     private readonly float[] _scales;
     private readonly List<ContextHandle> _contexts = [];
@@ -50,8 +51,10 @@ internal sealed class DecodeContext : IDisposable
         try
         {
             _pool = plan.Threads > 1 ? ThreadPoolHandle.TryCreate(model, plan.Threads) : null;
-            // A model and its draft model take turns on the same cores.
-            if (plan.SharesCores && place is null && spec.DraftModelPath is null)
+            if (plan.Header.Stage is { IsLast: false } stage)
+                _parameters = (_tap = new(plan.Facts.Architecture, stage.Layers.Count, plan.Facts.Embedding, (int)_parameters.BatchTokens)).Attach(_parameters);
+            // A model takes turns with its draft model, and a stage with the other stages.
+            if (plan.SharesCores && place is null && spec.DraftModelPath is null && plan.Header.Stage is null)
                 _pollingPool = ThreadPoolHandle.TryCreate(model, plan.Threads, polls: true);
             _adapters = [.. spec.Adapters.Select(a => Adapter.Load(model, a.Path))];
             _scales = [.. spec.Adapters.Select(a => a.Scale)];
@@ -146,6 +149,9 @@ internal sealed class DecodeContext : IDisposable
     /// <inheritdoc cref="ContextHandle.Logits"/>
     public ReadOnlySpan<float> Logits(int batchIndex, int vocabulary) => _last.Logits(batchIndex, vocabulary);
 
+    /// <inheritdoc cref="HiddenTap.Row"/>
+    public ReadOnlySpan<float> Hidden(int batchIndex) => _tap!.Row(_last, batchIndex);
+
     /// <param name="works">Sessions whose tokens they are.</param>
     /// <param name="sequence">One of theirs; the only one where each has cells of its own.</param>
     /// <returns>Aborted also where its threads were kept from their cores: the same batch then gets fewer.</returns>
@@ -164,6 +170,7 @@ internal sealed class DecodeContext : IDisposable
         var seesAhead = batch.Image is { Shape.IsCausal: false };
         if (seesAhead)
             _last.SetCausal(false);
+        _tap?.Begin();
         var result = _last.Decode(batch.Native);
         if (seesAhead)
             _last.SetCausal(true);
@@ -178,6 +185,7 @@ internal sealed class DecodeContext : IDisposable
     public DecodeResult DecodeOnOneThread(BatchBuffer batch)
     {
         _last.UseThreads(1);
+        _tap?.Begin();
         return _last.Decode(batch.Native);
     }
 
@@ -212,6 +220,7 @@ internal sealed class DecodeContext : IDisposable
     {
         foreach (var context in _contexts)
             context.Dispose();
+        _tap?.Dispose();
         _pool?.Dispose();
         _pollingPool?.Dispose();
         foreach (var adapter in _adapters ?? [])

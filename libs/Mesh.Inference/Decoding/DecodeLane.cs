@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Inference.Gguf;
 using Mesh.Inference.Images;
 using Mesh.Inference.Loading;
 using Mesh.Inference.Native;
@@ -48,15 +49,22 @@ internal sealed class DecodeLane : IDisposable
     public IPhase? Phase { get; private set; }
 
     public void Start(
-        ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, PromptCacheFolder? folder, BatchCost cost, ILogger logger, ImageCache? images = null)
+        ModelHandle model, ExpertSpec spec, ModelPlan plan, InferenceOptions options, PromptCacheFolder? folder, BatchCost cost, ILogger logger,
+        ImageCache? images = null, StageRole? stage = null)
     {
         var vocabulary = Native.Vocabulary.llama_vocab_n_tokens(model.Vocabulary);
-        var sequences = _sequences = new(_context, plan.Sequences, plan.ContextLength, vocabulary, options, share: !plan.IsExact, CheckpointPlaces.Of(model));
+        var places = stage?.Places ?? CheckpointPlaces.Of(model);
+        var sequences = _sequences = new(_context, plan.Sequences, plan.ContextLength, vocabulary, options, share: !plan.IsExact, places);
         var promptCache = folder is null ? null : new PromptCacheTable(folder, _context, sequences, _abort, vocabulary, options.Time);
         var batches = new BatchPlan(new(_context.BatchTokens), options, plan.IsExact, plan.MostOutputs, _context.Speed, cost, _context.Memory);
         var answer = new StepAnswer(_context, vocabulary, model, _draft);
         Phase = plan.IsExact ? null : options.Phases?.Join(Name);
-        _loop = new(_context, _abort, sequences, promptCache, batches, answer, plan.ContextLength, Window(plan, options), Phase, spec.Id.Value, logger) { Images = images };
+        _loop = new(_context, _abort, sequences, promptCache, batches, answer, plan.ContextLength, Window(plan, options), Phase, spec.Id.Value, logger)
+        {
+            Images = images,
+            Stage = stage is null ? null
+                : new(stage, stage.Facts.IsFirst ? TokenTable.Open(plan.File) : null, batches.Batch, _context.Speed, plan.IsExact, model.HasGridPositions),
+        };
         _loop.Start();
     }
 

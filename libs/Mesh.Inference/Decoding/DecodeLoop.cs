@@ -55,6 +55,9 @@ internal sealed partial class DecodeLoop : IDisposable
     /// <summary>Null where the expert has no projector.</summary>
     public ImageCache? Images { get; init; }
 
+    /// <summary>Null where the expert is a whole model.</summary>
+    public StageBatches? Stage { get; init; }
+
     public int ActiveSessions => _sequences.Active;
 
     public long DecodedTokens => Volatile.Read(ref _decodedTokens);
@@ -68,17 +71,21 @@ internal sealed partial class DecodeLoop : IDisposable
     public bool IsIdle => Volatile.Read(ref _pending) == 0;
 
     /// <summary>How long the steps under way have not moved, as seen by those who asked before.</summary>
-    public TimeSpan Stalled => _stall.Of((_abort.Pulse, DecodedTokens), IsIdle);
+    public TimeSpan Stalled => _stall.Of((_abort.Pulse, DecodedTokens), IsIdle || Stage is { IsStarved: true });
 
     /// <summary>What waits for the sessions of a batch; null where each is computed alone.</summary>
     public BatchWindow? Window => _window;
 
     public void Start() => _thread.Start();
 
-    public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
+    /// <summary>After the <see cref="IStageStep.Limit"/> of a step has risen.</summary>
+    public void Wake() => _inbox.Signal.Set();
+
+    public ValueTask StepAsync(StepRequest request, StepReply reply, IStageStep? stage, CancellationToken cancellationToken)
     {
         if (!_pool.TryDequeue(out var work))
             work = new();
+        work.Stage = stage;
         Interlocked.Increment(ref _pending);
         return work.Begin(this, request, reply, cancellationToken);
     }
@@ -127,6 +134,7 @@ internal sealed partial class DecodeLoop : IDisposable
         _inbox.Close();
         _promptCache?.Dispose();
         _sequences.Dispose();
+        Stage?.Dispose();
         _batch.Dispose();
     }
 
@@ -139,7 +147,7 @@ internal sealed partial class DecodeLoop : IDisposable
                 Admit();
                 if (_running.Count == 0)
                     _inbox.Signal.WaitOne();
-                else if (_draining || _gathering?.Waits(_running) is not true)
+                else if (!Waits())
                     Decode();
             }
             catch (Exception fault)
@@ -154,6 +162,8 @@ internal sealed partial class DecodeLoop : IDisposable
             work.Complete(StepStatus.Refused);
         _inbox.Close();
     }
+
+    private bool Waits() => Stage?.Waits(_running, _sequences.Active, _inbox.Signal) ?? (!_draining && _gathering?.Waits(_running) is true);
 
     private void Admit()
     {
@@ -194,6 +204,7 @@ internal sealed partial class DecodeLoop : IDisposable
             case StepStatus.Ok:
                 _running.Add(work);
                 _window?.Arrive(work.Sequence!.Id, work.Enqueued);
+                work.Stage?.OnAdvanced(work.Next);
                 if (work.Next == work.End)
                     AnswerFromCache(work);
                 return true;
@@ -246,7 +257,8 @@ internal sealed partial class DecodeLoop : IDisposable
     {
         if (Images is not null && AskForImages(Images))
             return;
-        _plan.Build(_running);
+        _plan.Build(Stage?.Ready ?? _running);
+        Stage?.Feed();
         _sequences.Reserve(_plan.Coming);
         foreach (var work in _running)
             work.InBatch = work.BatchCount > 0;
@@ -283,7 +295,7 @@ internal sealed partial class DecodeLoop : IDisposable
 
     private DecodeResult Compute()
     {
-        var (sequence, isPinned) = (_running[0].Sequence!.Id, _sequences.PinDraftWindows(_batch.Count));
+        var (sequence, isPinned) = ((Stage?.Ready ?? _running)[0].Sequence!.Id, _sequences.PinDraftWindows(_batch.Count));
         var result = _context.Decode(_batch, _plan.Works, sequence);
         if (isPinned)
             _context.Unpin();
@@ -320,7 +332,9 @@ internal sealed partial class DecodeLoop : IDisposable
             var work = _running[i];
             if (work.BatchCount == 0)
                 continue;
-            switch (_answer.Collect(work, _batch))
+            var progress = _answer.Collect(work, _batch);
+            work.Stage?.OnAdvanced(work.Next);
+            switch (progress)
             {
                 case StepProgress.Done:
                     Finish(i, StepStatus.Ok, keep: true);

@@ -22,10 +22,16 @@ internal sealed class Gathering(BatchWindow window, AutoResetEvent signal)
         var wait = window.Wait();
         if (wait <= TimeSpan.Zero)
             return false;
+        Pause(signal, wait);
+        return true;
+    }
+
+    /// <summary>Until the signal, and for at most so long.</summary>
+    public static void Pause(AutoResetEvent signal, TimeSpan wait)
+    {
         if (wait >= ShortestSleep)
             signal.WaitOne(wait < LongestSleep ? wait : LongestSleep);
         else
             Thread.Yield();
-        return true;
     }
 }

@@ -65,6 +65,13 @@ internal sealed class StepAdmission(SequenceTable sequences, PromptCacheTable? p
         // Drafts were decoded one by one. Where rounding must not depend on them, the step gets the batch that it would have had without.
         if (start > 0 && request.Scores > 0 && !sequences.SharesPrefixes)
             held = Math.Min(held, start + 1);
+        work.RepeatsFirst = start > 0 && held == start + 1;
+        // Hidden states are not kept. llama.cpp gives a token's state only if that token is an output.
+        if (work.Stage?.WantedFrom is { } wanted)
+        {
+            (work.FirstRow, work.End, work.Next) = (0, end, Math.Min(held, wanted));
+            return;
+        }
         var first = start > 0 && sequence.RowPosition == start - 1 ? MathF.Min(0f, sequence.Row[request.Tokens[0]] - sequence.RowLogSumExp)
             : start < held ? sequence.Scores[start] : float.NaN;
 
@@ -87,7 +94,6 @@ internal sealed class StepAdmission(SequenceTable sequences, PromptCacheTable? p
 
         (work.FirstRow, work.FirstScore, work.End, work.Next) = (firstRow, unscored, end, Math.Min(held, firstRow));
         work.NextScore = work.Next == start ? first : work.Next < held ? sequence.Scores[work.Next] : float.NaN;
-        work.RepeatsFirst = start > 0 && held == start + 1;
     }
 
     private static StepStatus NeedFrom(StepReply reply, int position)

@@ -17,6 +17,8 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
 
     public StepProgress Collect(StepWork work, BatchBuffer batch)
     {
+        if (work.Stage?.WantedFrom is { } wanted)
+            return PassOn(work, wanted);
         var (request, reply, sequence) = (work.Request, work.Reply, work.Sequence!);
         for (var i = 0; i < work.BatchCount; i++)
         {
@@ -62,9 +64,25 @@ internal sealed class StepAnswer(DecodeContext context, int vocabulary, ModelHan
             draftModel.Continue(work);
             return;
         }
+        // Each further token would have to pass the whole chain.
+        if (work.Stage is not null)
+            return;
         work.Continuing = work.Request.Continuation;
         work.Sequence!.BeginAhead(work.Request.Biases);
         Continue(work, DraftChoice.Of(work.Request, work.Reply.Distributions[^1], work.End));
+    }
+
+    /// <summary>The answer of a stage that is not the last.</summary>
+    private StepProgress PassOn(StepWork work, int wantedFrom)
+    {
+        for (var i = 0; i < work.BatchCount; i++)
+        {
+            var position = work.Next++;
+            work.Sequence!.Append(work.Request.Tokens[position - work.Request.Position]);
+            if (position >= wantedFrom && !work.Stage!.Write(position, context.Hidden(work.BatchStart + i)))
+                return StepProgress.BadRow;
+        }
+        return work.Next == work.End ? StepProgress.Done : StepProgress.More;
     }
 
     private bool Continue(StepWork work, ReadOnlySpan<float> row, int position)

@@ -31,6 +31,9 @@ internal sealed class StepWork : IValueTaskSource, IThreadPoolWorkItem
 
     public Sequence? Sequence;
 
+    /// <summary>Set where the expert is a stage of a split model.</summary>
+    public IStageStep? Stage;
+
     /// <summary>Next position to decode, first whose row is wanted, and the position behind the last token.</summary>
     public int Next, FirstRow, End;
 

@@ -58,12 +58,15 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
                 // An architecture that is newer than this code may have a state that its header does not show.
                 IsRecurrent = model.Card.IsRecurrent || model.Weights.IsRecurrent,
             };
-            var promptCache = PromptCacheFolder.Open(model, logger);
+            if (plan.Header.Stage is { } stage)
+                Stage = new(stage, plan.Facts.Embedding, stage.IsLast ? CheckpointPlaces.Of(model.Weights) : new(_ => false, hasPreamble: false));
+            // An entry from disk is checked by the next token, which no stage can compute alone.
+            var promptCache = Stage is null ? PromptCacheFolder.Open(model, logger) : null;
             Images = Card.Projector is { } projector ? ImageEncoder.Open(EncoderSettingsOf(projector), options, logger) : null;
             foreach (var lane in _lanes)
             {
                 lane.Context.Speed.Guess(speed);
-                lane.Start(model.Weights, spec, plan, joins ? options : options with { Phases = null }, promptCache, CostOf(model), logger, Images?.Cache);
+                lane.Start(model.Weights, spec, plan, joins ? options : options with { Phases = null }, promptCache, CostOf(model), logger, Images?.Cache, Stage);
             }
         }
         catch
@@ -125,6 +128,9 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
     /// <summary>Null without a projector.</summary>
     internal ImageEncoder? Images { get; }
 
+    /// <summary>Null for a whole model.</summary>
+    internal StageRole? Stage { get; }
+
     /// <summary>Bytes of managed memory that the decode threads ever took.</summary>
     internal long AllocatedBytes => _lanes.Sum(lane => lane.Loop.AllocatedBytes);
 
@@ -148,15 +154,21 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         LlamaModel.OnThreadOfItsOwn(() => new LlamaExpert(model, logger, ownsModel: false, joins: !isTrial), cancellationToken);
 
     /// <summary>An encoder refuses every step: it has no next token (<see cref="ModelCard.EmbeddingsOnly"/>).</summary>
-    public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
+    public ValueTask StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken) => StepAsync(request, reply, stage: null, cancellationToken);
+
+    /// <param name="stage">A stage refuses a step without one.</param>
+    internal ValueTask StepAsync(StepRequest request, StepReply reply, IStageStep? stage, CancellationToken cancellationToken)
     {
         if (_disposed == 0 && request.Image is not null && Images is not null)
             return Images.StepAsync(request, reply, cancellationToken);
-        if (_disposed == 0 && _lanes.Length > 0 && IsSound(request))
-            return _lanes[_table.LaneOf(request.Session, begins: request.Position == 0)].Loop.StepAsync(request, reply, cancellationToken);
+        if (_disposed == 0 && _lanes.Length > 0 && (stage is null) == (Stage is null) && IsSound(request))
+            return _lanes[_table.LaneOf(request.Session, begins: request.Position == 0)].Loop.StepAsync(request, reply, stage, cancellationToken);
         reply.Reset(request.Session, request.Turn, StepStatus.Refused);
         return ValueTask.CompletedTask;
     }
+
+    /// <inheritdoc cref="DecodeLoop.Wake"/>
+    internal void Wake(SessionId session) => _lanes[_table.LaneOf(session, begins: false)].Loop.Wake();
 
     public void Release(SessionId session)
     {
@@ -236,7 +248,7 @@ public sealed class LlamaExpert : IExpertChannel, IAsyncDisposable
         && request.Scores >= 0 && request.Scores <= request.TokenCount
         && request.Continuation is >= 0 and <= StepLimits.Drafts && request.DraftTemperature is >= 0f and <= StepLimits.Temperature
         && request.Biases.Ids is [] or [>= 0, ..]
-        && ImageCells.IndexOfUnknown(request.Tokens, Card.VocabularySize) < 0
+        && ImageCells.IndexOfUnknown(request.Tokens, Stage?.Facts.Vocabulary ?? Card.VocabularySize) < 0
         // A cell has no logits.
         && (ImageCells.End(request.Tokens) is not (> 0 and var end) || (Images is not null && end + Math.Max(request.Drafts, request.Scores) < request.TokenCount));
 
