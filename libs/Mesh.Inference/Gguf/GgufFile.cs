@@ -20,6 +20,9 @@ internal sealed class GgufFile
     public IReadOnlyDictionary<string, object?> Values => _values;
     public IReadOnlyList<GgufTensor> Tensors { get; }
 
+    /// <summary>Each file, the byte from which the offsets of its tensors count, and those tensors.</summary>
+    public IReadOnlyList<(string Path, long DataStart, IReadOnlyList<GgufTensor> Tensors)> Parts { get; }
+
     /// <summary>Where each key lies in the file, with its type and value.</summary>
     public IReadOnlyDictionary<string, (long Start, long Length)> Entries => _entries;
 
@@ -61,6 +64,7 @@ internal sealed class GgufFile
         (Path, _values, _entries) = (first.Path, first._values, first._entries);
         Length = first.Length + others.Sum(o => o.Length);
         Tensors = [.. first.Tensors, .. others.SelectMany(o => o.Tensors)];
+        Parts = [.. first.Parts, .. others.SelectMany(o => o.Parts)];
         if (Tensors.GroupBy(t => t.Name).FirstOrDefault(g => g.Count() > 1) is { } twice)
             throw new ModelLoadException($"The parts of the model have the tensor '{twice.Key}' twice.");
     }
@@ -88,12 +92,12 @@ internal sealed class GgufFile
         for (var i = 0L; i < tensors; i++)
             list.Add(GgufTensor.Read(reader));
         Tensors = list;
-        CheckData(reader.Position);
+        Parts = [(path, CheckData(reader.Position), list)];
     }
 
     private GgufFile(GgufFile whole)
     {
-        (Path, Length, Tensors) = (whole.Path, whole.Length, whole.Tensors);
+        (Path, Length, Tensors, Parts) = (whole.Path, whole.Length, whole.Tensors, whole.Parts);
         _values = whole._values.Where(entry => !entry.Key.StartsWith(VocabularyKeys, StringComparison.Ordinal) && entry.Key != "tokenizer.huggingface.json").ToDictionary();
     }
 
@@ -134,7 +138,8 @@ internal sealed class GgufFile
     private static long MaxOf(GgufArray array) =>
         System.Runtime.InteropServices.MemoryMarshal.Cast<byte, int>(array.Bytes).ToArray().Max();
 
-    private void CheckData(long headerEnd)
+    /// <returns>Where the data begins.</returns>
+    private long CheckData(long headerEnd)
     {
         var alignment = Number("general.alignment") ?? 32;
         if (alignment is < 1 or > 1 << 20 || (alignment & (alignment - 1)) != 0)
@@ -148,5 +153,6 @@ internal sealed class GgufFile
             if (tensor.Offset % alignment != 0 || tensor.Offset > Length - start || tensor.Bytes > Length - start - tensor.Offset)
                 throw new ModelLoadException($"The GGUF file is cut short or corrupt: tensor '{tensor.Name}' lies outside it.");
         }
+        return start;
     }
 }

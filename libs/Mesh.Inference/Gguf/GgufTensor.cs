@@ -36,7 +36,7 @@ internal sealed record GgufTensor(string Name, IReadOnlyList<long> Shape, uint T
     }
 
     /// <summary>Elements and bytes of a block of a ggml type; (0, 0) is unknown, or holds whole numbers: libllama aborts when it computes with those.</summary>
-    private static (int Elements, int Bytes) Block(uint type) => type switch
+    internal static (int Elements, int Bytes) Block(uint type) => type switch
     {
         0 => (1, 4),
         1 or 30 => (1, 2),

@@ -33,9 +33,7 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
         CheckExperts(file, architecture);
         RecurrentState.Check(file, architecture);
         CheckEpsilons(file);
-        var tokens = file.Strings("tokenizer.ggml.tokens") ?? throw new ModelLoadException("The GGUF header has no vocabulary (tokenizer.ggml.tokens).");
-        CheckDistinct(tokens);
-        var vocabulary = tokens.Count;
+        var vocabulary = CountTokens(file, architecture);
         var table = file.Tensors.FirstOrDefault(t => t.Name == "token_embd.weight") ?? throw new ModelLoadException("The GGUF file has no token embeddings.");
         if (table.Shape.Count != 2 || table.Shape[0] != embedding || table.Shape[1] < vocabulary)
             throw new ModelLoadException("The token embeddings do not fit the vocabulary and embedding length of the header.");
@@ -68,6 +66,15 @@ internal sealed record ModelFacts(string Architecture, string Name, int Layers, 
         var feedForward = Math.Max(file.Number($"{Architecture}.feed_forward_length") ?? 0, routed);
         var widest = Math.Max(3 * feedForward, 5 * (file.Number($"{Architecture}.ssm.inner_size") ?? 0));
         return sizeof(float) * (batchTokens * (widest + 6L * Embedding) + (long)outputs * Vocabulary);
+    }
+
+    private static int CountTokens(GgufFile file, string architecture)
+    {
+        if (StageFacts.Read(file) is { IsLast: false })
+            return Need(file, $"{architecture}.vocab_size", HiddenTap.Vocabulary, HiddenTap.Vocabulary);
+        var tokens = file.Strings("tokenizer.ggml.tokens") ?? throw new ModelLoadException("The GGUF header has no vocabulary (tokenizer.ggml.tokens).");
+        CheckDistinct(tokens);
+        return tokens.Count;
     }
 
     /// <summary>libllama ends the process when more experts are used than there are, or none of them.</summary>

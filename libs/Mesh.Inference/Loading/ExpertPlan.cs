@@ -62,7 +62,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         Ranks = Model.Embeddings.Pooling == Pooling.Rank,
         KeepsContinuation = Draft is null,
         IsRecurrent = Model.IsRecurrent,
-        DraftCost = Draft is null ? 0 : (float)Draft.Model.File.Length / Model.File.Length,
+        DraftCost = Draft is null ? 0 : (float)Draft.Model.File.Length / Model.Header.WholeBytes,
     };
 
     /// <exception cref="ModelLoadException">A file cannot be used, or they take more than the budget.</exception>
@@ -111,7 +111,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         options = options with { Threads = target.Lanes > 1 ? 1 : options.Threads, Neighbours = int.MaxValue };
         var plan = ModelPlan.Make(spec, options);
         var fault = plan.Header.Hashes.OrdinaryTokens != target.Header.Hashes.OrdinaryTokens ? "it has a different vocabulary; name a model of the same family"
-            : plan.File.Length >= target.File.Length ? "it is no smaller than the model"
+            : plan.File.Length >= target.Header.WholeBytes ? "it is no smaller than the model"
             : plan.Embeddings.IsEncoder || target.Embeddings.IsEncoder ? "an encoder writes no text"
             : plan.Embeddings.OnlyEmbeds ? "it only embeds"
             : plan.IsRecurrent || target.IsRecurrent ? "a model with recurrent layers cannot take back a draft"

@@ -55,7 +55,7 @@ public sealed class LlamaModel : IDisposable
     public ExpertSpec Spec { get; }
 
     /// <summary>The size of the weights.</summary>
-    public long Bytes => Plan.File.Length;
+    public long Bytes => Plan.Header.LoadedBytes;
 
     internal ModelPlan Plan { get; }
 

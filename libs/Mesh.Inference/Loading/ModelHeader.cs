@@ -24,6 +24,12 @@ internal sealed record ModelHeader(GgufFile File, ModelFacts Facts, EmbeddingFac
     /// <summary>Null for a whole model.</summary>
     public StageFacts? Stage { get; } = StageFacts.Read(File);
 
+    /// <summary>What its weights take in memory.</summary>
+    public long LoadedBytes => Stage is null ? File.Length : StageFacts.LoadedBytes(File.Tensors);
+
+    /// <summary>The size of the model's files, also where this is only a stage of it.</summary>
+    public long WholeBytes => Stage?.ModelBytes ?? File.Length;
+
     /// <inheritdoc cref="ModelDetails.Infills"/>
     public bool Infills { get; private init; }
 

@@ -19,7 +19,9 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
     /// <summary>Below this a second thread costs more in waiting than it computes: measured, a 5 MB model decodes half as fast on two.</summary>
     public const long SmallModel = 32 << 20;
 
-    private const int MostLanes = 4, UsualOutputs = 128;
+    public const int UsualOutputs = 128;
+
+    private const int MostLanes = 4;
 
     /// <summary>So many sequences may exceed the cache's budget, if there is memory. With fewer, sessions soon wait for each other.</summary>
     private const int FewStates = 4, FewWindows = 16;
@@ -65,13 +67,15 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
         // An encoder computes a text in one piece.
         var text = Math.Min(spec.ContextLength ?? options.MaxContext ?? ContextPlan.Usual, facts.TrainedContext);
         var compute = embeddings.IsEncoder ? facts.ComputeBytes(file, text, 0) : facts.ComputeBytes(file, Math.Min(text, options.BatchTokens), UsualOutputs);
-        var loaded = file.Length + facts.VocabularyBytes + spec.Adapters.Sum(a => new FileInfo(a.Path).Length);
+        if (header.Stage is { } stage)
+            compute += stage.BufferBytes(facts.Embedding, options.BatchTokens);
+        var loaded = header.LoadedBytes + facts.VocabularyBytes + spec.Adapters.Sum(a => new FileInfo(a.Path).Length);
         var budget = (options.MemoryBudget > 0 ? options.MemoryBudget : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4 * 3) - besideBytes;
         var free = budget - loaded - compute;
         var grows = !options.Deterministic && !embeddings.IsEncoder && embeddings.Pooling != Pooling.Rank;
         var context = ContextPlan.Make(spec, options, facts.TrainedContext, cache, free, grows);
 
-        var isSmall = spec.Threads is null && options.Threads is null && file.Length < SmallModel;
+        var isSmall = spec.Threads is null && options.Threads is null && header.LoadedBytes < SmallModel;
         var threads = isSmall ? 1 : options.ThreadsFor(spec.Threads);
         var sharesCores = threads > 1 && spec.Threads is null && options is { Threads: null, ExpertsOnMachine: null, Deterministic: false };
         var plan = new ModelPlan(header, context, cache, Cells: 0, MostSequences: 0, threads, sharesCores, Lanes: 0, IsExact: true)
@@ -106,8 +110,8 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
     /// <summary>How many sequences a lane's cache may grow to.</summary>
     public int Sequences => Lanes == 0 ? 0 : IsExact ? Math.Clamp(CellsPerLane / ContextLength, 1, MostSequences) : (MostSequences + Lanes - 1) / Lanes;
 
-    /// <summary>Rows of logits one decode may ask for; llama.cpp wants at least one a sequence.</summary>
-    public int MostOutputs => Math.Max(Sequences, UsualOutputs);
+    /// <summary>Rows of logits one decode may ask for; llama.cpp wants at least one a sequence. Before the last stage, every token is an output.</summary>
+    public int MostOutputs => Math.Max(Sequences, Header.Stage is { IsLast: false } ? Math.Max(BatchTokens, UsualOutputs) : UsualOutputs);
 
     /// <inheritdoc cref="CacheShape.CellBytes"/>
     public long CellBytes => Cache.CellBytes;
@@ -177,6 +181,9 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
         // Where memory is short, it makes do with one lane, and then with one sequence.
         if (plan.MemoryBytes > BudgetBytes && lanes > 1)
             return WithSessions(options with { Neighbours = int.MaxValue, ExpertsOnMachine = null }, free, isSmall);
-        return plan.MemoryBytes > BudgetBytes && options.MaxSequences > 1 && (isExact || state > 0) ? WithSessions(options with { MaxSequences = 1 }, free, isSmall) : plan;
+        if (plan.MemoryBytes > BudgetBytes && options.MaxSequences > 1 && (isExact || state > 0))
+            return WithSessions(options with { MaxSequences = 1 }, free, isSmall);
+        // A stage must load in every budget that holds one session, because its chain was planned on that.
+        return plan.MemoryBytes > BudgetBytes && Header.Stage is not null && options.CacheBytes > 0 ? WithSessions(options with { CacheBytes = 0 }, free, isSmall) : plan;
     }
 }

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Inference.Loading;
 
 namespace Mesh.Inference.Splitting;
 
@@ -27,7 +28,36 @@ public sealed record PlannedStage(StageRoom Room, LayerRange Layers, long Memory
 public sealed record SplitPlan(IReadOnlyList<PlannedStage> Stages, int ContextLength, long MissingBytes)
 {
     /// <param name="minTokens">The shortest context that will do.</param>
-    /// <param name="maxTokens">The longest that is of use.</param>
-    public static SplitPlan Make(SplitModel model, IReadOnlyList<StageRoom> rooms, int minStages, int minTokens, int maxTokens, InferenceOptions options) =>
-        throw new NotImplementedException();
+    /// <param name="maxTokens">The longest that is of use. Both are cut to what the model and the options allow.</param>
+    public static SplitPlan Make(SplitModel model, IReadOnlyList<StageRoom> rooms, int minStages, int minTokens, int maxTokens, InferenceOptions options)
+    {
+        maxTokens = Math.Clamp(maxTokens, 1, model.MaxTokens(options));
+        (minTokens, minStages) = (Math.Clamp(minTokens, 1, maxTokens), Math.Max(minStages, 1));
+        var sizes = model.SizesWith(options);
+        var needs = new StageNeeds(sizes, minTokens);
+        var choice = new HostChoice(needs, rooms);
+        if (choice.Fewest(minStages, Chain.MaxStages) is not { } hosts)
+            return KeptStages.Find(needs, rooms, minStages, Chain.MaxStages) is { } kept ? Finish(sizes, kept, minTokens, maxTokens) : new([], 0, choice.MissingBytes(minStages));
+        // Only the usual context is worth one more host.
+        for (var (tokens, more) = (Math.Min(ContextPlan.Usual, maxTokens), 1); tokens > minTokens; (tokens, more) = (tokens / 2, 0))
+        {
+            var longer = new StageNeeds(sizes, tokens);
+            if (new HostChoice(longer, rooms).Fewest(hosts.Length, Math.Min(hosts.Length + more, Chain.MaxStages)) is not { } enough)
+                continue;
+            (needs, hosts) = (longer, enough);
+            break;
+        }
+        var stages = KeptStages.Find(needs, rooms, minStages, hosts.Length) ?? LayerCuts.Best(needs, new HostChoice(needs, rooms).Preferred(hosts));
+        return Finish(sizes, stages, needs.Tokens, maxTokens);
+    }
+
+    /// <summary>Lengthens the context as far as all stages have room, and sets their budgets.</summary>
+    private static SplitPlan Finish(StageSizes sizes, IReadOnlyList<PlannedStage> stages, int minTokens, int maxTokens)
+    {
+        const int Step = 1024;
+        var tokens = maxTokens;
+        while (tokens > minTokens && stages.Any(stage => sizes.WithCheckpoints(stage.Layers, tokens) > stage.Room.Bytes))
+            tokens = Math.Max(minTokens, (tokens - 1) / Step * Step);
+        return new([.. stages.Select(stage => stage with { MemoryBytes = Math.Min(stage.Room.Bytes, sizes.WithSessions(stage.Layers, tokens)) })], tokens, 0);
+    }
 }
