@@ -38,9 +38,11 @@ internal sealed partial class ExpertHost
             (expert.Memory, expert.Computer) = (budget.With(found), OwnComputer.With(found));
             var most = budget.BytesFor(spec, bytes);
             // Also before every load: the file may have been replaced.
-            var card = await InTurnAsync(_inspections, () => Task.FromResult(loader.Inspect(spec, most)), expert.Stopping);
-            if (card.MemoryBytes > most)
-                throw MemoryBudget.Exceeded(card.MemoryBytes, most);
+            if (await InspectWholeAsync(expert, spec, most) is not { } card)
+            {
+                await SplitAsync(expert, spec);
+                return;
+            }
             if (refusal is not null)
                 card = card with { ProjectorRefusal = refusal };
             WarnOfProjector(expert, card);
@@ -61,10 +63,14 @@ internal sealed partial class ExpertHost
         {
             budget.Free(id);
         }
+        catch (SplitRefusedException fault)
+        {
+            RefuseSplit(expert, fault);
+        }
         catch (Exception fault)
         {
             budget.Free(id);
-            expert.Refuse(fault.Message, isTooLarge: fault is ExpertRefusedException { IsTooLarge: true } or Mesh.Inference.ModelLoadException { NeededBytes: > 0 });
+            expert.Refuse(fault.Message, IsTooLarge(fault));
             LogRefused(id, fault.Message, fault is ExpertRefusedException or Mesh.Inference.ModelLoadException ? null : fault);
         }
         finally
@@ -133,10 +139,14 @@ internal sealed partial class ExpertHost
         }
         var (shared, own) = (budget.BytesFor(expert.Spec, bytes), loader.ExpertBudget);
         var (most, setting) = own > 0 && own < shared ? (own, "Mesh__Inference__MemoryBudget") : (shared, "Mesh__Worker__MemoryBudget");
-        if (bytes > most)
-            throw new ExpertRefusedException(
-                $"It was not downloaded: its weights alone need {Sizes.Of(bytes)} of memory, but the memory budget is {Sizes.Of(most)}. Raise {setting}, or use a smaller model.",
-                isTooLarge: true);
+        if (bytes <= most)
+            return;
+        expert.Excess =
+            $"It was not downloaded: its weights alone need {Sizes.Of(bytes)} of memory, but the memory budget is {Sizes.Of(most)}. Raise {setting}, or use a smaller model.";
+        if (!MaySplit(expert.Spec))
+            throw new ExpertRefusedException(expert.Excess, isTooLarge: true);
+        expert.RoomChanged = splitter!.WaitForRoomAsync(expert.Stopping);
+        await splitter.CheckSizeAsync(expert.Spec, bytes, expert.Stopping);
     }
 
     private async Task<IExpertBackend> LoadAsync(HostedExpert expert, ExpertSpec spec, long mostBytes)

@@ -11,7 +11,8 @@ namespace Expert.Worker.Experts;
 /// </summary>
 internal sealed partial class ExpertHost(
     IExpertLoader loader, HubModels hub, MachineTunnels machines, ModelRoots roots, MemoryBudget budget, HardwareSearch hardware,
-    IOptions<WorkerOptions> options, TimeProvider time, ILogger<ExpertHost> logger)
+    IOptions<WorkerOptions> options, TimeProvider time, ILogger<ExpertHost> logger,
+    ISplitter? splitter = null)
     : BackgroundService, IHostedLifecycleService
 {
     private readonly Lock _gate = new();

@@ -26,13 +26,13 @@ internal sealed class HostedExpert : IProgress<float>
     private volatile string? _refusal, _fetching, _shortage, _modelFile;
     private volatile bool _draining, _unloaded, _freeing, _isTooLarge;
     private float _progress;
-    private long _touched, _stepped;
+    private long _touched, _stepped, _missingBytes;
     private int _streams, _embeddings;
 
     /// <param name="before">The one whose place it takes. What is known of the same model stays known.</param>
     public HostedExpert(ExpertSpec spec, TimeProvider time, HostedExpert? before = null)
     {
-        (Spec, _time) = (spec, time);
+        (Spec, _time, EarlierRefusal) = (spec, time, before?._refusal);
         (Stopping, Routers) = (_stop.Token, new(() => IsAlive));
         Touch();
         if (before is not { Machine: null, IsRefused: false } || before.Spec != spec)
@@ -77,6 +77,18 @@ internal sealed class HostedExpert : IProgress<float>
 
     /// <summary>Null until <see cref="ModelIdentities"/> is asked for it.</summary>
     public Task<string>? Digest { get; set; }
+
+    /// <summary>Why this worker cannot hold it whole, in sentences; null where it can.</summary>
+    public string? Excess { get; set; }
+
+    /// <summary>Completes when the hosts of stages are no longer as they were at its inspection.</summary>
+    public Task RoomChanged { get; set; } = Task.CompletedTask;
+
+    /// <summary>The stages that are being fetched and loaded.</summary>
+    public Chain? PlannedChain { get; set; }
+
+    /// <summary>Of the one whose place it took.</summary>
+    public string? EarlierRefusal { get; }
 
     public bool IsRefused => _refusal is not null;
 
@@ -140,9 +152,11 @@ internal sealed class HostedExpert : IProgress<float>
             State = state,
             Reason = _refusal ?? (_draining ? Stops : _fetching ?? _shortage),
             IsTooLarge = _isTooLarge,
+            MissingBytes = _missingBytes,
+            Chain = state == ExpertState.Refused ? null : (_backend as ISplitBackend)?.Chain ?? PlannedChain,
             Progress = _backend is null ? progress : 1f,
             Download = IsFetching ? Download : null,
-            Model = state == ExpertState.Refused || IsFetching ? null : Card,
+            Model = state == ExpertState.Refused || (IsFetching && _modelFile is null) ? null : Card,
             Speed = _backend?.Speed,
             Worker = worker,
             StreamUrl = streamUrl,
@@ -229,7 +243,10 @@ internal sealed class HostedExpert : IProgress<float>
 
     public void Loaded(IExpertBackend backend) => _backend = backend;
 
-    public void Refuse(string reason, bool isTooLarge = false) => (_isTooLarge, _refusal) = (isTooLarge, reason);
+    public void Refuse(string reason, bool isTooLarge = false, long missingBytes = 0) => (_isTooLarge, _missingBytes, _refusal) = (isTooLarge, missingBytes, reason);
+
+    /// <summary>For one that nobody has asked for: it goes when the one before it would have.</summary>
+    public void Succeed(HostedExpert before) => (_touched, IsLeaving) = (before.HasStreams ? _touched : before._touched, before.IsLeaving);
 
     void IProgress<float>.Report(float value) => Volatile.Write(ref _progress, Math.Clamp(value, 0f, 1f));
 
@@ -248,8 +265,11 @@ internal sealed class HostedExpert : IProgress<float>
         await released.WaitAsync(cancellationToken);
         WasDrained = true;
         await (_backend?.DrainAsync(cancellationToken) ?? Task.CompletedTask);
-        await Routers.CloseAsync(Stops).WaitAsync(Farewell, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await CloseStreamsAsync(Stops, cancellationToken);
     }
+
+    public async Task CloseStreamsAsync(string reason, CancellationToken cancellationToken) =>
+        await Routers.CloseAsync(reason).WaitAsync(Farewell, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Ends its streams and steps, and unloads the model. Once only.</summary>
     /// <returns>Whether it was loaded.</returns>

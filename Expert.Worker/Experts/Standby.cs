@@ -32,7 +32,7 @@ internal sealed partial class Standby(
             var changed = host.Changed;
             foreach (var spec in catalogue)
                 // An expert's other replicas take over its sessions, and this worker may host one of them.
-                if (spec.Replicas == 1 && !_skipped.Contains(spec.Id) && host.Find(spec.Id) is null && host.IsAtRest)
+                if (spec is { Replicas: 1, Stages: not > 1 } && !_skipped.Contains(spec.Id) && host.Find(spec.Id) is null && host.IsAtRest)
                     await PrepareAsync(spec, stoppingToken);
             await changed.WaitAsync(PollInterval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

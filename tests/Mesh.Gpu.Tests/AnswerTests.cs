@@ -1,4 +1,5 @@
 using Mesh.Inference.Tests;
+using Mesh.Inference.Tests.Chains;
 using Mesh.Inference.Tests.Gguf;
 using Mesh.Inference.Tokenizer;
 using Mesh.Inference.Windows;
@@ -20,6 +21,18 @@ public sealed class AnswerTests
         var expected = tokenizer.Encode("17 + 25 = 42<|im_end|>", parseSpecial: true);
         var question = tokenizer.Encode("<|im_start|>user\nWhat is 17 + 25?<|im_end|>\n<|im_start|>assistant\n", parseSpecial: true);
         Assert.Equal(expected, await chat.GreedyAsync(question, expected.Length));
+        await Band.AssertWithinAsync(chat.Steps, cpu);
+    }
+
+    /// <summary>The middle stage has one of its two layers there.</summary>
+    [SkippableFact, Trait("Tier", "CI")]
+    public async Task Stages_go_to_the_GPU_and_answer_as_the_whole_model_on_the_CPU()
+    {
+        var (spec, loaded) = (Spec(Checkout.Model("unix")), 0);
+        await using var cpu = await OnCpuAsync(spec);
+        await using var chain = await TestChain.LoadAsync(spec.ModelPath, [1, 3], file => OnGpuAsync(++loaded == 2 ? Spec(file) with { GpuLayers = 2 } : Spec(file)));
+        using var chat = new Chat(chain);
+        await chat.GreedyAsync(Chat.Text("unix", 17), 4);
         await Band.AssertWithinAsync(chat.Steps, cpu);
     }
 

@@ -2,6 +2,8 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Images;
 using Mesh.Contracts.Steps;
 using Mesh.Inference.Experts;
+using Mesh.Inference.Loading;
+using Mesh.Inference.Tests.Chains;
 using Mesh.Inference.Tests.Gguf;
 using Mesh.Testing;
 using Mesh.Testing.Models;
@@ -33,8 +35,14 @@ public sealed class FreshReadingTests
     [SkippableTheory, InlineData("gemma3", 3), InlineData("qwen35", 1), InlineData("qwen35", 3), InlineData("qwen3vl", 3), Trait("Tier", "Full")]
     public Task More_random_steps_with_images_answer_as_a_fresh_reading(string family, int seed) => Traffic.PlayAsync(family, seed, hasImages: true);
 
+    [SkippableTheory, InlineData("gpt-oss", 2), InlineData("qwen35", 1), Trait("Tier", "CI")]
+    public Task Random_steps_at_a_split_model_answer_as_a_fresh_reading(string family, int seed) => Traffic.PlayAsync(family, seed, isSplit: true);
+
+    [SkippableTheory, MemberData(nameof(AllFamilies)), Trait("Tier", "Full")]
+    public Task Random_steps_at_a_split_model_answer_as_a_fresh_reading_in_every_family(string family, int seed) => Traffic.PlayAsync(family, seed, isSplit: true);
+
     /// <summary>Sessions as routers drive them, several at once. Even seeds have so little memory that caches are evicted, and copied through a file.</summary>
-    private sealed class Traffic(string path, int seed, FreshReader fresh, string folder, string? projector) : IAsyncDisposable
+    private sealed class Traffic(string path, int seed, FreshReader fresh, string folder, string? projector, bool isSplit) : IAsyncDisposable
     {
         /// <summary>Rounding stays below 0.07 in these models, and a hole in a window makes whole nats.</summary>
         private const double Rounding = 0.15;
@@ -46,10 +54,11 @@ public sealed class FreshReadingTests
         private readonly List<int[]> _texts = [];
         private readonly List<PromptImage> _images = [];
         private LlamaExpert _expert = null!;
+        private TestChain? _chain;
         private InferenceOptions _options = new() { Threads = 1, PromptCacheFolder = folder };
         private int _compared, _cached;
 
-        public static async Task PlayAsync(string family, int seed, bool hasImages = false)
+        public static async Task PlayAsync(string family, int seed, bool hasImages = false, bool isSplit = false)
         {
             // With a shorter window, short texts pass through several.
             var model = TodayModels.Path(family);
@@ -57,11 +66,13 @@ public sealed class FreshReadingTests
             using var file = new TemporaryFile().Write(isGemma ? new GgufBytes(model).With($"{family}.attention.sliding_window", 192u) : File.ReadAllBytes(model));
             using var folder = new TemporaryFolder();
             using var fresh = new FreshReader(file.Path);
-            await using var traffic = new Traffic(file.Path, seed, fresh, folder.Path, hasImages ? TodayModels.Projector(family) : null);
+            await using var traffic = new Traffic(file.Path, seed, fresh, folder.Path, hasImages ? TodayModels.Projector(family) : null, isSplit);
             await traffic.PlayAsync();
         }
 
-        public ValueTask DisposeAsync() => _expert.DisposeAsync();
+        public ValueTask DisposeAsync() => _chain?.DisposeAsync() ?? _expert.DisposeAsync();
+
+        private Session NewSession() => new((IExpertChannel?)_chain ?? _expert) { Images = _images };
 
         private async Task PlayAsync()
         {
@@ -75,8 +86,9 @@ public sealed class FreshReadingTests
             {
                 var plan = _expert.Model.Plan;
                 _options = _options with { MemoryBudget = plan.BytesWith(4096, 4) + 2 * plan.StateBytes };
-                await RestartAsync();
             }
+            if (seed % 2 == 0 || isSplit)
+                await RestartAsync();
             int[][] systems = [fresh.Message(_random, 150), fresh.Message(_random, 600)];
             for (var round = 0; round < Rounds; round++)
             {
@@ -99,9 +111,19 @@ public sealed class FreshReadingTests
         /// <summary>Open sessions go on at an expert that knows nothing of them, as after a failover.</summary>
         private async Task RestartAsync()
         {
-            await _expert.DisposeAsync();
-            _expert = await Session.LoadSeeingAsync(path, projector, _options);
-            _chats.ForEach(chat => chat.Session = new(_expert) { Images = _images });
+            await DisposeAsync();
+            if (isSplit && TestChain.CutsOf(path) is var cuts)
+                _chain = await TestChain.LoadAsync(path, _chain is null ? cuts[^1] : cuts[_random.Next(cuts.Count)], LoadStageAsync);
+            _expert = _chain?.Stages[0] ?? await Session.LoadSeeingAsync(path, projector, _options);
+            _chats.ForEach(chat => chat.Session = NewSession());
+        }
+
+        /// <summary>Stages differ in their batches and their memory, so each keeps and loses other texts.</summary>
+        private Task<LlamaExpert> LoadStageAsync(string file)
+        {
+            var options = _options with { BatchTokens = 128 << _random.Next(3), MemoryBudget = 0 };
+            var plan = ModelPlan.Make(new() { Id = _expert.Expert, ModelPath = file }, options);
+            return Session.LoadAsync(file, options with { MemoryBudget = Math.Min(_options.MemoryBudget, plan.BytesWith(1024 * _random.Next(3, 6), 4) + 2 * plan.StateBytes) });
         }
 
         private async Task AddImageAsync(ImageFile file)
@@ -141,7 +163,7 @@ public sealed class FreshReadingTests
             };
             prompt = ToLastToken(prompt[..Math.Min(prompt.Length, MaxTokens)]);
             _texts.Add(prompt);
-            _chats.Add(new(new(_expert) { Images = _images }, [.. prompt]));
+            _chats.Add(new(NewSession(), [.. prompt]));
             return new(_chats[^1], From: 0, Scores: _random.Next(4) == 0 ? Math.Min(prompt.Length - ImageCells.End(prompt) - 1, 40) : 0, IsCancelled: _random.Next(5) == 0);
         }
 

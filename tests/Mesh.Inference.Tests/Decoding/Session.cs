@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Mesh.Inference.Tests.Decoding;
 
 /// <summary>One session at an expert, as a token loop would drive it.</summary>
-internal sealed class Session(LlamaExpert expert)
+internal sealed class Session(IExpertChannel expert)
 {
     /// <summary>A long prompt takes a real model more than a minute on a busy machine.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
@@ -39,7 +39,7 @@ internal sealed class Session(LlamaExpert expert)
         (_request.DraftTemperature, _request.DraftKey) = draws;
         foreach (var (token, bias) in Biases)
             _request.Biases.Set(token, bias);
-        await (Images.Count > 0 ? new ImageChannel(expert, Images) : (IExpertChannel)expert)
+        await (Images.Count > 0 ? new ImageChannel(expert, Images) : expert)
             .StepAsync(_request, Reply, cancellationToken).AsTask().WaitAsync(Limit, CancellationToken.None);
         Assert.Equal((Id, _turn), (Reply.Session, Reply.Turn));
         return Reply;
