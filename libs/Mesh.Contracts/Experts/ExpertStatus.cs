@@ -69,6 +69,10 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long MissingBytes { get; init; }
 
+    /// <summary>It is no model: it stands for a joined machine that has none of its own and only hosts stages. Its state is <see cref="ExpertState.Refused"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HostsOnlyStages { get; init; }
+
     /// <summary>Set while it is split, and loaded or being loaded. It can change while <see cref="Model"/> and the stream stay.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Chain? Chain { get; init; }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Mesh.Contracts.Experts;
 
 /// <summary>What a gateway asks a router for the machines that join. Only the router's sidecar may call these paths.</summary>
@@ -19,7 +21,12 @@ public static class NeedsContract
 public sealed record MeshNeeds(bool UntrustedReplicas, IReadOnlyList<NeededExpert> Experts);
 
 /// <param name="MemoryBytes">With its weights. Both sizes are 0 where no worker has told them.</param>
-public sealed record NeededExpert(ExpertSpec Spec, long MemoryBytes, long WeightBytes);
+public sealed record NeededExpert(ExpertSpec Spec, long MemoryBytes, long WeightBytes)
+{
+    /// <summary>It is split, or waits for machines to be split. <see cref="MemoryBytes"/> is then that of the whole model, or 0 where it is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSplit { get; init; }
+}
 
 /// <summary>What the mesh makes of a joined machine's model.</summary>
 /// <param name="ReplicaOf">The expert that has the same files, as clients call it; null: none has.</param>
