@@ -1,5 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Inference;
+using Mesh.Inference.Experts;
 
 namespace Expert.Worker.Experts;
 
@@ -56,11 +58,18 @@ public interface IExpertLoader
     /// <summary>Bytes that one expert may take, whatever the machine's budget is; 0: no such limit.</summary>
     long ExpertBudget => 0;
 
+    /// <summary>The settings that it loads models with; null: it does not use llama.cpp.</summary>
+    InferenceOptions? Options => null;
+
     /// <summary>The card that it will have once it is loaded, without speeds. Only headers are read.</summary>
     /// <param name="mostBytes">What it may take of the machine's budget if it is alone, here and below.</param>
     ModelCard Inspect(ExpertSpec spec, long mostBytes);
 
     Task<IExpertBackend> LoadAsync(ExpertSpec spec, long mostBytes, IProgress<float> progress, CancellationToken cancellationToken);
+
+    /// <param name="options">In place of <see cref="Options"/>.</param>
+    Task<LlamaExpert> LoadStageAsync(ExpertSpec spec, InferenceOptions options, CancellationToken cancellationToken) =>
+        throw new ExpertRefusedException("This worker runs no stages.");
 
     /// <summary>Keeps in memory what makes loading it later a matter of milliseconds, until <see cref="Forget"/>. Throws what loading would.</summary>
     /// <returns>Bytes kept; 0: this loader, or this expert, cannot be prepared.</returns>

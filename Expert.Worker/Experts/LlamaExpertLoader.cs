@@ -41,6 +41,8 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
 
     public long ExpertBudget => _options.MemoryBudget;
 
+    public InferenceOptions Options => _options;
+
     public ModelCard Inspect(ExpertSpec spec, long mostBytes)
     {
         _markers.Check(spec);
@@ -63,6 +65,13 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
         return new Backend(await (UsesGpu(spec, mostBytes) ? Load() : _markers.GuardAsync(spec, Load)));
 
         Task<LlamaExpert> Load() => LlamaExpert.LoadAsync(spec, OptionsFor(mostBytes), LoggerOf(spec), progress, cancellationToken);
+    }
+
+    public Task<LlamaExpert> LoadStageAsync(ExpertSpec spec, InferenceOptions options, CancellationToken cancellationToken)
+    {
+        return LlamaModel.Inspect(spec, options).GpuBytes > 0 ? Load() : _markers.GuardAsync(spec, Load);
+
+        Task<LlamaExpert> Load() => LlamaExpert.LoadAsync(spec, options, LoggerOf(spec), null, cancellationToken);
     }
 
     public async Task<long> PrepareAsync(ExpertSpec spec, long mostBytes, CancellationToken cancellationToken) =>

@@ -16,6 +16,7 @@ internal sealed class MemoryBudget(long limit)
     private readonly record struct Claim(long Bytes, Weights? Weights);
 
     private readonly Dictionary<ExpertId, Claim> _held = [];
+    private readonly Dictionary<ExpertId, long> _stages = [];
     private readonly Dictionary<ExpertId, (Claim Claim, Action Drop)> _kept = [];
     private readonly long _main = limit > 0 ? limit : SystemMemory.Here.Bytes / 4 * 3;
     private long _ofGpus;
@@ -44,6 +45,26 @@ internal sealed class MemoryBudget(long limit)
         }
     }
 
+    /// <summary>What stages of split models hold.</summary>
+    public long StageBytes
+    {
+        get
+        {
+            lock (_gate)
+                return _stages.Values.Sum();
+        }
+    }
+
+    /// <summary>What whole models hold.</summary>
+    public long ModelBytes
+    {
+        get
+        {
+            lock (_gate)
+                return Sum(withKept: false) - StageBytes;
+        }
+    }
+
     /// <summary>For a model that does not fit even alone.</summary>
     public static ExpertRefusedException Exceeded(long needed, long budget) =>
         new($"It needs {Sizes.Of(needed)} of memory, but the memory budget is {Sizes.Of(budget)}. Raise Mesh__Worker__MemoryBudget, or use a smaller model.", isTooLarge: true);
@@ -58,11 +79,9 @@ internal sealed class MemoryBudget(long limit)
             _held.Remove(expert);
             var free = Bytes - Sum(withKept: false) + (weights is not null && _held.Values.Any(c => c.Weights == weights) ? weights.Bytes : 0);
             if (needed > free)
-                return $"It needs {Sizes.Of(needed)} of memory, but only {Sizes.Of(Math.Max(free, 0))} of the memory budget of {Sizes.Of(Bytes)} is free.";
+                return Shortage(needed, free);
             _held[expert] = new(needed, weights);
-            foreach (var other in _kept.Keys.Where(k => !_held.ContainsKey(k)).ToArray())
-                if (Sum(withKept: true) > Bytes && _kept.Remove(other, out var kept))
-                    kept.Drop();
+            DropKept();
             return null;
         }
     }
@@ -86,11 +105,49 @@ internal sealed class MemoryBudget(long limit)
             _held.Remove(expert);
     }
 
+    /// <summary>What the expert's own stage holds counts as free.</summary>
+    /// <param name="evictsModels">So does what whole models hold: the caller unloads them.</param>
+    public long FreeForStage(ExpertId expert, bool evictsModels)
+    {
+        lock (_gate)
+            return Math.Max(0, Bytes - (evictsModels ? StageBytes : Sum(withKept: false)) + _stages.GetValueOrDefault(expert));
+    }
+
+    /// <summary>Sets what the expert's stage holds. <see cref="Hold"/> and <see cref="Free"/> do not touch that.</summary>
+    /// <returns>Null; or why it does not fit, and then nothing has changed.</returns>
+    public string? HoldStage(ExpertId expert, long needed, bool evictsModels)
+    {
+        lock (_gate)
+        {
+            if (FreeForStage(expert, evictsModels) is var free && needed > free)
+                return Shortage(needed, free);
+            _stages[expert] = needed;
+            DropKept();
+            return null;
+        }
+    }
+
+    public void FreeStage(ExpertId expert)
+    {
+        lock (_gate)
+            _stages.Remove(expert);
+    }
+
+    private string Shortage(long needed, long free) =>
+        $"It needs {Sizes.Of(needed)} of memory, but only {Sizes.Of(Math.Max(free, 0))} of the memory budget of {Sizes.Of(Bytes)} is free.";
+
+    private void DropKept()
+    {
+        foreach (var other in _kept.Keys.Where(k => !_held.ContainsKey(k)).ToArray())
+            if (Sum(withKept: true) > Bytes && _kept.Remove(other, out var kept))
+                kept.Drop();
+    }
+
     /// <summary>What is kept for an expert that is here is part of what it holds.</summary>
     private long Sum(bool withKept)
     {
         var claims = withKept ? _held.Values.Concat(_kept.Where(k => !_held.ContainsKey(k.Key)).Select(k => k.Value.Claim)).ToArray() : [.. _held.Values];
-        return claims.Sum(c => c.Bytes) - claims.Where(c => c.Weights is not null).GroupBy(c => c.Weights).Sum(users => (users.Count() - 1) * users.Key!.Bytes);
+        return StageBytes + claims.Sum(c => c.Bytes) - claims.Where(c => c.Weights is not null).GroupBy(c => c.Weights).Sum(users => (users.Count() - 1) * users.Key!.Bytes);
     }
 }
 

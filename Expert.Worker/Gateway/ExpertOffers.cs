@@ -6,10 +6,25 @@ using Mesh.Platform.Catalog;
 namespace Expert.Worker.Gateway;
 
 /// <summary>Decides which files a machine gets: only those of the mesh's own experts, from the model roots, and only if it may serve them. No path is told.</summary>
-internal sealed class ExpertOffers(ModelRoots roots, HubModels hub, FileHashes hashes)
+internal sealed class ExpertOffers(ModelRoots roots, HubModels hub, FileHashes hashes, SplitForecast? forecast = null)
 {
+    /// <summary>A folder may hold hundreds of models, so only the headers of the largest are read.</summary>
+    private const int MaxForecasts = 4;
+
     /// <param name="isOwn">The machine was invited as one of the mesh's own.</param>
     public Offers List(MeshNeeds needs, bool isOwn)
+    {
+        (NeededExpert Need, long Bytes)[] unknown =
+            [.. needs.Experts.Where(need => need is { MemoryBytes: 0, Spec: { Stages: null, Adapters.Count: 0 } }).Select(need => (need, WeightBytes(need.Spec)))];
+        var largest = unknown.Where(one => one.Bytes > 0).OrderByDescending(one => one.Bytes).Take(MaxForecasts).Select(one => one.Need).ToArray();
+        NeededExpert[] all = [.. needs.Experts.Select(need => forecast is not null && largest.Contains(need) ? forecast.Of(need) : need)];
+        ExpertId[] split = [.. all.Where(need => need.IsSplit || need.Spec.Stages >= 2).Select(need => need.Spec.Id)];
+        var undecided = unknown.Where(one => one is { Bytes: 0, Need.IsSplit: false } && HubModels.IsNamed(one.Need.Spec)).Select(one => one.Need.Spec.Id);
+        var whole = ListWhole(needs with { Experts = [.. all.Where(need => need.Spec.Stages is not >= 2)] }, isOwn);
+        return isOwn ? whole with { Split = split, Undecided = [.. undecided] } : whole with { WithholdsStages = split.Length > 0 };
+    }
+
+    private Offers ListWhole(MeshNeeds needs, bool isOwn)
     {
         var (offers, weights) = (new List<Offer>(), new Dictionary<string, int>());
         NeededExpert[] allowed = [.. needs.Experts.Where(need => MayHave(needs, need.Spec, isOwn))];
@@ -68,6 +83,8 @@ internal sealed class ExpertOffers(ModelRoots roots, HubModels hub, FileHashes h
             return null;
         }
     }
+
+    private long WeightBytes(ExpertSpec spec) => HubModels.IsNamed(spec) ? CachedBytes(spec) : Bytes(FilesOf(spec)?.Parts ?? []);
 
     private long CachedBytes(ExpertSpec spec)
     {

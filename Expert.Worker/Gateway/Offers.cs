@@ -6,7 +6,17 @@ namespace Expert.Worker.Gateway;
 /// <param name="Experts">Those that the machine can get, the most needed first.</param>
 /// <param name="Withheld">Number of those whose files an untrusted machine does not get.</param>
 /// <param name="Missing">Number of those whose files are not on the gateway.</param>
-internal sealed record Offers(IReadOnlyList<Offer> Experts, int Withheld, int Missing);
+internal sealed record Offers(IReadOnlyList<Offer> Experts, int Withheld, int Missing)
+{
+    /// <summary>The experts that are split, or wait for machines to be split. Only an own machine is told.</summary>
+    public IReadOnlyList<ExpertId> Split { get; init; } = [];
+
+    /// <summary>Likewise those of the hub that are not downloaded yet, and may have to be split.</summary>
+    public IReadOnlyList<ExpertId> Undecided { get; init; } = [];
+
+    /// <summary>The mesh has a model to split, but this machine is untrusted.</summary>
+    public bool WithholdsStages { get; init; }
+}
 
 /// <param name="Hub">The model's name on the hub; null: the mesh sends it.</param>
 /// <param name="Weights">The same for experts that share their model's file.</param>

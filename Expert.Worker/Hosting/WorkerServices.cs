@@ -1,6 +1,9 @@
 using Expert.Worker.Actors;
 using Expert.Worker.Experts;
 using Expert.Worker.Gateway;
+using Expert.Worker.StageFiles;
+using Expert.Worker.StageHosting;
+using Expert.Worker.Stages;
 using Expert.Worker.Streams;
 using Expert.Worker.Tunnels;
 using Mesh.Contracts.Experts;
@@ -32,6 +35,13 @@ internal static partial class WorkerServices
         var identity = new WorkerIdentity(builder.Configuration, listener);
         builder.Services.AddSingleton(listener).AddSingleton(identity).AddSingleton<StreamTickets>()
             .AddSingleton<IStreamGuard>(services => services.GetRequiredService<StreamTickets>());
+        builder.AddStages(services =>
+        {
+            var logger = services.GetRequiredService<ILogger<StageRunner>>();
+            return ActivatorUtilities.CreateInstance<StageRunner>(services, identity.Name, (string line) => LogStage(logger, line), new WholeModels());
+        });
+        builder.Services.AddSingleton<StageHosts>().AddSingleton<IStageHosts>(services => services.GetRequiredService<StageHosts>())
+            .AddHostedService(services => services.GetRequiredService<StageHosts>());
         builder.Services.AddHostedService<Standby>();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromSeconds(30));
         builder.Services.AddSingleton<SidecarHttp>().AddSingleton<ExpertOwners>().AddSingleton<OwnProfile>().AddHostedService<Announcer>();
@@ -80,6 +90,16 @@ internal static partial class WorkerServices
         builder.Services.AddSingleton<ExpertHost>().AddHostedService(services => services.GetRequiredService<ExpertHost>());
     }
 
+    /// <summary>Without a writable data folder, files go to the user's cache. The temporary folder will not do: in a container it is memory.</summary>
+    public static void AddStages(this WebApplicationBuilder builder, Func<IServiceProvider, StageRunner> runner)
+    {
+        string[] data = builder.Configuration[PathSettings.Data] is { Length: > 0 } given ? [Path.GetFullPath(given, builder.Environment.ContentRootPath)] : [];
+        builder.Services.AddSingleton(services => new StageStore(
+            [.. data.Append(Path.GetDirectoryName(services.GetRequiredService<GpuSettings>().CacheFolder)!).Select(folder => Path.Combine(folder, "stages"))],
+            services.GetRequiredService<TimeProvider>()));
+        builder.Services.AddSingleton(runner).AddHostedService(services => services.GetRequiredService<StageRunner>());
+    }
+
     public static IPhases StartPhases(IConfiguration configuration) =>
         new PhaseLoop(new(configuration.GetSection("Mesh:Phases").Get<PhaseOptions>() ?? new(), TimeProvider.System));
 
@@ -92,7 +112,7 @@ internal static partial class WorkerServices
         builder.Services.AddOptions<GatewayOptions>().BindConfiguration(GatewayOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         builder.Services.AddSingleton(listener).AddSingleton(new AppAddresses(builder.Configuration)).AddSingleton<GovernanceCalls>().AddSingleton<NodeCertificate>();
         builder.Services.AddSingleton<CertificateOffice>(services => (note, token) => services.GetRequiredService<GovernanceCalls>().PostAsync("certificates", note, token));
-        builder.Services.AddSingleton<ActForwarder>().AddSingleton<RouterCalls>().AddSingleton<ExpertOffers>().AddSingleton<MachineDownloads>();
+        builder.Services.AddSingleton<ActForwarder>().AddSingleton<RouterCalls>().AddSingleton<SplitForecast>().AddSingleton<ExpertOffers>().AddSingleton<MachineDownloads>();
         if (IsGateway(builder))
             builder.Services.AddHostedService<GatewayReporter>().AddHostedService<GatewayAnnouncer>().AddHostedService(services => services.GetRequiredService<MachineTunnels>());
     }
@@ -133,6 +153,9 @@ internal static partial class WorkerServices
             return new([]);
         }
     }
+
+    [LoggerMessage(LogLevel.Information, "{Line}")]
+    private static partial void LogStage(ILogger logger, string line);
 
     [LoggerMessage(LogLevel.Error, "No model roots, every expert will be refused: {Fault}")]
     private static partial void LogNoRoots(ILogger logger, string fault);

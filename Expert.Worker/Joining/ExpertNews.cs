@@ -21,7 +21,7 @@ internal static class ExpertNews
         {
             context.Features.Get<DialledConnection>()?.Expect(DialledConnection.Timeout);
             onGateways([.. context.Request.Query["gateway"].OfType<string>()]);
-            return Results.Bytes(Json(experts.Describe()), "application/json");
+            return Results.Bytes(Json(Describe(experts, context)), "application/json");
         });
         app.MapGet("/news", WaitAsync);
         app.MapGet("/alive", () => Results.NoContent());
@@ -36,7 +36,7 @@ internal static class ExpertNews
     {
         var (line, longest) = (context.Features.Get<DialledConnection>(), Bounded(wait));
         line?.Expect(longest + Bounded(timeout));
-        var (started, unset, changed, told) = (time.GetTimestamp(), new MeshClock(TimeProvider.System), host.Changed, experts.Describe());
+        var (started, unset, changed, told) = (time.GetTimestamp(), new MeshClock(TimeProvider.System), host.Changed, Describe(experts, context));
         var isNew = MachineTunnel.TagOf(Json(told)) != seen;
         while (!isNew && !context.RequestAborted.IsCancellationRequested && longest - time.GetElapsedTime(started) is { TotalMilliseconds: >= 1 } left)
         {
@@ -46,10 +46,13 @@ internal static class ExpertNews
             if (unset.Ahead.Duration() > MaxJump)
                 line?.Abort();
             changed = host.Changed;
-            isNew = !experts.Describe().SequenceEqual(told);
+            isNew = !Describe(experts, context).SequenceEqual(told);
         }
         return isNew ? Results.Text("new") : Results.NoContent();
     }
+
+    private static IReadOnlyList<ExpertStatus> Describe(JoinedExperts experts, HttpContext context) =>
+        context.Request.Query.ContainsKey("stages") ? experts.DescribeWithHost() : experts.Describe();
 
     private static TimeSpan Bounded(int milliseconds) => TimeSpan.FromMilliseconds(Math.Clamp(milliseconds, 0, MaxWait.TotalMilliseconds));
 

@@ -8,10 +8,13 @@ using Mesh.Platform.Catalog;
 namespace Expert.Worker.Joining;
 
 /// <summary>The experts that this machine brings: named after it, and after their models where it has several.</summary>
-internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> specs, ExpertHost host, ModelIdentities identities)
+internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> specs, ExpertHost host, ModelIdentities identities, JoinedStages? stages = null)
 {
     private readonly ConcurrentDictionary<ExpertId, string> _rejected = [];
-    private volatile bool _isOrdered;
+    private volatile bool _isOrdered, _hasLoaded;
+
+    /// <summary>It has a stage, or has joined only for stages.</summary>
+    public bool IsStageHost => specs.Count == 0 || stages?.HeldBytes > 0;
 
     /// <summary>The mesh does not take an expert; it looks again later.</summary>
     public void OnRejected(ExpertId expert, string reason) => _rejected[expert] = reason;
@@ -27,6 +30,7 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
         foreach (var spec in specs.Where(spec => !HubModels.IsNamed(spec)))
             if (!_isOrdered)
                 await host.Ensure(spec).Loading;
+        _hasLoaded = true;
     }
 
     /// <returns>False: it has no such expert.</returns>
@@ -49,10 +53,15 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
 
     public IReadOnlyList<ExpertStatus> Describe() => [.. All.Select(Describe)];
 
+    /// <summary>Its room for stages is known only when its own models have taken theirs.</summary>
+    public IReadOnlyList<ExpertStatus> DescribeWithHost() => stages is null || !_hasLoaded ? Describe() : [.. Describe(), stages.Describe(isAlone: specs.Count == 0)];
+
     /// <summary>The mesh knows a replica by the digest in its first card, so no card is told before the files are hashed.</summary>
     public ExpertStatus Describe(HostedExpert expert)
     {
         var status = expert.Describe(machine, null);
+        if (stages?.HeldBytes is > 0 and var held && status.Memory is { } memory)
+            status = status with { Memory = memory with { BudgetBytes = Math.Max(1, memory.BudgetBytes - held) } };
         if (status.Model is not { } card)
             return status;
         var digest = identities.DigestAsync(expert);

@@ -1,5 +1,6 @@
 using Expert.Worker.Experts;
 using Expert.Worker.Hosting;
+using Expert.Worker.StageHosting;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Settings;
@@ -41,6 +42,13 @@ public static class JoinedWorker
     /// <exception cref="InvalidDataException">The folder is another mesh's, or damaged.</exception>
     public static async Task RunAsync(JoinOptions options, Action<string> say, CancellationToken cancellationToken)
     {
+        while (await ServeAsync(options, say, cancellationToken))
+            options = options with { Token = null };
+    }
+
+    /// <returns>True: it has stayed for a split that is not needed, and has to choose its models again.</returns>
+    private static async Task<bool> ServeAsync(JoinOptions options, Action<string> say, CancellationToken cancellationToken)
+    {
         using var folder = (options.Token is { } token ? MachineFolder.Make(options.Folder, token) : MachineFolder.Open(options.Folder))
             ?? throw Admission.NotJoined(options.Folder);
         var joined = folder.Joined;
@@ -54,25 +62,29 @@ public static class JoinedWorker
         using var entrance = new Entrance(folder, new(joined.Mesh, joined.Authority), identity, clock, say) { Connect = options.Hooks.Connect };
         var facts = await entrance.ReachAsync(isNew: options.Token is not null, cancellationToken);
         models ??= await FetchAsync(options, joined, entrance, facts, say, cancellationToken, cancellationToken);
-        specs ??= JoinedExperts.Name(joined.Machine, models, options.BaseDirectory);
+        specs ??= models == ServedModels.None ? [] : JoinedExperts.Name(joined.Machine, models, options.BaseDirectory);
         var listener = new DialledListener();
-        await using var app = Build(options with { Models = models }, joined, specs, facts, clock, listener);
+        await using var app = Build(options with { Models = models }, joined.Machine, specs, facts, clock, listener, say);
         app.MapJoined(entrance);
-        var experts = app.Services.GetRequiredService<JoinedExperts>();
+        var (experts, stages) = (app.Services.GetRequiredService<JoinedExperts>(), app.Services.GetRequiredService<JoinedStages>());
         _ = experts.LoadAsync();   // while the mesh lets the machine in
         // Not the caller's token: the connections have to outlast the steps that still run when it leaves.
         using var end = new CancellationTokenSource();
         var hardware = app.Services.GetRequiredService<IHardwareSource>().Found;
         var (node, lease) = (app.Services.GetRequiredService<IMeshNode>(), app.Services.GetRequiredService<OnDemandLease>());
         Task[] running = [TellAsync(experts, hardware, node, lease, joined.Mesh, say, options.Hooks.Poll, clock, end.Token), EnterAsync(end.Token)];
+        if (specs.Count == 0)
+            running = [.. running, ServedModels.WaitForNoSplitAsync(() => entrance.AnyAsync(gateway => gateway.OffersAsync(end.Token), end.Token), clock, end.Token)];
         try
         {
             await await Task.WhenAny(running).WaitAsync(cancellationToken);
+            return true;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             say("Leaving the mesh.");
-            await HandOverAsync(experts, app.Services, say);
+            await Task.WhenAll(stages.LeaveAsync(), HandOverAsync(experts, app.Services, say));
+            return false;
         }
         finally
         {
@@ -84,12 +96,15 @@ public static class JoinedWorker
 
         async Task EnterAsync(CancellationToken ended)
         {
-            await entrance.JoinAsync([.. specs.Select(s => s.Id)], options.Token, ended);
+            await entrance.JoinAsync([.. specs.Select(s => s.Id).DefaultIfEmpty(ExpertId.Parse(joined.Machine))], options.Token, ended);
             ServedModels.Keep(options.Folder, models, examples);
             await app.StartAsync(ended);   // only now, with the genesis: it is governed from its first answer on
             _ = new StandingWatch(
                 () => experts.All.Count(expert => expert.HasStreams), token => entrance.AnyAsync(gateway => gateway.StandingAsync(token), token), experts.OnRejected, say, clock)
                 .RunAsync(ended);
+            _ = stages.TellHaltsAsync(node, say, ended);
+            if (specs.Count == 0)
+                say($"Waiting for the mesh '{joined.Mesh}' to send layers. Press Ctrl+C to leave.");
             await entrance.ServeAsync(listener, ended);
         }
     }
@@ -101,7 +116,7 @@ public static class JoinedWorker
         JoinOptions options, JoinedMesh joined, Entrance entrance, MeshFacts facts, Action<string> say, CancellationToken admission, CancellationToken cancellationToken)
     {
         // It is never started: it only finds the budget as the real one will.
-        await using var worker = Build(options, joined, [], facts, new(TimeProvider.System), new());
+        await using var worker = Build(options, joined.Machine, [], facts, new(TimeProvider.System), new(), say);
         await entrance.JoinAsync([ExpertId.Parse(joined.Machine)], options.Token, admission);
         return await ServedModels.FetchAsync(options.Folder, entrance, worker.Services, say, cancellationToken);
     }
@@ -117,7 +132,8 @@ public static class JoinedWorker
             : $"Some sessions had not finished after {limit.TotalSeconds:0.#} s and were cut off. Mesh__Worker__DrainTimeout sets that time.");
     }
 
-    private static WebApplication Build(JoinOptions options, JoinedMesh joined, IReadOnlyList<ExpertSpec> specs, MeshFacts facts, MeshClock clock, DialledListener listener)
+    internal static WebApplication Build(
+        JoinOptions options, string machine, IReadOnlyList<ExpertSpec> specs, MeshFacts facts, MeshClock clock, DialledListener listener, Action<string> say)
     {
         var builder = WebApplication.CreateBuilder([$"--contentRoot={AppContext.BaseDirectory}", .. options.Settings]);
         foreach (var (setting, value) in RenamedSettings.Resolve(setting => builder.Configuration[setting]))
@@ -126,7 +142,7 @@ public static class JoinedWorker
         builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
         {
             [WebHostDefaults.ServerUrlsKey] = "",
-            ["Mesh:Instance"] = joined.Machine,
+            ["Mesh:Instance"] = machine,
             [PathSettings.Data] = options.Folder,
             ["Mesh:Models"] = GivenPath.Here.ResolveAll(options.Models ?? ""),
             [$"{Governance}:Enabled"] = "true",
@@ -145,7 +161,11 @@ public static class JoinedWorker
         builder.AddExperts();
         builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();
         builder.Services.AddSingleton<IStreamGuard, DialledGuard>().AddSingleton<OnDemandLease>().AddSingleton<IConnectionListenerFactory>(listener);
-        builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<JoinedExperts>(services, joined.Machine, specs));
+        builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<JoinedExperts>(services, machine, specs));
+        var evicts = ServedModels.AreFetched(options.Folder, options.Models);
+        builder.Services.AddSingleton<JoinedStages>();
+        builder.AddStages(services => ActivatorUtilities.CreateInstance<StageRunner>(
+            services, machine, say, new WholeModels(AreKept: !evicts, evicts ? ActivatorUtilities.CreateInstance<ReplicaEviction>(services, specs).RunAsync : null)));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -210,7 +230,7 @@ public static class JoinedWorker
                 if (now is not null && told.GetValueOrDefault(status.Id) != now)
                     say(told[status.Id] = now);
             }
-            if (refused + rejected == experts.All.Count)
+            if (refused + rejected == experts.All.Count && !experts.IsStageHost)
                 throw new JoinRefusedException(
                     $"{(rejected > 0 ? "The mesh takes no model of this machine" : "No model of this machine can run")}. Run the command again with different --models.");
         }

@@ -31,7 +31,7 @@ internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>,
 
     /// <param name="memory">The machine's budget.</param>
     /// <param name="isCached">See <see cref="OfferChoice.Of"/>.</param>
-    /// <returns>The path of the catalogue.</returns>
+    /// <returns>The path of the catalogue, or <see cref="ServedModels.None"/>.</returns>
     /// <exception cref="JoinRefusedException">Nothing fits, or nothing can be had.</exception>
     public async Task<string> FetchAsync(long memory, Func<Offer, bool> isCached, CancellationToken cancellationToken)
     {
@@ -41,6 +41,12 @@ internal sealed class ModelFetcher(string folder, Func<Func<IOfferSource, Task>,
             await RetryAsync(async source => offers = await source.OffersAsync(cancellationToken), cancellationToken);
             var before = Directory.CreateDirectory(folder).GetFiles("*.gguf*");
             var chosen = OfferChoice.Of(offers, memory, new DriveInfo(folder).AvailableFreeSpace + before.Sum(file => file.Length) - Reserve, isCached);
+            if (chosen.Count == 0)
+            {
+                say(offers.Split.Count > 0 ? $"This machine offers {Sizes.Of(memory)} of memory for a part of {string.Join(", ", offers.Split)}."
+                    : $"The mesh has not downloaded {string.Join(", ", offers.Undecided)} yet. This machine stays, in case a model has to be split.");
+                return ServedModels.None;
+            }
             foreach (var notice in OfferChoice.Notices(offers))
                 say(notice);
             say($"This machine takes {chosen.Count} of the mesh's experts: {string.Join(", ", chosen.Select(offer => offer.Expert))}.");

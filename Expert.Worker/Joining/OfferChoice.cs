@@ -11,12 +11,16 @@ internal static class OfferChoice
     public const string Advice = "This machine has joined, so it needs no new token: run `mesh join` again, or serve your own models with `mesh join --models FILE`.";
 
     /// <param name="isCached">Whether a model of the hub is on this machine already.</param>
-    /// <exception cref="JoinRefusedException">The machine can take none.</exception>
+    /// <returns>None: it stays as a host of stages.</returns>
+    /// <exception cref="JoinRefusedException">The machine can take none, and no stage either.</exception>
     public static IReadOnlyList<Offer> Of(Offers offers, long memory, long disk, Func<Offer, bool> isCached)
     {
         var (chosen, memoryLeft, diskLeft) = (new List<Offer>(), memory, disk);
-        foreach (var offer in offers.Experts)
+        foreach (var offer in offers.Experts.OrderByDescending(offer => offers.Split.Contains(offer.Expert)))
         {
+            // A split model that it cannot take whole needs its memory more than a replica does.
+            if (chosen.Count < offers.Split.Count && !offers.Split.Contains(offer.Expert))
+                break;
             var isShared = chosen.Exists(other => other.Weights == offer.Weights);
             var (inMemory, onDisk) = (offer.MemoryBytes - (isShared ? offer.WeightBytes : 0), offer.AdapterBytes + (isShared || isCached(offer) ? 0 : offer.WeightBytes));
             if (chosen.Count == Machine.MostExperts || inMemory > memoryLeft || onDisk > diskLeft)
@@ -24,7 +28,8 @@ internal static class OfferChoice
             chosen.Add(offer);
             (memoryLeft, diskLeft) = (memoryLeft - inMemory, diskLeft - onDisk);
         }
-        return chosen.Count > 0 ? chosen : throw new JoinRefusedException(string.Join(' ', WhyNone(offers, memory, disk).Concat(Notices(offers)).Append(Advice)));
+        return chosen.Count + offers.Split.Count + offers.Undecided.Count > 0 ? chosen
+            : throw new JoinRefusedException(string.Join(' ', WhyNone(offers, memory, disk).Concat(Notices(offers)).Append(Advice)));
     }
 
     /// <summary>Why the mesh does not offer some of its experts.</summary>
@@ -33,6 +38,8 @@ internal static class OfferChoice
         if (offers.Withheld > 0)
             yield return $"The mesh does not send the files of {offers.Withheld} of its experts to an untrusted machine. Its operator can allow that with "
                 + "Mesh__UntrustedReplicas=true, or revoke this machine and invite it with `mesh invite --own`.";
+        if (offers.WithholdsStages)
+            yield return "The mesh has a model to split, but its stages run only on machines that were invited with `mesh invite --own`.";
         if (offers.Missing > 0)
             yield return $"The gateway does not have the files of {offers.Missing} of the mesh's experts.";
     }

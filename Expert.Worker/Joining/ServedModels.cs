@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Expert.Worker.Experts;
+using Expert.Worker.Gateway;
 using Mesh.Contracts.Experts;
 using Mesh.Hub;
 using Mesh.Platform.Catalog;
@@ -12,6 +13,14 @@ namespace Expert.Worker.Joining;
 /// <summary>The models of a machine whose user names none: those that it served before, or those that the mesh needs.</summary>
 internal static class ServedModels
 {
+    /// <summary>The models of a machine that only hosts stages. They are not remembered, so that its next start looks at the offers again.</summary>
+    public const string None = "";
+
+    private static readonly TimeSpan OffersPollInterval = TimeSpan.FromSeconds(15);
+
+    /// <summary>Whether the machine has chosen them, and not its owner.</summary>
+    public static bool AreFetched(string folder, string? models) => models == ModelFetcher.CatalogueIn(CacheIn(folder));
+
     /// <summary>What it served last, as <c>Mesh:Models</c>. Null: nothing, or files that it had fetched are gone.</summary>
     public static string? Recall(string folder)
     {
@@ -30,7 +39,10 @@ internal static class ServedModels
     {
         if (examples is not { Count: > 0 })
             File.Delete(ExamplesIn(folder));
-        DurableFile.Write(PathIn(folder), Encoding.UTF8.GetBytes(GivenPath.Here.ResolveAll(models)));
+        if (models == None)
+            File.Delete(PathIn(folder));
+        else
+            DurableFile.Write(PathIn(folder), Encoding.UTF8.GetBytes(GivenPath.Here.ResolveAll(models)));
         if (examples is { Count: > 0 })
             DurableFile.Write(ExamplesIn(folder), JsonSerializer.SerializeToUtf8Bytes(examples));
     }
@@ -62,6 +74,26 @@ internal static class ServedModels
             {
                 return false;
             }
+        }
+    }
+
+    /// <summary>For a machine without models. Completes if the mesh's downloads turn out to need no split. It stops asking once a model does.</summary>
+    public static async Task WaitForNoSplitAsync(Func<Task<Offers>> ask, TimeProvider time, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            Offers? offers = null;
+            try
+            {
+                offers = await ask();
+            }
+            catch (Exception fault) when (fault is HttpRequestException or JoinRefusedException)
+            {
+                // The connection reports that.
+            }
+            if (offers is { Split.Count: 0, Undecided.Count: 0 })
+                return;
+            await Task.Delay(offers is { Split.Count: > 0 } ? Timeout.InfiniteTimeSpan : OffersPollInterval, time, cancellationToken);
         }
     }
 

@@ -8,8 +8,10 @@ namespace Expert.Worker.Tunnels;
 /// <summary>Makes what a machine says of an expert safe to pass on: no sum overflows with its numbers, and it cannot claim another machine's memory.</summary>
 internal static class MachineStatus
 {
-    private const long MostBytes = 1L << 46, MostBytesPerToken = 1L << 28;
-    private const int MostTokens = 1 << 24, MostCount = 1 << 16, MostReasonLength = 2000, MostLineLength = 1000, MostNameLength = 100, MostGpus = 16;
+    public const long MostBytes = 1L << 46;
+    public const int MostCount = 1 << 16;
+    private const long MostBytesPerToken = 1L << 28;
+    private const int MostTokens = 1 << 24, MostReasonLength = 2000, MostLineLength = 1000, MostNameLength = 100, MostGpus = 16;
     private const float MostSpeed = 1e7f;
     private static readonly TimeSpan LongestKeepAlive = TimeSpan.FromDays(3650);
 
@@ -39,8 +41,20 @@ internal static class MachineStatus
         KeepAlive = told.KeepAlive < TimeSpan.Zero || told.KeepAlive > LongestKeepAlive ? Timeout.InfiniteTimeSpan : told.KeepAlive,
     };
 
+    /// <summary>For the entry that stands for an own machine as a host of stages.</summary>
+    public static ExpertStatus CleanHost(ExpertStatus told, string machine) => new()
+    {
+        Id = told.Id,
+        State = ExpertState.Refused,
+        HostsOnlyStages = true,
+        Reason = "Its machine has no model of its own. It only hosts stages of split models.",
+        Memory = told.Memory is { } memory ? Clean(memory, machine) : null,
+        Computer = told.Computer is { } computer ? Clean(computer) : null,
+        UsedBytes = Math.Clamp(told.UsedBytes, 0, MostBytes),
+    };
+
     /// <summary>A path on somebody else's machine is nobody's business here.</summary>
-    private static ModelCard Clean(ModelCard card, string machine) => card with
+    public static ModelCard Clean(ModelCard card, string machine) => card with
     {
         ModelPath = ModelSource.OnMachine(machine).ModelPath,
         Digest = card.Digest is { Length: 64 } digest && digest.All(char.IsAsciiHexDigit) ? digest.ToLowerInvariant() : null,
@@ -49,6 +63,7 @@ internal static class MachineStatus
         ContextLength = Math.Clamp(card.ContextLength, 1, StepLimits.Tokens),
         Parameters = Math.Clamp(card.Parameters, 0, MostBytes),
         MemoryBytes = Math.Clamp(card.MemoryBytes, 0, MostBytes),
+        WholeBytes = 0,
         GpuBytes = Math.Clamp(card.GpuBytes, 0, MostBytes),
         ReservedTokens = Math.Clamp(card.ReservedTokens, 0, MostTokens),
         BytesPerToken = Math.Clamp(card.BytesPerToken, 0, MostBytesPerToken),
@@ -90,7 +105,7 @@ internal static class MachineStatus
     }
 
     /// <summary>One short line, without anything that would steer a terminal or turn the direction of writing. Null if nothing is left.</summary>
-    private static string? Line(string? text, int most = MostLineLength)
+    public static string? Line(string? text, int most = MostLineLength)
     {
         var runes = (text ?? "").EnumerateRunes().Take(most).Select(rune => Rune.IsWhiteSpace(rune) ? new(' ') : rune)
             .Where(rune => Rune.GetUnicodeCategory(rune) is not (UnicodeCategory.Control or UnicodeCategory.Format));

@@ -24,6 +24,7 @@ internal sealed class MachineTunnel : IDisposable
     private TaskCompletionSource _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile IReadOnlyList<ExpertStatus> _experts = [];
     private volatile IReadOnlyList<string> _gateways = [];
+    private volatile ExpertStatus? _stageHost;
     private volatile string? _tag;
     private volatile bool _isOfEarlierRelease;
 
@@ -60,6 +61,12 @@ internal sealed class MachineTunnel : IDisposable
 
     /// <summary>As it says; none until it has said so.</summary>
     public IReadOnlyList<ExpertStatus> Experts => _experts;
+
+    /// <summary>
+    /// Set while it takes stages. An own machine is asked to end its list of experts with an entry for itself, which costs no further question. Where it has no
+    /// model, that entry is also the status of its name. A machine of an earlier release adds none.
+    /// </summary>
+    public ExpertStatus? StageHost => _stageHost;
 
     /// <summary>Stands for a list of experts as the machine sent it.</summary>
     public static string TagOf(ReadOnlySpan<byte> experts) => Convert.ToHexStringLower(SHA256.HashData(experts).AsSpan(0, 8));
@@ -159,7 +166,7 @@ internal sealed class MachineTunnel : IDisposable
         var (wait, timeout) = (_host.IdleWait * (1 - Random.Shared.NextDouble() / 4), _host.Timeout);
         try
         {
-            var path = $"/news?seen={_tag}&wait={(int)wait.TotalMilliseconds}&timeout={(int)(timeout + Margin).TotalMilliseconds}";
+            var path = $"/news?seen={_tag}&wait={(int)wait.TotalMilliseconds}&timeout={(int)(timeout + Margin).TotalMilliseconds}{(Machine.Own ? "&stages=true" : "")}";
             return await AskAsync(path, null, wait + timeout, CancellationToken.None) is not [];
         }
         catch (HttpRequestException refused) when (refused.StatusCode == HttpStatusCode.NotFound)
@@ -176,12 +183,15 @@ internal sealed class MachineTunnel : IDisposable
         try
         {
             var gateways = QueryString.Create((_gateways = _host.Gateways).Select(address => KeyValuePair.Create("gateway", (string?)address)));
-            var answer = await AskAsync($"/experts{gateways}", null, _host.Timeout, CancellationToken.None);
+            var answer = await AskAsync($"/experts{(Machine.Own ? gateways.Add("stages", "true") : gateways)}", null, _host.Timeout, CancellationToken.None);
             var (before, tag) = (_tag, TagOf(answer));
             if (tag == before)
                 return;
             var told = JsonSerializer.Deserialize<ExpertStatus[]>(answer, JsonSerializerOptions.Web) ?? throw new JsonException("It did not list its experts.");
-            _experts = [.. told.Where(e => Machine.Experts.Contains(e.Id)).Select(e => MachineStatus.Clean(e, Machine.Name))];
+            var host = Machine.Own && told is [.., { HostsOnlyStages: true } last] ? MachineStatus.CleanHost(last, Machine.Name) : null;
+            _experts = host is not null && told.Length == 1 && Machine.Experts.Contains(host.Id) ? [host]
+                : [.. told.SkipLast(host is null ? 0 : 1).Where(e => Machine.Experts.Contains(e.Id)).Select(e => MachineStatus.Clean(e, Machine.Name))];
+            _stageHost = host is { Memory: not null } && told[^1].State != ExpertState.Draining ? host : null;
             _tag = tag;
             Interlocked.Exchange(ref _told, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
             _host.OnChanged(this, isFirst: before is null);

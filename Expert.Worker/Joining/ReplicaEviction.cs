@@ -1,0 +1,33 @@
+using Expert.Worker.Experts;
+using Mesh.Contracts.Experts;
+using Microsoft.Extensions.Options;
+
+namespace Expert.Worker.Joining;
+
+/// <summary>Replicas that a machine has fetched by itself give way to a stage.</summary>
+internal sealed class ReplicaEviction(IReadOnlyList<ExpertSpec> specs, ExpertHost host, MemoryBudget budget, IOptions<WorkerOptions> options, TimeProvider time)
+{
+    /// <summary>Unloads idle ones first, and of those the least needed, until the budget holds. Running answers get time to move.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        foreach (var id in specs.Select(spec => spec.Id).Reverse().OrderBy(id => host.Find(id)?.IsInUse))
+        {
+            if (budget.ModelBytes + budget.StageBytes <= budget.Bytes)
+                return;
+            cancellationToken.ThrowIfCancellationRequested();
+            if (host.Find(id) is { IsInUse: true } busy)
+            {
+                using var deadline = new CancellationTokenSource(options.Value.DrainTimeout, time);
+                await busy.DrainAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            var after = await host.UnloadAsync(id);
+            if (after is { HoldsMemory: true })
+            {
+                await host.RemoveAsync(id);
+                budget.Free(id);   // the host does not, if the expert was listed again meanwhile
+            }
+            else if (after is { IsFetching: false })
+                await after.Loading.WaitAsync(cancellationToken);
+        }
+    }
+}
