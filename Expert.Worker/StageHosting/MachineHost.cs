@@ -63,7 +63,7 @@ internal sealed class MachineHost(MachineTunnel tunnel, Action onLeft, TimeProvi
                 var call = new StageCall(stream, stream);
                 await call.WriteJsonAsync(StageMessage.Begin, order, end);
                 var loaded = await call.ReadAsync<LoadedStage>(StageMessage.Done, end);
-                return new MachineStage(this, loaded with { Card = MachineStatus.Clean(loaded.Card, Name) }, stream, time);
+                return new MachineStage(this, loaded with { Card = MachineStatus.CleanCard(loaded.Card, Name) }, stream, time);
             }
             catch
             {

@@ -30,7 +30,7 @@ internal static class MachineStatus
         Download = told.Download is { Failure: null } download
             ? new(Math.Clamp(download.Done, 0, MostBytes), Math.Clamp(download.Total, 0, MostBytes)) { Libraries = Line(download.Libraries, MostNameLength) }
             : null,
-        Model = told.Model is { } card ? Clean(card, machine) : null,
+        Model = told.Model is { } card ? CleanCard(card, machine) : null,
         ActiveSessions = Math.Clamp(told.ActiveSessions, 0, MostCount),
         Speed = told.Speed is { } speed
             ? new(Clamp(speed.TokensPerSecond, MostSpeed), Clamp(speed.PromptTokensPerSecond, MostSpeed), Math.Clamp(speed.Threads, 0, MostCount))
@@ -54,7 +54,7 @@ internal static class MachineStatus
     };
 
     /// <summary>A path on somebody else's machine is nobody's business here.</summary>
-    public static ModelCard Clean(ModelCard card, string machine) => card with
+    public static ModelCard CleanCard(ModelCard card, string machine) => card with
     {
         ModelPath = ModelSource.OnMachine(machine).ModelPath,
         Digest = card.Digest is { Length: 64 } digest && digest.All(char.IsAsciiHexDigit) ? digest.ToLowerInvariant() : null,
