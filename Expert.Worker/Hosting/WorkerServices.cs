@@ -1,6 +1,7 @@
 using Expert.Worker.Actors;
 using Expert.Worker.Experts;
 using Expert.Worker.Gateway;
+using Expert.Worker.Splitting;
 using Expert.Worker.StageFiles;
 using Expert.Worker.StageHosting;
 using Expert.Worker.Stages;
@@ -42,7 +43,7 @@ internal static partial class WorkerServices
         });
         builder.Services.AddSingleton<StageHosts>().AddSingleton<IStageHosts>(services => services.GetRequiredService<StageHosts>())
             .AddHostedService(services => services.GetRequiredService<StageHosts>());
-        builder.Services.AddHostedService<Standby>();
+        builder.Services.AddSingleton<ISplitter, Splitter>().AddHostedService<Standby>();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromSeconds(30));
         builder.Services.AddSingleton<SidecarHttp>().AddSingleton<ExpertOwners>().AddSingleton<OwnProfile>().AddHostedService<Announcer>();
         builder.Services.AddActors(options =>

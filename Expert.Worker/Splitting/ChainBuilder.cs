@@ -7,9 +7,9 @@ using Mesh.Inference.Chains;
 
 namespace Expert.Worker.Splitting;
 
-internal sealed record LoadedStage(Assignment Assignment, IStage Stage);
+internal sealed record AssignedStage(Assignment Assignment, IStage Stage);
 
-internal sealed record BuiltChain(StageChain Steps, IReadOnlyList<LoadedStage> Stages, ModelCard Card);
+internal sealed record BuiltChain(StageChain Steps, IReadOnlyList<AssignedStage> Stages, ModelCard Card);
 
 /// <summary>Fetches, loads and links the stages of one expert. A stage that the next chain can use stays loaded. For one caller at a time.</summary>
 internal sealed class ChainBuilder(ChainPlanner planner, HostSurvey survey, IMeshNode node, TimeProvider time) : IAsyncDisposable
@@ -17,9 +17,12 @@ internal sealed class ChainBuilder(ChainPlanner planner, HostSurvey survey, IMes
     /// <summary>A machine hears of a halt and of its end a little before or after this worker, and takes no link meanwhile.</summary>
     private const int LinkAttempts = 20;
 
+    /// <summary>A host is left out only for a while, so hosts that fail slowly could take turns for ever.</summary>
+    private const int MaxPlans = 8;
+
     private static readonly TimeSpan LinkPause = TimeSpan.FromMilliseconds(250);
 
-    private readonly ConcurrentDictionary<IStageHost, LoadedStage> _loaded = [];
+    private readonly ConcurrentDictionary<IStageHost, AssignedStage> _loaded = [];
 
     /// <summary>A host that fails is left out, and the others get its layers.</summary>
     /// <param name="context">See <see cref="ChainPlanner.PlanAsync"/>.</param>
@@ -27,7 +30,7 @@ internal sealed class ChainBuilder(ChainPlanner planner, HostSurvey survey, IMes
     /// <exception cref="SplitRefusedException">The hosts that are left cannot hold it.</exception>
     public async Task<BuiltChain> BuildAsync(int? context, Action<ChainPlan, Download?> progress, CancellationToken cancellationToken)
     {
-        while (true)
+        for (var attempt = 0; attempt < MaxPlans; attempt++)
         {
             var plan = await planner.PlanAsync(context, cancellationToken);
             if (plan.Shortage is { } shortage)
@@ -41,6 +44,7 @@ internal sealed class ChainBuilder(ChainPlanner planner, HostSurvey survey, IMes
                 && await TryLinkAsync(plan, cancellationToken) is { } chain)
                 return chain;
         }
+        throw new SplitRefusedException($"{survey.FaultsOf(planner.Expert)}Its stages failed to load in {MaxPlans} attempts.");
     }
 
     /// <returns>False: a host has failed, and later plans leave it out.</returns>

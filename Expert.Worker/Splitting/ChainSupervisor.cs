@@ -114,7 +114,7 @@ internal sealed partial class ChainSupervisor(
         }
     }
 
-    private string Blame(LoadedStage stage, string why)
+    private string Blame(AssignedStage stage, string why)
     {
         var (host, layers) = (stage.Assignment.Host, stage.Assignment.Order.Layers);
         var reason = $"The stage with layers {layers.First}-{layers.End - 1} on '{host.Name}' is lost.";

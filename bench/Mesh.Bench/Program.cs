@@ -14,6 +14,7 @@ using Mesh.Bench.SelfWork;
 using Mesh.Bench.Sidecars;
 using Mesh.Bench.Size;
 using Mesh.Bench.Size.Players;
+using Mesh.Bench.Split;
 using Mesh.Bench.Together;
 using Mesh.Bench.Transports;
 
@@ -27,6 +28,7 @@ internal static class Program
         new("peer", "[rounds] [model...] [--gpu]", "The mesh with one expert and llama-server with the same model, started in turns.", PeerBench.Help, PeerBench.RunAsync),
         new("switch", "[rounds] [first] [second]", "Switching between two models, against starting llama-server on each.", SwitchBench.Help, SwitchBench.RunAsync),
         new("images", "[rounds]", "The first token after an image, against llama-server with the same projector.", ImageBench.Help, ImageBench.RunAsync),
+        new("split", "[model] [MB] [parts...]", "A model in two stages, against the whole model and llama-server's RPC.", SplitBench.Help, SplitBench.RunAsync),
         new("speculation", "[rounds] [models...]", "The same greedy answers with and without speculative decoding.", SpeculationBench.Help, SpeculationBench.RunAsync),
         new("ensemble", "[rounds] [model]", "Four experts that answer together, against four bare libllama loops.", EnsembleBench.Help, EnsembleBench.RunAsync),
         new("adapter", "[rounds]", "A model with a LoRA adapter, against the model alone.", AdapterBench.Help, AdapterBench.RunAsync),

@@ -18,6 +18,7 @@ internal sealed class LongAnswer : IDisposable
     private readonly IAsyncEnumerator<string> _lines;
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(5));
     private readonly int _length;
+    private readonly System.Text.StringBuilder _text = new();
     private int _tokens;
 
     private LongAnswer(Uri router, int length, object request)
@@ -26,6 +27,8 @@ internal sealed class LongAnswer : IDisposable
         _client = new(new SocketsHttpHandler { ConnectCallback = ConnectAsync }) { BaseAddress = router };
         _lines = _client.StreamAsync(request, cancellationToken: _limit.Token).GetAsyncEnumerator();
     }
+
+    public string Text => _text.ToString();
 
     /// <summary>Of the expert that adds. Its tokens are short, so it needs more of them.</summary>
     public static Task<LongAnswer> BeginSumAsync(HttpClient router, string model) => BeginAsync(router, "What is 17 + 25?", model, length: 490);
@@ -81,7 +84,7 @@ internal sealed class LongAnswer : IDisposable
 
     private void Count(string line)
     {
-        _ = RouterClient.Delta(line);   // fails on an error event
+        _text.Append(RouterClient.Delta(line));   // fails on an error event
         if (line != "[DONE]" && JsonElement.Parse(line).TryGetProperty("mesh", out var trace) && trace.TryGetProperty("tokens", out var tokens))
             _tokens += tokens.GetArrayLength();
     }

@@ -33,7 +33,7 @@ internal sealed class Server : IAsyncDisposable
         _process = Start(command(port), new()
         {
             [Mark] = _data.FullName,
-            ["Mesh__Data"] = Path.Combine(_data.FullName, "mesh"),
+            ["Mesh__Data"] = Data,
             ["Mesh__Port"] = $"{port}",
             ["Mesh__Models"] = models,
             ["Mesh__Sidecar"] = "embedded",
@@ -41,6 +41,11 @@ internal sealed class Server : IAsyncDisposable
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
+
+    public HttpClient Client => _client;
+
+    /// <summary>The mesh's data folder.</summary>
+    public string Data => Path.Combine(_data.FullName, "mesh");
 
     /// <summary><c>mesh serve</c> as <see cref="BuildAsync"/> builds it. The Debug build is optimized and compiled ahead of time too.</summary>
     public static string[] Mesh(int port) => [Path.Combine(Models.Root, "tools", "mesh", "bin", "Debug", "net10.0", "mesh"), "serve"];

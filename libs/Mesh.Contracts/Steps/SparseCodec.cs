@@ -38,7 +38,7 @@ public static class SparseCodec
         var tail = distribution.Tail;
         if (kept > 0)
         {
-            var range = (byte)Math.Clamp((int)MathF.Ceiling((max - lowest) * 16f), 1, 255);
+            var range = distribution.WireRange > 0 ? distribution.WireRange : (byte)Math.Clamp((int)MathF.Ceiling((max - lowest) * 16f), 1, 255);
             var scale = 255f * 16f / range;
             writer.Single(max);
             writer.Byte(range);
@@ -86,6 +86,7 @@ public static class SparseCodec
             var step = range / (255f * 16f);
             for (var i = 0; i < count; i++)
                 into.Add(ids[i], max - levels[i] * step);
+            into.WireRange = range;
         }
         var tail = reader.Single();
         if (!(tail is >= 0f and <= 1f))

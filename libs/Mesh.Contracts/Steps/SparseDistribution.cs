@@ -24,6 +24,9 @@ public sealed class SparseDistribution
     /// </summary>
     public TokenValues Extra { get; } = new();
 
+    /// <summary>The range that <see cref="SparseCodec"/> read it with; 0 if it was made or changed here. With the same range, passing it on rounds nothing again.</summary>
+    internal byte WireRange { get; set; }
+
     /// <summary>The log-probability of a listed or extra token; null for any other.</summary>
     public float? Find(int token) => Ids.BinarySearch(token) is >= 0 and var index ? _logProbabilities[index] : Extra.Find(token);
 
@@ -36,7 +39,7 @@ public sealed class SparseDistribution
     /// <exception cref="IndexOutOfRangeException">More than <see cref="StepLimits.Entries"/>.</exception>
     public void Add(int id, float logProbability)
     {
-        _ids[Count] = id;
+        (_ids[Count], WireRange) = (id, 0);
         _logProbabilities[Count++] = logProbability;
     }
 
@@ -51,6 +54,7 @@ public sealed class SparseDistribution
         var index = Ids.IndexOf(from);
         if (index < 0 || from == to)
             return;
+        WireRange = 0;
         var log = _logProbabilities[index];
         Shift(index + 1, index, --Count - index);
         index = Ids.IndexOf(to);
@@ -71,7 +75,7 @@ public sealed class SparseDistribution
     {
         other.Ids.CopyTo(_ids);
         other.LogProbabilities.CopyTo(_logProbabilities);
-        (Count, Tail) = (other.Count, other.Tail);
+        (Count, Tail, WireRange) = (other.Count, other.Tail, other.WireRange);
         Extra.CopyFrom(other.Extra);
     }
 
