@@ -2,11 +2,14 @@ using Mesh.Contracts.Experts;
 
 namespace Mesh.Inference.Splitting;
 
-/// <summary>Chooses the hosts of a chain. If any so many hosts hold the model, the largest do, so few sets need to be tried.</summary>
+/// <summary>Chooses the hosts of a chain. If any so many hosts hold the model, the largest do unless disks are short, so few sets need to be tried.</summary>
 internal sealed class HostChoice(StageNeeds needs, IReadOnlyList<StageRoom> rooms)
 {
     /// <summary>Bounds the search for better hosts than the largest.</summary>
     private const int MaxTrials = 48;
+
+    /// <summary>Where disks are short, no order of hosts is right. Every set of so many of the largest is tried then.</summary>
+    private const int FewHosts = 6;
 
     private readonly StageRoom? _local = rooms.FirstOrDefault(room => room.IsLocal);
 
@@ -68,7 +71,13 @@ internal sealed class HostChoice(StageNeeds needs, IReadOnlyList<StageRoom> room
     private IEnumerable<StageRoom[]> Sets(StageRoom[] chosen, int count)
     {
         StageRoom[][] starts = _local is null || chosen.Contains(_local) ? [chosen] : [[.. chosen, _local], chosen];
-        return _largest.Take(_largest[0].SequenceEqual(_largest[1]) ? 1 : 2)
-            .SelectMany(largest => starts.Select(start => start.Union(largest).Take(count).ToArray())).Where(hosts => hosts.Length == count);
+        var areDisksShort = _largest[1].Any(room => room.DiskBytes < Math.Min(needs.WholeDiskBytes, 2d * room.Bytes));
+        return starts
+            .SelectMany(start => (areDisksShort ? _largest.Concat(Subsets([.. _largest[0].Except(start).Take(FewHosts)], count - start.Length)) : _largest[1..])
+                .Select(others => start.Union(others).Take(count).ToArray()))
+            .Where(hosts => hosts.Length == count);
     }
+
+    private static IEnumerable<StageRoom[]> Subsets(StageRoom[] hosts, int count) =>
+        Enumerable.Range(0, 1 << hosts.Length).Where(bits => int.PopCount(bits) == count).Select(bits => hosts.Where((_, i) => (bits >> i & 1) != 0).ToArray());
 }

@@ -18,7 +18,7 @@ internal sealed class StageNeeds
         (Layers, Tokens) = (sizes.Model.Layers, tokens);
         _from = [.. Enumerable.Range(0, Layers).Select(first => Enumerable.Range(1, Layers - first).Select(count => new LayerRange(first, count)).Where(sizes.Model.Allows)
             .Select(range => new StageNeed(range, sizes.MemoryBytes(range, tokens), sizes.DiskBytes(range), sizes.Work(range))).OrderBy(need => need.MemoryBytes).ToArray())];
-        WholeBytes = sizes.MemoryBytes(new(0, Layers), tokens);
+        (WholeBytes, WholeDiskBytes) = (sizes.MemoryBytes(new(0, Layers), tokens), sizes.DiskBytes(new(0, Layers)));
     }
 
     public int Layers { get; }
@@ -27,6 +27,8 @@ internal sealed class StageNeeds
 
     /// <summary>Of one stage with all layers. Several take more together.</summary>
     public long WholeBytes { get; }
+
+    public long WholeDiskBytes { get; }
 
     public IEnumerable<StageNeed> All => _from.SelectMany(needs => needs);
 

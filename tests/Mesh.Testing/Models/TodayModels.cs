@@ -29,6 +29,9 @@ public static class TodayModels
     /// <param name="family">gemma3, gemma4, qwen35 or qwen3vl.</param>
     public static string Projector(string family) => Path($"{family}-projector");
 
+    /// <param name="name">One of those in the script variant.</param>
+    public static string Variant(string name) => Path($"{name}-variant");
+
     private static string? Make(string family, int seed)
     {
         // A model must not find a projector beside it unless its test wants that.
@@ -39,6 +42,7 @@ public static class TodayModels
             "gemma4-projector" => [OwnScript("projector"), "gemma4v", "64", path],
             "qwen35-projector" or "qwen3vl-projector" => [OwnScript("projector"), "qwen3vl", "64", path],
             "qwen3vl" => [OwnScript(family), Scripts, path],
+            _ when family.Split("-variant") is [var name, ""] => [OwnScript("variant"), Scripts, name, path],
             _ => [System.IO.Path.Combine(Scripts, "tiny"), family, path, $"{seed}"],
         };
         using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true })!;
