@@ -13,9 +13,9 @@ public abstract class SmallMesh(string sidecar, string transport, long budget) :
 
     public static readonly string Model = Path.GetFullPath(Path.Combine(Checkout.Shared, "models", "smollm2-135m-instruct.Q4_1.gguf"));
 
-    public bool HoldsAStage => budget == Half;
+    public bool HoldsAStage { get; } = budget == Half;
 
-    public override string? Missing => !OperatingSystem.IsLinux() ? "Needs Linux." : !File.Exists(Model) ? "SmolLM2 is not beside this repository."
+    public override string? Missing { get; } = !OperatingSystem.IsLinux() ? "Needs Linux." : !File.Exists(Model) ? "SmolLM2 is not beside this repository."
         : sidecar == "daprd" ? RealDapr.Missing : null;
 
     protected override int ReadyExperts => 0;

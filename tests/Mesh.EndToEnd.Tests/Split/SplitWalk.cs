@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Testing;
 
 namespace Mesh.EndToEnd.Tests.Split;
@@ -118,10 +119,10 @@ public abstract class SplitWalk(SmallMesh mesh) : IAsyncLifetime
     private async Task HaltAsync()
     {
         using var answer = await LongAnswer.BeginAsync(Router, Counting, _name);
-        await RunAsync("halt", "--as", "ada", "--reason", "a test");
+        await RunAsync("halt", "--as", "ben", "--reason", "a test");
         await _machines["sam"].SaysAsync("halted", MeshRun.Limit);
         Assert.Contains(await answer.RestAsync(), line => line.Contains("halted", StringComparison.Ordinal));
-        await RunAsync("resume", "--as", "bo", "--as", "cy");
+        await RunAsync("resume", "--reason", "tested", "--as", "ada", "--as", "cleo", "--yes");
         await RunsOnAsync("sam");
     }
 
