@@ -1,0 +1,130 @@
+using System.Net;
+using Expert.Worker.Joining;
+using Expert.Worker.StageHosting;
+using Expert.Worker.Stages;
+using Expert.Worker.Tunnels;
+using Mesh.Contracts.Experts;
+using Mesh.Ledger.Leases;
+using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using static Expert.Worker.Tests.TestStages;
+
+namespace Expert.Worker.Tests.StageHosting;
+
+public sealed class MachineHostTests
+{
+    [Fact]
+    public async Task An_untrusted_machine_is_no_host_and_takes_no_stage()
+    {
+        await using var mesh = await new StageMesh { IsOwn = false, Serves = "code" }.StartAsync();
+        Assert.Equal((null, false), (mesh.Tunnel.StageHost, Assert.Single(mesh.Hosts.All).IsJoined));
+        Assert.Equal(HttpStatusCode.Forbidden, (await Assert.ThrowsAsync<HttpRequestException>(() => mesh.Tunnel.AskAsync("/stages/file", [], Limit, default))).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_machine_of_an_earlier_release_is_no_host()
+    {
+        await using var mesh = await new StageMesh { IsOfEarlierRelease = true, Serves = "code" }.StartAsync();
+        Assert.Equal((null, false), (mesh.Tunnel.StageHost, Assert.Single(mesh.Hosts.All).IsJoined));
+    }
+
+    [Fact]
+    public async Task The_name_of_a_machine_without_models_says_that_it_only_hosts_stages()
+    {
+        await using var mesh = await new StageMesh().StartAsync();
+        var expert = await mesh.Worker.LoadAsync(new() { Id = ExpertId.Parse("sam"), ModelPath = ModelSource.OnMachine("sam").ModelPath });
+        Assert.True(expert.Describe("worker", null) is { State: ExpertState.Refused, HostsOnlyStages: true, Memory.BudgetBytes: Budget, Computer.Cores: > 0 });
+        expert.BeginDrain();
+        Assert.Null(expert.Describe("worker", null).Model);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_machine_that_goes_is_no_host_when_its_stage_is_lost_and_frees_it(bool leaves)
+    {
+        await using var mesh = await new StageMesh().StartAsync();
+        var (host, hosts, changed) = (mesh.Host(true), new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously), mesh.Hosts.Changed);
+        await using var stage = await host.RunAsync(Wider);
+        stage.Lost.Register(() => hosts.SetResult(mesh.Hosts.All.Count));
+        if (leaves)
+            await mesh.Machine.Services.GetRequiredService<JoinedStages>().LeaveAsync();
+        else
+            mesh.Cut();
+        Assert.Equal(1, await hosts.Task.WaitAsync(Limit));
+        await changed.WaitAsync(Limit);
+        await Eventually.HoldsAsync(() => mesh.Said.Contains("Freed layers 0-1 of arithmetic."));
+        Assert.Contains("Running layers 0-1 of arithmetic on the CPU.", mesh.Said);
+        Assert.Contains("It has left", (await Assert.ThrowsAsync<StageException>(() => host.RunAsync(Wider))).Message);
+    }
+
+    [Fact]
+    public async Task Another_worker_takes_the_stage_over()
+    {
+        await using var mesh = await new StageMesh().StartAsync();
+        await using var second = await WorkerApp.StartAsync(new ScriptedLoader());
+        await mesh.DialAsync(second);
+        var old = await mesh.Host(true).RunAsync(Front);
+        await using IStage front = await second.Services.GetRequiredService<IStageHosts>().All[1].RunAsync(Front), back = await mesh.Host(false).RunAsync(Back);
+        await old.DisposeAsync();
+        mesh.Tunnel.Close();
+        await using var chain = await StageMesh.LinkAsync(front, back);
+        Assert.True(await chain.StepAsync(Steps.Request(1, 5), new(), default));
+    }
+
+    [Fact]
+    public async Task A_halt_cuts_the_link_and_leaves_the_stage_loaded()
+    {
+        await using var mesh = await new StageMesh().StartAsync();
+        await using IStage front = await mesh.Host(true).RunAsync(Front), back = await mesh.Host(false).RunAsync(Back);
+        await using var before = await StageMesh.LinkAsync(front, back);
+        await mesh.Node.HaltAsync("stop", default);
+        Assert.Equal(0, (await before.Broken.WaitAsync(Limit)).Stage);
+        Assert.Contains("mesh_halted", (await Assert.ThrowsAsync<StageException>(() => front.ConnectAsync(default))).Message);
+
+        await mesh.Node.ResumeAsync("stop", default);
+        await using var after = await StageMesh.LinkAsync(front, back);
+        Assert.True(await after.StepAsync(Steps.Request(1, 5), new(), default));
+    }
+
+    [Fact, Trait("Tier", "CI")]
+    public async Task A_machine_that_gets_no_lease_computes_nothing()
+    {
+        await using var mesh = await new StageMesh().StartAsync();
+        await using IStage front = await mesh.Host(true).RunAsync(Front), back = await mesh.Host(false).RunAsync(Back);
+        await using var chain = await StageMesh.LinkAsync(front, back);
+        mesh.Node.Lease = LeaseState.Lost;
+        Assert.False(await chain.StepAsync(Steps.Request(1, 5), new(), default));
+        Assert.False(front.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task A_replica_that_the_machine_fetched_gives_way()
+    {
+        await using var mesh = await new StageMesh { Serves = "code", IsFetched = true }.StartAsync();
+        Assert.NotNull(Assert.Single(mesh.Host(true).Models).Digest);
+        Assert.True(await mesh.Host(true).RoomAsync(Spec.Id, default) is { Bytes: Budget, FreeBytes: Budget });
+        await using var stage = await mesh.Host(true).RunAsync(Front with { MemoryBytes = Budget - 1000 });
+        await Eventually.HoldsAsync(() => mesh.Tunnel.Experts is [{ State: ExpertState.Unloaded, Memory.BudgetBytes: 1000 }]);
+    }
+
+    [Fact]
+    public async Task A_model_that_the_owner_named_stays()
+    {
+        await using var mesh = await new StageMesh { Serves = "code" }.StartAsync();
+        var (host, room) = (mesh.Host(true), await mesh.Host(true).RoomAsync(Spec.Id, default));
+        Assert.Equal((Budget - host.Models[0].MemoryBytes, room.Bytes), (room.Bytes, room.FreeBytes));
+        await Assert.ThrowsAsync<StageException>(() => host.RunAsync(Front with { MemoryBytes = room.Bytes + 1 }));
+        Assert.Equal(ExpertState.Ready, mesh.Tunnel.Experts[0].State);
+    }
+
+    [Fact]
+    public void What_a_machine_says_is_bounded()
+    {
+        var room = MachineHost.Clean(new(long.MaxValue, -1, long.MaxValue, 0, -1, [new(-1, 2), new(1, int.MaxValue), .. Enumerable.Repeat(Front.Layers, 100)]));
+        Assert.Equal((1L << 46, 0, 1L << 46, 1, 0), (room.Bytes, room.FreeBytes, room.GpuBytes, room.Cores, room.DiskBytes));
+        Assert.Equal(Enumerable.Repeat(Front.Layers, 16), room.Kept);
+
+        var card = new ScriptedLoader().Inspect(Spec, 0) with { WholeBytes = 1 };
+        var told = new ExpertStatus { Id = Spec.Id, State = ExpertState.Ready, Model = card, MissingBytes = 1, Chain = new([]), HostsOnlyStages = true };
+        Assert.True(MachineStatus.Clean(told, "sam") is { Model.IsSplit: false, MissingBytes: 0, Chain: null, HostsOnlyStages: false });
+    }
+}
