@@ -77,7 +77,7 @@ internal static class ExpertEndpoints
     private static ExpertSpec ReadSpec(in JsonFields body)
     {
         var id = body.RequiredText("id", 64);
-        return new()
+        var spec = new ExpertSpec
         {
             Id = ExpertId.TryParse(id, out var expert) ? expert : throw ApiErrors.Invalid("id",
                 "Invalid 'id': use 1 to 64 characters from a-z, 0-9, '.', '_', '-', with a letter or digit at both ends."),
@@ -93,7 +93,9 @@ internal static class ExpertEndpoints
             Description = body.Text("description", 400),
             Examples = ExampleEndpoints.Read(body),
             Replicas = (int)(body.Integer("replicas", 1, ExpertSpec.MaxReplicas) ?? 1),
+            Stages = body.TryGet("split", out var split) ? SplitSetting.Read(split) ?? throw ApiErrors.Invalid("split", $"Invalid 'split': it must be {SplitSetting.Rule}.") : null,
         };
+        return SplitSetting.ConflictOf(spec) is { } conflict ? throw ApiErrors.Invalid("split", $"Invalid 'split': {conflict}") : spec;
     }
 
     private static string ModelOf(string given)

@@ -30,7 +30,7 @@ internal sealed class ExpertQuery
         // Read first: the list may become complete in between.
         var isComplete = experts.IsComplete;
         var known = Only is null ? experts.List()
-            : Only.Split(',').Select(Find).OfType<ExpertStatus>().DistinctBy(status => status.Id);
+            : Only.Split(',').Select(Find).OfType<ExpertStatus>().Where(status => !status.HostsOnlyStages).DistinctBy(status => status.Id);
         var groups = known.Where(status => words.Length == 0 || ListQuery.Matches(words, TextsOf(status))).GroupBy(status => experts.ExpertOf(status.Id)).ToList();
         var page = groups.Skip(offset).Take(limit).SelectMany(group => group.Where(e => e.Id == group.Key).Concat(group.Where(e => e.Id != group.Key).Take(replicas)));
         return new([.. page.Select(views.Of)]) { Total = groups.Count, Complete = isComplete };

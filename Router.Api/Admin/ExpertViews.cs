@@ -48,7 +48,7 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
         var replicas = expert == status.Id ? experts.ReplicasOf(expert) : [];
         var name = experts.NameOf(status.Id);
         var spec = experts.SpecOf(status.Id);
-        var offload = IsLoaded(status) ? status.Model?.Offload : null;
+        var offload = IsLoaded(status) ? status.Chain?.Offload ?? status.Model?.Offload : null;
         return new(
             status.Id.Value, state, reason,
             status.Progress, status.Worker, status.ActiveSessions, status.Model is { } card ? ModelView.Of(ModelOrigin.Named(card, name), status.Speed) : null, status.Alignment,
@@ -71,7 +71,7 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
                 : $"Its machine is untrusted, so it answers only as '{status.Id}'. Mesh__UntrustedReplicas=true lets it answer for '{expert}' and read those prompts.",
             Pool = status.Model is null || status.State == ExpertState.Refused ? null : models.PoolOf(status.Id).Family,
             Loaded = IsLoaded(status),
-            UsedBytes = IsLoaded(status) ? Math.Max(status.UsedBytes, status.Model?.MemoryBytes ?? 0) : 0,
+            UsedBytes = IsLoaded(status) ? status.TotalBytes : 0,
             BudgetBytes = status.Memory?.BudgetBytes,
             ExpiresAt = residency.ExpiryOf(status.Id),
             Device = offload?.Device,
@@ -80,6 +80,8 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
             CpuExpertLayers = offload?.CpuExpertLayers,
             GpuBytes = offload?.GpuBytes,
             DeviceReason = offload?.Reason is { } why ? ModelOrigin.WithoutFolders(why) : null,
+            Chain = ChainView.Of(status),
+            MissingBytes = status.MissingBytes > 0 ? status.MissingBytes : null,
         };
     }
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Router.Api.Features.Audits;
 
 namespace Router.Api.Admin;
@@ -28,7 +29,16 @@ public sealed record MachineView(
     [property: Description("Of the same model.")] float? PromptTokensPerSecond,
     [property: Description("Sessions that it computes now, for all routers.")] int Sessions,
     [property: Description("Tokens that it computed for this router within window_seconds.")] long Tokens,
-    [property: Description("Its part of the tokens of all machines, 0 to 1.")] double Share);
+    [property: Description("Its part of the tokens of all machines, 0 to 1.")] double Share)
+{
+    [Description("Its parts of split models, at most 16. Left out where it has none.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<MachineStageView>? Stages { get; init; }
+
+    [Description("It joined without a model of its own. Left out otherwise.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HostsOnlyStages { get; init; }
+}
 
 public sealed record HardwareView(string? Cpu, [property: Description("Logical cores that it may use.")] int Cores, long MemoryBytes, IReadOnlyList<GpuView> Gpus);
 

@@ -63,13 +63,15 @@ internal sealed class MachineNeeds(ExpertDirectory experts, IMeshNode node, IOpt
             return null;
         var names = experts.ReplicasOf(name);
         var replicas = names.Where(replica => !experts.IsOffline(replica) && !experts.IsOnlyByName(replica)).Select(experts.Find).OfType<ExpertStatus>().ToArray();
-        if (replicas.All(replica => replica is { State: ExpertState.Refused, IsTooLarge: false }))
+        if (replicas.All(replica => replica is { State: ExpertState.Refused, IsTooLarge: false, MissingBytes: 0 }))
             return null;
         var ready = Array.FindAll(replicas, replica => replica.State == ExpertState.Ready);
         // What a joined machine says of sizes is only a claim.
         var card = replicas.Select(replica => replica.Model).FirstOrDefault(model => model is { IsJoined: false });
+        var isSplit = experts.Find(name) is { Model.IsSplit: true } or { MissingBytes: > 0 };
+        card ??= isSplit ? experts.Now.Find(new(name))?.Card : null;
         return new(
-            new(spec, card?.MemoryBytes ?? 0, card?.Weights?.Bytes ?? 0),
+            new(spec, card is { IsSplit: true } ? card.WholeBytes : card?.MemoryBytes ?? 0, card?.Weights?.Bytes ?? 0) { IsSplit = isSplit },
             Math.Max(0, names.Count(IsOfWorker) - ready.Length), ready.Sum(replica => (double)replica.ActiveSessions) / Math.Max(1, ready.Length));
     }
 

@@ -23,6 +23,8 @@ internal sealed class MachineRow(string name, bool isJoined, bool isOwn)
     public ExpertSpeed? Fastest { get; private set; }
     public int Sessions { get; private set; }
     public long Tokens { get; private set; }
+    public List<MachineStageView> Stages { get; } = [];
+    public bool HostsOnlyStages { get; private set; }
 
     /// <summary>Null for a joined machine, and for a worker that does not announce itself.</summary>
     public WorkerProfile? Profile { get; init; }
@@ -48,14 +50,27 @@ internal sealed class MachineRow(string name, bool isJoined, bool isOwn)
 
     public void Add(ReplicaRow replica)
     {
-        _replicas.Add(replica);
-        _state = States.IndexOf(replica.State) is >= 0 and var rank ? Math.Min(_state, rank) : _state;
+        if (replica.Status.HostsOnlyStages)
+            HostsOnlyStages = true;
+        else
+            _replicas.Add(replica);
+        Rank(replica is { Status.HostsOnlyStages: true, State: "refused" } ? "ready" : replica.State);
         _isAway |= replica.Status.IsAway;
         Computer ??= replica.Status.Computer;
         if (replica.Speed?.TokensPerSecond > (Fastest?.TokensPerSecond ?? 0))
             Fastest = replica.Speed;
         (Sessions, Tokens) = (Sessions + replica.Sessions, Tokens + replica.Tokens);
     }
+
+    /// <summary>A chain may still name a machine that it has lost.</summary>
+    public void AddStage(MachineStageView stage)
+    {
+        Stages.Add(stage);
+        if (!_isAway)
+            Rank(stage.State);
+    }
+
+    private void Rank(string state) => _state = States.IndexOf(state) is >= 0 and var rank ? Math.Min(_state, rank) : _state;
 }
 
 /// <param name="State">As <see cref="ExpertView.State"/>.</param>

@@ -24,7 +24,7 @@ internal sealed class MachineViews(
             rows[(worker.Name, false)] = new(worker.Name, isJoined: false, options.Value.OwnWorkers) { Profile = worker };
         foreach (var machine in node.Configuration?.Machines ?? [])
             rows[(machine.Name, true)] = new(machine.Name, isJoined: true, machine.Own);
-        foreach (var status in experts.List())
+        foreach (var status in experts.Now.All.Select(row => row.Status))
         {
             var machine = views.MachineOf(status.Id);
             if ((machine ?? status.Worker) is not { } name)
@@ -35,6 +35,10 @@ internal sealed class MachineViews(
             var sessions = loads.GetValueOrDefault(status.Id)?.AllSessions ?? 0;
             row.Add(new(status, views.StateOf(status).State, sessions, tokens.GetValueOrDefault(status.Id)));
         }
+        foreach (var status in experts.ListOwn())
+            foreach (var stage in ChainView.Of(status)?.Stages ?? [])
+                rows.GetValueOrDefault((stage.Host, stage.Kind == "joined"))
+                    ?.AddStage(new(status.Id.Value, experts.NameOf(status.Id), views.StateOf(status).State, status.Chain!.Pause, stage));
         List<MachineRow> all = [.. rows.Values];
         all.Sort(MachineRow.ByName);
         return all;
@@ -42,7 +46,10 @@ internal sealed class MachineViews(
 
     /// <summary>What a search looks at.</summary>
     public IEnumerable<string?> TextsOf(MachineRow machine) =>
-        [machine.Name, machine.Kind, machine.Trust, machine.Computer?.Cpu, .. machine.Computer?.Gpus.Select(gpu => gpu.Description) ?? [], .. machine.Replicas.SelectMany(TextsOf)];
+    [
+        machine.Name, machine.Kind, machine.Trust, machine.Computer?.Cpu, .. machine.Computer?.Gpus.Select(gpu => gpu.Description) ?? [], .. machine.Replicas.SelectMany(TextsOf),
+        .. machine.Stages.SelectMany(stage => new[] { stage.Id, stage.Name }),
+    ];
 
     /// <param name="words">Of the search.</param>
     /// <param name="allTokens">Of all machines.</param>
@@ -50,7 +57,11 @@ internal sealed class MachineViews(
         machine.Name, machine.Kind, machine.State, machine.Trust,
         machine.Computer is { } it ? new(it.Cpu, it.Cores, it.MemoryBytes, [.. it.Gpus.Select(gpu => new GpuView(gpu.Description, gpu.TotalBytes))]) : null,
         [.. machine.Replicas.OrderBy(replica => !ListQuery.Matches(words, TextsOf(replica))).Take(MaxModels).Select(Of)], machine.Replicas.Count,
-        machine.Fastest?.TokensPerSecond, machine.Fastest?.PromptTokensPerSecond, machine.Sessions, machine.Tokens, allTokens > 0 ? (double)machine.Tokens / allTokens : 0);
+        machine.Fastest?.TokensPerSecond, machine.Fastest?.PromptTokensPerSecond, machine.Sessions, machine.Tokens, allTokens > 0 ? (double)machine.Tokens / allTokens : 0)
+    {
+        Stages = machine.Stages.Count > 0 ? [.. machine.Stages.Take(MaxModels)] : null,
+        HostsOnlyStages = machine.HostsOnlyStages,
+    };
 
     private IEnumerable<string?> TextsOf(ReplicaRow replica) => [replica.Status.Id.Value, experts.NameOf(replica.Status.Id), experts.ExpertOf(replica.Status.Id).Value];
 

@@ -94,6 +94,14 @@ public sealed record ExpertView(
 
     [Description("Why fewer layers are on a GPU than expected. Null if nothing is wrong.")]
     public string? DeviceReason { get; init; }
+
+    [Description("Only for a split model that is loaded or being loaded.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ChainView? Chain { get; init; }
+
+    [Description("Only while it is refused until more own machines join: about how much memory is missing to split it.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? MissingBytes { get; init; }
 }
 
 /// <param name="Parameters">Number of weights.</param>
@@ -123,7 +131,7 @@ public sealed record ModelView(
     public string? ProjectorRefusal { get; init; }
 
     internal static ModelView Of(ModelCard card, ExpertSpeed? speed) => new(
-        card.Name, card.TokenizerFingerprint, card.VocabularySize, card.ContextLength, card.Parameters, card.MemoryBytes,
+        card.Name, card.TokenizerFingerprint, card.VocabularySize, card.ContextLength, card.Parameters, card.IsSplit ? card.WholeBytes : card.MemoryBytes,
         speed?.TokensPerSecond ?? card.TokensPerSecond, speed?.PromptTokensPerSecond ?? card.PromptTokensPerSecond, speed?.Threads ?? card.Threads, card.Description)
     {
         EmbeddingsOnly = card.EmbeddingsOnly,

@@ -70,7 +70,7 @@ internal sealed class StatusReporter(
     {
         var (state, reason) = views.StateOf(status);
         var offload = ExpertViews.IsLoaded(status) ? status.Model?.Offload : null;
-        return new(status.Id.Value, state == "loading" && status.IsDownloading ? "downloading" : state, reason)
+        return new(status.Id.Value, state == "loading" && status.IsDownloading ? "downloading" : state == "refused" && status.MissingBytes > 0 ? "waiting" : state, reason)
         {
             Percent = state == "loading" ? (int)(status.Progress * 100) : 0,
             Libraries = state == "loading" && status.IsDownloading ? status.Download!.Libraries : null,

@@ -23,6 +23,9 @@ internal sealed class ReplicaActors(IActorCalls actors, MachineRoutes routes, Fu
     public Task<StreamAdmission> AdmitAsync(ReplicaId replica, CancellationToken cancellationToken) =>
         AskAsync<StreamAdmission>(replica, ExpertActorContract.Admit, router, cancellationToken);
 
+    public Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) =>
+        AskAsync<ExpertStatus>(replica, ExpertActorContract.Describe, null, cancellationToken);
+
     public Task<byte[]> StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken) =>
         AskAsync<byte[]>(replica, ExpertActorContract.Step, batch, cancellationToken);
 

@@ -51,9 +51,9 @@ public sealed partial class GateReader(
         var trained = TrainedOf(routing, first.Tokenizer);
         if (!(writers.Length > 1 && trained is not null) && !roll.All.Any(one => one.Expert != name && MayAnswer(one.Expert)))
             return Reading.None;
-        if (Array.Find(writers, peer => peer.Id == name) is not { } reader)
+        if (Array.Find(writers, peer => peer.Id == name) is not { Card.IsSplit: false } reader)
         {
-            LogUnread(name, "It is not ready, or takes no part in this answer.");
+            LogUnread(name, "It is not ready, is split, or takes no part in this answer.");
             return Reading.None;
         }
         // The same request gets the same answer only if time decides nothing.
@@ -69,7 +69,7 @@ public sealed partial class GateReader(
             // Examples of another family or of an untrusted machine must not end the mixing among the pool's own experts.
             var mixes = trained is null && (!roll.HasOwn || Gates.Trained(routing.GateModel, first.Tokenizer, null) is not null);
             var together = mixes ? Array.ConvertAll(writers, peer => peer.Id) : null;
-            asked.Add(pool.Readiest(reader, routing));
+            asked.Add(pool.Readiest(reader, routing, needsStates: true));
             var parts = await new ConversationReader(
                 texts => _batches.ReadAsync(asked[0], texts, routing.Options.Deterministic, limit, cancellationToken), tokenizers.Of(reader.Id, reader.Card), keeper.Messages,
                 new(keeper.Fields, name, trained, together, MayAnswer)).ReadAsync(conversation);
@@ -103,7 +103,7 @@ public sealed partial class GateReader(
         routing.Options.Gate != GateKind.Learned ? null : TrainedOf(routing, tokenizer) is { } trained ? ExpertId.Parse(trained.Question!.Reader) : roll.Reader;
 
     private static ExpertPeer? Trusted(ModelPool pool, ExpertId reader) =>
-        PeerIndex.Of(pool.Experts.Peers).ReplicasOf(reader).Where(OwnMachines.Admits).MinBy(peer => peer.Backlog);
+        PeerIndex.Of(pool.Experts.Peers).ReplicasOf(reader).Where(peer => OwnMachines.Admits(peer) && !peer.Card.IsSplit).MinBy(peer => peer.Backlog);
 
     private (FieldKeeper Keeper, (Task Task, long Began)? Placing) Update(ModelPool pool, ExpertPeer reader, GateModel? trained, Roll roll)
     {

@@ -45,6 +45,8 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
         else if (IsPending(null))
             throw StillLoading();
         var named = needs.Experts?.Select(Member).ToList();
+        if (expert is { Model.IsSplit: true } && needs.Use is ModelUse.Embed or ModelUse.Rank)
+            throw NoEmbeddings(expert);
         if (expert is not null)
             return needs.Use == ModelUse.Write && expert.Model!.EmbeddingsOnly
                 ? throw ApiErrors.Invalid("model", $"The model '{expert.Id}' is for embeddings only. Use /v1/embeddings, or choose another model.", "model_not_supported")
@@ -55,7 +57,7 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
             return Together(named, "mesh.experts", "The experts in 'mesh.experts'");
         return ensemble is null ? Mixture()
             : MembersOf(ensemble) is { Count: > 0 } members ? Together(members, "model", $"The experts of '{ensemble.Name}'")
-            : throw new NotReadyException($"No expert of '{ensemble.Name}' is available. GET /mesh/experts says why.", null);
+            : throw MemoryWait(ensemble.Experts) ?? new NotReadyException($"No expert of '{ensemble.Name}' is available. GET /mesh/experts says why.", null);
     }
 
     /// <summary>Narrows a choice to the experts that share one projector. The default ensemble also hands images to a trusted expert of another family.</summary>
@@ -122,13 +124,23 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
 
     public static NotReadyException StillLoading() => new("The experts are still loading. GET /mesh/experts shows their progress.", null);
 
-    public static NotReadyException NotReady(ExpertStatus expert) =>
-        new($"The expert '{expert.Id}' is {(expert.IsAway ? "away" : expert.State.ToString().ToLowerInvariant())}{(expert.Reason is { } why ? $": {why}" : ".")}", expert.Id);
+    public static NotReadyException NotReady(ExpertStatus expert) => expert.MissingBytes > 0
+        ? new($"The expert '{expert.Id}' is waiting for memory: {expert.Reason}", expert.Id)
+        : new($"The expert '{expert.Id}' is {(expert.IsAway ? "away" : expert.State.ToString().ToLowerInvariant())}{(expert.Reason is { } why ? $": {why}" : ".")}", expert.Id);
+
+    private static ApiException NoEmbeddings(ExpertStatus split) =>
+        ApiErrors.Invalid("model", $"The model '{split.Id}' is split over several machines, so it gives no embeddings. Choose another model.", "model_not_supported");
+
+    /// <summary>Null: none of them waits for machines.</summary>
+    private NotReadyException? MemoryWait(IEnumerable<ExpertId> names) =>
+        names.Select(experts.Find).FirstOrDefault(e => e is { MissingBytes: > 0 }) is { } waiting ? NotReady(waiting) : null;
 
     private ModelChoice Mixture()
     {
         var (pool, all) = (pools.All[0], experts.Experts);
         var members = all.Count <= MemberDraw.MaxWhole ? MembersOf(null) : [.. all.Select(name => AbleOf(pool, name)).OfType<ExpertStatus>().Take(MemberDraw.MaxWhole + 1)];
+        if (members.Count == 0 && MemoryWait(all) is { } waiting)
+            throw waiting;
         if (ownMachines && members.Count == 0)
             throw ApiErrors.NoExperts("No expert runs on the mesh's own machines, and the request allows no others.");
         return members.Count <= MemberDraw.MaxWhole ? new(pool, members, IsOpen: true) : new(pool, members) { IsPartial = true };
@@ -195,9 +207,11 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
         var writers = ensemble is null ? experts.Experts.Prepend(Generalist).Select(name => AbleOf(pools.All[0], name)).OfType<ExpertStatus>() : MembersOf(ensemble);
         var embedder = encoders.Where(CanAnswer).Concat(writers.Where(CanAnswer).Take(ensemble is null ? 1 : int.MaxValue))
             .OrderBy(e => e.Id != Generalist).ThenBy(e => e.Model!.Ranks != ranks).FirstOrDefault();
+        if (embedder is null && writers.FirstOrDefault(e => e.Model!.IsSplit) is { } split)
+            throw NoEmbeddings(split);
         return embedder is null ? throw new NotReadyException("No expert is ready.", null) : new(PoolOf(embedder.Id), [embedder], IsAlone: true);
 
-        bool CanAnswer(ExpertStatus expert) => Replicas.CanAnswer(expert.Id);
+        bool CanAnswer(ExpertStatus expert) => !expert.Model!.IsSplit && Replicas.CanAnswer(expert.Id);
     }
 
     private static string Short(string name) => name.Length <= 64 ? name : name[..64] + "...";

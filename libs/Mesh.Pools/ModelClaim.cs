@@ -78,9 +78,11 @@ internal sealed class ModelClaim(
             await HoldAsync(tokens, cancellationToken);
             isLoaded = await wait.WhileAsync(() => IsLoading, Only, Choice.Pool.Queue, _began, cancellationToken);
         }
-        while (isLoaded && ++claims < MaxClaims && Current().Exists(e => e.State == ExpertState.Ready && !Holds(e.Id)));
+        while (isLoaded && ++claims < MaxClaims && Current().Exists(e => e.State is ExpertState.Ready or ExpertState.Unloaded && !Holds(e.Id)));
         if (Only is { } only && (Current().FirstOrDefault() ?? throw ApiErrors.ModelNotFound(only.Value)) is { State: not ExpertState.Ready } expert)
             throw ModelChooser.NotReady(expert);
+        if (Current() is [var first, ..] all && all.TrueForAll(e => e.MissingBytes > 0))
+            throw ModelChooser.NotReady(first);
         if (!isLoaded)
             throw ModelChooser.StillLoading();
     }
@@ -152,6 +154,7 @@ internal sealed class ModelClaim(
     {
         var isAnyReady = members.Exists(e => e.State == ExpertState.Ready);
         return members.Exists(e => e.State != ExpertState.Ready && experts.IsLoading(e.Id)
-            && (!isAnyReady || (e.ReplicaState != ReplicaState.Downloading && experts.Now.Find(new(e.Id)) is { IsCold: true } && rules.Admits(Choice.Pool, e.Id))));
+            && (!isAnyReady || (e is not { State: ExpertState.Loading, Reason: not null }
+                && experts.Now.Find(new(e.Id)) is { IsCold: true } && rules.Admits(Choice.Pool, e.Id))));
     }
 }

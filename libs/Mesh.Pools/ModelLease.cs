@@ -142,7 +142,7 @@ public sealed class ModelLease : IDisposable
     {
         var (peers, name) = (PeerIndex.Of(Pool.Experts.Peers), Only!.Value);
         var admitted = peers.ReplicasOf(peers.ExpertOf(name)).Where(peer => (peer.Replica.Name == name || (peer.Id == name && !peer.OnlyByName))
-            && !(Wanted.OwnMachines && peer.IsUntrusted) && _rules.Admits(Pool, peer.Replica.Name));
+            && !peer.Card.IsSplit && !(Wanted.OwnMachines && peer.IsUntrusted) && _rules.Admits(Pool, peer.Replica.Name));
         return admitted.OrderBy(peer => peer.Backlog).Take(MaxEmbedders).ToArray()
             is { Length: > 0 } replicas ? replicas : throw new NotReadyException("No expert is ready.", Only);
     }

@@ -33,9 +33,10 @@ public sealed class ModelPool : IDisposable
     public IEnumerable<ExpertPeer> Writers(RoutingSnapshot routing) => routing.Experts.WritersOf(Experts);
 
     /// <summary>The replica of this writer's expert that would do a single step soonest.</summary>
-    public ExpertPeer Readiest(ExpertPeer writer, RoutingSnapshot routing) =>
+    /// <param name="needsStates">A split replica gives no hidden states.</param>
+    public ExpertPeer Readiest(ExpertPeer writer, RoutingSnapshot routing, bool needsStates = false) =>
         PeerIndex.Of(Experts.Peers).ReplicasOf(writer.Id).Where(peer => routing.Experts.Admits(peer) && peer.Card.ContextLength >= writer.Card.ContextLength)
-            .MinBy(peer => peer.Backlog) ?? writer;
+            .Where(peer => !(needsStates && peer.Card.IsSplit)).MinBy(peer => peer.Backlog) ?? writer;
 
     public void Dispose()
     {

@@ -1,6 +1,7 @@
 using Mesh.Contracts.Experts;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Mesh.Pools.Replicas;
 
 namespace Mesh.Pools;
 
@@ -23,7 +24,7 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
         for (var i = 0; i < all.Count; i++)
             if (all[(from + i) % all.Count] is var replica && !(ownMachines && experts.IsUntrusted(replica))
                 && !experts.IsOffline(replica) && rules.MayAnswer(PoolOf(replica), replica) && experts.Find(replica) is { } status
-                && (projector is null || projector == status.Model?.Projector?.Id))
+                && (projector is null || projector == status.Model?.Projector?.Id) && !GivesWay(status, all))
                 yield return status;
     }
 
@@ -42,7 +43,7 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
     /// <summary>The expert in the state of its best replica, with its own card. Null: no replica may answer.</summary>
     public ExpertStatus? Member(ExpertId name) => Best(name) switch
     {
-        { } other when other.Id != name => other with { Id = name, Model = experts.Find(name)?.Model ?? other.Model },
+        { } other when other.Id != name => other with { Id = name, Model = experts.Find(name)?.Model is { IsSplit: false } own ? own : other.Model },
         var first => first,
     };
 
@@ -53,4 +54,8 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
     public bool IsAvailable(ExpertStatus replica) =>
         replica.State == ExpertState.Ready || (replica.State == ExpertState.Unloaded && experts.Now.Find(new(replica.Id)) is not { Obstacle: Obstacle.NoWorker })
         || experts.IsLoading(replica.Id);
+
+    /// <summary>A split replica gets no new requests while a trusted one can answer with the whole model.</summary>
+    private bool GivesWay(ExpertStatus replica, IReadOnlyList<ExpertId> all) => experts.Now.Find(new(replica.Id)) is { WholeCopy: WholeCopy.Available }
+        && all.Any(other => other != replica.Id && !experts.IsUntrusted(other) && CanAnswer(other));
 }

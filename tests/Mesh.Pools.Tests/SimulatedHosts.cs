@@ -27,6 +27,9 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
     /// <summary>Sees each order, by its method's name, when it has reached a host that is up. It may throw, or give the report in the host's place.</summary>
     public Func<string, Replica, SimulatedHost, ExpertStatus?> OnOrder { get; set; } = (_, _, _) => null;
 
+    /// <summary>Ends when a digest is known.</summary>
+    public Func<Task> Hashing { get; set; } = () => Task.CompletedTask;
+
     public bool IsSuspended { get; set; }
 
     public IEnumerable<SimulatedHost> All => _hosts.Values;
@@ -132,7 +135,11 @@ internal sealed class SimulatedHosts(TimeProvider time, Func<ExpertSpec, ModelCa
         return connection ?? throw new ExpertUnreachableException(replica.Id.Name, "It is not loaded.");
     }
 
-    public Task<string> DigestAsync(Replica replica, CancellationToken cancellationToken) => Task.FromResult(replica.Spec.ModelPath);
+    public async Task<string> DigestAsync(Replica replica, CancellationToken cancellationToken)
+    {
+        await Hashing();
+        return replica.Spec.ModelPath;
+    }
 
     public Task LeaveAsync(Replica replica, CancellationToken cancellationToken) => OrderAsync(nameof(LeaveAsync), replica, host =>
     {

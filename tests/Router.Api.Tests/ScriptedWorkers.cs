@@ -186,6 +186,8 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
 
     Task IReplicaHost.RetireAsync(Replica replica, CancellationToken cancellationToken) => Task.CompletedTask;
 
+    Task<ExpertStatus> IExpertActors.DescribeAsync(ReplicaId replica, CancellationToken cancellationToken) => TellAsync(replica);
+
     Task<string> IExpertActors.IdentifyAsync(ReplicaId replica, CancellationToken cancellationToken) => Task.FromResult(_replicas[replica.Name].Digest);
 
     public async Task<string> DigestAsync(ReplicaId replica, CancellationToken cancellationToken)

@@ -32,8 +32,24 @@ internal sealed class AnswerParts(TimeProvider time, IExpertActors? actors = nul
             .GroupBy(w => new AnswerMachine(w.Key.Replica.Name, w.Key.Id, w.Key.IsUntrusted, 0, Cut(w.Key.Host)), w => w.Value)
             .Select(same => same.Key with { Share = ShareOf(same.Sum(), sum) })
             .OrderByDescending(m => m.Untrusted).ThenByDescending(m => m.Share).ThenBy(m => m.Replica.Value, StringComparer.Ordinal)];
+    }
 
-        static string? Cut(string? name) => name is null ? null : string.Concat(name.EnumerateRunes().Take(MostNameCharacters));
+    /// <summary>The joined machines that had a stage of these replicas during an answer. The weight stays with the worker, so shares add up as in earlier releases.</summary>
+    /// <param name="began">The answer's timestamp.</param>
+    public async Task<AnswerMachine[]> StagesOfAsync(IEnumerable<ExpertPeer> replicas, long began, CancellationToken cancellationToken)
+    {
+        var machines = new List<AnswerMachine>();
+        foreach (var replica in replicas.Where(replica => replica.Card.IsSplit))
+        {
+            var fresh = await ChainAsync(replica, cancellationToken);
+            // A model that was loaded anew does not know the chain before.
+            var earlier = fresh is null || replica.Channel is IExpertConnection { Closed.IsCompleted: true } ? replica.Chain : null;
+            machines.AddRange(HostsOf(fresh).Concat(HostsOf(earlier)).Select(host => new AnswerMachine(replica.Replica.Name, replica.Id, Untrusted: false, 0, Cut(host))));
+        }
+        return [.. machines.Distinct()];
+
+        IEnumerable<string> HostsOf(Chain? chain) => chain is null ? [] : chain.Stages.Where(stage => stage.IsJoined).Select(stage => stage.Host)
+            .Concat(chain.Former.Where(former => former.Ago <= time.GetElapsedTime(began)).Select(former => former.Host));
     }
 
     /// <summary>The experts, most weight first.</summary>
@@ -45,6 +61,21 @@ internal sealed class AnswerParts(TimeProvider time, IExpertActors? actors = nul
         return await Task.WhenAll(experts.Select(async replicas =>
             new AnswerPart(replicas.Key, ShareOf(replicas.Sum(w => w.Value), sum), await ModelAsync(replicas.Select(w => w.Key), cancellationToken))));
     }
+
+    /// <summary>From its actor, since a stage may have been replaced after the table's last report. Null: it does not tell.</summary>
+    private async Task<Chain?> ChainAsync(ExpertPeer replica, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return actors is null ? null : (await actors.DescribeAsync(replica.Replica, cancellationToken)).Chain;
+        }
+        catch (ExpertUnreachableException)
+        {
+            return null;
+        }
+    }
+
+    private static string? Cut(string? name) => name is null ? null : string.Concat(name.EnumerateRunes().Take(MostNameCharacters));
 
     private static int ShareOf(double weight, double sum) => sum > 0 ? (int)Math.Round(10_000 * weight / sum) : 0;
 

@@ -33,8 +33,8 @@ internal sealed class EqualModels(
     private readonly Dictionary<(ExpertId Model, string? Beside), (string Reason, string Message, long At)> _failedCopies = [];
 
     /// <summary>False where it is known that no trusted machine has its model. It asks no actor.</summary>
-    public bool CanAudit(ExpertId replica) =>
-        TrustedOf(directory.ExpertOf(replica)).Any() || (directory.Find(replica)?.Model?.Digest is null && (!TryGetTwin(replica, out var twin) || twin is not null));
+    public bool CanAudit(ExpertId replica) => !IsSplit(replica)
+        && (TrustedOf(directory.ExpertOf(replica)).Any() || (directory.Find(replica)?.Model?.Digest is null && (!TryGetTwin(replica, out var twin) || twin is not null)));
 
     /// <exception cref="NoEqualModelException">It no longer exists.</exception>
     public Hosted Find(ExpertId replica)
@@ -109,7 +109,11 @@ internal sealed class EqualModels(
             : throw new NoEqualModelException("other-files", $"The worker '{model.Replica.Host}' has different model files than '{audited.Name}' declares.");
 
     /// <summary>They come first, so the untrusted ones, which may be thousands, are not looked at.</summary>
-    private IEnumerable<ExpertId> TrustedOf(ExpertId expert) => directory.ReplicasOf(expert).TakeWhile(replica => !directory.IsUntrusted(replica));
+    private IEnumerable<ExpertId> TrustedOf(ExpertId expert) =>
+        directory.ReplicasOf(expert).TakeWhile(replica => !directory.IsUntrusted(replica)).Where(replica => !IsSplit(replica));
+
+    /// <summary>A chain is no reference, and is not audited: its stages compute with several builds.</summary>
+    private bool IsSplit(ExpertId replica) => directory.Find(replica) is { Model.IsSplit: true } or { MissingBytes: > 0 };
 
     private EqualModel? ReadyOf(ExpertId replica)
     {
@@ -158,7 +162,7 @@ internal sealed class EqualModels(
     {
         var identity = await hashes.IdentityAsync(audited, cancellationToken);
         foreach (var like in directory.ListOwn().Where(e => e.State is ExpertState.Ready or ExpertState.Unloaded && e.Model?.Parameters == audited.Card?.Parameters))
-            if (await hashes.IdentityAsync(Find(like.Id), cancellationToken) == identity)
+            if (!IsSplit(like.Id) && await hashes.IdentityAsync(Find(like.Id), cancellationToken) == identity)
                 return directory.ExpertOf(like.Id);
         return null;
     }

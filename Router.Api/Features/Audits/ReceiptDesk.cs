@@ -19,18 +19,20 @@ internal sealed class ReceiptDesk(IMeshNode node, AuditReporter reporter, MeshAp
     /// <param name="texts">See <see cref="AnswerStatement.Texts"/>.</param>
     /// <param name="images">See <see cref="AnswerStatement.Images"/>.</param>
     /// <param name="weights">Every replica that was given the text, and what it weighed in all tokens together.</param>
+    /// <param name="began">The answer's timestamp.</param>
     public async Task<AnswerReceipt?> MakeAsync(
-        Completion completion, Label label, string[] texts, string[] images, IReadOnlyDictionary<ExpertPeer, double> weights, CancellationToken cancellationToken)
+        Completion completion, Label label, string[] texts, string[] images, IReadOnlyDictionary<ExpertPeer, double> weights, long began, CancellationToken cancellationToken)
     {
         if (node.Configuration is not { } configuration || texts.Length + images.Length > AnswerStatement.MostTexts)
             return null;
+        AnswerMachine[] machines = [.. AnswerParts.MachinesOf(weights), .. await answerParts.StagesOfAsync(weights.Keys, began, cancellationToken)];
         var parts = await answerParts.OfAsync(weights, cancellationToken);
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var act = new AnswerStatement(
             configuration.Mesh, node.Name, completion.Id, completion.Created, label, texts, parts, Spans: SpansOf(completion), Images: images is [] ? null : images);
         // Without joined machines and replicas the list says nothing new, and earlier releases cannot read it.
-        if (AnswerParts.MachinesOf(weights) is var machines && (configuration.Machines is not null || machines.Any(one => one.Untrusted || one.Replica != one.Expert)))
+        if (configuration.Machines is not null || weights.Keys.Any(peer => peer.Card.IsSplit) || machines.Any(one => one.Untrusted || one.Replica != one.Expert))
             act = act.With(machines);
         if (node.Sign(SignedAct.TextOf(act))?.ToString() is not { } note)
             return null;

@@ -8,19 +8,19 @@ using Mesh.Serving.Answers;
 namespace Router.Api.Features.Audits;
 
 /// <summary>Ends an answer with its receipt, where the request asks for one and people govern. It stands outside the filter of labels, whose event it reads.</summary>
-internal sealed class ReceiptFilter(ReceiptDesk receipts) : IAnswerFilter
+internal sealed class ReceiptFilter(ReceiptDesk receipts, TimeProvider time) : IAnswerFilter
 {
     public Task RunAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken) =>
         run.Plan.Settings.Receipt ? WithReceiptAsync(run, sink, next, cancellationToken) : next(run, sink, cancellationToken);
 
     private async Task WithReceiptAsync(AnswerRun run, IAnswerSink sink, AnswerStep next, CancellationToken cancellationToken)
     {
-        var notes = new Notes(sink, new(run.Plan.Settings));
+        var (notes, began) = (new Notes(sink, new(run.Plan.Settings)), time.GetTimestamp());
         run.AddObserver(notes);
         await next(run, notes, cancellationToken);
         using var stop = run.Model.StopWith(cancellationToken);
         string[] images = [.. run.Plan.Request.Images.Select(image => image.Hash)];
-        if (await receipts.MakeAsync(notes.Completion!, notes.Label, notes.TextHashes(), images, notes.Weights, stop.Token) is { } receipt)
+        if (await receipts.MakeAsync(notes.Completion!, notes.Label, notes.TextHashes(), images, notes.Weights, began, stop.Token) is { } receipt)
             await sink.WriteAsync(new AnswerEvent.Receipt(receipt.ToJson()), stop.Token);
     }
 

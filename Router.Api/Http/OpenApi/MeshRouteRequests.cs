@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace Router.Api.Http.OpenApi;
@@ -18,6 +19,8 @@ public sealed record RegisterExpertRequest
     [JsonPropertyName("description")] public string? Description { get; init; }
     [JsonPropertyName("replicas"), Range(1, 64), DefaultValue(1), Description("Workers to run it on. Posting the same expert with another number reloads nothing.")]
     public int? Replicas { get; init; }
+    [JsonPropertyName("split"), Description("true, or 2 to 16: at least so many stages on own machines. false: never. Default: only if it fits no worker.")]
+    public JsonElement? Split { get; init; }
     [JsonPropertyName("examples"), MaxLength(20), Description(SetExamplesRequest.Rule)] public IReadOnlyList<string>? Examples { get; init; }
 }
 

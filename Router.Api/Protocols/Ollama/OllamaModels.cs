@@ -36,10 +36,10 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
         foreach (var model in models.List())
             if (model.Expert is { State: ExpertState.Ready, Model: { } card } expert)
             {
-                var (name, bytes) = (models.LastNameOf(model), Math.Max(expert.UsedBytes, card.MemoryBytes));
+                var (name, bytes) = (models.LastNameOf(model), expert.TotalBytes);
                 WriteStart(json, Tagged(name), model, ModelLookup.TagOf(model.Tags, name), bytes);
                 json.WriteString("expires_at"u8, (residency.ExpiryOf(expert.Id) ?? time.GetUtcNow() + Forever).UtcDateTime);
-                json.WriteNumber("size_vram"u8, VramOf(card.Offload, bytes));
+                json.WriteNumber("size_vram"u8, VramOf(expert.Chain?.Offload ?? card.Offload, bytes));
                 json.WriteNumber("context_length"u8, card.ContextLength);
                 json.WriteEndObject();
             }

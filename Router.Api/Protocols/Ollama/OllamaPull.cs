@@ -53,9 +53,12 @@ internal sealed partial class OllamaPull(
         var (isOurs, isComplete) = (await downloads.EnterAsync(id, spec, context.RequestAborted), false);
         try
         {
-            await FollowAsync(id, name, report, context.RequestAborted);
+            var expert = await FollowAsync(id, name, report, context.RequestAborted);
             isComplete = true;
             await KeepAsync(context, id);
+            // Success would tell the client that it can ask now.
+            if (expert.MissingBytes > 0)
+                throw Failed(name, $"{expert.Reason} The mesh keeps it for machines that join; `mesh rm {id}` removes it.", StatusCodes.Status400BadRequest);
         }
         finally
         {
@@ -87,8 +90,8 @@ internal sealed partial class OllamaPull(
     private ExpertSpec? Again(ExpertStatus expert) =>
         expert.State == ExpertState.Refused && experts.SpecOf(expert.Id) is { } spec && spec.Source.Kind == SourceKind.Hub ? spec : null;
 
-    /// <summary>Until the expert can answer, at once or after a load.</summary>
-    private async Task FollowAsync(ExpertId id, string name, Func<Download, Task> report, CancellationToken cancellationToken)
+    /// <summary>Until the expert can answer, at once or after a load, or waits for machines.</summary>
+    private async Task<ExpertStatus> FollowAsync(ExpertId id, string name, Func<Download, Task> report, CancellationToken cancellationToken)
     {
         var (told, toldAt, movedAt) = (NotBegun, time.GetTimestamp(), time.GetTimestamp());
         await report(told);
@@ -98,6 +101,8 @@ internal sealed partial class OllamaPull(
             var expert = table.Find(new(id))?.Status ?? throw Failed(name, "Its expert was removed.");
             if (expert.Download?.Failure is { } failure)
                 throw Failed(name, failure);
+            if (expert.MissingBytes > 0)
+                return expert;
             // The hub has no such model, or it is none that runs here: asking again does not help.
             if (expert.State == ExpertState.Refused)
                 throw Failed(name, expert.Reason, StatusCodes.Status400BadRequest);
@@ -110,8 +115,8 @@ internal sealed partial class OllamaPull(
                 (told, toldAt) = (now, time.GetTimestamp());
                 await report(now);
             }
-            if (expert is { Model: not null, State: ExpertState.Ready or ExpertState.Unloaded })
-                return;
+            if (expert is { Model: not null, State: ExpertState.Ready or ExpertState.Unloaded } or { Model.IsSplit: true })
+                return expert;
             if (!rules.MaySpeak || lifetime.ApplicationStopping.IsCancellationRequested)
                 throw rules.MaySpeak ? ApiErrors.Stopping() : ApiErrors.Halted();
             if (time.GetElapsedTime(movedAt) >= options.Value.LoadTimeout)

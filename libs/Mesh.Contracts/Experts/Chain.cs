@@ -19,6 +19,15 @@ public sealed record Chain(IReadOnlyList<ChainStage> Stages)
     /// <summary>Joined machines that had a stage since the model was loaded, and have none now. An answer may have begun on them.</summary>
     public IReadOnlyList<FormerStage> Former { get; init; } = [];
 
+    /// <summary>Of all stages together, each with an output layer of its own. Null until each is loaded.</summary>
+    [JsonIgnore]
+    public Offload? Offload => Stages.Select(stage => stage.Offload).OfType<Offload>().ToList() is var all && all.Count < Stages.Count ? null : new(
+        string.Join(", ", all.Where(one => one.GpuLayers > 0).Select(one => one.Device).Distinct().DefaultIfEmpty(Hardware.Cpu)),
+        all.Sum(one => one.GpuLayers), all.Sum(one => one.Layers), all.Sum(one => one.GpuBytes))
+    {
+        CpuExpertLayers = all.Sum(one => one.CpuExpertLayers),
+    };
+
     /// <summary>Why answers wait, for people: a stage is being replaced. Null while it computes.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Pause { get; init; }

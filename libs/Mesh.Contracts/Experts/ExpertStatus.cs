@@ -43,11 +43,11 @@ public sealed record ExpertStatus
     public bool IsDownloading => State == ExpertState.Loading && Download is { Failure: null };
 
     /// <summary>What this status says in the table's states. Only the table knows whether a replica that is ready is also connected.</summary>
-    /// <remarks>In every release, a host gives a reason for loading only while it waits for files.</remarks>
+    /// <remarks>In every release, a host gives a reason for loading only while it waits for files. A split model has its memory by then.</remarks>
     [JsonIgnore]
     public ReplicaState ReplicaState => State switch
     {
-        ExpertState.Loading when Reason is not null => ReplicaState.Downloading,
+        ExpertState.Loading when Reason is not null && Model is not { IsSplit: true } => ReplicaState.Downloading,
         ExpertState.Loading when Model is not null => ReplicaState.Loading,
         ExpertState.Unloaded => ReplicaState.Inspected,
         ExpertState.Ready => ReplicaState.Ready,
@@ -59,7 +59,8 @@ public sealed record ExpertStatus
 
     /// <summary>llama.cpp has accepted its vocabulary in a worker of this mesh, so it will not end the router's process for it.</summary>
     [JsonIgnore]
-    public bool HasProvenVocabulary => this is { Model.IsJoined: false } and ({ ReplicaState: ReplicaState.Ready } or { ReplicaState: ReplicaState.Loading, Progress: > 0 });
+    public bool HasProvenVocabulary =>
+        this is { Model.IsJoined: false } and ({ ReplicaState: ReplicaState.Ready } or { ReplicaState: ReplicaState.Loading, Progress: > 0, Model.IsSplit: false });
 
     /// <summary>It is refused because it needs more memory than its machine has. A worker of an earlier release does not tell.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -106,6 +107,10 @@ public sealed record ExpertStatus
     /// <summary>Bytes that it takes now, with its weights. After a long conversation that is more than <see cref="ModelCard.MemoryBytes"/>. 0 while it is not loaded.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long UsedBytes { get; init; }
+
+    /// <summary>Bytes that it takes on all its hosts together, once it is loaded.</summary>
+    [JsonIgnore]
+    public long TotalBytes => Chain?.Stages.Sum(stage => stage.MemoryBytes) ?? Math.Max(UsedBytes, Model is { IsSplit: true } ? Model.WholeBytes : Model?.MemoryBytes ?? 0);
 
     /// <summary>A router had it unloaded. Other routers then leave it so, while they load one again that was lost with its worker.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -70,8 +70,9 @@ public sealed record ModelCard
     public long WholeBytes { get; init; }
 
     /// <summary>It runs as a <see cref="Chain"/>. It gives no embeddings and no hidden states, and continues a text only with a draft model.</summary>
+    /// <remarks>Only a worker splits. A joined machine must not claim the patience that a chain gets.</remarks>
     [JsonIgnore]
-    public bool IsSplit => WholeBytes > 0;
+    public bool IsSplit => WholeBytes > 0 && !IsJoined;
 
     /// <summary>Bytes of GPU memory that it takes if all its layers fit, with its weights. 0 where it gets no GPU.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -19,6 +19,9 @@ public sealed class ExpertPeer(ModelCard card, IExpertChannel channel)
     /// <summary>The name of the worker or the joined machine that computes; null where it is not known.</summary>
     public string? Host { get; init; }
 
+    /// <summary>Of a split replica, as last reported while this connection lasted.</summary>
+    public Chain? Chain { get; set; }
+
     /// <summary>It is on a joined machine that was not invited as one of the mesh's own. That machine's owner can read what it is asked.</summary>
     public bool IsUntrusted => Card.IsJoined && !Standing.IsOwn;
 
@@ -45,6 +48,9 @@ public interface IExpertPool
 
     /// <summary>Whether the expert is being loaded and will soon be in the pool; for null, whether any is.</summary>
     bool IsLoading(ExpertId? id) => false;
+
+    /// <summary>Why its host refuses a replica that has left the pool; null: it does not.</summary>
+    string? RefusalOf(ReplicaId replica) => null;
 
     /// <summary>Completes when <see cref="Peers"/> is no longer <paramref name="seen"/>.</summary>
     Task WaitForChangeAsync(ImmutableArray<ExpertPeer> seen, CancellationToken cancellationToken);

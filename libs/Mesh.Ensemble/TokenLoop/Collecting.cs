@@ -92,7 +92,8 @@ internal sealed partial class Collecting(
                 evidence.Observe(lane);
             return false;
         }
-        var isBehind = reply.Status == StepStatus.NeedFrom && reply.NeedFrom >= 0 && reply.NeedFrom < request.Position;
+        // A chain can lose a stage while it reads the text from its start.
+        var isBehind = reply.Status == StepStatus.NeedFrom && reply.NeedFrom >= 0 && (reply.NeedFrom < request.Position || (reply.NeedFrom == 0 && lane.Peer.Card.IsSplit));
         if (isBehind && lane.Miss(reply.NeedFrom))
             return true;
         lane.Drop(reply.Status switch
@@ -122,7 +123,8 @@ internal sealed partial class Collecting(
         var (voters, inTime, missing, doubtful, wake) = (0, 0, 0, 0, long.MaxValue);
         foreach (var lane in roster.Lanes)
         {
-            if (lane.MayAnswer && lane.Step.IsUnderWay && now >= lane.HardLimit)
+            var limit = IsLoneChain(lane) ? long.MaxValue : lane.HardLimit;
+            if (lane.MayAnswer && lane.Step.IsUnderWay && now >= limit)
                 lane.GiveUp();
             if (round.IsPutOff(lane, now))
                 if (lane.FreeAt <= now)
@@ -137,7 +139,7 @@ internal sealed partial class Collecting(
             if (lane.IsDoubtful(now))
                 doubtful++;
             if (lane.State == LaneState.Asked)
-                wake = Math.Min(wake, lane.Seat.HasChoice ? Math.Min(lane.HardLimit, now + SilenceInterval.Ticks) : lane.HardLimit);
+                wake = Math.Min(wake, lane.Seat.HasChoice ? Math.Min(limit, now + SilenceInterval.Ticks) : limit);
             if (!lane.IsVoter || lane.Round != round.Number || now >= lane.Deadline)
                 continue;
             inTime++;
@@ -197,6 +199,17 @@ internal sealed partial class Collecting(
                 IsStarving = false;
         }
         return wake;
+    }
+
+    /// <summary>A new stage can take any time to get its part. With nobody else to answer, the step waits as long as the worker shows signs of life.</summary>
+    private bool IsLoneChain(Lane lane)
+    {
+        if (!lane.Peer.Card.IsSplit || lane.Seat.HasChoice)
+            return false;
+        foreach (var other in roster.Lanes)
+            if (other != lane && other.Admission == Admission.Listed)
+                return false;
+        return true;
     }
 
     private bool HasVote() => roster.Lanes.Exists(static lane => lane is { IsVoter: true, HasAnswered: true });

@@ -53,7 +53,7 @@ internal sealed class Drafting(SessionRouting routing, SessionText text, bool is
     /// round over the network, and how many drafts were accepted so far. 0 where it does not pay, but for a probe now and then.
     /// </summary>
     public int ContinuationOf(Lane lane) =>
-        !_wantsContinuations ? 0
+        !_wantsContinuations || lane.Peer.Card is { IsSplit: true, DraftCost: 0 } ? 0
         : BestLength(lane, _isOwn ? _ownAcceptance : _acceptance) is > 1 and var best ? best
         : _sinceProbe >= ProbeInterval && BestLength(lane, _isOwn ? 1 : BestAcceptance) > 1 ? 2 : 0;
 

@@ -217,6 +217,7 @@ internal sealed class Generation : IDisposable
         {
             _roster.Widen();
             _roster.Watch();
+            CheckChains(now);
             var end = (_noneSince ??= now) + _routing.Options.NoExpertGrace.Ticks;
             // Nobody has answered, so no token is under way: others may be allowed by now.
             _routing.Follow(_text, _roster.Lanes);
@@ -227,6 +228,25 @@ internal sealed class Generation : IDisposable
         }
         Wake(wake);
         return false;
+    }
+
+    /// <summary>While nobody answers. A chain that cannot be mended gets no grace, since only a person brings its machine back.</summary>
+    private void CheckChains(long now)
+    {
+        var (refusal, isAnyListed) = (default(string), false);
+        foreach (var lane in _roster.Lanes)
+        {
+            isAnyListed |= lane.Seat.Replicas.Length > 0;
+            if (!lane.Peer.Card.IsSplit)
+                continue;
+            // It was there while it kept the step waiting, so the grace begins anew.
+            if (lane.State == LaneState.Dropped && lane.Step.Elapsed > _routing.Options.NoExpertGrace && _noneSince < lane.Step.EndedAt)
+                _noneSince = lane.Step.EndedAt;
+            if (_loop.Pool.RefusalOf(lane.Peer.Replica) is { } reason)
+                refusal = $"The split model '{lane.Peer.Id}' cannot go on: {reason}";
+        }
+        if (refusal is not null && !isAnyListed && !WaitsForLoading(_noneSince ?? now))
+            throw new NoExpertException(_fault = refusal);
     }
 
     /// <summary>Mixes the answers, draws, and tells those who watch.</summary>

@@ -68,7 +68,7 @@ public sealed record AnswerStatement(
 /// <param name="Model">Hash of what the expert says to compute with: its files and the library; null: it does not say.</param>
 public sealed record AnswerPart(ExpertId Expert, int Share, string? Model = null);
 
-/// <summary>A replica that was given the text of a request.</summary>
+/// <summary>A replica that was given the text of a request. A split one is listed again, with a share of 0, for each joined machine that had a stage.</summary>
 /// <param name="Untrusted">It is on a joined machine that was not invited as one of the mesh's own.</param>
 /// <param name="Share">Of the answer's weight, in ten-thousandths; 0 for one that only read.</param>
 /// <param name="Machine">The name of the joined machine or the worker; null: it is not known.</param>

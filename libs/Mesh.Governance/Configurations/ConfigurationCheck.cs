@@ -182,7 +182,7 @@ public static class ConfigurationCheck
         faults.Unless(routing.Phase is null or (>= 0 and <= PhaseTable.Last), $"phase is {routing.Phase}; it must be 0 to {PhaseTable.Last}.");
         routing.Learning?.Check(faults);
         foreach (var spec in routing.Experts.Admitted)
-            CheckExpert(faults, spec);
+            CheckExpert(faults, spec, routing.Experts.Replicas?.FirstOrDefault(count => count?.Id == spec.Id)?.Count ?? spec.Replicas);
         foreach (var count in routing.Experts.Replicas ?? [])
             faults.Unless(count?.Count is >= 1 and <= ExpertSpec.MaxReplicas, $"The replicas of '{count?.Id}' must be 1 to {ExpertSpec.MaxReplicas}, not {count?.Count}.");
         faults.Unless(routing.Experts.Replicas is not { } counts || counts.DistinctBy(count => count?.Id).Count() == counts.Count, "An expert has two numbers of replicas.");
@@ -191,13 +191,16 @@ public static class ConfigurationCheck
         faults.Unless(routing.Experts.Examples is not { } lists || lists.DistinctBy(given => given?.Id).Count() == lists.Count, "An expert has two lists of examples.");
     }
 
-    private static void CheckExpert(Faults faults, ExpertSpec spec)
+    private static void CheckExpert(Faults faults, ExpertSpec spec, int replicas)
     {
         faults.Unless(IsPath(spec.ModelPath) || IsHubFile(spec.ModelPath), $"The model of '{spec.Id}' must be an absolute path or hf:OWNER/REPO/FILE.gguf.");
         faults.Unless(spec.DraftModelPath is not { } draft || IsPath(draft) || IsHubFile(draft),
             $"The draft model of '{spec.Id}' must be an absolute path or hf:OWNER/REPO/FILE.gguf.");
         faults.Unless(spec.ProjectorPath is not { Length: > 0 } projector || IsPath(projector) || IsHubFile(projector),
             $"The projector of '{spec.Id}' must be an absolute path or hf:OWNER/REPO/FILE.gguf.");
+        faults.Unless(spec.Stages is null or (>= 1 and <= Chain.MaxStages), $"The stages of '{spec.Id}' must be 1 to {Chain.MaxStages}.");
+        var conflict = SplitSetting.ConflictOf(spec with { Replicas = replicas });
+        faults.Unless(conflict is null, $"'{spec.Id}' asks for a split, but {conflict}");
         faults.Unless(spec.Threads is null or (>= 1 and <= 1024), $"The threads of '{spec.Id}' must be 1 to 1024.");
         faults.Unless(spec.GpuLayers is >= -1 and <= 10_000, $"The GPU layers of '{spec.Id}' must be -1 (all) to 10000.");
         faults.Unless(spec.ContextLength is null or (>= 1 and <= 16_777_216), $"The context length of '{spec.Id}' must be 1 to 16777216.");

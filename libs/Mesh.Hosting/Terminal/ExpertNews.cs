@@ -34,6 +34,9 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
 
     public int Failed => _experts.Values.Count(expert => expert.Status.State == "refused");
 
+    /// <summary>Those that are split once more machines have joined.</summary>
+    public int Waiting => _experts.Values.Count(expert => expert.Status.State == "waiting");
+
     public int Unloaded => _experts.Values.Count(expert => expert.Status is { State: "unloaded", Reason: null });
 
     /// <summary>Those that the start waits for; what makes progress comes first.</summary>
@@ -88,6 +91,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
             var text = status switch
             {
                 { State: "refused" } => $"failed: {status.Reason}",
+                { State: "waiting" } => $"waiting for memory: {status.Reason}",
                 _ when !isListed => null,
                 { State: "unloaded", Reason: { } reason } when hasStarted => $"not loaded: {reason}",
                 { State: "ready" or "offline" or "quarantined" or "canary" } => status.State,
@@ -120,6 +124,8 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
             var outage = status.State == "away" ? "away" : "unavailable";
             if (status.State == "refused" && IsNew(expert, $"failed: {status.Reason}"))
                 news.Add((name, "failed", status.Reason));
+            else if (status.State == "waiting" && IsNew(expert, $"waiting for memory: {status.Reason}"))
+                news.Add((name, "waiting for memory", status.Reason));
             else if (expert.DownSince is { } since && time.GetElapsedTime(since) >= OutageGrace && IsNew(expert, outage))
                 news.Add((name, outage, outage == "away" ? null : status.Reason));
             else if (status.State == "ready" && (expert.Said is not null || !expert.WasReady) && IsNew(expert, "ready"))
@@ -127,7 +133,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
             else if (status.State == "quarantined" && IsNew(expert, "quarantined"))
                 news.Add((name, "quarantined", null));
             // The load of one that was unloaded on purpose is no outage.
-            expert.WasReady = status.State == "ready" || (expert.WasReady && status.State != "unloaded");
+            expert.WasReady = status.State == "ready" || (expert.WasReady && status.State is not ("unloaded" or "waiting"));
             // An outage becomes news as time passes.
             _hasNews |= expert.DownSince is not null && expert.Said != outage;
         }

@@ -51,13 +51,14 @@ internal sealed class CatalogueFile(string file, string? endpoint)
             throw Wrong(at, "is null; it must be an object with a 'path'.");
         var model = ModelOf(entry.Path, $"{at}.path");
         var isId = ExpertId.TryParse(entry.Name, out var id);
-        return new()
+        var spec = new ExpertSpec
         {
             Id = isId ? id : ExpertId.FromText(entry.Name is null ? ModelName.ExpertOf(model) : Checked(entry.Name, $"{at}.name")),
             GivenName = isId ? null : entry.Name,
             Aliases = NamesOf(entry.Aliases, $"{at}.aliases"),
             KeepAlive = KeepAliveOf(entry, at),
             Replicas = ReplicasOf(entry, $"{at}.replicas"),
+            Stages = entry.Split is { } split ? SplitSetting.Read(split) ?? throw Wrong($"{at}.split", $"is {Shown(split)}; it must be {SplitSetting.Rule}.") : null,
             ModelPath = model,
             DraftModelPath = entry.Draft is null ? null : ModelOf(entry.Draft, $"{at}.draft"),
             ProjectorPath = entry.Projector is { } projector ? ProjectorOf(projector, $"{at}.projector") : null,
@@ -70,6 +71,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
                 : ExampleQuestions.TryCreate(entry.Examples, out var examples, out var fault) ? examples : throw Wrong($"{at}.examples", fault),
             ChatTemplate = entry.ChatTemplate is null ? null : TemplateOf(entry.ChatTemplate, $"{at}.chat_template"),
         };
+        return SplitSetting.ConflictOf(spec) is { } conflict ? throw Wrong($"{at}.split", $"is not allowed: {conflict}") : spec;
     }
 
     private ListedEnsemble EnsembleOf(Ensemble? entry, string at)
@@ -178,6 +180,7 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         public IReadOnlyList<string?>? Aliases { get; init; }
         public IReadOnlyList<string?>? Examples { get; init; }
         public JsonElement? Replicas { get; init; }
+        public JsonElement? Split { get; init; }
         public JsonElement? KeepAlive { get; init; }
 
         [JsonPropertyName("keep_alive")]

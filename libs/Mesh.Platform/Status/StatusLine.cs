@@ -8,7 +8,8 @@ namespace Mesh.Platform.Status;
 /// A report is a line for each expert that changed, then one for the mesh.
 /// </summary>
 /// <param name="Expert">Null in the line for the mesh.</param>
-/// <param name="State">Of an expert: as in <c>GET /mesh/experts</c>, or downloading or removed. Of the mesh: ready, waiting, halted, or paused without its lease.</param>
+/// <param name="State">Of an expert: as in <c>GET /mesh/experts</c>, or downloading, waiting (for machines) or removed.
+/// Of the mesh: ready, waiting, halted, or paused without its lease.</param>
 public sealed record StatusLine(string? Expert, string State, string? Reason = null)
 {
     /// <summary>The environment variable by which AppHost asks for these lines, and for the event's name after each warning.</summary>

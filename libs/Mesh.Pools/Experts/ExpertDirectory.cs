@@ -44,7 +44,8 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
     public IReadOnlyList<ExpertId> Experts => Now.Groups.Experts;
 
     /// <summary>Every replica under its own name, in order of registration. An expert's first replica has the expert's name.</summary>
-    public IReadOnlyList<ExpertStatus> List() => [.. Now.All.Select(row => row.Status)];
+    /// <remarks>The row of a machine that only hosts stages is no replica.</remarks>
+    public IReadOnlyList<ExpertStatus> List() => [.. Now.All.Where(row => !row.HostsOnlyStages).Select(row => row.Status)];
 
     /// <inheritdoc cref="ReplicaSnapshot.Own"/>
     public IReadOnlyList<ExpertStatus> ListOwn() => [.. Now.Own.Select(row => row.Status)];

@@ -22,8 +22,9 @@ internal sealed record ExpertLayers
             foreach (var spec in own.Values)
             {
                 wanted.Add(spec);
+                // Only the first replica may be split: two chains would compete for the same machines.
                 for (var i = 1; i < spec.Replicas; i++)
-                    wanted.Add(spec with { Id = FreeName(spec.Id, names ??= Names(own.Keys)), ReplicaOf = spec.Id, Replicas = 1, GivenName = null, Aliases = [] });
+                    wanted.Add(spec with { Id = FreeName(spec.Id, names ??= Names(own.Keys)), ReplicaOf = spec.Id, Replicas = 1, Stages = 1, GivenName = null, Aliases = [] });
             }
             var ids = wanted.Select(spec => spec.Id).ToHashSet();
             wanted.AddRange(Governed.Joined.Select(j => j.Spec).Where(spec => !removed.Contains(spec.Id) && ids.Add(spec.Id)));

@@ -9,6 +9,9 @@ public interface IExpertActors
     /// <inheritdoc cref="ExpertActorContract.Admit"/>
     Task<StreamAdmission> AdmitAsync(ReplicaId replica, CancellationToken cancellationToken);
 
+    /// <inheritdoc cref="ExpertActorContract.Describe"/>
+    Task<ExpertStatus> DescribeAsync(ReplicaId replica, CancellationToken cancellationToken);
+
     /// <inheritdoc cref="ExpertActorContract.Step"/>
     Task<byte[]> StepAsync(ReplicaId replica, byte[] batch, CancellationToken cancellationToken);
 

@@ -31,7 +31,7 @@ public static class ModelLookup
         return FindTagged(model)
             ?? (model.IndexOf(Library, StringComparison.Ordinal) is >= 0 and var at && (at == 0 || model[at - 1] == '/') ? FindTagged(model[(at + Library.Length)..]) : null);
 
-        ModelTarget? ById(string name) => ExpertId.TryParse(name, out var id) && experts.Find(id) is { } expert ? Tagged(expert, name) : null;
+        ModelTarget? ById(string name) => ExpertId.TryParse(name, out var id) && experts.Find(id) is { HostsOnlyStages: false } expert ? Tagged(expert, name) : null;
 
         ModelTarget Tagged(ExpertStatus expert, string name) => new(expert, null, TagOf(experts.TagsOf(expert.Id), name));
 

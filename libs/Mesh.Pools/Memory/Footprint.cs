@@ -15,8 +15,11 @@ internal readonly record struct Footprint(long Bytes, string? Worker, WeightsFil
     {
         var card = status.Model!;
         var cache = Math.Max(0, Math.Min(demand.Tokens, card.ContextLength) - card.ReservedTokens) * card.BytesPerToken;
-        return new(card.MemoryBytes + cache + (demand.HasImages ? card.Projector?.MemoryBytes ?? 0 : 0), status.Worker, card.Weights);
+        return new(card.MemoryBytes + cache + (demand.HasImages ? card.Projector?.MemoryBytes ?? 0 : 0), status.Worker, SharedOf(card));
     }
+
+    /// <summary>The weights that it can share. A stage is loaded from a file of its own.</summary>
+    public static WeightsFile? SharedOf(ModelCard? card) => card is { IsSplit: false } ? card.Weights : null;
 
     /// <summary>What they take together. Shared weights count once.</summary>
     public static long Sum(IEnumerable<Footprint> experts)

@@ -94,6 +94,8 @@ internal sealed class MachineAccount(string name, TimeProvider time, TimerCallba
     public void Expire()
     {
         TimeSpan? next = null;
+        foreach (var resident in _residents.Where(r => r is { IsIn: true, GivesWay: true, IsIdle: true }))
+            resident.Leave();
         foreach (var resident in _residents.Where(r => r is { IsIn: true, IsReady: true, KeepAlive: not null, IsIdle: true }))
             if (TimeLeft(resident) is { Ticks: > 0 } left)
                 next = left > (next ?? MaxSleep) ? next ?? MaxSleep : left;

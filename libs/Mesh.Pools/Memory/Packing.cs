@@ -36,7 +36,7 @@ internal sealed class Packing
         foreach (var total in TotalsOver(expert))
         {
             total.Bytes += BytesOf(expert, total);
-            if (expert.Model!.Weights is { } weights)
+            if (Footprint.SharedOf(expert.Model) is { } weights)
                 _counted.Add((total, expert.Worker, weights.Id));
             if (total.IsUsed || total.Budget != expert.Memory)
                 continue;

@@ -169,6 +169,13 @@ public sealed class Residency : IDisposable
     /// <summary>For the table, which has added one for each of its rows.</summary>
     internal Resident Of(ReplicaId replica) => _residents[replica.Name];
 
+    /// <summary>See <see cref="Resident.SupersededAt"/>.</summary>
+    internal void Supersede(ReplicaId replica, bool isSuperseded) => Change(() =>
+    {
+        Of(replica).SupersededAt = isSuperseded ? LastTicket : null;
+        _accounts.Open(Of(replica));
+    });
+
     internal void OnChanged(Resident resident) => _changed.Add(resident.Id);
 
     /// <summary>What the replica has in memory goes on counting until the result is disposed; null: it has nothing.</summary>
@@ -189,7 +196,7 @@ public sealed class Residency : IDisposable
         {
             if (resident.IsIn)
                 resident.CheckRoom();
-            var begins = resident is { IsIn: true, LacksMemory: false };
+            var begins = resident is { IsIn: true, LacksMemory: false, GivesWay: false };
             resident.IsAtWorker |= begins;
             Settle();
             return begins;

@@ -20,6 +20,8 @@ public enum Obstacle { None, NoWorker, NoMemory }
 /// <summary>One replica in the accounts of <see cref="Residency"/>. The table reports what the host says, and loads or unloads it as told. Safe for concurrent use.</summary>
 public sealed class Resident : IDisposable
 {
+    private static readonly TimeSpan SupersededKeepAlive = TimeSpan.FromMinutes(5);
+
     private readonly Residency _residency;
     private readonly TimeSpan? _keepAlive;
     private volatile WantedState _wanted;
@@ -69,6 +71,14 @@ public sealed class Resident : IDisposable
 
     internal bool CanLoad => Facts is not null && !IsBarred;
 
+    /// <summary>
+    /// For a split replica: the last ticket before another replica had the model whole. A later request holds it only if that one may not answer, as in a quarantine.
+    /// </summary>
+    internal long? SupersededAt { get; set; }
+
+    /// <summary>It is not loaded, and leaves when its answers have ended.</summary>
+    internal bool GivesWay => LastTicket <= SupersededAt;
+
     /// <summary>The last attempt to load it found too little free memory.</summary>
     internal bool LacksMemory { get; set; }
 
@@ -78,7 +88,7 @@ public sealed class Resident : IDisposable
     internal MachineMemory? Machine => Facts?.Memory;
 
     /// <summary>What it would take of its machine's GPUs with all its layers there.</summary>
-    internal Footprint WholeOnGpu => new(Facts!.Model!.GpuBytes, Facts.Worker, Facts.Model.Weights);
+    internal Footprint WholeOnGpu => new(Facts!.Model!.GpuBytes, Facts.Worker, Footprint.SharedOf(Facts.Model));
 
     /// <summary>What it has of them, or is about to get.</summary>
     internal Footprint OnGpu => IsReady && Facts!.Model!.Offload is { } offload ? WholeOnGpu with { Bytes = offload.GpuBytes } : WholeOnGpu;
@@ -105,7 +115,7 @@ public sealed class Resident : IDisposable
     internal long IdleSince { get; private set; }
 
     /// <summary>By the last request; else by its entry or its machine. Null: for ever.</summary>
-    internal TimeSpan? KeepAlive => KeepAliveBy(AskedKeepAlive);
+    internal TimeSpan? KeepAlive => KeepAliveBy(AskedKeepAlive) ?? (SupersededAt is null ? null : SupersededKeepAlive);
 
     internal TimeSpan? AskedKeepAlive { get; set; }
 

@@ -25,16 +25,16 @@ internal sealed record Prospect(WorkerProfile Worker, int Speed, bool HasIt, boo
     {
         var near = others[worker.Memory.Machine].ToArray();
         var here = near.Where(other => other.Worker.Key == worker.Key).ToArray();
-        var own = new Footprint(expert.Bytes, worker.Key, expert.Card?.Weights);
+        var own = new Footprint(expert.Bytes, worker.Key, expert.Weights);
         var memory = near.Where(other => worker.Memory.Covers(other.Worker.Memory))
-            .Select(other => new Footprint(other.Expert.Bytes, other.Worker.Key, other.Expert.Card?.Weights));
+            .Select(other => new Footprint(other.Expert.Bytes, other.Worker.Key, other.Expert.Weights));
         return new(
             worker,
             expert.Spec.GpuLayers == 0 ? 0
                 : SpeedOf(worker.Hardware!, Math.Max(GpuShareOf(own with { Bytes = expert.WantedGpuBytes }, worker.Hardware!, near), loaded?.GpuShare ?? 0)),
             HasIt: loaded is not null,
             HasRoom: Footprint.Sum(memory.Append(own)) <= worker.Memory.BudgetBytes,
-            HasWeights: own.Weights is { } weights && Array.Exists(here, other => other.Expert.Card?.Weights?.Id == weights.Id),
+            HasWeights: own.Weights is { } weights && Array.Exists(here, other => other.Expert.Weights?.Id == weights.Id),
             (near.Length, here.Length),
             BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{expert.Expert} {worker.Name} {worker.Key}"))));
     }
@@ -47,7 +47,7 @@ internal sealed record Prospect(WorkerProfile Worker, int Speed, bool HasIt, boo
     private static double GpuShareOf(Footprint own, Hardware hardware, (Tenant Expert, WorkerProfile Worker)[] near)
     {
         var there = near.Where(other => other.Worker.Hardware is { Gpus.Count: > 0 } && other.Expert.GpuBytes > 0)
-            .Select(other => new Footprint(other.Expert.GpuBytes, other.Worker.Key, other.Expert.Card?.Weights)).ToArray();
+            .Select(other => new Footprint(other.Expert.GpuBytes, other.Worker.Key, other.Expert.Weights)).ToArray();
         var taken = Footprint.Sum(there);
         return (double)(hardware.Gpus.Sum(gpu => gpu.BudgetBytes) - taken) / Math.Max(1, Footprint.Sum(there.Append(own)) - taken);
     }

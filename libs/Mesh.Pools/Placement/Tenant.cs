@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Pools.Memory;
 
 namespace Mesh.Pools.Placement;
 
@@ -22,6 +23,8 @@ public sealed record Tenant(ExpertSpec Spec, ModelCard? Card, string? Worker = n
     internal bool IsLoadedOn(WorkerProfile worker) => IsLoaded && Worker == worker.Key;
 
     internal long Bytes => Card?.MemoryBytes ?? 0;
+
+    internal WeightsFile? Weights => Footprint.SharedOf(Card);
 
     /// <summary>The card from a worker without a GPU does not tell, so its size stands in.</summary>
     internal long WantedGpuBytes => Spec.GpuLayers == 0 ? 0 : Card is { GpuBytes: > 0 } card ? card.GpuBytes : Bytes;

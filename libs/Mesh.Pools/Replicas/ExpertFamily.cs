@@ -26,6 +26,8 @@ public sealed class ExpertFamily : IExpertPool
         return now.Families.MembersOf(this).Online.Any(member => (id is null || member.Name == id) && now.Find(member)!.IsLoading);
     }
 
+    public string? RefusalOf(ReplicaId replica) => _now().Find(replica) is { State: ReplicaState.Refused } row ? row.Status.Reason : null;
+
     public async Task WaitForChangeAsync(ImmutableArray<ExpertPeer> seen, CancellationToken cancellationToken)
     {
         for (var now = _now(); now.Families.MembersOf(this).Peers == seen; now = _now())

@@ -47,6 +47,9 @@ public sealed record Replica(ExpertSpec Spec)
     /// <summary>Its machine joined, and was not invited as one of the mesh's own.</summary>
     public bool IsUntrusted => IsJoined && !Standing.IsOwn;
 
+    /// <inheritdoc cref="ExpertStatus.HostsOnlyStages"/>
+    public bool HostsOnlyStages => Observed.HostsOnlyStages;
+
     /// <summary>It is the mesh's own, and has not been ready since the start or since it was unloaded. An ensemble is not whole without it.</summary>
     public bool IsCold { get; internal init; }
 
@@ -72,6 +75,7 @@ public sealed record Replica(ExpertSpec Spec)
         (ReplicaState.Inspected, _, Obstacle.NoWorker) =>
             Observed with { Reason = "It needs another worker: each replica of an expert runs on a different one.", Worker = null, Memory = null },
         (ReplicaState.Inspected, _, Obstacle.NoMemory) => Observed with { Reason = "It needs more free memory: a further replica never unloads another expert." },
+        (ReplicaState.Inspected, _, _) when WholeCopy == WholeCopy.Available => Observed with { Reason = "It is not split while another replica holds it whole." },
         _ => Observed,
     };
 
@@ -109,6 +113,15 @@ public sealed record Replica(ExpertSpec Spec)
     /// <summary>Attempts in a row that led nowhere. Each makes the next pause longer.</summary>
     internal int Retries { get; init; }
 
+    /// <summary>It is refused, and more own machines may change that.</summary>
+    internal bool MayNeedMachines => this is { IsJoined: false, State: ReplicaState.Refused, Spec.Stages: not 1 }
+        && (Observed.MissingBytes > 0 || Observed.IsTooLarge || Spec.Stages > 1);
+
+    /// <summary>How often it is still asked in quick succession if it <see cref="MayNeedMachines"/>, because one has changed.</summary>
+    internal int Rechecks { get; init; }
+
+    internal WholeCopy WholeCopy { get; init; }
+
     internal bool WasReady { get; init; }
 
     /// <summary>It has been away for too long to count as loading.</summary>
@@ -137,6 +150,17 @@ public sealed record Replica(ExpertSpec Spec)
 
     /// <summary>The same replica on that worker; null: on any.</summary>
     internal Replica On(string? worker) => this with { Hosts = worker is null ? [] : [worker] };
+}
+
+/// <summary>Whether a split replica gives way to a trusted one that holds the model whole.</summary>
+internal enum WholeCopy
+{
+    None,
+
+    /// <summary>A machine may have the same files. No chain is built until that is known, but one that runs goes on answering.</summary>
+    Undecided,
+
+    Available,
 }
 
 /// <summary>Whether a replica is loaded before anybody asks for it.</summary>

@@ -61,7 +61,7 @@ public sealed class ReplicaGroups
             else if (!sharesOwn && row.IsUntrusted && !group.IsUntrusted)
                 _onlyByName.Add(row.Id.Name);
         }
-        Experts = [.. all.Select(row => row.Id.Name).Where(name => ExpertOf(name) == name)];
+        Experts = [.. all.Where(row => !row.HostsOnlyStages).Select(row => row.Id.Name).Where(name => ExpertOf(name) == name)];
         foreach (var peer in all.Select(row => row.Peer).OfType<ExpertPeer>())
             _peers[peer] = Renamed(before._peers.GetValueOrDefault(peer, peer));
 

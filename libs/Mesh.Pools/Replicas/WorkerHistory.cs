@@ -30,6 +30,8 @@ internal sealed record WorkerHistory
     /// <summary>It has had other replicas beside it since it was loaded.</summary>
     public bool WasReplicated { get; init; }
 
+    public SplitHistory Split { get; private init; } = new();
+
     private ImmutableList<Refusal> Refusals { get; init; } = [];
 
     private (int Count, long Since) Failures { get; init; }
@@ -53,11 +55,15 @@ internal sealed record WorkerHistory
     {
         var next = report.Model is not { } card ? this : this with
         {
-            Card = card.Parameters != Card?.Parameters ? card
+            Card = card.Parameters != Card?.Parameters || card.IsSplit ? card
                 : card with { MemoryBytes = Math.Max(card.MemoryBytes, Card.MemoryBytes), GpuBytes = Math.Max(card.GpuBytes, Card.GpuBytes) },
         };
         if (worker is null)
             return next;
+        next = next with { Split = Split.AfterReport(report, worker, Card) };
+        // A worker that would split it does not refuse, whatever its twin has said.
+        if (report is { MissingBytes: > 0 } or { Model.IsSplit: true } && !Refusals.Exists(r => r.Worker.Key == worker.Key))
+            next = next with { Refusals = Refusals.ConvertAll(r => AreTwins(r.Worker, worker) ? r with { IsOfTwins = false } : r) };
         if (report.Model is not null)
             next = next with { WorkerWithFile = worker.Key, Downloading = Downloading.Remove(worker.Key) };
         else if (isPinned && report.IsDownloading && WorkerWithFile != worker.Key)
@@ -70,7 +76,10 @@ internal sealed record WorkerHistory
 
     /// <param name="isOfTwins">False: the fault lies in that process, so it says nothing of workers like it.</param>
     public WorkerHistory AfterRefusal(WorkerProfile worker, TimeProvider time, bool isOfTwins = true) =>
-        this with { Refusals = [.. Current(time).Where(r => r.Worker.Key != worker.Key), new(worker, time.GetTimestamp(), isOfTwins)] };
+        this with { Refusals = [.. Current(time).Where(r => r.Worker.Key != worker.Key), new(worker, time.GetTimestamp(), isOfTwins && !Split.IsSearching)] };
+
+    /// <inheritdoc cref="SplitHistory.Search"/>
+    public WorkerHistory Search(string? current) => this with { Refusals = [], Split = Split.Search(current) };
 
     /// <summary>The worker has the model after all. A twin that has refused then speaks only for itself.</summary>
     public WorkerHistory AfterSuccess(WorkerProfile worker) => WithoutFailures() with

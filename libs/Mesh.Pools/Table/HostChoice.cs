@@ -37,6 +37,8 @@ internal sealed class HostChoice(OrderRunner orders, Residency residency, Rows r
         row = Note(row);
         if (WorkerOf(row) is not { } worker)
             return row;
+        if (row.Report is { MissingBytes: > 0 })
+            return Choose(row);
         if (row.Report is { State: ExpertState.Refused } || row is { Report.Download.Failure: not null, Host: not null })
             return Choose(row with { History = row.History.AfterRefusal(worker, time) });
         // Before a replica is loaded it must be known that no other is on this worker. Another router may have loaded a surplus one.
@@ -66,8 +68,19 @@ internal sealed class HostChoice(OrderRunner orders, Residency residency, Rows r
 
     /// <summary>Also says whether the row is <see cref="Resident.IsSurplus"/>.</summary>
     /// <returns>The worker's key; null: any.</returns>
-    public (Replica Row, string? Worker) Best(Replica row, Tenant? tenant = null) =>
-        IsReplicated(row) ? BestAmongReplicas(row, tenant ?? TenantOf(row)) : BestAlone(row, tenant ?? TenantOf(row));
+    public (Replica Row, string? Worker) Best(Replica row, Tenant? tenant = null)
+    {
+        (tenant, var split, var workers) = (tenant ?? TenantOf(row), row.History.Split, orders.HostOf(row).Workers);
+        var taken = rows.Own.Where(other => other.Expert == row.Expert && other.Id != row.Id && other.Wanted == WantedState.Loaded).Select(other => other.Host);
+        if (split.WholeBytes > 0 && SplitChoice.Choose(tenant, split, workers, taken) is { } worker)
+        {
+            residency.Of(row.Id).IsSurplus = false;
+            return (row, worker.Key);
+        }
+        // A model that some worker holds whole does not go back to one that would split it.
+        tenant = tenant with { RefusedBy = [.. tenant.RefusedBy, .. split.Among(workers).Select(other => other.Key)] };
+        return IsReplicated(row) ? BestAmongReplicas(row, tenant) : BestAlone(row, tenant);
+    }
 
     /// <summary>The worker for an audit's reference.</summary>
     /// <param name="avoided">Names of workers.</param>

@@ -18,6 +18,11 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
     /// <summary>Workers and sidecars start beside the router, and a load can outlast a call. For so long a replica that is awaited counts as loading without an answer.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(20);
 
+    /// <summary>A worker needs a moment to plan with a machine that has come. So it is asked this often, with <see cref="RecheckPause"/> in between.</summary>
+    private const int Rechecks = 8;
+
+    private static readonly TimeSpan RecheckPause = TimeSpan.FromMilliseconds(250);
+
     /// <summary>Another worker may take a refused replica one day, but nothing is gained by asking often.</summary>
     private TimeSpan LongPause => options.MaxRetryDelay * 5;
 
@@ -32,6 +37,10 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         OrderEnded ended when ended.Order == row.Order => row.Order.Target is null ? OnEnded(row, ended) : OnMoveStep(row, ended),
         _ => row,
     };
+
+    /// <summary>An own machine has come, gone or changed. A row without a card may still turn out to need it.</summary>
+    public Replica OnMachineChanged(Replica row) =>
+        row.MayNeedMachines || row.Card is { IsSplit: true } ? On(row with { Rechecks = Rechecks }, new News(row.Id)) : row.Card is null ? row with { Rechecks = Rechecks } : row;
 
     /// <summary>Gives the order that brings the row closer to its wanted state.</summary>
     public Replica Next(Replica row)
@@ -54,10 +63,12 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         row = isSuspended ? row : hosts.Choose(row);
         return row.Give(row switch
         {
+            // The worker plans again by itself when machines come.
+            { Report.MissingBytes: > 0 } => OrderKind.Describe,
             // A host that knows nothing has lost its state. A model that has run before may have been refused for a passing reason, such as a disk that was away.
             { Report: null or { State: ExpertState.Unknown or ExpertState.Unreachable } } or { Report.State: ExpertState.Refused, WasReady: true } => OrderKind.Inspect,
             { Wanted: WantedState.Unloading } => OrderKind.Unload,
-            { State: ReplicaState.Inspected } when !isSuspended && residency.Of(row.Id).TryBeginLoad() => OrderKind.Load,
+            { State: ReplicaState.Inspected, WholeCopy: not WholeCopy.Undecided } when !isSuspended && residency.Of(row.Id).TryBeginLoad() => OrderKind.Load,
             _ => OrderKind.Describe,
         });
     }
@@ -82,7 +93,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         if (row.Host != before.Host)
             return row.Give(OrderKind.Inspect);
         row = Observe(row, report);
-        if (row.State == ReplicaState.Refused && before.Report?.State != ExpertState.Refused && !row.IsReference)
+        if (row.State == ReplicaState.Refused && before.Report?.State != ExpertState.Refused && !row.IsReference && !report.HostsOnlyStages)
             log.LogRefused(row.Id, report.Reason);
         if (report.IsAway && !before.Observed.IsAway && row.Card is not null)
             log.LogAway(row.Id);
@@ -95,11 +106,17 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             (ReplicaState.Inspected, WantedState.Loaded) when row.Obstacle == Obstacle.NoMemory => Wait(row, LongPause),
             (ReplicaState.Inspected, not WantedState.Loaded) => Wait(row with { IsCold = !row.IsJoined, Retries = 0 }, options.WatchInterval + Rest(hasStream: true)),
             (ReplicaState.Inspected, _) when before.Report?.State != ExpertState.Unloaded => Next(row),
+            (ReplicaState.Refused, _) when row is { MayNeedMachines: true, Rechecks: > 0 } => Recheck(row),
+            (ReplicaState.Refused, _) when report.MissingBytes > 0 => Wait(row, options.WatchInterval),
             (ReplicaState.Refused, _) => Wait(row, LongPause),
             (ReplicaState.Away, _) when report.IsAway => Wait(row with { Retries = 0 }, Timeout.InfiniteTimeSpan),
             _ => BackOff(row),
         };
     }
+
+    private Replica Recheck(Replica row) => row.Rechecks > 1
+        ? Wait(row with { Rechecks = row.Rechecks - 1 }, RecheckPause)
+        : Next(row with { Rechecks = 0, History = row.History.Search(row.Host) });
 
     private Replica OnReportWhileConnected(Replica row, ExpertStatus report)
     {
@@ -175,7 +192,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             log.LogWaiting(row.Id, reason);
         else if (row.State != ReplicaState.Away)
             log.LogLost(row.Id, reason);
-        row = Observe(row, row.Observed with { State = ExpertState.Unreachable, Reason = reason, StreamUrl = null }) with
+        row = Observe(row, row.Observed with { State = ExpertState.Unreachable, Reason = reason, StreamUrl = null, MissingBytes = 0 }) with
         {
             NeedsCheck = true,
             IsOverdue = time.GetElapsedTime(row.HeardAt) >= MaxSilence,
@@ -197,6 +214,10 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         // A worker frees an earlier model before it reads the next header.
         var inherited = state == ReplicaState.Inspecting ? row.Inherited : [];
         resident.Report(status, replaces: row.Inherited.Except(inherited));
+        if (row.Observed.HostsOnlyStages && status is { Model: null, State: not ExpertState.Refused })
+            status = status with { HostsOnlyStages = true };
+        if (status.Chain is { } chain)
+            row.Peer?.Chain = chain;
         return row with
         {
             State = state == ReplicaState.Ready && row.Peer is null ? ReplicaState.Connecting : state,
@@ -207,6 +228,8 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             Card = card,
             Examples = Equals(row.Examples, card?.Examples) ? row.Examples : card?.Examples,
             Inherited = inherited,
+            // It is loaded again when its machines are back.
+            Preload = status.MissingBytes > 0 && row.Preload == Preload.Done ? Preload.IfNeeded : row.Preload,
         };
     }
 

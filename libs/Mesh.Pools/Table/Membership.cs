@@ -40,7 +40,7 @@ internal sealed class Membership(Rows rows, HostChoice hosts, Residency residenc
     {
         // A machine that is called "audit" may have a model with the first name.
         var name = Enumerable.Range(1, rows.All.Count + 1).Select(number => NameOf(spec.Id, number)).First(name => rows.Find(new(name)) is null);
-        var row = new Replica(spec with { Id = name, ReplicaOf = null, Replicas = 1 }) { IsReference = true, HeardAt = time.GetTimestamp() };
+        var row = new Replica(spec with { Id = name, ReplicaOf = null, Replicas = 1, Stages = 1 }) { IsReference = true, HeardAt = time.GetTimestamp() };
         if (hosts.PlaceReference(row, rows.Find(new(spec.Id))?.History.Card, avoided) is not { } placed)
             return null;
         // As a further replica of no expert it takes only free memory, and is the first to make room.

@@ -62,7 +62,8 @@ internal sealed class Moves(OrderRunner orders, HostChoice hosts, Residency resi
         if (there is { State: ExpertState.Unloaded, Model: { } card, Memory: { } memory } && row.Order.Kind != OrderKind.Load)
         {
             // For a moment the model is in memory twice. Without a stream the old worker has dropped it already.
-            if (hasStream && handover.Memory is null)
+            // A second chain would need the memory of the first on its machines.
+            if (hasStream && handover.Memory is null && !card.IsSplit)
                 handover = handover with { Memory = residency.TryReserve(memory, card.MemoryBytes, gpuBytes: card.GpuBytes, replaced: resident) };
             if (!hasStream || handover.Memory is not null)
                 return row.Give(OrderKind.Load) with { Handover = handover };
@@ -84,8 +85,9 @@ internal sealed class Moves(OrderRunner orders, HostChoice hosts, Residency resi
     {
         var (there, resident) = (move.Report!, residency.Of(row.Id));
         row = row with { Move = move };
-        // A worker that stays unloaded and gives a reason has too little free memory.
-        if (there is { State: ExpertState.Refused or ExpertState.Draining } or { State: ExpertState.Unloaded, Reason: not null } or { Download.Failure: not null })
+        // A worker that stays unloaded and gives a reason has too little free memory. No move builds a chain.
+        if (there is { State: ExpertState.Refused or ExpertState.Draining } or { State: ExpertState.Unloaded, Reason: not null } or { Download.Failure: not null }
+            or { State: ExpertState.Unloaded, Model.IsSplit: true })
             return hosts.AbandonMove(hosts.Find(row, move.Worker, there) is { } refuser ? row with { History = row.History.AfterRefusal(refuser, time) } : row);
         if (there.State == ExpertState.Ready)
             return Switch(row, move);

@@ -172,7 +172,7 @@ internal sealed class OrderRunner(
     {
         if (order.Rest > TimeSpan.Zero)
             await row.Connection!.Used.WaitAsync(order.Rest, time, cancellationToken).ConfigureAwait(Quietly);
-        if (order.Rest > TimeSpan.Zero || row.State is ReplicaState.Inspected or ReplicaState.Refused)
+        if (order.Rest > TimeSpan.Zero || row is { State: ReplicaState.Inspected or ReplicaState.Refused } and not { MayNeedMachines: true, Rechecks: > 0 })
             await options.Awake().WaitAsync(IdlePace.MaxWithoutStream, time, cancellationToken).ConfigureAwait(Quietly);
         await Task.Delay(order.Pause, time, cancellationToken).ConfigureAwait(Quietly);
     }

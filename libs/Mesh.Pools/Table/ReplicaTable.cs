@@ -136,6 +136,9 @@ public sealed class ReplicaTable
                 break;
             case HostChanged changed:
                 Change(_rows.On(changed.Machine), row => _lifecycle.On(row with { History = row.History with { IsChoiceCurrent = false } }, new News(row.Id)));
+                // A gateway may report a new machine before it has rows.
+                if (changed.Machine is not null && !_rows.On(changed.Machine).Any(row => row.IsUntrusted))
+                    Change(_rows.Own, _lifecycle.OnMachineChanged);
                 break;
             case Connected late when _rows.Find(late.Id)?.Order != late.Order:
                 _orders.Close(late.Connection, finishes: false);
@@ -174,6 +177,7 @@ public sealed class ReplicaTable
         // A replica that moves to another file of its model keeps its digest meanwhile.
         Change(groups.Compared.Select(id => _rows.Find(id)!).Where(row => row.Hashing == Order.None || row.Hashing.File != row.Card!.Weights?.Id),
             row => row with { Hashing = new(OrderKind.Digest) { File = row.Card!.Weights?.Id } });
+        Change(_rows.Own.Where(row => row.WholeCopy != WholeCopyOf(row, groups)), row => GiveWay(row, WholeCopyOf(row, groups)));
         // In order, so that the same ones are loaded at every start where not all fit.
         Change(_rows.Listed.TakeWhile(row => row is not { IsAwaited: true, Card: null, IsLoading: true }).Where(row => IsPreloaded(row, families)), row =>
         {
@@ -184,8 +188,24 @@ public sealed class ReplicaTable
         return (groups, families);
     }
 
+    private WholeCopy WholeCopyOf(Replica row, ReplicaGroups groups) => row is not { Card.IsSplit: true, Spec.Stages: not > 1 } ? WholeCopy.None
+        : groups.ReplicasOf(row.Expert).Except(_rows.Wanted.Offline).Select(name => _rows.Find(new(name))!)
+            .Where(other => other is { Card.IsSplit: false, IsUntrusted: false, Obstacle: not Obstacle.NoWorker, State: not (ReplicaState.Away or ReplicaState.Refused) })
+            .Select(other => groups.IsUndecided(other.Id.Name) ? WholeCopy.Undecided : WholeCopy.Available).DefaultIfEmpty().Max();
+
+    private Replica GiveWay(Replica row, WholeCopy whole)
+    {
+        _residency.Supersede(row.Id, whole == WholeCopy.Available);
+        // Answers that have lost the whole replica wait for a load that is under way.
+        if (row is { WholeCopy: WholeCopy.Available, State: ReplicaState.Inspected })
+            _residency.Preload(row.Id.Name, evicts: false);
+        _orders.Post(new News(row.Id));
+        return row with { WholeCopy = whole };
+    }
+
     /// <summary>The default ensemble, what it embeds with, and what people have just asked for.</summary>
     private bool IsPreloaded(Replica row, ExpertFamilies families) => row is { Card: { } card, Preload: not Preload.Done }
+        && !(card.IsSplit && row.Observed.Model is null)
         && (row.Preload == Preload.Requested || families.Of(row.Id.Name) == families.All[0]
             || (!row.IsJoined && (card.EmbeddingsOnly || _rows.Wanted.Admitted.Contains(row.Spec))));
 

@@ -184,6 +184,7 @@ public sealed class ChangeTests
         Then(new SetReplicas(Code, 1), [new(Code, 1)]);   // the catalogue may ask for more
         Then(new RemoveExpert(Code), null);
         Operation[] wrong = [new SetReplicas(Unix, 0), new SetReplicas(Unix, 65), new SetReplicas(Unix, 1), new SetReplicas(Code, 2), new AdmitExpert(spec with { Replicas = -1 })];
+        wrong = [.. wrong, new AdmitExpert(spec with { Stages = 17, Replicas = 1 }), new AdmitExpert(spec with { Stages = 2, Replicas = 2 })];
         Assert.All(wrong, operation => Assert.Throws<ActRefusedException>(() => Change.Of(operation, now)));
 
         void Then(Operation operation, ReplicaCount[]? counts)

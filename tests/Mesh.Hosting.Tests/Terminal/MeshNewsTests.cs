@@ -26,6 +26,18 @@ public sealed class MeshNewsTests
     }
 
     [Fact]
+    public void A_mesh_whose_only_model_waits_for_machines_starts_and_says_how_much_is_missing()
+    {
+        Report("waiting", new StatusLine("a", "waiting", "4 GB are missing."));
+        Assert.True(_news.TryEndStart([]));
+        Assert.Equal("  a: waiting for memory: 4 GB are missing.", _lines[1]);
+        Assert.Contains("mesh invite", _lines[2]);
+        Report("waiting", new StatusLine("a", "waiting", "1 GB is missing."));
+        Report("ready", new StatusLine("a", "ready"));
+        Assert.Equal(["Expert a is waiting for memory: 1 GB is missing.", "Expert a is ready.", Up], _lines[3..]);
+    }
+
+    [Fact]
     public void A_note_is_said_once_for_all_experts_that_have_it()
     {
         Report("ready", new("a", "loading") { Note = "No template." }, new("b", "loading") { Note = "No template." });

@@ -37,6 +37,8 @@ public sealed class CatalogueFileTests : IDisposable
     [InlineData("chat_template", "\"\""), InlineData("chat_template", "\".\""), InlineData("chat_template", "\"absent\"")]
     [InlineData("replicas", "0"), InlineData("replicas", "65"), InlineData("replicas", "1.5"), InlineData("replicas", "\"2\"")]
     [InlineData("examples", "\"a\""), InlineData("examples", """["a"]"""), InlineData("examples", """["a", "b", "c", "d", null]"""), InlineData("examples", "[1]")]
+    [InlineData("split", "0"), InlineData("split", "17"), InlineData("split", "\"yes\"")]
+    [InlineData("split", """true, "replicas": 2"""), InlineData("split", """3, "adapters": [ { "path": "b.gguf" } ]""")]
     public void So_is_a_wrong_field(string field, string value) =>
         A_wrong_catalogue_is_refused_with_its_name_and_the_place($$"""{ "experts": [ { "path": "a.gguf", "{{field}}": {{value}} } ] }""", $"'experts[0].{field}");
 
@@ -61,6 +63,14 @@ public sealed class CatalogueFileTests : IDisposable
     [Fact]
     public void A_name_that_cannot_be_taken_is_refused_with_the_rule() =>
         Assert.Contains("1 to 128 characters", Assert.Throws<CatalogException>(() => Read("""{ "experts": [ { "name": "../x", "path": "a.gguf" } ] }""")).Message);
+
+    [Theory, InlineData("true", 2), InlineData("false", 1), InlineData("5", 5), InlineData("null", null)]
+    public void A_split_is_a_number_of_stages_that_is_written_only_where_it_is_given(string split, int? stages)
+    {
+        var specs = Read($$"""{ "experts": [ { "path": "a.gguf", "split": {{split}} } ] }""");
+        Assert.Equal(stages, SentCatalogue.Parse(SentCatalogue.Of("", new(specs, [])).ToJson()).ToCatalogue().Experts[0].Stages);
+        Assert.Equal(stages is not null, JsonSerializer.Serialize(specs).Contains("Stages", StringComparison.Ordinal));
+    }
 
     [Fact]
     public void The_number_of_replicas_reaches_a_router_that_has_no_catalogue()

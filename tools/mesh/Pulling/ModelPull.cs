@@ -10,7 +10,7 @@ namespace Mesh.Tool.Pulling;
 /// <summary>Gives a running mesh a model that it does not have yet.</summary>
 internal sealed class ModelPull(MeshModels models, Terminal terminal)
 {
-    private const string ProposalRequired = "proposal_required";
+    private const string ProposalRequired = "proposal_required", MemoryMissing = "memory_missing";
     private const int MaxIdStem = 60;
 
     private static readonly TimeSpan HeaderTimeout = TimeSpan.FromMinutes(2);
@@ -98,7 +98,7 @@ internal sealed class ModelPull(MeshModels models, Terminal terminal)
             // The file stays allowed, for the vote.
             throw NeedsVote("Nothing was added.", id.Value, files.ModelPath);
         }
-        catch (ToolException refusal) when (refusal.Code == ExitCode.Refused)
+        catch (ToolException refusal) when (refusal.Code == ExitCode.Refused && refusal.Reason != MemoryMissing)
         {
             allowed?.Forget(id);
             if (await models.NamedAsync(id.Value, cancellationToken) is { State: "refused" })
@@ -117,6 +117,12 @@ internal sealed class ModelPull(MeshModels models, Terminal terminal)
             await models.PauseAsync(began, cancellationToken);
             expert = await models.NamedAsync(expert.Id, cancellationToken) ?? throw new ToolException(ExitCode.Refused, $"The model '{expert.Called}' was removed.");
         }
+        if (expert.MissingBytes > 0)
+            throw new ToolException(ExitCode.Refused,
+                $"The model '{expert.Called}' is waiting for memory: {expert.Reason} The mesh keeps it for machines that join; `mesh rm {expert.Id}` removes it.")
+            {
+                Reason = MemoryMissing,
+            };
         return expert.State == "refused" ? throw new ToolException(ExitCode.Refused, $"The model '{expert.Called}' was refused: {expert.Reason}") : expert;
     }
 

@@ -14,7 +14,7 @@ internal static class PsVerb
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Verb("ps", "List loaded models, with memory, processor and speed.", "mesh ps");
+        var command = new Verb("ps", "List loaded models, with memory, processor, speed and stages.", "mesh ps");
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -31,6 +31,8 @@ internal static class PsVerb
                 Show(terminal, [.. running.Select(e => e.First)]);
             if (!mesh.IsJson(arguments) && all.Where(e => e.State == "away").Select(e => e.Name ?? e.Id).ToArray() is { Length: > 0 } away)
                 terminal.Print(Plain.Of($"{Plain.Some(away)}: away. `mesh machines` lists the machines."));
+            foreach (var waiting in all.Where(e => e.MissingBytes > 0 && !mesh.IsJson(arguments)))
+                terminal.Print(Plain.Of($"{waiting.Called} is waiting for memory: {waiting.Reason}"));
             return ExitCode.Ok;
         });
         return command;
@@ -40,8 +42,10 @@ internal static class PsVerb
     private static void Show(Terminal terminal, ExpertAnswer[] experts)
     {
         terminal.Out.Write(TableOf(experts, terminal.Clock.GetUtcNow()));
-        foreach (var alike in experts.GroupBy(DeviceOf, expert => expert.Name ?? expert.Id).Where(alike => alike.Key.Length > 0))
+        foreach (var alike in experts.Where(expert => expert.Chain is null).GroupBy(DeviceOf, expert => expert.Name ?? expert.Id).Where(alike => alike.Key.Length > 0))
             terminal.Print(Plain.Of($"{Plain.Some([.. alike])}: {alike.Key}"));
+        foreach (var split in experts.Where(expert => expert.Chain is not null))
+            ChainView.Show(terminal, split.Called, split.Chain!.Stages, split.Chain.Pause);
     }
 
     private static string DeviceOf(ExpertAnswer expert) =>
@@ -56,7 +60,8 @@ internal static class PsVerb
         foreach (var expert in experts)
             table.AddRow(ProposalView.Cells(
                 expert.Name ?? expert.Id,
-                new ModelSource(expert.Source ?? "").Machine is { } machine ? $"machine {machine}" : expert.Worker ?? "-",
+                expert.Chain is { } chain ? $"{chain.Stages.Count} stages"
+                    : new ModelSource(expert.Source ?? "").Machine is { } machine ? $"machine {machine}" : expert.Worker ?? "-",
                 (expert.UsedBytes > 0 ? expert.UsedBytes : expert.Model?.MemoryBytes) is > 0 and var bytes ? Sizes.Of(bytes) : "-",
                 expert.Processor ?? "-",
                 $"{expert.Model?.ContextLength}",

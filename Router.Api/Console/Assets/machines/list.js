@@ -1,5 +1,6 @@
 // The workers and the machines that joined, a row each, and the invitations that still let one in.
 
+import { layersOf, paused, stageFacts } from "../experts/chain.js";
 import { audited, isAvailable } from "../experts/experts.js";
 import { fill, keep } from "../governance/render.js";
 import { countdown } from "../governance/time.js";
@@ -36,8 +37,11 @@ function update(row, machine, gateways) {
   set(part(".state"), machine.state);
   part(".state").className = `state ${machine.state}`;
   set(part(".gateways"), dialled.length > 0 ? `via ${dialled.join(", ")}` : "");
-  const models = machine.models.map(model => ({ id: model.name, state: model.state, told: toldOf(model, machine) }));
-  const [first, rest, unlisted] = [models.slice(0, mostModels), models.slice(mostModels), machine.model_count - models.length];
+  const stages = machine.stages ?? [];
+  const models = [
+    ...stages.map(({ name, state, pause, stage }) => ({ id: name, state, told: [layersOf(stage), stageFacts(stage), paused(pause)].filter(Boolean).join(" · ") })),
+    ...machine.models.filter(model => !stages.some(({ id }) => id === model.id)).map(model => ({ id: model.name, state: model.state, told: toldOf(model, machine) }))];
+  const [first, rest, unlisted] = [models.slice(0, mostModels), models.slice(mostModels), machine.model_count - machine.models.length];
   fill(part(".hosts > div"), [first, machine.state], () => first.length === 0 ? ["–"] : first.map(model => lineOf(model, machine)));
   part("details").hidden = rest.length === 0;
   set(part("summary"), rest.length === 0 ? "" : `${(rest.length + unlisted).toLocaleString("en")} more`);

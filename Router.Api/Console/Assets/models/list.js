@@ -1,6 +1,7 @@
 // The experts, a row each, with their replicas under them. Rows are changed in place, so a refresh takes no click and no focus away.
 
 import { chatWith } from "../chat/picker.js";
+import { layersOf, paused, stageFacts } from "../experts/chain.js";
 import { gpuLayers, isAvailable, meshStatus, replicated } from "../experts/experts.js";
 import { command } from "../governance/commands.js";
 import { keep } from "../governance/render.js";
@@ -37,7 +38,7 @@ function rowOf({ id }) {
   const examples = element("button", { type: "button", className: "small examples", onclick: () => editExamples(id, nameOf(id), examples) });
   const remove = element("button", { type: "button", className: "small remove", textContent: "Remove", onclick: () => change(remove, $("models-told"), () => drop(id)) });
   return element("tr", {},
-    element("th", { scope: "row" }, element("div", { className: "name" }), small("source"), element("a", { className: "hint replicas" })),
+    element("th", { scope: "row" }, element("div", { className: "name" }), small("source"), small("chain"), element("a", { className: "hint replicas" })),
     element("td", { className: "condition" }, element("span", { className: "state" }), element("progress", { max: 1 }), small("why")),
     ...Object.entries(facts).map(([className, label]) => element("td", { className, "data-label": label }, element("div"), small("more"))),
     element("td", { className: "acts" }, chat, examples, remove));
@@ -50,12 +51,13 @@ function update(row, expert) {
   set(part(".name"), name);
   row.classList.toggle("replica", Boolean(expert.replica_of));
   set(part(".source"), expert.replica_of ? `replica of ${nameOf(expert.replica_of)} on ${expert.machine ?? expert.worker ?? "a worker"}` : expert.source ?? "");
+  set(part(".chain"), (expert.chain?.stages ?? []).map(stage => `${layersOf(stage)} on ${stage.host}: ${stageFacts(stage)}`).join("\n"));
   set(part(".replicas"), replicated(expert));
   Object.assign(part(".replicas"), { href: `#machines/${encodeURIComponent(expert.id)}`, hidden: !replicated(expert) });
   set(part(".state"), state);
   part(".state").className = `state ${state}`;
   Object.assign(part("progress"), { hidden: state !== "loading", value: expert.progress, ariaLabel: `Progress of ${name}` });
-  set(part(".why"), [expert.reason ?? expert.only_by_name ?? expert.device_reason, model?.projector_refusal].filter(Boolean).join(" "));
+  set(part(".why"), [expert.reason ?? expert.only_by_name ?? expert.device_reason, paused(expert.chain?.pause), model?.projector_refusal].filter(Boolean).join(" "));
   for (const [fact, [main, more]] of Object.entries(factsOf(expert))) {
     set(part(`.${fact} div`), main || "–");
     set(part(`.${fact} .more`), more || "");
@@ -77,7 +79,8 @@ function factsOf(expert) {
   return {
     family: [model?.architecture, model?.embeddings_only ? "embeddings only" : traits.filter(Boolean).join(", ")],
     size: [model?.file_bytes && bytes(model.file_bytes), model && [parameters(model.parameters), model.quantization].filter(Boolean).join(", ")],
-    memory: [loaded && bytes(used), loaded ? budget && `of ${bytes(budget)}` : model?.memory_bytes && `needs ${bytes(model.memory_bytes)}`],
+    memory: [loaded && bytes(used), expert.chain ? `in ${count(expert.chain.stages.length, "stage")}`
+      : loaded ? budget && `of ${bytes(budget)}` : model?.memory_bytes && `needs ${bytes(model.memory_bytes)}`],
     device: [device === "cpu" ? "CPU" : device, gpuLayers(expert)],
     speed: [speed(model?.tokens_per_second)],
   };

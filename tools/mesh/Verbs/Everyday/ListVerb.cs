@@ -46,6 +46,8 @@ internal static class ListVerb
             rows.Add([Text(expert, "name") ?? Text(expert, "id") ?? "-", size, Text(expert, "state") ?? "-", Text(expert, "source") ?? "-", images]);
         }
         Columns.Print(rows, print);
+        foreach (var waiting in experts.EnumerateArray().Where(expert => Field(expert, "missing_bytes").ValueKind == JsonValueKind.Number))
+            print(Plain.Of($"{Text(waiting, "name")} is waiting for memory: {Text(waiting, "reason")}"));
     }
 
     private static JsonElement Field(JsonElement json, string name) => json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var value) ? value : default;

@@ -87,7 +87,7 @@ internal static class MachinesVerb
             table.AddRow(ProposalView.Cells(
                 joined?.Name ?? facts!.Name,
                 joined is null ? facts!.Trust : joined.Own ? "own" : "untrusted",
-                facts is { ModelCount: > 0 } ? ModelsOf(facts) : string.Join(", ", joined?.Experts ?? []),
+                facts is { ModelCount: > 0 } or { Stages.Count: > 0 } ? ModelsOf(facts) : facts is { HostsOnlyStages: true } ? "-" : string.Join(", ", joined?.Experts ?? []),
                 joined is null ? "(a worker)" : joined.Gateways.Count > 0 ? string.Join(", ", joined.Gateways) : "none",
                 facts?.State ?? "-",
                 facts?.TokensPerSecond is > 0 and { } speed ? speed.ToString(speed < 100 ? "0.0" : "0", CultureInfo.InvariantCulture) : "-",
@@ -99,10 +99,14 @@ internal static class MachinesVerb
             terminal.Print(Plain.Of($"{Plain.Some([.. alike])}: {alike.Key}"));
         if (all.SelectMany(facts => facts.Models).Where(model => model.OnlyByName is not null).Select(model => model.Id).ToArray() is { Length: > 0 } alone)
             terminal.Print(Plain.Of($"{Plain.Some(alone)}: by name only. Mesh__UntrustedReplicas=true lets untrusted machines answer for your experts."));
+        foreach (var chain in all.SelectMany(facts => facts.Stages ?? []).GroupBy(part => part.Name))
+            ChainView.Show(terminal, chain.Key, chain.Select(part => part.Stage), chain.First().Pause);
     }
 
     private static string ModelsOf(MachineFacts machine) =>
-        string.Join(", ", machine.Models.Select(model => model.ReplicaOf is null ? model.Id : $"{model.Id} (replica of {model.ReplicaOf})"))
+        string.Join(", ", machine.Models.ExceptBy((machine.Stages ?? []).Select(part => part.Id), model => model.Id)
+            .Select(model => model.ReplicaOf is null ? model.Id : $"{model.Id} (replica of {model.ReplicaOf})")
+            .Concat((machine.Stages ?? []).Select(part => $"{part.Id} ({part.Stage.Layers})")))
         + (machine.ModelCount > machine.Models.Count ? $" and {machine.ModelCount - machine.Models.Count} more" : "");
 
     private static string Describe(HardwareAnswer hardware) => string.Join(", ", (string[])
