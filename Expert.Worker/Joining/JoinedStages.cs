@@ -51,7 +51,7 @@ internal sealed class JoinedStages(StageRunner runner, MemoryBudget budget, IHar
         }
         await using (stage)
         {
-            await call.WriteJsonAsync(StageMessage.Done, new LoadedStage(stage.Id, stage.Card), aborted);
+            await call.WriteJsonAsync(StageMessage.Done, new LoadAnswer(stage.Id, stage.Card), aborted);
             using var any = CancellationTokenSource.CreateLinkedTokenSource(end.Token, stage.Lost);
             Task freed = call.ReadAsync(aborted).AsTask();
             await freed.WaitAsync(any.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -12,7 +12,8 @@ internal static class StageEndpoints
 {
     public static void MapStages(this WebApplication app)
     {
-        var (runner, stages, node) = (app.Services.GetRequiredService<StageRunner>(), app.Services.GetRequiredService<JoinedStages>(), app.Services.GetRequiredService<IMeshNode>());
+        var (runner, stages) = (app.Services.GetRequiredService<StageRunner>(), app.Services.GetRequiredService<JoinedStages>());
+        var node = app.Services.GetRequiredService<IMeshNode>();
         // Gateways ask only own machines. A machine may not have the configuration that names it, so it refuses only what it knows to be wrong.
         var routes = app.MapGroup("/stages").AddEndpointFilter(async (call, next) =>
             node.Configuration?.FindMachine(runner.Host) is { Own: false } ? Results.StatusCode(StatusCodes.Status403Forbidden) : await next(call));

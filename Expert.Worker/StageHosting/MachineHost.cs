@@ -62,7 +62,7 @@ internal sealed class MachineHost(MachineTunnel tunnel, Action onLeft, TimeProvi
             {
                 var call = new StageCall(stream, stream);
                 await call.WriteJsonAsync(StageMessage.Begin, order, end);
-                var loaded = await call.ReadAsync<LoadedStage>(StageMessage.Done, end);
+                var loaded = await call.ReadAsync<LoadAnswer>(StageMessage.Done, end);
                 return new MachineStage(this, loaded with { Card = MachineStatus.CleanCard(loaded.Card, Name) }, stream, time);
             }
             catch
@@ -102,7 +102,8 @@ internal sealed class MachineHost(MachineTunnel tunnel, Action onLeft, TimeProvi
         {
             cancellationToken.ThrowIfCancellationRequested();
             await tunnel.CheckAsync().WaitAsync(cancellationToken);
-            var reason = !IsPresent ? "It has left, or its connection was lost." : fault is OperationCanceledException ? "It did not answer in time." : MachineStatus.Line(fault.Message);
+            var reason = !IsPresent ? "It has left, or its connection was lost."
+                : fault is OperationCanceledException ? "It did not answer in time." : MachineStatus.Line(fault.Message);
             throw new StageException($"The machine '{Name}' failed to {purpose}. {reason}");
         }
     }
@@ -110,4 +111,4 @@ internal sealed class MachineHost(MachineTunnel tunnel, Action onLeft, TimeProvi
 
 /// <summary>A machine's answer to an order.</summary>
 /// <param name="Id">See <see cref="RunningStage.Id"/>.</param>
-internal sealed record LoadedStage(Guid Id, ModelCard Card);
+internal sealed record LoadAnswer(Guid Id, ModelCard Card);

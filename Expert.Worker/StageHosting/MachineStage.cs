@@ -10,14 +10,14 @@ internal sealed class MachineStage : IStage
 
     private readonly CancellationTokenSource _lost = new();
     private readonly MachineHost _host;
-    private readonly LoadedStage _loaded;
+    private readonly LoadAnswer _loaded;
     private readonly Stream _stream;
     private readonly StageCall _call;
     private readonly TimeProvider _time;
     private readonly Task _watching;
     private volatile bool _isDisposed;
 
-    public MachineStage(MachineHost host, LoadedStage loaded, Stream stream, TimeProvider time)
+    public MachineStage(MachineHost host, LoadAnswer loaded, Stream stream, TimeProvider time)
     {
         (_host, _loaded, _stream, _call, _time) = (host, loaded, stream, new(stream, stream), time);
         _watching = WatchAsync();

@@ -7,7 +7,8 @@ namespace Expert.Worker.StageHosting;
 /// <summary>One end of a pair of pipes. Disposing either end ends both, also while they are read or written. What was written can still be read.</summary>
 internal sealed class MemoryLink : DuplexStream
 {
-    private static readonly PipeOptions Options = new(pauseWriterThreshold: 1 << 20, resumeWriterThreshold: 1 << 19, minimumSegmentSize: 64 << 10, useSynchronizationContext: false);
+    private static readonly PipeOptions Options =
+        new(pauseWriterThreshold: 1 << 20, resumeWriterThreshold: 1 << 19, minimumSegmentSize: 64 << 10, useSynchronizationContext: false);
 
     private readonly Pipe _in, _out;
     private readonly CancellationTokenSource _closed;

@@ -34,7 +34,8 @@ internal sealed class StageRunner(
         }
     }
 
-    public static string NameOf(ExpertId expert, LayerRange layers) => layers.Count == 1 ? $"layer {layers.First} of {expert}" : $"layers {layers.First}-{layers.End - 1} of {expert}";
+    public static string NameOf(ExpertId expert, LayerRange layers) =>
+        layers.Count == 1 ? $"layer {layers.First} of {expert}" : $"layers {layers.First}-{layers.End - 1} of {expert}";
 
     public async Task<HostRoom> RoomAsync(ExpertId expert, CancellationToken cancellationToken)
     {
@@ -147,7 +148,15 @@ internal sealed class StageRunner(
     }
 
     private Task<LlamaExpert> OpenAsync(StageOrder order, StoredStage file, CancellationToken cancellationToken) => loader.LoadStageAsync(
-        new() { Id = order.Expert, ModelPath = file.Path, ContextLength = order.ContextLength, GpuLayers = order.GpuLayers, Threads = order.Threads, DraftModelPath = order.DraftModelPath },
+        new()
+        {
+            Id = order.Expert,
+            ModelPath = file.Path,
+            ContextLength = order.ContextLength,
+            GpuLayers = order.GpuLayers,
+            Threads = order.Threads,
+            DraftModelPath = order.DraftModelPath,
+        },
         (loader.Options ?? new()) with
         {
             MemoryBudget = order.MemoryBytes,

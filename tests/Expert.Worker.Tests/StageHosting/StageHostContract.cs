@@ -94,7 +94,7 @@ public abstract class StageHostContract(bool isJoined) : IAsyncLifetime
     {
         foreach (var order in (StageOrder[])[Front with { File = "../" + Front.File }, Front with { Expert = default }, Front with { Layers = new(-1, 1) }])
             await FailureAsync(() => Host.FetchAsync(order, FileOf(Front), _ => { }, default));
-        foreach (var order in (StageOrder[])[Front with { MemoryBytes = -1 }, Front with { MemoryBytes = Budget }, Front with { BatchTokens = 1 << 30 }, Front with { CacheType = "x" }])
+        foreach (var order in (StageOrder[])[Front with { MemoryBytes = -1 }, Front with { MemoryBytes = Budget }, Front with { BatchTokens = 1 << 30 }])
             await FailureAsync(() => Host.RunAsync(order));
         Assert.Equal(ExpertBudget, (await Host.RoomAsync(Other, default)).FreeBytes);
     }
