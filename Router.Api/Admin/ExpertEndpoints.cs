@@ -93,7 +93,8 @@ internal static class ExpertEndpoints
             Description = body.Text("description", 400),
             Examples = ExampleEndpoints.Read(body),
             Replicas = (int)(body.Integer("replicas", 1, ExpertSpec.MaxReplicas) ?? 1),
-            Stages = body.TryGet("split", out var split) ? SplitSetting.Read(split) ?? throw ApiErrors.Invalid("split", $"Invalid 'split': it must be {SplitSetting.Rule}.") : null,
+            Stages = !body.TryGet("split", out var split) ? null
+                : SplitSetting.Read(split) ?? throw ApiErrors.Invalid("split", $"Invalid 'split': it must be {SplitSetting.Rule}."),
         };
         return SplitSetting.ConflictOf(spec) is { } conflict ? throw ApiErrors.Invalid("split", $"Invalid 'split': {conflict}") : spec;
     }

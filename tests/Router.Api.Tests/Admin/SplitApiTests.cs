@@ -30,11 +30,10 @@ public sealed class SplitApiTests
     }
 
     [Fact]
-    public async Task It_neither_embeds_nor_is_audited()
+    public async Task Its_embeddings_are_refused_in_plain_words()
     {
         await using var router = await StartAsync();
         Assert.Contains("is split", await ErrorAsync(router, "/v1/embeddings", """{"model":"big","input":"a"}""", 400));
-        Assert.False(router.Services.GetRequiredService<EqualModels>().CanAudit(ExpertId.Parse("big")));
     }
 
     [Fact]

@@ -25,6 +25,18 @@ public sealed class MachinePageTests : GovernanceTest
     }
 
     [SkippableFact]
+    public async Task The_stages_of_a_split_model_are_shown_with_their_machines_and_with_the_model()
+    {
+        var stage = new ChainStage("sam", true, new(4, 8), 3_000_000) { Offload = new("cpu", 0, 9, 0), ComputeMilliseconds = 3, LinkMilliseconds = 1 };
+        Router.Experts["alpha"].Change(status => status with { Chain = new([new("worker-1", false, new(0, 4), 1), stage]) { Pause = "A stage is replaced." } });
+        await Router.JoinAsync(new JoinedReplica("sam", IsOwn: true));
+        var page = await ShowAsync(await OpenAsync());
+        await Expect(Row(page, "sam")).ToContainTextAsync("alpha layers 4–11 · 3.0 MB, CPU, 75% of a token's time, link 25% · Answers are waiting: A stage is replaced.");
+        await page.GetByRole(AriaRole.Link, new() { Name = "Models", Exact = true }).ClickAsync();
+        await Expect(page.Locator("#model-rows")).ToContainTextAsync("layers 4–11 on sam: 3.0 MB, CPU, 75%");
+    }
+
+    [SkippableFact]
     public async Task Machines_are_listed_with_their_experts_and_whom_they_are_connected_to()
     {
         await Router.JoinAsync(
