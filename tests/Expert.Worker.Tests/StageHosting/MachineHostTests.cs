@@ -97,10 +97,26 @@ public sealed class MachineHostTests
     }
 
     [Fact]
-    public async Task A_replica_that_the_machine_fetched_gives_way()
+    public async Task A_machine_is_no_host_while_it_hashes_its_models()
+    {
+        await using var mesh = await new StageMesh { Serves = "code" }.StartAsync();
+        var (digest, before) = (new TaskCompletionSource<string>(), mesh.Tunnel);
+        mesh.Machine.Services.GetRequiredService<JoinedExperts>().All[0].Digest = digest.Task;
+        var dialling = mesh.DialAsync(mesh.Worker);
+        await Eventually.HoldsAsync(() => mesh.Tunnel is { StageHost: not null } tunnel && tunnel != before);
+        await mesh.Tunnel.CheckAsync();
+        Assert.Single(mesh.Hosts.All);
+        digest.SetResult(new('a', 64));
+        await dialling;
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_replica_that_the_machine_fetched_gives_way(bool hasSession)
     {
         await using var mesh = await new StageMesh { Serves = "code", IsFetched = true }.StartAsync();
         Assert.NotNull(Assert.Single(mesh.Host(true).Models).Digest);
+        if (hasSession)
+            await mesh.Machine.Services.GetRequiredService<JoinedExperts>().All[0].StepAsync(Steps.Request(1, 5), new(), default);
         Assert.True(await mesh.Host(true).RoomAsync(Spec.Id, default) is { Bytes: Budget, FreeBytes: Budget });
         await using var stage = await mesh.Host(true).RunAsync(Front with { MemoryBytes = Budget - 1000 });
         await Eventually.HoldsAsync(() => mesh.Tunnel.Experts is [{ State: ExpertState.Unloaded, Memory.BudgetBytes: 1000 }]);
