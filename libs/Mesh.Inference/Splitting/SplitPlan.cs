@@ -47,7 +47,9 @@ public sealed record SplitPlan(IReadOnlyList<PlannedStage> Stages, int ContextLe
             (needs, hosts) = (longer, enough);
             break;
         }
-        var stages = KeptStages.Find(needs, rooms, minStages, hosts.Length) ?? LayerCuts.Best(needs, new HostChoice(needs, rooms).Preferred(hosts));
+        // One host that holds all layers is worth sending them again.
+        var stages = (hosts.Length > 1 ? KeptStages.Find(needs, rooms, minStages, hosts.Length) : null)
+            ?? LayerCuts.Best(needs, new HostChoice(needs, rooms).Preferred(hosts));
         return Finish(sizes, stages, needs.Tokens, maxTokens);
     }
 
