@@ -25,7 +25,7 @@ internal sealed class ModelIdentities(ModelRoots roots, FileHashes files)
     /// <remarks>It is kept with the expert, because a loaded model stays what it is when its file is replaced.</remarks>
     public Task<string> DigestAsync(HostedExpert expert) => expert switch
     {
-        { Machine: { } machine } => Task.FromResult(machine.Card.Digest ?? ""),
+        { Machine: { } machine } => Task.FromResult(machine.Card?.Digest ?? ""),
         { Digest: { IsFaulted: false } known } => known,
         { Card: { } card } => expert.Digest = DigestAsync(expert.Spec, card),
         _ => Task.FromResult(""),

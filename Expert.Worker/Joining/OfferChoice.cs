@@ -18,9 +18,6 @@ internal static class OfferChoice
         var (chosen, memoryLeft, diskLeft) = (new List<Offer>(), memory, disk);
         foreach (var offer in offers.Experts.OrderByDescending(offer => offers.Split.Contains(offer.Expert)))
         {
-            // A split model that it cannot take whole needs its memory more than a replica does.
-            if (chosen.Count < offers.Split.Count && !offers.Split.Contains(offer.Expert))
-                break;
             var isShared = chosen.Exists(other => other.Weights == offer.Weights);
             var (inMemory, onDisk) = (offer.MemoryBytes - (isShared ? offer.WeightBytes : 0), offer.AdapterBytes + (isShared || isCached(offer) ? 0 : offer.WeightBytes));
             if (chosen.Count == Machine.MostExperts || inMemory > memoryLeft || onDisk > diskLeft)

@@ -79,7 +79,7 @@ internal sealed class ChainPlanner
 
     /// <param name="faults">See <see cref="HostSurvey.FaultsOf"/>.</param>
     public static SplitRefusedException Missing(long bytes, string faults) => new(
-        $"{faults}To split it over your own machines, {Sizes.Of(bytes)} of memory is missing. Add a machine with `mesh invite --own` and `mesh join`.", bytes);
+        $"{faults}To split it over your own machines, {Sizes.Of(bytes)} of memory is missing. `mesh invite --name NAME --own` adds a machine.", bytes);
 
     /// <param name="context">Of the chain that this one replaces. It is kept if the hosts allow.</param>
     /// <exception cref="SplitRefusedException">The budgets are not enough.</exception>

@@ -92,8 +92,7 @@ internal sealed partial class Collecting(
                 evidence.Observe(lane);
             return false;
         }
-        // A chain can lose a stage while it reads the text from its start.
-        var isBehind = reply.Status == StepStatus.NeedFrom && reply.NeedFrom >= 0 && (reply.NeedFrom < request.Position || (reply.NeedFrom == 0 && lane.Peer.Card.IsSplit));
+        var isBehind = reply.Status == StepStatus.NeedFrom && reply.NeedFrom >= 0 && reply.NeedFrom < request.Position;
         if (isBehind && lane.Miss(reply.NeedFrom))
             return true;
         lane.Drop(reply.Status switch

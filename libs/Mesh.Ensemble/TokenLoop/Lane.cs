@@ -8,10 +8,6 @@ namespace Mesh.Ensemble.TokenLoop;
 internal sealed class Lane
 {
     private const int MostResends = 2;
-
-    /// <summary>A chain loses its caches with every stage that is replaced.</summary>
-    private const int MaxChainResends = 32;
-
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50), LongestPause = TimeSpan.FromSeconds(2);
 
     /// <summary>Whoever is not there is noticed by its channel within this time.</summary>
@@ -254,7 +250,7 @@ internal sealed class Lane
     public bool Miss(int from)
     {
         Held = Math.Min(Held, from);
-        return _resends++ < (Peer.Card.IsSplit ? MaxChainResends : MostResends);
+        return _resends++ < MostResends;
     }
 
     /// <summary>The step brought nothing that can be used. What the expert has is uncertain now; sending it again is harmless: a step is idempotent.</summary>

@@ -74,6 +74,9 @@ internal sealed record ModelPlan(ModelHeader Header, ContextPlan Context, CacheS
         var free = budget - loaded - compute;
         var grows = !options.Deterministic && !embeddings.IsEncoder && embeddings.Pooling != Pooling.Rank;
         var context = ContextPlan.Make(spec, options, facts.TrainedContext, cache, free, grows);
+        // A stage's length is the most that its chain allows, and nobody's wish. A GPU should not give up layers to keep room for it.
+        if (header.Stage is not null)
+            context = context with { UsualLength = Math.Min(context.UsualLength, ContextPlan.Usual) };
 
         var isSmall = spec.Threads is null && options.Threads is null && header.LoadedBytes < SmallModel;
         var threads = isSmall ? 1 : options.ThreadsFor(spec.Threads);

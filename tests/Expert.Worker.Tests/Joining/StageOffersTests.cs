@@ -14,8 +14,8 @@ public sealed class StageOffersTests : IAsyncLifetime
 
     private WorkerApp _gateway = null!;
 
-    [Theory, InlineData(5, null, ""), InlineData(50, null, ""), InlineData(100, null, "unix"), InlineData(110, null, "unix code"), InlineData(110, 2, "")]
-    public void An_own_machine_takes_a_split_model_whole_or_keeps_its_memory_for_a_stage(long memory, int? stages, string expected) =>
+    [Theory, InlineData(5, null, ""), InlineData(50, null, "code"), InlineData(100, null, "unix"), InlineData(110, null, "unix code"), InlineData(110, 2, "code")]
+    public void An_own_machine_takes_a_split_model_whole_before_others_and_stays_if_nothing_fits(long memory, int? stages, string expected) =>
         Assert.Equal(expected, Choose(memory, true, Small, Large with { Spec = Large.Spec with { Stages = stages } }));
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Testing;
 
@@ -9,6 +10,7 @@ namespace Mesh.EndToEnd.Tests.Split;
 public abstract class SplitWalk(SmallMesh mesh) : IAsyncLifetime
 {
     private const string Question = "Name the capital of Italy.", Answer = "The capital of Italy is Rome.";
+    private const int LongTokens = 560;
 
     /// <summary>The model counts on so surely that rounding changes no token.</summary>
     private static readonly string Counting = $"Repeat this list: {string.Join(", ", Enumerable.Range(1, 40))}, and go on to 200.";
@@ -90,7 +92,7 @@ public abstract class SplitWalk(SmallMesh mesh) : IAsyncLifetime
 
     private async Task LoseAStageForGoodAsync()
     {
-        using var answer = await LongAnswer.BeginAsync(Router, Counting, _name);
+        using var answer = await LongAnswer.BeginAsync(Router, Counting, _name, LongTokens);
         _machines["sam"].Kill();
         var error = Assert.Single(await answer.RestAsync(), line => line.StartsWith("{\"error\"", StringComparison.Ordinal));
         Assert.Matches("sam.*of memory is missing", error);
@@ -105,20 +107,19 @@ public abstract class SplitWalk(SmallMesh mesh) : IAsyncLifetime
         foreach (var (spare, end) in new (string, Action)[] { ("kim", () => _machines["sam"].Freeze()), ("sam", () => _machines["kim"].Interrupt()) })
         {
             await JoinAsync(spare);
-            await _machines[spare].SaysAsync("Press Ctrl+C to leave", MeshRun.Limit);
-            using var answer = await LongAnswer.BeginAsync(Router, Counting, _name);
-            await Eventually.HoldsAsync(() => IsConnectedAsync(spare), $"{spare} is connected", MeshRun.Limit);
+            await UntilAsync(async () => Regex.Count(_machines[spare].Said, "Connected to") >= 2 && await IsConnectedAsync(spare), $"both gateways have {spare}");
+            using var answer = await LongAnswer.BeginAsync(Router, Counting, _name, LongTokens);
             end();
             await answer.FinishAsync();
             texts.Add(answer.Text);
             await RunsOnAsync(spare);
         }
-        Assert.All(texts, text => Assert.Contains(string.Join(", ", Enumerable.Range(1, 90)), text));
+        Assert.All(texts, text => Assert.Contains(string.Join(", ", Enumerable.Range(1, 120)), text));
     }
 
     private async Task HaltAsync()
     {
-        using var answer = await LongAnswer.BeginAsync(Router, Counting, _name);
+        using var answer = await LongAnswer.BeginAsync(Router, Counting, _name, LongTokens);
         await RunAsync("halt", "--as", "ben", "--reason", "a test", "--yes");
         await _machines["sam"].SaysAsync("halted", MeshRun.Limit);
         Assert.Contains(await answer.RestAsync(), line => line.Contains("halted", StringComparison.Ordinal));

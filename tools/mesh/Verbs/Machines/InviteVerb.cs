@@ -49,7 +49,8 @@ internal static class InviteVerb
             var token = new JoinToken(configuration.Mesh, machine, known.Authority, signed.Hash, seed, [.. known.Gateways.Select(g => g.Address)]).ToString();
             terminal.Print(mesh.IsJson(arguments) ? JsonSerializer.Serialize(new(token, machine, until), AnswerJson.Default.InvitationAnswer) : token);
             var lifetime = Durations.Text(TimeSpan.FromSeconds(until - terminal.Now));
-            terminal.Say($"On the other machine: mesh join TOKEN --models PATH. The token works once, for {lifetime}. Anyone who has it can join.");
+            var models = arguments.GetValue(own) ? "" : " --models PATH";
+            terminal.Say($"On the other machine: mesh join TOKEN{models}. The token works once, for {lifetime}. Anyone who has it can join.");
             if (!arguments.GetValue(own))
                 terminal.Say($"The owner of that machine can read the prompts that it answers.");
             if (known.Gateways.All(g => IsHere(g.Address)))

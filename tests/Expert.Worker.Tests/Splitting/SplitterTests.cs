@@ -1,0 +1,74 @@
+using Expert.Worker.Experts;
+using Expert.Worker.Tests.StageHosting;
+using Mesh.Contracts.Experts;
+using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Expert.Worker.Tests.Splitting;
+
+/// <summary>A worker and the machine sam. Each has room for a stage of one bundled model, and not for the whole model.</summary>
+public sealed class SplitterTests : IAsyncLifetime
+{
+    private static readonly ExpertSpec Spec = TestStages.Spec with { ContextLength = 64 };
+
+    private readonly StageMesh _mesh = new() { Settings = ["--Mesh:Worker:MemoryBudget=8000000", "--Mesh:Inference:BatchTokens=32"] };
+
+    private ExpertHost Experts => _mesh.Worker.Services.GetRequiredService<ExpertHost>();
+
+    public Task InitializeAsync() => _mesh.StartAsync();
+
+    public async Task DisposeAsync() => await _mesh.DisposeAsync();
+
+    [Fact]
+    public async Task A_model_that_loses_its_machine_says_what_is_missing_and_comes_back_with_it()
+    {
+        var chain = (await LoadAsync(Spec)).Chain!;
+        Assert.Equal([true, false], chain.Stages.Select(stage => stage.IsJoined));
+        _mesh.Cut();
+        var refused = await StatusAsync(ExpertState.Refused);
+        Assert.Matches("on 'sam' is lost.*of memory is missing", refused.Reason);
+        Assert.True(refused is { IsTooLarge: true, MissingBytes: > 0, Chain: null });
+        await _mesh.DialAsync(_mesh.Worker);
+        await StatusAsync(ExpertState.Unloaded);
+        Assert.Equal(chain.Stages.Select(stage => stage.Layers), (await LoadAsync(Spec)).Chain!.Stages.Select(stage => stage.Layers));
+    }
+
+    [Fact]
+    public async Task An_idle_split_model_makes_room_for_another()
+    {
+        await LoadAsync(Spec);
+        Assert.Equal(ExpertState.Ready, (await LoadAsync(Spec with { Id = ExpertId.Parse("other") })).State);
+        Assert.True((await StatusAsync(ExpertState.Unloaded)).WasEvicted);
+    }
+
+    [Fact]
+    public async Task A_model_that_forbids_a_split_or_asks_for_more_stages_is_refused()
+    {
+        Assert.True(await LoadAsync(Spec with { Stages = 1 }) is { State: ExpertState.Refused, IsTooLarge: true, MissingBytes: 0 });
+        Assert.True(await LoadAsync(Spec with { Stages = 3 }) is { State: ExpertState.Refused, MissingBytes: > 0 });
+    }
+
+    [Fact]
+    public async Task A_download_waits_until_the_budgets_add_up_and_adapters_are_refused()
+    {
+        var splitter = _mesh.Worker.Services.GetRequiredService<ISplitter>();
+        await splitter.CheckSizeAsync(Spec, 16_000_000, default);
+        Assert.Equal(1_000_000, (await Assert.ThrowsAsync<SplitRefusedException>(() => splitter.CheckSizeAsync(Spec, 17_000_000, default))).MissingBytes);
+        var adapted = await Assert.ThrowsAsync<SplitRefusedException>(() => splitter.InspectAsync(Spec with { Adapters = [new("any.gguf")] }, default));
+        Assert.Equal((0, true), (adapted.MissingBytes, adapted.Message.StartsWith("A model with adapters cannot be split", StringComparison.Ordinal)));
+    }
+
+    private async Task<ExpertStatus> LoadAsync(ExpertSpec spec)
+    {
+        var expert = Experts.Ensure(spec);
+        await expert.Loading.WaitAsync(TestStages.Limit);
+        return expert.Describe("worker", null);
+    }
+
+    private async Task<ExpertStatus> StatusAsync(ExpertState state)
+    {
+        ExpertStatus status = null!;
+        await Eventually.HoldsAsync(() => (status = Experts.Find(Spec.Id)!.Describe("worker", null)).State == state, seen: () => $"{status}");
+        return status;
+    }
+}
