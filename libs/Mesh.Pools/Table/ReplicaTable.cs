@@ -189,6 +189,8 @@ public sealed class ReplicaTable
     }
 
     private WholeCopy WholeCopyOf(Replica row, ReplicaGroups groups) => row is not { Card.IsSplit: true, Spec.Stages: not > 1 } ? WholeCopy.None
+        // A chain that is being unloaded cannot be ordered back yet.
+        : row is { WholeCopy: WholeCopy.Available, Wanted: WantedState.Unloading } ? WholeCopy.Available
         : groups.ReplicasOf(row.Expert).Except(_rows.Wanted.Offline).Select(name => _rows.Find(new(name))!)
             .Where(other => other is { Card.IsSplit: false, IsUntrusted: false, Obstacle: not Obstacle.NoWorker, State: not (ReplicaState.Away or ReplicaState.Refused) })
             .Select(other => groups.IsUndecided(other.Id.Name) ? WholeCopy.Undecided : WholeCopy.Available).DefaultIfEmpty().Max();

@@ -31,7 +31,7 @@ public sealed class MeshNewsTests
         Report("waiting", new StatusLine("a", "waiting", "4 GB are missing."));
         Assert.True(_news.TryEndStart([]));
         Assert.Equal("  a: waiting for memory: 4 GB are missing.", _lines[1]);
-        Assert.Contains("mesh invite", _lines[2]);
+        Assert.Contains("waiting for more memory", _lines[2]);
         Report("waiting", new StatusLine("a", "waiting", "1 GB is missing."));
         Report("ready", new StatusLine("a", "ready"));
         Assert.Equal(["Expert a is waiting for memory: 1 GB is missing.", "Expert a is ready.", Up], _lines[3..]);

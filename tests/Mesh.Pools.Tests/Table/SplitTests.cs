@@ -177,7 +177,7 @@ public sealed class SplitTests : IExpertChannel
     async ValueTask IExpertChannel.StepAsync(StepRequest request, StepReply reply, CancellationToken cancellationToken)
     {
         (_drafts, _continuations) = (_drafts + request.Drafts, _continuations + request.Continuation);
-        var isLost = _losses > 0;
+        var isLost = _losses > 0 && request.Position > 0;
         await Task.Delay(TimeSpan.FromSeconds(isLost ? 420 : 0.05), _time, cancellationToken);
         if (!isLost)
         {
