@@ -47,6 +47,8 @@ internal sealed class LlamaExpertLoader : IExpertLoader, IDisposable
     {
         _markers.Check(spec);
         var options = OptionsFor(mostBytes);
+        if (LlamaModel.IsStage(spec.ModelPath, options))
+            throw new ExpertRefusedException("This file is a stage of a split model. Name the model's own file.");
         try
         {
             return LlamaModel.Inspect(spec, options);

@@ -112,7 +112,8 @@ internal sealed class SplitBench(string model, long budget)
         Target.AtMost("bytes of a token", 2 * _shape.Width + 200, _results.Add("bytes from the machine for a token, with TLS", (after.Received - before.Received) / Tokens), "0");
         home.Line.Delay = TimeSpan.FromMilliseconds(RoundTrip / 2);
         await mesh.Server.AskAsync("Count", 2 * Tokens, drafts: false);
-        _results.Add($"a token's ms in links, at a round trip of {RoundTrip} ms", (await mesh.StagesAsync()).Sum(stage => stage.GetProperty("link_milliseconds").GetDouble()), "0.0");
+        var links = (await mesh.StagesAsync()).Sum(stage => stage.GetProperty("link_milliseconds").GetDouble());
+        _results.Add($"a token's ms in links, at a round trip of {RoundTrip} ms", links, "0.0");
 
         async Task<(double Users, double Prompt)> MeasureAsync(string name, Server server) => (
             _results.Add($"{name}, {Users} users, tokens/s", await SpeedAsync(server, Users, tokens: 16), "0.00"),

@@ -63,7 +63,7 @@ internal sealed class DecodeLane : IDisposable
         {
             Images = images,
             Stage = stage is null ? null
-                : new(stage, stage.Facts.IsFirst ? TokenTable.Open(plan.File) : null, batches.Batch, _context.Speed, plan.IsExact, model.HasGridPositions),
+                : new(stage, stage.Facts.IsFirst ? TokenTable.Open(plan.File) : null, batches.Batch, plan.IsExact, model.HasGridPositions),
         };
         _loop.Start();
     }

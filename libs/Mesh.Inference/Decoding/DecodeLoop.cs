@@ -269,6 +269,7 @@ internal sealed partial class DecodeLoop : IDisposable
         _phase?.OnBegun();
         var begun = DecodeMetrics.Begin();
         var result = Compute();
+        Stage?.OnComputed();
         foreach (var work in _running)
             work.InBatch = false;
         switch (result)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Mesh.Inference.Gguf;
 
 namespace Mesh.Inference.Decoding;
@@ -6,15 +5,10 @@ namespace Mesh.Inference.Decoding;
 /// <summary>Chooses the steps of a stage's next batch, and gives the batch its input. For the decode thread.</summary>
 /// <param name="tokens">Null in all but the first stage.</param>
 /// <param name="isExact">The shape of a batch must not depend on when its rows arrive.</param>
-internal sealed class StageBatches(StageRole role, TokenTable? tokens, BatchBuffer batch, SpeedMeter speed, bool isExact, bool hasGridPositions) : IDisposable
+internal sealed class StageBatches(StageRole role, TokenTable? tokens, BatchBuffer batch, bool isExact, bool hasGridPositions) : IDisposable
 {
-    /// <summary>The steps of a group arrive one by one. The first waits for the others for this share of a token's time.</summary>
-    private const double GatherShare = 0.1;
-
-    private static readonly TimeSpan MaxGathering = TimeSpan.FromMilliseconds(20);
-
     private readonly float[] _input = GC.AllocateUninitializedArray<float>(batch.Capacity * role.Width, pinned: true);
-    private long _gathersSince;
+    private readonly StageGroups _groups = new(TimeProvider.System);
     private volatile bool _isStarved;
 
     /// <summary>The steps that the next batch may have, oldest first.</summary>
@@ -23,11 +17,11 @@ internal sealed class StageBatches(StageRole role, TokenTable? tokens, BatchBuff
     /// <summary>All steps wait for other stages. May be read by any thread.</summary>
     public bool IsStarved => _isStarved;
 
-    /// <summary>Sessions form as many groups as there are stages, so that each stage can compute one group while the others compute theirs.</summary>
+    /// <summary>Waits for input, or for the rest of a group. The loop then looks again.</summary>
     /// <returns>False: the next batch begins now, with <see cref="Ready"/>.</returns>
     public bool Waits(List<StepWork> running, int sessions, AutoResetEvent signal)
     {
-        var (group, shortSteps) = (Math.Max(1, (sessions + role.Stages - 1) / role.Stages), 0);
+        var (group, shortSteps) = (StageGroups.MaxSize(sessions, role.Stages), 0);
         Ready.Clear();
         foreach (var work in running)
         {
@@ -38,12 +32,15 @@ internal sealed class StageBatches(StageRole role, TokenTable? tokens, BatchBuff
         }
         if (_isStarved = Ready.Count == 0)
             return signal.WaitOne();
-        if (!isExact && shortSteps < group && shortSteps == Ready.Count && TimeToGather() is { Ticks: > 0 } left)
+        if (!isExact && shortSteps == Ready.Count && _groups.TimeToWait(shortSteps, sessions, role.Stages) is { Ticks: > 0 } left)
         {
             Gathering.Pause(signal, left);
             return true;
         }
-        _gathersSince = 0;
+        _groups.OnBatch();
+        foreach (var work in Ready)
+            if (work.Request.Position > 0)
+                _groups.OnStep(work.Sequence!.Id);
         return false;
     }
 
@@ -62,12 +59,7 @@ internal sealed class StageBatches(StageRole role, TokenTable? tokens, BatchBuff
         batch.UseRows(_input, hasGridPositions);
     }
 
-    public void Dispose() => tokens?.Dispose();
+    public void OnComputed() => _groups.OnComputed();
 
-    private TimeSpan TimeToGather()
-    {
-        if (_gathersSince == 0)
-            _gathersSince = Stopwatch.GetTimestamp();
-        return TimeSpan.FromSeconds(Math.Min(GatherShare / speed.Speed.Generated, MaxGathering.TotalSeconds)) - Stopwatch.GetElapsedTime(_gathersSince);
-    }
+    public void Dispose() => tokens?.Dispose();
 }

@@ -76,6 +76,10 @@ public sealed class LlamaModel : IDisposable
     /// <exception cref="ModelLoadException">The model cannot run here; the message says why.</exception>
     public static ModelCard Inspect(ExpertSpec spec, InferenceOptions options) => ExpertPlan.Make(spec, options).Card;
 
+    /// <summary>Whether the file has only some layers of a split model.</summary>
+    /// <exception cref="ModelLoadException">The file is missing, or no model.</exception>
+    public static bool IsStage(string path, InferenceOptions options) => ModelHeader.Of(path, options.Time).Stage is not null;
+
     /// <param name="progress">Share of the file loaded, 0 to 1; called on another thread.</param>
     /// <exception cref="ModelLoadException">The model cannot run here; the message says why.</exception>
     /// <exception cref="OperationCanceledException">Loading was cancelled.</exception>

@@ -1,7 +1,9 @@
 using Expert.Worker.Experts;
 using Expert.Worker.Tests.StageHosting;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Testing;
+using Mesh.Testing.Hub;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Expert.Worker.Tests.Splitting;
@@ -11,13 +13,20 @@ public sealed class SplitterTests : IAsyncLifetime
 {
     private static readonly ExpertSpec Spec = TestStages.Spec with { ContextLength = 64 };
 
-    private readonly StageMesh _mesh = new() { Settings = ["--Mesh:Worker:MemoryBudget=8000000", "--Mesh:Inference:BatchTokens=32"] };
+    private static readonly string[] Small = ["--Mesh:Worker:MemoryBudget=8000000", "--Mesh:Inference:BatchTokens=32"];
+
+    private readonly TemporaryFolder _folder = new();
+    private StageMesh _mesh = new() { Settings = Small };
 
     private ExpertHost Experts => _mesh.Worker.Services.GetRequiredService<ExpertHost>();
 
     public Task InitializeAsync() => _mesh.StartAsync();
 
-    public async Task DisposeAsync() => await _mesh.DisposeAsync();
+    public async Task DisposeAsync()
+    {
+        await _mesh.DisposeAsync();
+        _folder.Dispose();
+    }
 
     [Fact]
     public async Task A_model_that_loses_its_machine_says_what_is_missing_and_comes_back_with_it()
@@ -56,6 +65,45 @@ public sealed class SplitterTests : IAsyncLifetime
         Assert.Equal(1_000_000, (await Assert.ThrowsAsync<SplitRefusedException>(() => splitter.CheckSizeAsync(Spec, 17_000_000, default))).MissingBytes);
         var adapted = await Assert.ThrowsAsync<SplitRefusedException>(() => splitter.InspectAsync(Spec with { Adapters = [new("any.gguf")] }, default));
         Assert.Equal((0, true), (adapted.MissingBytes, adapted.Message.StartsWith("A model with adapters cannot be split", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_model_of_the_hub_is_downloaded_and_split_although_its_file_exceeds_the_budget()
+    {
+        await using var hub = await StandInHub.StartAsync();
+        hub.Add("ada/a", "a.gguf", [.. await File.ReadAllBytesAsync(Spec.ModelPath), .. new byte[4 << 20]]);
+        await RestartAsync([.. Small, $"--HF_HOME={_folder.Path}", $"--HF_ENDPOINT={hub.Url}"]);
+        Assert.Equal(2, (await LoadAsync(Spec with { ModelPath = "hf:ada/a/a.gguf" })).Chain?.Stages.Count);
+    }
+
+    /// <summary>The generalist's file is a few bytes longer than the others.</summary>
+    [Fact]
+    public async Task A_model_that_fits_is_split_on_request_and_its_draft_model_runs_beside_the_last_stage()
+    {
+        await RestartAsync([]);
+        var status = await LoadAsync(Spec with { ModelPath = Checkout.Model("generalist"), DraftModelPath = Spec.ModelPath, Stages = 2 });
+        Assert.True(status is { Chain.Stages.Count: 2, Model.DraftCost: > 0 }, $"{status}");
+        var (request, reply) = (new StepRequest(), new StepReply());
+        request.Reset(SessionId.New(), 1, 0);
+        request.Append([300, 301, 302]);
+        request.Continuation = 3;
+        await Experts.Find(Spec.Id)!.StepAsync(request, reply, default).AsTask().WaitAsync(TestStages.Limit);
+        Assert.InRange(reply.ContinuationCount, 1, 3);
+    }
+
+    [Fact]
+    public async Task The_file_of_a_stage_is_refused_as_a_model()
+    {
+        await LoadAsync(Spec);
+        var loader = _mesh.Worker.Services.GetRequiredService<IExpertLoader>();
+        var refusal = Assert.Throws<ExpertRefusedException>(() => loader.Inspect(Spec with { ModelPath = _mesh.Files(isJoined: true)[0] }, TestStages.Budget));
+        Assert.Contains("is a stage", refusal.Message);
+    }
+
+    private async Task RestartAsync(string[] settings)
+    {
+        await _mesh.DisposeAsync();
+        await (_mesh = new() { Settings = settings }).StartAsync();
     }
 
     private async Task<ExpertStatus> LoadAsync(ExpertSpec spec)

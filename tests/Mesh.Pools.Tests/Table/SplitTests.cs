@@ -23,7 +23,7 @@ public sealed class SplitTests : IExpertChannel
     private readonly List<JoinedExpert> _joined = [];
     private Func<string, bool> _reaches = _ => true, _isGateway = _ => true;
     private Task _hashing = Task.CompletedTask;
-    private bool _isWhole, _isFetching;
+    private bool _isWhole, _isFetching, _isFreeing;
     private int _losses, _drafts, _continuations;
 
     public SplitTests()
@@ -100,6 +100,20 @@ public sealed class SplitTests : IExpertChannel
                 _router.Hosts.Kill(_router.Hosts["whole"]);
         })).Count);
         Assert.Equal(2, _loads.Count);
+    });
+
+    [Fact]
+    public void It_comes_back_when_the_whole_replica_goes_while_it_is_unloaded() => Run(async () =>
+    {
+        _isFreeing = true;
+        await JoinAsync("whole");
+        await PassAsync(5);
+        Assert.Equal(WantedState.Unloading, Row.Wanted);
+        _router.Hosts.Kill(_router.Hosts["whole"]);
+        await PassAsync(10);
+        _isFreeing = false;
+        await PassAsync(10);
+        Assert.Equal(ReplicaState.Ready, Row.State);
     });
 
     [Fact]
@@ -209,6 +223,7 @@ public sealed class SplitTests : IExpertChannel
             _loads.Add(host.Key);
         var refused = new ExpertStatus { Id = replica.Id.Name, State = ExpertState.Refused, Worker = host.Key, Memory = host.Profile.Memory };
         return host.Key == "sam" ? refused with { HostsOnlyStages = true }
+            : _isFreeing && order == "UnloadAsync" ? refused with { State = ExpertState.Draining, Model = CardOf(Big) }
             : _isFetching && _loads.Count > 0 ? refused with { State = ExpertState.Loading, Reason = "Files travel.", Progress = 0.5f, Model = CardOf(Big), Download = new(1, 2) }
             : _isWhole || _reaches(host.Key) ? null
             : refused with { IsTooLarge = true, Reason = Missing, MissingBytes = _isGateway(host.Key) ? 50 : 0 };

@@ -60,7 +60,8 @@ internal static class PsVerb
         foreach (var expert in experts)
             table.AddRow(ProposalView.Cells(
                 expert.Name ?? expert.Id,
-                expert.Chain is { } chain ? $"{chain.Stages.Count} stages"
+                expert.Chain is { Stages: [var only] } ? $"machine {only.Host}"
+                : expert.Chain is { } chain ? $"{chain.Stages.Count} stages"
                     : new ModelSource(expert.Source ?? "").Machine is { } machine ? $"machine {machine}" : expert.Worker ?? "-",
                 (expert.UsedBytes > 0 ? expert.UsedBytes : expert.Model?.MemoryBytes) is > 0 and var bytes ? Sizes.Of(bytes) : "-",
                 expert.Processor ?? "-",
