@@ -57,7 +57,7 @@ public sealed record Replica(ExpertSpec Spec)
     public bool IsLoading => Wanted != WantedState.Unloading && State switch
     {
         ReplicaState.Inspecting => !IsJoined,
-        ReplicaState.Inspected => Wanted == WantedState.Loaded,
+        ReplicaState.Inspected => Wanted == WantedState.Loaded && !IsDisplaced,
         ReplicaState.Loading or ReplicaState.Connecting => true,
         ReplicaState.Away => !IsJoined && !IsOverdue && (!WasReady || (IsCold && Wanted == WantedState.Loaded)),
         _ => false,
@@ -69,6 +69,8 @@ public sealed record Replica(ExpertSpec Spec)
         (not (ReplicaState.Inspected or ReplicaState.Away or ReplicaState.Refused), WantedState.Unloading, _) =>
             Observed with { State = ExpertState.Unloaded, Reason = null, Progress = 0, UsedBytes = 0, Speed = null },
         (ReplicaState.Connecting, _, _) => Observed with { State = ExpertState.Loading, Progress = 1 },
+        (ReplicaState.Inspected, _, _) when IsDisplaced =>
+            Observed with { State = ExpertState.Refused, Reason = "A stage of a split model holds its machine's memory. It comes back when that model is unloaded." },
         (ReplicaState.Inspected, WantedState.Loaded, Obstacle.NoMemory) =>
             Observed with { State = ExpertState.Loading, Progress = 0, Reason = "It waits for memory that other models are still using." },
         (ReplicaState.Inspected, WantedState.Loaded, _) => Observed with { State = ExpertState.Loading, Progress = 0 },
@@ -121,6 +123,9 @@ public sealed record Replica(ExpertSpec Spec)
     internal int Rechecks { get; init; }
 
     internal WholeCopy WholeCopy { get; init; }
+
+    /// <summary>A machine tells its budget without what its stages hold. A request would wait for that memory in vain.</summary>
+    private bool IsDisplaced => IsJoined && Standing.IsOwn && Observed.Model?.MemoryBytes > Observed.Memory?.BudgetBytes;
 
     internal bool WasReady { get; init; }
 

@@ -129,6 +129,9 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         row = row with { Handover = null };
         if (report.State == ExpertState.Ready && report.Model == row.Observed.Model)
             return WatchUnlessOrdered(moves.Improve(Observe(row, report)), row.Order);
+        // A new chain has another context. The old connection serves until one with the new card is there.
+        if (report is { State: ExpertState.Ready, Model: { IsSplit: true } card } && card.Weights == row.Observed.Model?.Weights)
+            return row.Give(OrderKind.Connect);
         // A worker that stops answers the sessions that it has, and then closes the stream itself.
         return report.State == ExpertState.Draining && row.Connection!.OutlivesSidecar
             ? Watch(Observe(row, report))

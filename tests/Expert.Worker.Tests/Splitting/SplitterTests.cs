@@ -81,7 +81,7 @@ public sealed class SplitterTests : IAsyncLifetime
     public async Task A_model_that_fits_is_split_on_request_and_its_draft_model_runs_beside_the_last_stage()
     {
         await RestartAsync([]);
-        var status = await LoadAsync(Spec with { ModelPath = Checkout.Model("generalist"), DraftModelPath = Spec.ModelPath, Stages = 2 });
+        var status = await LoadAsync(Spec with { ModelPath = Checkout.Spec("generalist").ModelPath, DraftModelPath = Spec.ModelPath, Stages = 2 });
         Assert.True(status is { Chain.Stages.Count: 2, Model.DraftCost: > 0 }, $"{status}");
         var (request, reply) = (new StepRequest(), new StepReply());
         request.Reset(SessionId.New(), 1, 0);

@@ -117,6 +117,30 @@ public sealed class SplitTests : IExpertChannel
     });
 
     [Fact]
+    public void A_chain_with_another_context_stays_ready() => Run(async () =>
+    {
+        var shorter = Row.Report! with { Model = Row.Card! with { ContextLength = 2048 } };
+        _router.Hosts.OnOrder = (order, _, _) => order == "DescribeAsync" ? shorter : null;
+        for (; Row.Peer?.Card.ContextLength != 2048; await _router.Experts.Now.Replaced)
+            Assert.Equal(ReplicaState.Ready, Row.State);
+    });
+
+    [Fact]
+    public void A_model_whose_memory_a_stage_holds_is_refused_at_once_and_comes_back() => Run(async () =>
+    {
+        _router.Hosts.OnOrder = (order, replica, host) => OnOrder(order, replica, host)
+            ?? (host.IsMachine ? new() { Id = replica.Id.Name, State = ExpertState.Unloaded, Model = CardOf(replica.Spec), Memory = new(host.Key, 1) } : null);
+        await JoinAsync("whole");
+        await PassAsync(5);
+        var began = _time.GetTimestamp();
+        Assert.Contains("A stage of a split model holds", (await Assert.ThrowsAsync<NotReadyException>(() => LeaseAsync("whole"))).Message);
+        Assert.Equal(TimeSpan.Zero, _time.GetElapsedTime(began));
+        _router.Hosts.OnOrder = OnOrder;
+        await PassAsync(60);
+        Assert.Equal(40, (await AskAsync("whole")).Count);
+    }, stages: 2);
+
+    [Fact]
     public void No_chain_is_built_while_a_machine_may_have_the_whole_model_unless_that_is_quarantined() => Run(async () =>
     {
         _hashing = PassAsync(40);
