@@ -83,9 +83,10 @@ public sealed class SplitPlanTests
             Assert.All(plan.Stages, stage => Assert.InRange(stage.MemoryBytes, model.MemoryBytes(stage.Layers, plan.ContextLength, Options), stage.Room.Bytes));
             Assert.All(plan.Stages, stage => Assert.InRange(model.FileOf(stage.Layers).Length, 1, stage.Room.DiskBytes));
 
-            StageRoom[] again = [Room("spare") with { Speed = 9 }, .. plan.Stages.Select(stage => stage.Room with { Kept = [stage.Layers, new(0, 2)] })];
+            StageRoom[] again = [Room("spare", needs.WholeBytes - 1) with { Speed = 9 }, .. plan.Stages.Select(stage => stage.Room with { Kept = [stage.Layers, new(0, 2)] })];
             var lost = plan.Stages[random.Next(plan.Stages.Count)].Room.Host;
             Assert.Equal(Places(plan), Places(Make(again)));
+            Assert.Equal([("whole", new LayerRange(0, model.Layers))], Places(Make([.. again, Room("whole")])));
             Assert.Equal(Places(plan).Select(place => place.Host == lost ? ("spare", place.Layers) : place), Places(Make([.. again.Where(room => room.Host != lost)])));
         }
 
