@@ -231,8 +231,8 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             Card = card,
             Examples = Equals(row.Examples, card?.Examples) ? row.Examples : card?.Examples,
             Inherited = inherited,
-            // It is loaded again when its machines are back.
-            Preload = status.MissingBytes > 0 && row.Preload == Preload.Done ? Preload.IfNeeded : row.Preload,
+            // A chain is loaded again when its machines are back.
+            Preload = status.MissingBytes > 0 && row is { Preload: Preload.Done, Card.IsSplit: true } ? Preload.IfNeeded : row.Preload,
         };
     }
 
