@@ -95,6 +95,6 @@ internal sealed partial class ExpertHost
         await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
             if (Find(expert.Spec.Id) == expert && !_draining)
-                Replace(expert, expert.Spec, isWanted: false).Succeed(expert);
+                Replace(expert, expert.Spec, isWanted: false).InheritExpiry(expert);
     }
 }

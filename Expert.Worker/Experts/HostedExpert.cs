@@ -246,7 +246,7 @@ internal sealed class HostedExpert : IProgress<float>
     public void Refuse(string reason, bool isTooLarge = false, long missingBytes = 0) => (_isTooLarge, _missingBytes, _refusal) = (isTooLarge, missingBytes, reason);
 
     /// <summary>For one that nobody has asked for: it goes when the one before it would have.</summary>
-    public void Succeed(HostedExpert before) => (_touched, IsLeaving) = (before.HasStreams ? _touched : before._touched, before.IsLeaving);
+    public void InheritExpiry(HostedExpert before) => (_touched, IsLeaving) = (before.HasStreams ? _touched : before._touched, before.IsLeaving);
 
     void IProgress<float>.Report(float value) => Volatile.Write(ref _progress, Math.Clamp(value, 0f, 1f));
 

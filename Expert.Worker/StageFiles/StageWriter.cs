@@ -30,7 +30,7 @@ internal sealed class StageWriter : IDisposable
         _file = File.OpenHandle(stored.Path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
     }
 
-    /// <summary>A sound file keeps its date, by which load markers and the prompt cache know it.</summary>
+    /// <summary>A sound file keeps its date, by which load markers know it.</summary>
     public void SetLength(long length)
     {
         if (RandomAccess.GetLength(_file) != length)

@@ -107,10 +107,8 @@ public sealed class StageFile
     private OrderedDictionary<string, object?> Changes(LayerRange layers, GgufTensor? table)
     {
         var architecture = _model.Facts.Architecture;
-        // These come first, because the prompt cache's identity covers a file's start. A stage's states depend on the stages before it too, hence the stamp.
         var changes = new OrderedDictionary<string, object?>
         {
-            ["mesh.stage.model"] = _model.Stamp,
             [StageFacts.FirstKey] = layers.First,
             [StageFacts.CountKey] = layers.Count,
             [StageFacts.ModelLayersKey] = _model.Layers,
