@@ -1,4 +1,5 @@
 using Mesh.Contracts.Requests;
+using Mesh.Governance.Http;
 using Mesh.Platform.Status;
 using Mesh.Pools;
 using Mesh.Serving;
@@ -47,6 +48,7 @@ public static class RouterApi
         services.AddOptions<RouterOptions>().BindConfiguration(RouterOptions.Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<RouterOptions>, ValidateRouterOptions>();
         services.AddPools();
+        services.TryAddSingleton<MeshVia>();
         builder.AddGovernance();
         services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>();
         Origins.AddTo(services);
@@ -79,6 +81,7 @@ public static class RouterApi
         _ = (app.Services.GetRequiredService<RouterClock>(), app.Services.GetRequiredService<RouterMeter>(), app.Services.GetRequiredService<AnswerBuffers>());
         app.UseMiddleware<ReverseProxy>();
         app.UseRequestIds();
+        app.UseOtherMeshes();
         app.UseWaking();
         app.UseLeaseHeader();
         app.UseMiddleware<RequestWatch>();

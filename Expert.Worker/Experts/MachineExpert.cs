@@ -6,7 +6,7 @@ using Mesh.Contracts.Steps;
 namespace Expert.Worker.Experts;
 
 /// <summary>An expert whose model runs on a machine that has dialled in. Steps go through as they are, over direct streams alone: the machine signs what it answers.</summary>
-/// <param name="first">What the machine said when it was reached: with a card, unless it only hosts stages.</param>
+/// <param name="first">What the machine said when it was reached: with a card, unless it is a server or only hosts stages.</param>
 internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertStatus first) : IExpertBackend
 {
     /// <summary>For what the machine has to compute, and for what it only takes note of.</summary>
@@ -37,10 +37,10 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
     /// <summary>Completes when the machine has got all orders; never faults.</summary>
     public Task Orders { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Null for the name of a machine that only hosts stages. That is refused, so nobody asks it to compute.</summary>
+    /// <summary>Null for a server, and for the name of a machine that only hosts stages. Nobody sends those a step.</summary>
     public ModelCard Card => Status.Model ?? first.Model!;
 
-    public long UsedBytes => first.HostsOnlyStages ? 0 : Card.MemoryBytes;
+    public long UsedBytes => first.IsHost ? 0 : Card.MemoryBytes;
 
     public ExpertSpeed? Speed => Status.Speed;
 
@@ -55,7 +55,7 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
         lock (_gate)
         {
             var isRepeated = !Orders.IsCompleted && (order == _last || order == MachineOrder.Inspect);
-            if (first.Memory is null || first.HostsOnlyStages || isRepeated || (order == MachineOrder.Load && Status.State == ExpertState.Ready))
+            if (first.Memory is null || first.IsHost || isRepeated || (order == MachineOrder.Load && Status.State == ExpertState.Ready))
                 return;
             var before = Orders;
             (_last, Orders) = (order, Task.Run(async () =>
@@ -142,7 +142,7 @@ internal sealed class MachineExpert(ExpertId id, MachineTunnel tunnel, ExpertSta
             }
             var told = tunnel.Experts;
             var status = told.FirstOrDefault(e => e.Id == expert.Spec.Id);
-            if (status is { State: not ExpertState.Refused, Model: not null } or { HostsOnlyStages: true })
+            if (status is { State: not ExpertState.Refused, Model: not null } or { IsHost: true })
                 return new(expert.Spec.Id, tunnel, status);
             if (status is { State: ExpertState.Refused, Memory: not null } && !hasRetried)
             {

@@ -126,6 +126,7 @@ internal static partial class WorkerServices
         app.Use(HaltRule.RefuseAsync);
         app.MapActorsHandlers();
         app.MapStreams();
+        app.MapServerCalls();
         app.MapMeshNode();   // on the sidecar's port
         app.MapGateway();
     }

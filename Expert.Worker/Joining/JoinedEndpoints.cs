@@ -24,6 +24,7 @@ internal static class JoinedEndpoints
             Find(host, name) is { Card: not null } expert ? Results.Bytes(await tokenizers.ReadAsync(expert, offset)) : Results.NotFound());
         app.MapPost("/experts/{name}/rejection", RejectAsync);
         app.MapStreams();
+        app.MapPost(ServerCalls.Route, (string name, HttpContext context, [FromServices] JoinedServers servers) => servers.ServeAsync(name, context));
         app.MapStages();
         app.MapMeshNode();
     }

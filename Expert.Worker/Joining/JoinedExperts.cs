@@ -8,13 +8,18 @@ using Mesh.Platform.Catalog;
 namespace Expert.Worker.Joining;
 
 /// <summary>The experts that this machine brings: named after it, and after their models where it has several.</summary>
-internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> specs, ExpertHost host, ModelIdentities identities, JoinedStages? stages = null)
+internal sealed class JoinedExperts(
+    string machine, IReadOnlyList<ExpertSpec> specs, ExpertHost host, ModelIdentities identities, JoinedStages? stages = null, JoinedServers? servers = null)
 {
     private readonly ConcurrentDictionary<ExpertId, string> _rejected = [];
+    private readonly ExpertSpec[] _models = [.. specs.Where(spec => spec.Source.Kind != SourceKind.Server)];
     private volatile bool _isOrdered, _hasLoaded;
 
     /// <summary>It has a stage, or has joined only for stages.</summary>
     public bool IsStageHost => specs.Count == 0 || stages?.HeldBytes > 0;
+
+    /// <inheritdoc cref="JoinedServers.MayAnswer"/>
+    public bool HasServer => servers is { MayAnswer: true };
 
     /// <summary>The mesh does not take an expert; it looks again later.</summary>
     public void OnRejected(ExpertId expert, string reason) => _rejected[expert] = reason;
@@ -25,9 +30,9 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
     /// <summary>Loads the models in their order, as far as they fit, until the mesh unloads one. A download keeps no other model waiting.</summary>
     public async Task LoadAsync()
     {
-        foreach (var spec in specs.Where(HubModels.IsNamed))
+        foreach (var spec in _models.Where(HubModels.IsNamed))
             host.Ensure(spec);
-        foreach (var spec in specs.Where(spec => !HubModels.IsNamed(spec)))
+        foreach (var spec in _models.Where(spec => !HubModels.IsNamed(spec)))
             if (!_isOrdered)
                 await host.Ensure(spec).Loading;
         _hasLoaded = true;
@@ -36,7 +41,7 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
     /// <returns>False: it has no such expert.</returns>
     public async Task<bool> ObeyAsync(string name, MachineOrder order)
     {
-        if (specs.FirstOrDefault(s => s.Id.Value == name) is not { } spec)
+        if (Array.Find(_models, s => s.Id.Value == name) is not { } spec)
             return false;
         _isOrdered |= order == MachineOrder.Unload;
         if (order == MachineOrder.Unload)
@@ -49,12 +54,14 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
     }
 
     /// <summary>Asked for all the time, they never count as forgotten.</summary>
-    public IReadOnlyList<HostedExpert> All => [.. specs.Select(spec => host.Inspect(spec, again: false))];
+    public IReadOnlyList<HostedExpert> All => [.. _models.Select(spec => host.Inspect(spec, again: false))];
 
-    public IReadOnlyList<ExpertStatus> Describe() => [.. All.Select(Describe)];
+    public IReadOnlyList<ExpertStatus> Describe() => [.. All.Select(Describe), .. servers?.Describe() ?? []];
 
     /// <summary>Its room for stages is known only when its own models have taken theirs.</summary>
-    public IReadOnlyList<ExpertStatus> DescribeWithHost() => stages is null || !_hasLoaded ? Describe() : [.. Describe(), stages.Describe(isAlone: specs.Count == 0)];
+    public IReadOnlyList<ExpertStatus> DescribeWithHost() =>
+        // The memory of a machine that brings only servers is theirs.
+        stages is null || !_hasLoaded || (_models.Length == 0 && specs.Count > 0) ? Describe() : [.. Describe(), stages.Describe(isAlone: specs.Count == 0)];
 
     /// <summary>The mesh knows a replica by the digest in its first card, so no card is told before the files are hashed.</summary>
     public ExpertStatus Describe(HostedExpert expert)
@@ -77,7 +84,7 @@ internal sealed class JoinedExperts(string machine, IReadOnlyList<ExpertSpec> sp
     /// <exception cref="JoinRefusedException">There are too many.</exception>
     public static IReadOnlyList<ExpertSpec> Name(string machine, string models, string baseDirectory, ExampleQuestions? examples = null)
     {
-        var specs = ModelCatalog.Read(models, baseDirectory);
+        var specs = ModelCatalog.ReadAll(models, baseDirectory).Experts;
         if (specs.Count is 0 or > Machine.MostExperts)
             throw new JoinRefusedException($"A machine must have 1 to {Machine.MostExperts} models; there are {specs.Count}. Name the ones that you want, separated by ';'.");
         if (examples is not null && specs.Count > 1)

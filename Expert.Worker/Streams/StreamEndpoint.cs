@@ -72,7 +72,7 @@ internal static partial class StreamEndpoint
         return Results.Empty;
     }
 
-    private static ReadOnlySpan<char> TicketOf(HttpRequest request)
+    public static ReadOnlySpan<char> TicketOf(HttpRequest request)
     {
         var header = request.Headers.Authorization.ToString();
         return header.StartsWith(StreamContract.TicketScheme + " ", StringComparison.Ordinal) ? header.AsSpan(StreamContract.TicketScheme.Length + 1) : default;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Steps;
+using Mesh.Servers;
 
 namespace Expert.Worker.Tunnels;
 
@@ -15,7 +16,11 @@ internal static class MachineStatus
     private const float MostSpeed = 1e7f;
     private static readonly TimeSpan LongestKeepAlive = TimeSpan.FromDays(3650);
 
-    public static ExpertStatus Clean(ExpertStatus told, string machine) => new()
+    public static ExpertStatus Clean(ExpertStatus told, string machine) => told.Server is { } listing
+        ? ExpertStatus.OfServer(told.Id, Listings.Clean(listing)) with { ServerExamples = told.ServerExamples, Computer = told.Computer is { } computer ? Clean(computer) : null }
+        : CleanModel(told, machine);
+
+    private static ExpertStatus CleanModel(ExpertStatus told, string machine) => new()
     {
         Id = told.Id,
         State = told switch

@@ -45,7 +45,13 @@ internal static class ExampleEndpoints
     private static JsonHttpResult<ExamplesView> Show(ExpertId expert, ExpertDirectory experts) =>
         TypedResults.Json(new ExamplesView(expert.Value, experts.ExamplesOf(expert)), MeshJson.Default.ExamplesView);
 
-    private static ExpertId ExpertOf(string name, ExpertDirectory experts) => experts.ExpertOf(ExpertEndpoints.IdOf(name, experts) ?? throw ExpertEndpoints.Unknown(name));
+    private static ExpertId ExpertOf(string name, ExpertDirectory experts) => ExpertEndpoints.IdOf(name, experts) switch
+    {
+        null => throw ExpertEndpoints.Unknown(name),
+        { } id when experts.IsServer(id) =>
+            experts.ExpertOf(experts.OnlyModelOf(id) ?? throw ApiErrors.Invalid("id", $"'{id}' is a server. Name one of its models; GET /mesh/experts lists them.")),
+        { } id => experts.ExpertOf(id),
+    };
 
     private static string Command(string expert) => $"mesh propose examples {expert} --examples <file>";
 }

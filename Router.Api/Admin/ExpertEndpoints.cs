@@ -49,7 +49,8 @@ internal static class ExpertEndpoints
         using (var document = await RequestBody.ReadAsync(request, cancellationToken))
             spec = ReadSpec(new(document.RootElement));
         var status = await ReachAsync(() => experts.RegisterAsync(spec, cancellationToken));
-        return status.State != ExpertState.Refused
+        // A server that does not answer yet stays registered, and its state says so.
+        return status.State != ExpertState.Refused || status.Server is not null
             ? TypedResults.Json(views.Of(status), MeshJson.Default.ExpertView, statusCode: StatusCodes.Status202Accepted)
             : throw new HttpException(StatusCodes.Status422UnprocessableEntity, $"The expert '{spec.Id}' was refused: {status.Reason}", code: "expert_refused");
     }
@@ -72,7 +73,7 @@ internal static class ExpertEndpoints
     }
 
     /// <summary>By its id or by any of its names. The server leaves an escaped slash as it came.</summary>
-    public static ExpertId? IdOf(string name, ExpertDirectory experts) => experts.Named(name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase))?.Expert?.Id;
+    public static ExpertId? IdOf(string name, ExpertDirectory experts) => experts.NamedOrServer(name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase))?.Expert?.Id;
 
     private static ExpertSpec ReadSpec(in JsonFields body)
     {
@@ -96,6 +97,8 @@ internal static class ExpertEndpoints
             Stages = !body.TryGet("split", out var split) ? null
                 : SplitSetting.Read(split) ?? throw ApiErrors.Invalid("split", $"Invalid 'split': it must be {SplitSetting.Rule}."),
         };
+        if (ServerAddress.FaultOf(spec, isAtRunTime: true) is { } fault)
+            throw ApiErrors.Invalid("model_path", $"Invalid 'model_path': {fault}");
         return SplitSetting.ConflictOf(spec) is { } conflict ? throw ApiErrors.Invalid("split", $"Invalid 'split': {conflict}") : spec;
     }
 
@@ -105,7 +108,7 @@ internal static class ExpertEndpoints
             throw ApiErrors.Invalid("model_path", "Invalid 'model_path': it is blank or has a control character.");
         try
         {
-            var path = HubAddress.ToName(given, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable));
+            var path = ServerAddress.Is(given) ? ServerAddress.Parse(given).ToString() : HubAddress.ToName(given, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable));
             if (ModelName.IsOfHub(path))
                 _ = HubName.Parse(path);
             return path;

@@ -23,7 +23,17 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
 
     /// <summary>For the terminal, which has the notes of the Modelfiles from the folder itself.</summary>
     public string? NoteOf(ExpertStatus status) =>
-        experts.ExpertOf(status.Id) == status.Id && string.Join(' ', ModelNotes.OfHeader(status.Model, experts.TagsOf(status.Id))) is { Length: > 0 } note ? note : null;
+        experts.ExpertOf(status.Id) == status.Id && string.Join(' ', ModelNotes.OfHeader(status.Model, experts.TagsOf(status.Id)).Concat(ExampleNotesOf(status)))
+            is { Length: > 0 } note ? note : null;
+
+    private string[] ExampleNotesOf(ExpertStatus status) => status switch
+    {
+        { Server.Models.Count: > 1 } when experts.ExamplesOf(status.Id).Count > 0 || status.ServerExamples is not null =>
+            ["Its examples are not used, because it has several models. Give them to one, as server:URL#MODEL."],
+        { Model.IsOnServer: true } when models.Default.IsOnServer && experts.ExamplesOf(status.Id).Count > 0 =>
+            ["Its examples are not used, because the mesh runs no model of its own that could read questions. Add a small one."],
+        _ => [],
+    };
 
     /// <summary>Cheap enough to be asked of all replicas.</summary>
     public (string State, string? Reason) StateOf(ExpertStatus status)
@@ -31,13 +41,16 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
         var routing = governance.Of(models.PoolOf(status.Id)).Routing;
         return experts.IsOffline(status.Id)
             ? ("offline", audits.IsWrong(status.Id) ? "It failed an audit: its answers do not match its declared model. See /mesh/audits." : "Taken offline manually.")
-            : status.IsAway ? ("away", "Its machine is not connected.")
+            : status.IsAway ? ("away", experts.SpecOf(status.Id) is { Source.IsOnServer: true } ? status.Reason : "Its machine is not connected.")
+            : status is { State: ExpertState.Refused, Server.IsRefused: false } ? ("away", status.Reason)
             : !node.MaySpeak && IsLoaded(status) ? ("halted", node.IsHalted ? "The mesh is halted; it stays loaded." : "This router has lost its lease; it stays loaded.")
             : node.IsHalted && status is { State: ExpertState.Loading, Progress: 0, Model: not null } ? ("halted", "The mesh is halted; it will be loaded afterwards.")
             : status.State is ExpertState.Ready or ExpertState.Unloaded && !routing.Current.Control.Experts.Admits(status.Id)
             ? routing.Current.Candidate?.Brings.Contains(status.Id) == true ? ("canary", "It serves only canary sessions.")
                 : ("quarantined", "It was quarantined by a vote. "
                     + (experts.Now.Groups.ServingReplicasOf(status.Id).Count > 1 ? "Its other replicas go on." : "It answers nothing."))
+            : status is { State: ExpertState.Unloaded, Server: { } server } ? ("connected", server.Models.Count == 0 ? "It lists no models." : null)
+            : status.LoadsOnRequest ? ("unloaded", null)
             : (StateNames[status.State], status.Reason);
     }
 
@@ -58,8 +71,10 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
             Aliases = experts.AliasesOf(status.Id),
             SourceHash = spec is null ? null : SourceHash.Of(spec),
             Kept = experts.IsKept(expert),
+            Server = experts.IsServer(status.Id) ? new(status.Server?.Program ?? "", status.Server?.Models.Count ?? 0) : null,
+            OnServer = spec is { Source.IsOnServer: true } ? (spec.ListedBy ?? spec.Id).Value : null,
             Bundled = Path.GetDirectoryName(spec?.ModelPath) == Installation.Models,
-            Notes = [.. ModelNotes.All(status.Model, experts.TagsOf(status.Id))],
+            Notes = [.. ModelNotes.All(status.Model, experts.TagsOf(status.Id)), .. ExampleNotesOf(status)],
             ExampleCount = experts.ExamplesOf(status.Id).Count,
             Machine = MachineOf(status.Id),
             ReplicaOf = expert == status.Id ? null : expert.Value,
@@ -86,5 +101,5 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
     }
 
     /// <summary>A loaded one that is not connected has all of its model, and waits.</summary>
-    public static bool IsLoaded(ExpertStatus status) => !status.IsAway && status is { State: ExpertState.Ready } or { State: ExpertState.Loading, Progress: 1 };
+    public static bool IsLoaded(ExpertStatus status) => !status.IsAway && !status.LoadsOnRequest && status is { State: ExpertState.Ready } or { State: ExpertState.Loading, Progress: 1 };
 }

@@ -75,7 +75,7 @@ internal sealed class MachineNeeds(ExpertDirectory experts, IMeshNode node, IOpt
             Math.Max(0, names.Count(IsOfWorker) - ready.Length), ready.Sum(replica => (double)replica.ActiveSessions) / Math.Max(1, ready.Length));
     }
 
-    private bool IsOfWorker(ExpertId name) => experts.SpecOf(name) is { Source.Machine: null };
+    private bool IsOfWorker(ExpertId name) => experts.SpecOf(name) is { Source.Kind: SourceKind.File or SourceKind.Hub };
 
     private static IEnumerable<ExpertId> Ids(IEnumerable<string?> names)
     {

@@ -52,9 +52,9 @@ internal sealed class MachineRow(string name, bool isJoined, bool isOwn)
     {
         if (replica.Status.HostsOnlyStages)
             HostsOnlyStages = true;
-        else
+        else if (replica.State != "connected")
             _replicas.Add(replica);
-        Rank(replica is { Status.HostsOnlyStages: true, State: "refused" } ? "ready" : replica.State);
+        Rank(replica is { Status.HostsOnlyStages: true, State: "refused" } or { State: "connected" } ? "ready" : replica.State);
         _isAway |= replica.Status.IsAway;
         Computer ??= replica.Status.Computer;
         if (replica.Speed?.TokensPerSecond > (Fastest?.TokensPerSecond ?? 0))

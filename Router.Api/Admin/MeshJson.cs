@@ -102,7 +102,19 @@ public sealed record ExpertView(
     [Description("Only while it is refused until more own machines join: about how much memory is missing to split it.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? MissingBytes { get; init; }
+
+    [Description("Only for an entry that is no model, but another server. Its state is connected while it answers.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ServerView? Server { get; init; }
+
+    [Description("Only for a model that runs on another server: the id of the entry that names that server.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? OnServer { get; init; }
 }
+
+/// <param name="Program">Such as Ollama; empty until it has answered.</param>
+/// <param name="Models">How many it lists.</param>
+public sealed record ServerView(string Program, int Models);
 
 /// <param name="Parameters">Number of weights.</param>
 /// <param name="MemoryBytes">Weights and cache.</param>

@@ -11,6 +11,11 @@ internal static partial class ModelOrigin
     /// <param name="name">Of the expert.</param>
     public static string Of(string path, string name)
     {
+        // Where a server's key is kept is a path of this machine too.
+        if (ServerAddress.Is(path))
+            return (ServerAddress.Parse(path) with { KeyVariable = null, KeyFile = null }).ToString();
+        if (new ModelSource(path).IsOnServer)
+            return path;
         if (Blob().IsMatch(path))
             return ModelName.Ollama + name;
         if (ModelName.Is(path))

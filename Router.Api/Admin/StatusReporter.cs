@@ -45,7 +45,7 @@ internal sealed class StatusReporter(
 
     private async Task ReportAsync(CancellationToken cancellationToken)
     {
-        var now = experts.List().Select(LineOf).ToDictionary(line => line.Expert!);
+        var now = experts.ListWithServers().Select(LineOf).ToDictionary(line => line.Expert!);
         StatusLine[] changes =
         [
             .. now.Values.Where(line => IsNews(line, _reported.GetValueOrDefault(line.Expert!))),
@@ -69,12 +69,15 @@ internal sealed class StatusReporter(
     private StatusLine LineOf(ExpertStatus status)
     {
         var (state, reason) = views.StateOf(status);
+        // The start waits for a server's first list, and for no server that is away.
+        if (experts.SpecOf(status.Id) is { Source.Kind: SourceKind.Server, ListedBy: null })
+            state = state == "away" ? "refused" : state == "connected" && experts.Now.IsListing ? "loading" : state;
         var offload = ExpertViews.IsLoaded(status) ? status.Model?.Offload : null;
         return new(status.Id.Value, state == "loading" && status.IsDownloading ? "downloading" : state == "refused" && status.MissingBytes > 0 ? "waiting" : state, reason)
         {
             Percent = state == "loading" ? (int)(status.Progress * 100) : 0,
             Libraries = state == "loading" && status.IsDownloading ? status.Download!.Libraries : null,
-            IsRemote = views.MachineOf(status.Id) is not null,
+            IsRemote = views.MachineOf(status.Id) is not null || status.IsAway,
             Note = views.NoteOf(status),
             Gpu = offload?.GpuLayers > 0 ? offload.Device : null,
             DeviceReason = offload?.Reason, // with its paths

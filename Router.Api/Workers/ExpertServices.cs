@@ -29,6 +29,7 @@ internal static class ExpertServices
         services.AddSingleton<ReplicaTable>().AddSingleton<ExpertDirectory>().AddHostedService<DirectoryService>();
         if (services.All(service => service.ServiceType != typeof(IReplicaHost)))
             AddActorHosts(services, builder.Configuration);
+        AddServers(services);
         services.AddSingleton<CatalogueRules>();
         if (ModelName.IsOfWorkers(builder.Configuration["Mesh:Models"]))
             services.AddHostedService(provider => ActivatorUtilities.CreateInstance<WorkerCatalogue>(
@@ -41,7 +42,7 @@ internal static class ExpertServices
     private static void AddActorHosts(IServiceCollection services, IConfiguration configuration)
     {
         services.TryAddSingleton<IActorCalls, DaprActorCalls>();
-        services.AddSingleton<ExpertMetrics>().AddSingleton<LiveWorkers>().AddSingleton<LiveGateways>().AddSingleton<MachineRoutes>();
+        services.AddSingleton<ExpertMetrics>().AddSingleton<LiveWorkers>().AddSingleton<LiveGateways>().AddSingleton<MachineRoutes>().AddSingleton<MachineServers>();
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ReplicaActors>(
             provider, (ReplicaId id) => Now(provider).Find(id), configuration["Mesh:Instance"] ?? configuration["OTEL_SERVICE_NAME"] ?? $"router on {Environment.MachineName}"));
         services.AddSingleton<IExpertActors>(provider => provider.GetRequiredService<ReplicaActors>());
@@ -49,6 +50,15 @@ internal static class ExpertServices
         services.AddSingleton<IReplicaHost, WorkerReplicaHost>().AddSingleton<IReplicaHost, MachineReplicaHost>();
 
         static ReplicaSnapshot Now(IServiceProvider provider) => provider.GetRequiredService<ReplicaTable>().Now;
+    }
+
+    private static void AddServers(IServiceCollection services)
+    {
+        services.TryAddSingleton<MeshVia>();
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<ServerLinks>(
+            provider, () => provider.GetRequiredService<ExpertDirectory>(),
+            (ExpertId server, string machine) => provider.GetRequiredService<MachineServers>().Open(server, machine)));
+        services.AddHostedService(provider => provider.GetRequiredService<ServerLinks>()).AddSingleton<IReplicaHost, ServerReplicaHost>();
     }
 
     private static ReplicaOptions OptionsOf(RegistryOptions options, NodeSleep sleep) =>

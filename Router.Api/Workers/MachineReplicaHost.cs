@@ -17,7 +17,7 @@ internal sealed class MachineReplicaHost(ReplicaActors actors, LiveGateways gate
 
     public override IReadOnlyList<WorkerProfile> Workers => [];
 
-    public override bool Runs(ModelSource source) => source.Kind == SourceKind.Machine;
+    public override bool Runs(ModelSource source) => source is { Kind: SourceKind.Machine, IsOnServer: false };
 
     public override Task CheckAsync(Replica replica, CancellationToken cancellationToken)
     {

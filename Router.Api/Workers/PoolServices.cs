@@ -10,6 +10,7 @@ using Mesh.Pools.Memory;
 using Mesh.Pools.Questions;
 using Mesh.Pools.Queueing;
 using Mesh.Pools.Replicas;
+using Mesh.Pools.Servers;
 using Mesh.Pools.Table;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -64,7 +65,9 @@ internal static class PoolServices
     {
         var (options, time, embedder) = (Limits(provider), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IEmbedder>());
         var experts = provider.GetRequiredService<ExpertDirectory>();
-        var tokenizers = new TokenizerSource(family, provider.GetRequiredService<ITokenizerFiles>(), provider.GetRequiredService<ILogger<TokenizerSource>>());
+        ITokenizerSource tokenizers = family.IsOnServer
+            ? new PieceLists()
+            : new TokenizerSource(family, provider.GetRequiredService<ITokenizerFiles>(), provider.GetRequiredService<ILogger<TokenizerSource>>());
         return new()
         {
             Family = family.Key,

@@ -31,6 +31,8 @@ internal sealed class Observer(MeshClient mesh, AgentKeys keys, TimeProvider tim
             // Asked by its own name, a replica would get users' texts even where the operator keeps them off its machine.
             var page = await ReadAsync($"mesh/experts?replicas=0&offset={offset}&limit={ExpertsPerPage}");
             experts.AddRange(page.GetProperty("experts").EnumerateArray()
+                // The models of other servers are in no mixture, so there is nothing to tune.
+                .Where(e => !e.TryGetProperty("server", out _) && !e.TryGetProperty("on_server", out _))
                 .Where(e => !e.TryGetProperty("replica_of", out var first) || first.ValueKind == JsonValueKind.Null).Select(Seen));
             total = page.TryGetProperty("total", out var all) ? all.GetInt32() : 0;
         }

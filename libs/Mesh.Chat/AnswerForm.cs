@@ -17,7 +17,12 @@ public readonly record struct AnswerForm(Rule? Grammar = null, ToolSet? Tools = 
     /// <summary>Most tokens of reasoning; null: no limit.</summary>
     public int? ThoughtBudget { get; init; }
 
+    /// <summary>What <see cref="Grammar"/> was made of.</summary>
+    public OutputFormat? Format { get; private init; }
+
     private bool IsFree => Grammar is null && Tools?.IsForced != true;
+
+    public static AnswerForm Of(OutputFormat? format, ToolSet? tools = null, JsonObject? template = null) => new(format?.Rule, tools, template) { Format = format };
 
     /// <summary>An answer that must have a form has it from its first token on, unless the request asks for reasoning.</summary>
     public bool MayThink(ITokenizer tokenizer, ChatEnd end) => IsFree || (end == ChatEnd.NewAnswer && tokenizer.Thoughts is not null && TemplateVariables.AsksToThink(Template));

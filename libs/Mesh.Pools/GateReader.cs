@@ -51,7 +51,7 @@ public sealed partial class GateReader(
         var trained = TrainedOf(routing, first.Tokenizer);
         if (!(writers.Length > 1 && trained is not null) && !roll.All.Any(one => one.Expert != name && MayAnswer(one.Expert)))
             return Reading.None;
-        if (Array.Find(writers, peer => peer.Id == name) is not { Card.IsSplit: false } reader)
+        if (Array.Find(writers, peer => peer.Id == name) is not { Card: { IsSplit: false, IsOnServer: false } } reader)
         {
             LogUnread(name, "It is not ready, is split, or takes no part in this answer.");
             return Reading.None;

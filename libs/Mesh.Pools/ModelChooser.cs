@@ -3,6 +3,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Memory;
+using Mesh.Pools.Servers;
 
 namespace Mesh.Pools;
 
@@ -33,7 +34,7 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
     public ModelPool PoolOf(ExpertId expert) => Replicas.PoolOf(expert);
 
     /// <exception cref="ApiException">Not found: no model has that name.</exception>
-    public ModelTarget Find(string model) => experts.Named(model) ?? throw ApiErrors.ModelNotFound(Short(model));
+    public ModelTarget Find(string model) => experts.Named(model) ?? throw Missing(model);
 
     /// <exception cref="NotReadyException">It cannot answer now.</exception>
     /// <exception cref="ApiException">As <see cref="ModelDirectory.LeaseAsync"/>.</exception>
@@ -128,6 +129,14 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
         ? new($"The expert '{expert.Id}' is waiting for memory: {expert.Reason}", expert.Id)
         : new($"The expert '{expert.Id}' is {(expert.IsAway ? "away" : expert.State.ToString().ToLowerInvariant())}{(expert.Reason is { } why ? $": {why}" : ".")}", expert.Id);
 
+    private ApiException Missing(string model) => experts.NamedOrServer(model)?.Expert switch
+    {
+        _ when experts.Now.IsListing => StillLoading(),
+        { Server.Fault: { } fault } server => ApiErrors.NoExperts($"The server '{server.Id}' cannot be asked. {fault}"),
+        { } server => ApiErrors.NotFound($"'{server.Id}' is a server. Name one of its models; GET /v1/models lists them.", "model", "model_not_found"),
+        _ => ApiErrors.ModelNotFound(Short(model)),
+    };
+
     private static ApiException NoEmbeddings(ExpertStatus split) =>
         ApiErrors.Invalid("model", $"The model '{split.Id}' is split over several machines, so it gives no embeddings. Choose another model.", "model_not_supported");
 
@@ -147,7 +156,8 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
     }
 
     private List<ExpertId> ImageCandidates() =>
-        [.. experts.Experts.Where(name => pools.Of(name) == pools.All[0] || !experts.IsUntrusted(name)).OrderBy(name => pools.Of(name) != pools.All[0])];
+        [.. experts.Experts.Where(name => pools.Of(name) == pools.All[0] || (!experts.IsUntrusted(name) && experts.Find(name)?.Model?.Projector != ServerCards.MaybeSees))
+            .OrderBy(name => pools.Of(name) != pools.All[0])];
 
     /// <summary>Trusted replicas come first, so that a claim to see does not win a machine everybody's images.</summary>
     private ExpertStatus? FirstThatSees(IEnumerable<ExpertId> names) => names.SelectMany(name => Replicas.Of(name))
@@ -202,7 +212,8 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
     private ModelChoice Embedder(EnsembleSpec? ensemble, bool ranks)
     {
         // A joined machine's encoder would read everybody's texts, so it embeds only under its own name.
-        var own = experts.ListOwn().Select(e => e.Id).Where(name => experts.ExpertOf(name) == name);
+        // A model that somebody adds to a server must not change the vectors of a mesh that runs its own.
+        var own = experts.ListOwn().Where(e => e.Model is not { IsOnServer: true } || pools.All[0].IsOnServer).Select(e => e.Id).Where(name => experts.ExpertOf(name) == name);
         var encoders = (ensemble?.Experts ?? own).Select(Replicas.Member).OfType<ExpertStatus>().Where(e => e.Model is { EmbeddingsOnly: true });
         var writers = ensemble is null ? experts.Experts.Prepend(Generalist).Select(name => AbleOf(pools.All[0], name)).OfType<ExpertStatus>() : MembersOf(ensemble);
         var embedder = encoders.Where(CanAnswer).Concat(writers.Where(CanAnswer).Take(ensemble is null ? 1 : int.MaxValue))

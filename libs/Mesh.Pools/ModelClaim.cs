@@ -23,6 +23,8 @@ internal sealed class ModelClaim(
 
     public ModelChoice Choice { get; private set; } = choice;
 
+    public TimeSpan? KeepAlive => keepAlive;
+
     /// <summary>The members that fit into memory together.</summary>
     public IReadOnlyList<ExpertStatus> Members { get; private set; } = Residency.Fitting(choice.Members, 0);
 

@@ -64,7 +64,7 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
     [
         Describe(new ModelTarget(null, null)),
         .. experts.Ensembles.Where(_chooser.CanAnswer).Select(ensemble => Describe(new ModelTarget(null, ensemble))),
-        .. experts.List().Where(expert => _chooser.Replicas.CanAnswer(expert.Id)).Select(expert => Describe(new ModelTarget(expert, null))),
+        .. experts.List().Where(expert => !IsFurtherServer(expert.Id) && _chooser.Replicas.CanAnswer(expert.Id)).Select(expert => Describe(new ModelTarget(expert, null))),
     ];
 
     /// <summary>What the name means, whatever the state of its experts.</summary>
@@ -99,6 +99,17 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
     /// <exception cref="ApiException">Not found: no model has that name.</exception>
     public void Unload(string model) =>
         residency.Unload(Describe(Find(model)).Members.SelectMany(e => _chooser.Replicas.Of(e.Id).Select(replica => replica.Id).Append(e.Id)));
+
+    /// <summary>As <see cref="Unload"/>, and also for a model on other servers.</summary>
+    /// <exception cref="ApiException">No model has that name, or its server cannot unload it.</exception>
+    public async Task UnloadAsync(string model, CancellationToken cancellationToken)
+    {
+        Unload(model);
+        if (!PoolOf(Describe(Find(model))).IsOnServer)
+            return;
+        using var lease = await LeaseAsync(model, new(ModelUse.Inspect), cancellationToken);
+        await lease.UnloadAtServersAsync(cancellationToken);
+    }
 
     /// <summary>
     /// The one way from a model's name to a model that can do what is needed. The lease has the tokenizer, so a request can be checked before
@@ -138,6 +149,10 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
             throw;
         }
     }
+
+    /// <summary>The same model on several servers is listed once.</summary>
+    private bool IsFurtherServer(ExpertId replica) =>
+        experts.ExpertOf(replica) != replica && !experts.IsOnlyByName(replica) && experts.SpecOf(replica) is { } spec && ServerModelNames.IsUnnamed(spec);
 
     private async ValueTask<ModelChoice> ChooseAsync(ModelChooser chooser, string model, ModelNeeds needs, CancellationToken cancellationToken)
     {

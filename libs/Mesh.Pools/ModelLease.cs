@@ -1,11 +1,13 @@
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
+using Mesh.Contracts.Servers;
 using Mesh.Ensemble;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
+using Mesh.Pools.Servers;
 using Mesh.Templates;
 
 namespace Mesh.Pools;
@@ -34,6 +36,9 @@ public sealed class ModelLease : IDisposable
     public ExpertFilter Wanted { get; private set; }
 
     public ITokenizer Tokenizer { get; }
+
+    /// <inheritdoc cref="ModelPool.IsOnServer"/>
+    public bool IsOnServer => Pool.IsOnServer;
 
     /// <summary>The request has images, and its experts see them.</summary>
     public bool Sees => Wanted.Projector is not null;
@@ -131,6 +136,45 @@ public sealed class ModelLease : IDisposable
             }
     }
 
+    /// <summary>As the other overload, for a model that <see cref="IsOnServer"/>.</summary>
+    /// <param name="texts">Its model is ignored: each server has its own name for it.</param>
+    public async Task<ServerVectors> EmbedAsync(ServerTexts texts, CancellationToken cancellationToken)
+    {
+        await LoadAsync(0, 0, cancellationToken);
+        using var slot = await EnterAsync(1, isBackground: false, cancellationToken);
+        using var stop = StopWith(cancellationToken);
+        for (var servers = new ServerChoice(AdmittedReplicas, [], _time); ;)
+        {
+            using var attempt = servers.Next(stop.Token);
+            try
+            {
+                return await attempt.Server.EmbedAsync(texts with { Model = attempt.Model, KeepAlive = _claim.KeepAlive }, attempt.Stopped);
+            }
+            catch (Exception fault) when (!stop.IsCancellationRequested && ServerChoice.IsOfServer(fault))
+            {
+                servers.OnFailed(attempt, fault);
+            }
+            catch (OperationCanceledException) when (StopReason is { } reason)
+            {
+                throw reason;
+            }
+        }
+    }
+
+    /// <summary>Has the servers of a model that <see cref="IsOnServer"/> free its memory.</summary>
+    /// <exception cref="ApiException">One of them cannot do that, or has failed.</exception>
+    public async Task UnloadAtServersAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Task.WhenAll(AdmittedReplicas().Select(peer => ((ServerReplica)peer.Channel).UnloadAsync(cancellationToken)));
+        }
+        catch (ServerException fault)
+        {
+            throw ApiErrors.NoExperts($"A server of this model has failed. {fault.Message}");
+        }
+    }
+
     public void Dispose()
     {
         _slot?.Dispose();
@@ -138,12 +182,16 @@ public sealed class ModelLease : IDisposable
     }
 
     /// <summary>The replicas that may embed, at least one: first those that would be done soonest.</summary>
-    private ExpertPeer[] Embedders()
+    private ExpertPeer[] Embedders() => AdmittedReplicas().OrderBy(peer => peer.Backlog).Take(MaxEmbedders).ToArray() is { Length: > 0 } replicas
+        ? replicas
+        : throw new NotReadyException("No expert is ready.", Only);
+
+    /// <summary>Those of the first member.</summary>
+    private IEnumerable<ExpertPeer> AdmittedReplicas()
     {
-        var (peers, name) = (PeerIndex.Of(Pool.Experts.Peers), Only!.Value);
-        var admitted = peers.ReplicasOf(peers.ExpertOf(name)).Where(peer => (peer.Replica.Name == name || (peer.Id == name && !peer.OnlyByName))
-            && !peer.Card.IsSplit && !(Wanted.OwnMachines && peer.IsUntrusted) && _rules.Admits(Pool, peer.Replica.Name));
-        return admitted.OrderBy(peer => peer.Backlog).Take(MaxEmbedders).ToArray()
-            is { Length: > 0 } replicas ? replicas : throw new NotReadyException("No expert is ready.", Only);
+        var (peers, name) = (PeerIndex.Of(Pool.Experts.Peers), _claim.Members is [var first, ..] ? first.Id : default);
+        return peers.ReplicasOf(peers.ExpertOf(name)).Where(peer =>
+            (peer.Replica.Name == name || (peer.Id == name && !peer.OnlyByName)) && !peer.Card.IsSplit && !(Wanted.OwnMachines && peer.IsUntrusted)
+            && _rules.Admits(Pool, peer.Replica.Name));
     }
 }

@@ -4,6 +4,7 @@ using Mesh.Ensemble.Routing;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Pools.Experts;
 using Mesh.Pools.Queueing;
+using Mesh.Pools.Servers;
 
 namespace Mesh.Pools;
 
@@ -28,6 +29,9 @@ public sealed class ModelPool : IDisposable
     public required ITokenLoop Loop { get; init; }
     public required IEmbedder Embedder { get; init; }
     public required GenerationQueue Queue { get; init; }
+
+    /// <summary>Its one expert runs on other servers, so its token loop and its embedder are not used.</summary>
+    public bool IsOnServer => Tokenizers is PieceLists;
 
     /// <summary>The experts that could write an answer now, each as its first replica that may.</summary>
     public IEnumerable<ExpertPeer> Writers(RoutingSnapshot routing) => routing.Experts.WritersOf(Experts);

@@ -46,11 +46,18 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
                 var (input, files) = await AwaitModelAsync(images!.PlanAsync(request.Input, model, readers, cancellationToken), sink, cancellationToken);
                 request = request with { Input = input, Images = files };
             }
+            var maxTokens = request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens);
+            if (model.IsOnServer)
+            {
+                var forServers = ServerRequests.Of(request);
+                CheckCount(settings, model, forServers.Count);
+                await model.LoadAsync(0, 0, cancellationToken);
+                return new(new(request, forServers, maxTokens, handedOver?.Id), model);
+            }
             var prompts = PromptWriter.Write(request, model);
             Check(request, model, prompts);
             if (model.NeedsDraw)
                 model.Draw(prompts.MaxBy(p => p.Length)!, settings.Sampling.Seed, Options(request, model), await FavouritesAsync(request, model.Pool, cancellationToken));
-            var maxTokens = request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens);
             var overflow = await AwaitModelAsync(LoadAsync(request, model, prompts, maxTokens, cancellationToken), sink, cancellationToken);
             return new(new(request, model, prompts, maxTokens, handedOver?.Id), model) { Overflow = overflow, ImageReaders = readers };
         }
@@ -94,7 +101,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
 
     private static void Check(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts)
     {
-        var (settings, field, size, maxConcurrent) = (request.Settings, request.Input.Field, model.Tokenizer.VocabularySize, model.Pool.Queue.Limits.MaxConcurrent);
+        var (settings, field, size) = (request.Settings, request.Input.Field, model.Tokenizer.VocabularySize);
         if (prompts.Any(p => p.Length == 0))
             throw ApiErrors.Invalid(field, $"Invalid '{field}': it has no tokens.", "empty_prompt");
         if (prompts.Any(p => ImageCells.IsCell(p[^1])))
@@ -102,13 +109,19 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
         if (model.Sees && settings.Echo)
             throw ApiErrors.Invalid("echo", "Invalid 'echo': a prompt with images cannot be echoed.");
         PromptLimits.CheckTokens(prompts, field, model.Cards);
-        var (answers, count) = (prompts.Count * settings.Candidates, settings.Candidates > settings.Choices ? "best_of" : "n");
-        if ((prompts.Count > 1 ? Math.Max(maxConcurrent, MaxAnswers) : maxConcurrent) is var allowed && answers > allowed)
-            throw ApiErrors.Invalid(count, $"Invalid '{count}': {answers} completions in one request. Expected at most {allowed}.", "integer_above_max_value");
+        CheckCount(settings, model, prompts.Count);
         if (settings.Sampling.LogitBias?.Keys.FirstOrDefault(t => t >= size, -1) is >= 0 and var unknown)
             throw ApiErrors.Invalid("logit_bias", $"Invalid key in 'logit_bias': {unknown}. Expected token ids from 0 to {size - 1}.");
         var least = settings.LeastTokens == int.MaxValue ? "ignore_eos" : "min_tokens";
         if (settings.LeastTokens > 0 && settings.Form is { Grammar: not null } or { Tools: not null })
             throw ApiErrors.Invalid(least, $"Invalid '{least}': it cannot be combined with structured output or tools.");
+    }
+
+    private static void CheckCount(CompletionSettings settings, ModelLease model, int prompts)
+    {
+        var maxConcurrent = model.Pool.Queue.Limits.MaxConcurrent;
+        var (answers, count) = (prompts * settings.Candidates, settings.Candidates > settings.Choices ? "best_of" : "n");
+        if ((prompts > 1 ? Math.Max(maxConcurrent, MaxAnswers) : maxConcurrent) is var allowed && answers > allowed)
+            throw ApiErrors.Invalid(count, $"Invalid '{count}': {answers} completions in one request. Expected at most {allowed}.", "integer_above_max_value");
     }
 }

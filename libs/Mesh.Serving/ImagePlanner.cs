@@ -30,7 +30,7 @@ internal sealed class ImagePlanner(IImageLoader loader, TimeProvider time)
         await model.LoadAsync(0, 0, cancellationToken);
         var tokens = new Queue<int[]>();
         foreach (var (part, file) in parts.Zip(files))
-            tokens.Enqueue(await TokenizeAsync(file, part.Source.Path, model, readers, cancellationToken));
+            tokens.Enqueue(model.IsOnServer ? [] : await TokenizeAsync(file, part.Source.Path, model, readers, cancellationToken));
         return (input.WithImages(part => part with { Tokens = tokens.Dequeue() }), files);
     }
 

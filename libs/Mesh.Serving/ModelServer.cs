@@ -26,7 +26,7 @@ public sealed class ModelServer
     public ModelServer(
         ModelDirectory models, IEnumerable<IAnswerFilter> filters, IEnumerable<IRoutingFilter> routing, int maxTokens, TimeProvider time, ILogger<ModelServer> log,
         IImageLoader? images = null)
-        : this(models, filters, routing, new TokenLoopSource(time, log), maxTokens, time, log, images)
+        : this(models, filters, routing, new AnswerSources(new(time, log), new(time, log)), maxTokens, time, log, images)
     {
     }
 

@@ -26,7 +26,7 @@ public sealed class RoomTests
         ["Settings"] = ([], ["Mesh.Platform"]),
         // Keys, limits and errors follow what people decided.
         ["Http"] = (["Settings"], ["Mesh.Governance.Http"]),
-        ["Workers"] = (["Settings"], ["Mesh.Pools", "Mesh.Inference", "Mesh.Governance.Http"]),
+        ["Workers"] = (["Settings"], ["Mesh.Pools", "Mesh.Inference", "Mesh.Servers", "Mesh.Governance.Http"]),
         // A name of the hub is checked before it is stored.
         ["Protocols"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Platform", "Mesh.Hub"]),
         ["Protocols/Grpc"] = (["Settings", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),

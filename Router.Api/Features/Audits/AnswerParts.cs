@@ -59,7 +59,9 @@ internal sealed class AnswerParts(TimeProvider time, IExpertActors? actors = nul
         var experts = weights.Where(w => w.Value > 0).OrderByDescending(w => w.Value).GroupBy(w => w.Key.Id)
             .OrderByDescending(replicas => replicas.Sum(w => w.Value)).Take(AnswerStatement.MostExperts);
         return await Task.WhenAll(experts.Select(async replicas =>
-            new AnswerPart(replicas.Key, ShareOf(replicas.Sum(w => w.Value), sum), await ModelAsync(replicas.Select(w => w.Key), cancellationToken))));
+            replicas.First().Key.Card.IsOnServer
+                ? new AnswerPart(replicas.Key, ShareOf(replicas.Sum(w => w.Value), sum), Unaudited: true)
+                : new AnswerPart(replicas.Key, ShareOf(replicas.Sum(w => w.Value), sum), await ModelAsync(replicas.Select(w => w.Key), cancellationToken))));
     }
 
     /// <summary>From its actor, since a stage may have been replaced after the table's last report. Null: it does not tell.</summary>

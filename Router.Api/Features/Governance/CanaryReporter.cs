@@ -36,9 +36,9 @@ internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory m
     {
         var progress = load.Of(report.Proposal);
         // Until the table has followed, the name may still be that of the catalogue's expert.
-        var status = brought is null || experts.SpecOf(expert) == brought ? experts.List().FirstOrDefault(e => e.Id == expert) : null;
+        var status = brought is null || experts.SpecOf(expert) == brought ? experts.Find(expert) : null;
         report = report with { DownloadSeconds = progress.Download.TotalSeconds };
-        if (brought is not null && status is { State: ExpertState.Refused })
+        if (brought is not null && status is { State: ExpertState.Refused } or { IsAway: true })
             return report with { Refusal = $"The expert '{expert}' was refused: {status.Reason}" };
         if (experts.SpecOf(expert) is { ReplicaOf: { } first } && governance.Decisions.Configuration?.Canary?.Routing.Experts.Removed.Contains(expert) == true)
             return report with { Refusal = $"'{expert}' is a replica of '{first}'. To have fewer, run `mesh propose replicas {first} NUMBER`." };
@@ -49,7 +49,8 @@ internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory m
             return report with { Check = new(false, $"The expert '{expert}' is {(status is { IsDownloading: true } ? "being downloaded" : "not loaded yet")}.") };
         // A new expert needs others to be compared with.
         var ensemble = models.List().FirstOrDefault(m => m.Expert is null && m.Members.Count > (brought is null ? 0 : 1) && m.Members.Any(e => e.Id == expert));
-        if (ensemble is not null || (brought is null && pool == models.Default))
+        if ((ensemble is not null && pool is not { IsOnServer: true })
+            || (brought is null && pool == models.Default && experts.SpecOf(expert) is not { Source.Kind: SourceKind.Server }))
             return report with { Target = ensemble is null or { Name: ModelDirectory.Mixture } ? null : new(ensemble.Name) };
         return report with { Check = new(true, $"The expert '{expert}' {(brought is null ? "" : "was loaded. It ")}is in no mixture, so there are no answers to compare.") };
     }

@@ -35,7 +35,7 @@ internal sealed class TrialLoad(IMeshNode node, PoolGovernance governance, Exper
                 var change = governance.WaitForChangeAsync(cancellationToken);
                 // Until the table has followed, the name may still be that of the catalogue's expert.
                 var status = experts.Now.Find(new(spec.Id)) is { } row && row.Spec == spec ? row.Status : null;
-                _now = _now with { HasLoaded = status?.State == ExpertState.Ready };
+                _now = _now with { HasLoaded = status is { State: ExpertState.Ready } or { Server.Fault: null } };
                 if (_now.HasLoaded || node.Configuration?.Canary?.Proposal != proposal)
                     return;
                 if (status is { State: ExpertState.Unloaded, Model: not null } && node.MaySpeak)

@@ -29,7 +29,7 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
         var fields = run.Plan.Settings.Labels;
         var parts = run.Plan.Request.Input is AnswerInput.Chat
             ? run.Plan.Request.Parts
-            : run.Plan.Request.Parts.Concat(run.Plan.Prompts.Select(prompt => RequestPart.Of(PartSource.People, run.Model.Tokenizer.Decode(prompt.AsSpan()))));
+            : run.Plan.Request.Parts.Concat(PromptsOf(run).Select(text => RequestPart.Of(PartSource.People, text)));
         var label = fields.Named.Join(Label.Derived);
         var quarantined = new Dictionary<string, string>();   // hashes and reasons
         string? before = null;
@@ -52,6 +52,9 @@ internal sealed class LabelFilter(AnswerLabels answers, OverrideDesk overrides, 
                 quarantined.TryAdd(part.Hash, known.Reason ?? "The request labels it 'quarantined'.");
         }
     }
+
+    private static IEnumerable<string> PromptsOf(AnswerRun run) =>
+        run.Plan.ForServers?.Select(request => request.Prompt + request.Suffix) ?? run.Plan.Prompts.Select(prompt => run.Model.Tokenizer.Decode(prompt.AsSpan()));
 
     private KnownLabel LabelOf(RequestPart part, string? before, string? purpose)
     {

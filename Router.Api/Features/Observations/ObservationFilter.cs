@@ -33,7 +33,7 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
     }
 
     public IChoiceObserver? Observe(Completion completion, CompletionChoice choice) =>
-        completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(window, completion, choice, !atHome.Contains(completion.Id), time) : null;
+        completion.Settings.Kind == RequestKind.User ? new ChoiceObserver(window, completion, choice, !completion.IsFromServer && !atHome.Contains(completion.Id), time) : null;
 
     public void OnEnd(Completion completion, Ending ending, TimeSpan held)
     {

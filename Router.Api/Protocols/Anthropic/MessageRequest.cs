@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Requests;
 using Mesh.Grammar.Machine;
@@ -29,7 +30,8 @@ internal static class MessageRequest
         {
             MaxTokens = reader.ReadMaxTokens(body, "max_tokens"),
             Stops = SettingsReader.ReadStops(body, "stop_sequences"),
-            Form = new(grammar, MessageTools.Read(body), ReadThinking(body)) { ThoughtBudget = ThoughtLimit.Read(body) },
+            NamesStop = true,
+            Form = AnswerForm.Of(grammar, MessageTools.Read(body), ReadThinking(body)) with { ThoughtBudget = ThoughtLimit.Read(body) },
         };
         return new("msg_", new AnswerInput.Chat("messages", turns, end), settings) { Parts = parts };
     }
@@ -46,11 +48,11 @@ internal static class MessageRequest
     }
 
     /// <summary><c>output_format</c> is the older name.</summary>
-    private static Rule? ReadGrammar(in JsonFields body)
+    private static OutputFormat? ReadGrammar(in JsonFields body)
     {
         if ((body.Object("output_config")?.Object("format") ?? body.Object("output_format")) is not { } format)
             return null;
         _ = format.OneOf("type", ("json_schema", true)) ?? throw ApiErrors.Missing(format.Path("type"));
-        return format.TryGet("schema", out var schema) ? SchemaCompiler.Compile(schema, format.Path("schema")) : throw ApiErrors.Missing(format.Path("schema"));
+        return format.TryGet("schema", out var schema) ? OutputFormat.OfSchema(schema, format.Path("schema")) : throw ApiErrors.Missing(format.Path("schema"));
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
 using Router.Api.Http.Json;
@@ -32,8 +33,10 @@ internal static class LlamaCompletions
         var settings = reader.Read(body, leastTokens: 1, isGap ? GapFields : []);
         settings = settings with
         {
-            Form = new(ResponseFormat.Read(body)),
+            Form = AnswerForm.Of(ResponseFormat.Read(body)),
             Events = false,
+            NamesStop = true,
+            ListsUnasked = settings.Probabilities is null && SettingsReader.ReadLogProbabilities(body) is not > 0 && !body.Flag("return_tokens"),
             // A stream names its tokens.
             Probabilities = settings.Probabilities ?? (SettingsReader.ReadLogProbabilities(body) is > 0 and var listed ? listed
                 : settings.Stream || body.Flag("return_tokens") ? 0 : null),

@@ -14,7 +14,7 @@ internal static class LlamaEmbeddings
             reader.ReadModel(body), EmbeddingInputs.Read(body, body.Has("input") ? "input" : "content"), EmbeddingInputs.ReadIsRaw(body),
             SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
-        var vectors = await model.EmbedAsync(inputs.Encode(model), isRaw, context.RequestAborted);
+        var (vectors, _) = await inputs.EmbedAsync(model, isRaw, context.RequestAborted);
         await buffers.SendWholeAsync(context, json =>
         {
             json.WriteStartArray();

@@ -73,12 +73,12 @@ internal sealed class LlamaFormat(bool listProbabilities, ResponseFields? fields
         json.WriteString(Names.Model, completion.Settings.Model);
         WriteCounts(json, completion, choice);
         WriteSettings(json, completion);
-        json.WriteString("prompt"u8, completion.Tokenizer.DecodeWhole(completion.PromptOf(choice)));
+        json.WriteString("prompt"u8, completion.PromptTextOf(choice));
         json.WriteBoolean("has_new_line"u8, _broken.Contains(choice.Index));
         json.WriteBoolean("truncated"u8, false);
         json.WriteString("stop_type"u8, choice.Finish != FinishReason.Stop ? "limit" : choice.StoppedBy.IsEmpty ? "eos" : "word");
         json.WriteString("stopping_word"u8, choice.StoppedBy);
-        json.WriteNumber("tokens_cached"u8, completion.PromptOf(choice).Length + choice.TokenCount);   // what the cache holds now, as in llama-server
+        json.WriteNumber("tokens_cached"u8, completion.PromptTokensOf(choice) + choice.TokenCount);   // what the cache holds now, as in llama-server
         WriteTimings(json, completion, choice);
         WriteMesh(json, completion);
         json.WriteEndObject();
@@ -92,7 +92,7 @@ internal sealed class LlamaFormat(bool listProbabilities, ResponseFields? fields
         json.WriteString(Names.Content, choice.Text);
         json.WriteStartArray(Names.Tokens);
         foreach (var listed in choice.Tokens)
-            if (listed.Event.Finish != FinishReason.Stop)
+            if (listed.HasId && listed.Event.Finish != FinishReason.Stop)
                 json.WriteNumberValue(listed.Event.Token);
         json.WriteEndArray();
         if (!listProbabilities || choice.Tokens.Count == 0)
@@ -105,7 +105,7 @@ internal sealed class LlamaFormat(bool listProbabilities, ResponseFields? fields
     private static void WriteCounts(Utf8JsonWriter json, Completion completion, CompletionChoice choice)
     {
         json.WriteNumber("tokens_predicted"u8, choice.TokenCount);
-        json.WriteNumber("tokens_evaluated"u8, completion.PromptOf(choice).Length);
+        json.WriteNumber("tokens_evaluated"u8, completion.PromptTokensOf(choice));
     }
 
     private static void WriteSettings(Utf8JsonWriter json, Completion completion)
@@ -131,7 +131,7 @@ internal sealed class LlamaFormat(bool listProbabilities, ResponseFields? fields
         var first = completion.FirstTokenAt == 0 ? time.GetTimestamp() : completion.FirstTokenAt;
         json.WriteStartObject("timings"u8);
         json.WriteNumber("cache_n"u8, choice.CachedTokens);
-        var computed = completion.PromptOf(choice).Length - choice.CachedTokens;
+        var computed = completion.PromptTokensOf(choice) - choice.CachedTokens;
         Write("prompt", computed, computed, time.GetElapsedTime(completion.CreatedAt, first));
         Write("predicted", choice.TokenCount, choice.TokenCount - 1, time.GetElapsedTime(first));
         json.WriteEndObject();

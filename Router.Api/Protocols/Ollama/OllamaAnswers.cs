@@ -1,3 +1,4 @@
+using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
@@ -25,7 +26,7 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
         var format = new OllamaFormat(settings, isChat, hasContext: !isChat && request?.Input is not AnswerInput.Text, began, time);
         if (request is null && settings.KeepAlive == TimeSpan.Zero)
         {
-            models.Unload(rules.MaySpeak ? settings.Model : throw ApiErrors.Halted());
+            await models.UnloadAsync(rules.MaySpeak ? settings.Model : throw ApiErrors.Halted(), context.RequestAborted);
             await context.SendJsonAsync(json => format.WriteEmpty(json, "unload"));
             return;
         }
@@ -59,8 +60,9 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
             MaxTokens = options.MaxTokens,
             Stops = options.Stops,
             Overrides = options.Overrides,
+            ContextLength = options.ContextLength,
             LogProbabilities = OllamaFields.ReadLogProbabilities(body),
-            Form = new(OllamaFields.ReadFormat(body), Template: variables),
+            Form = AnswerForm.Of(OllamaFields.ReadFormat(body), template: variables),
         };
         if (settings.Trace)
             throw ApiErrors.Unsupported("mesh.trace", "Unsupported value: 'mesh.trace' is for /v1/chat/completions and /v1/completions.");
@@ -72,7 +74,8 @@ internal sealed class OllamaAnswers(Responder responder, ModelDirectory models, 
     private async Task RequireAsync(CompletionSettings settings, string capability, CancellationToken cancellationToken)
     {
         using var lease = await models.LeaseAsync(settings.Model, new(ModelUse.Inspect, settings.Ensemble?.Experts), cancellationToken);
-        if (!Capabilities.Of(lease).Contains(capability))
+        // Not every server tells what its models can do, but each refuses what they cannot.
+        if (!lease.IsOnServer && !Capabilities.Of(lease).Contains(capability))
             throw OllamaErrors.Lacks(settings.Model, capability);
     }
 }

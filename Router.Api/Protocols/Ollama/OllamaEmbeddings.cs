@@ -65,6 +65,12 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
     private async Task<Result> EmbedAsync(Request request, bool mayBeRaw, CancellationToken cancellationToken)
     {
         using var model = await models.LeaseAsync(request.Model, request.Needs, cancellationToken);
+        if (model.IsOnServer && request.Inputs.Texts.Count > 0)
+        {
+            var askedAt = time.GetTimestamp();
+            var (vectors, tokens) = await model.EmbedAsync(request.Inputs.ForServer() with { IsRaw = mayBeRaw }, cancellationToken);
+            return new(vectors, tokens, askedAt, model.Halted);
+        }
         var texts = Encode(request.Inputs, model);
         var isRaw = mayBeRaw && model.Card!.Weights is { HasRawEmbeddings: true };
         var longest = texts.Select(text => text.Length).DefaultIfEmpty().Max();

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Mesh.Chat;
 using Mesh.Chat.Thoughts;
 using Mesh.Contracts.Experts;
 using Mesh.Contracts.Requests;
@@ -40,10 +41,10 @@ internal static class OllamaFields
         : KeepAliveTime.Read(value) ?? throw ApiErrors.Invalid("keep_alive", $"Invalid 'keep_alive': it must be {KeepAliveTime.Rule}.");
 
     /// <summary>Null for free text. As in Ollama, a keyword that cannot be enforced is left out.</summary>
-    public static Rule? ReadFormat(in JsonFields body) => !body.HasSome("format") || !body.TryGet("format", out var format) ? null : format.ValueKind switch
+    public static OutputFormat? ReadFormat(in JsonFields body) => !body.HasSome("format") || !body.TryGet("format", out var format) ? null : format.ValueKind switch
     {
-        JsonValueKind.String when format.ValueEquals("json") => JsonRules.AnyObject,
-        JsonValueKind.Object => LooseSchema.CompileAnswer(format, "format"),
+        JsonValueKind.String when format.ValueEquals("json") => OutputFormat.AnyObject,
+        JsonValueKind.Object => OutputFormat.OfSchema(format, "format", isLoose: true),
         _ => throw ApiErrors.Invalid("format", "Invalid 'format': expected \"json\" or a JSON schema."),
     };
 

@@ -34,7 +34,7 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
     public Task ListLoadedAsync(HttpContext context) => SendListAsync(context, json =>
     {
         foreach (var model in models.List())
-            if (model.Expert is { State: ExpertState.Ready, Model: { } card } expert)
+            if (model.Expert is { State: ExpertState.Ready, LoadsOnRequest: false, Model: { } card } expert)
             {
                 var (name, bytes) = (models.LastNameOf(model), expert.TotalBytes);
                 WriteStart(json, Tagged(name), model, ModelLookup.TagOf(model.Tags, name), bytes);
@@ -51,7 +51,7 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
         using var lease = await models.LeaseAsync(name, new(ModelUse.Inspect), context.RequestAborted);
         // By now the headers are read.
         var model = models.Describe(models.Find(name));
-        var (tag, capabilities) = (lease.Tag, Capabilities.Of(lease, model.Sees));
+        var (tag, capabilities) = (lease.Tag, lease.IsOnServer ? Capabilities.Of(model) : Capabilities.Of(lease, model.Sees));
         await context.SendJsonAsync(json =>
         {
             json.WriteStartObject();

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Sampling;
 using Mesh.Serving.Requests;
@@ -8,7 +9,7 @@ namespace Router.Api.Protocols.Ollama;
 
 /// <summary>
 /// A request's <c>options</c>, with Ollama's defaults. Ollama checks only their types, so a value out of range becomes the nearest that is allowed.
-/// Options for hardware, <c>num_ctx</c> and unknown ones are ignored.
+/// Options for hardware and unknown ones are ignored.
 /// </summary>
 internal readonly struct OllamaOptions(JsonFields? options, RouterOptions limits)
 {
@@ -34,6 +35,10 @@ internal readonly struct OllamaOptions(JsonFields? options, RouterOptions limits
 
     /// <summary>Null: no limit.</summary>
     public int? MaxTokens => Number("num_predict") is >= 1 and var most ? (int)Math.Min(most, limits.MaxTokens) : null;
+
+    /// <inheritdoc cref="CompletionSettings.ContextLength"/>
+    public int? ContextLength => options is { } all && all.TryGet("num_ctx", out var given) && given.ValueKind == JsonValueKind.Number
+        && given.TryGetInt32(out var tokens) && tokens > 0 ? Math.Min(tokens, MaxCount) : null;
 
     public IReadOnlyList<byte[]> Stops => options is { } given ? SettingsReader.ReadStops(given, "stop") : [];
 

@@ -42,7 +42,7 @@ internal static class OllamaRequest
         if (body.Flag("raw") || body.HasSome("template"))
             return new("cmpl-", new AnswerInput.Text("prompt", [ReadText(body, prompt, images)]), settings);
         // The answer's context needs its tokens, which are listed only with log-probabilities.
-        settings = settings with { LogProbabilities = settings.LogProbabilities ?? 0 };
+        settings = settings with { LogProbabilities = settings.LogProbabilities ?? 0, ListsUnasked = settings.LogProbabilities is null };
         if (body.Text("suffix") is { Length: > 0 } suffix)
             return new("cmpl-", new AnswerInput.Infill("prompt", prompt, suffix, []), settings);
         var question = new ChatTurn("user", prompt) { Images = images.In(prompt) };

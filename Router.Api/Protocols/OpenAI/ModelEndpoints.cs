@@ -21,7 +21,8 @@ internal static class ModelEndpoints
 
     private static Task ListAsync(HttpContext context, ModelDirectory models, RouterClock clock) => context.SendJsonAsync(json =>
     {
-        (string Name, ServedModel Model)[] listed = [.. models.List().SelectMany(model =>
+        (string Name, ServedModel Model)[] listed = [.. models.List().Where(model => !(OtherMeshes.Sent(context.Request) && models.PoolOf(model).IsOnServer))
+                .SelectMany(model =>
             model.Aliases.Prepend(model.Name).DistinctBy(name => name.Contains(':') ? name : $"{name}:latest").Select(name => (name, model)))];
         json.WriteStartObject();
         json.WriteString(Names.Object, Names.List);

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Requests;
+using Mesh.Contracts.Servers;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
 
@@ -34,6 +35,22 @@ internal sealed record EmbeddingInputs(string Field, IReadOnlyList<RawText> Text
         model.CheckInputs(texts, Field);
         return texts;
     }
+
+    /// <summary>A vector for each text, and the number of their tokens.</summary>
+    /// <param name="isRaw">By <see cref="ReadIsRaw"/>.</param>
+    /// <exception cref="ApiException">The texts are refused, or nobody could embed them.</exception>
+    public async Task<(IReadOnlyList<float[]> Vectors, int Tokens)> EmbedAsync(ModelLease model, bool isRaw, CancellationToken cancellationToken)
+    {
+        if (!model.IsOnServer && Encode(model) is var texts)
+            return (await model.EmbedAsync(texts, isRaw, cancellationToken), texts.Sum(text => text.Length));
+        if (isRaw)
+            throw ApiErrors.Unsupported("embd_normalize", "Unsupported value for 'embd_normalize': a model on another server gives only normalised vectors.");
+        var (vectors, tokens) = await model.EmbedAsync(ForServer(), cancellationToken);
+        return (vectors, tokens);
+    }
+
+    /// <exception cref="ApiException">Invalid: they have token ids.</exception>
+    public ServerTexts ForServer() => new("", [.. Texts.Select(text => text.ToText() is { Length: > 0 } some ? some : " ")]) { Truncates = Truncates };
 
     private int[] Encode(RawText text, ModelLease model)
     {

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Grammar.Gbnf;
 using Mesh.Grammar.Machine;
@@ -23,7 +24,7 @@ internal static class ResponseFormat
     private enum Kind { Text, JsonObject, JsonSchema }
 
     /// <summary>The grammar of the answer, or null for free text.</summary>
-    public static Rule? Read(in JsonFields body)
+    public static OutputFormat? Read(in JsonFields body)
     {
         var (rule, first) = (ReadFormat(body), "response_format");
         foreach (var field in Others(body))
@@ -35,10 +36,10 @@ internal static class ResponseFormat
     }
 
     /// <summary>The <c>schema</c> of a format. Clients that do not speak of <c>strict</c> rely on all of it.</summary>
-    public static Rule Compile(in JsonFields format, JsonElement schema) =>
-        format.Flag("strict", otherwise: true) ? SchemaCompiler.Compile(schema, format.Path("schema")) : LooseSchema.CompileAnswer(schema, format.Path("schema"));
+    public static OutputFormat Compile(in JsonFields format, JsonElement schema) =>
+        OutputFormat.OfSchema(schema, format.Path("schema"), isLoose: !format.Flag("strict", otherwise: true));
 
-    private static Rule? ReadFormat(in JsonFields body)
+    private static OutputFormat? ReadFormat(in JsonFields body)
     {
         if (body.Object("response_format") is not { } format || (!format.HasSome("type") && !format.Has("schema") && !format.Has("json_schema")))
             return null;
@@ -54,7 +55,7 @@ internal static class ResponseFormat
         }
         if (holder.TryGet("schema", out var schema))
             return Compile(holder, schema);
-        return kind == Kind.JsonSchema && holder.Flag("strict") ? throw ApiErrors.Missing(holder.Path("schema")) : JsonRules.AnyObject;
+        return kind == Kind.JsonSchema && holder.Flag("strict") ? throw ApiErrors.Missing(holder.Path("schema")) : OutputFormat.AnyObject;
     }
 
     /// <summary>The fields of other servers that the request has. Clients send an empty text, list or object for one that their user did not set.</summary>
@@ -74,21 +75,21 @@ internal static class ResponseFormat
             };
     }
 
-    private static Rule ReadOther(in JsonFields body, Field field, string path)
+    private static OutputFormat ReadOther(in JsonFields body, Field field, string path)
     {
         var (owner, name) = field;
         owner.TryGet(name, out var value);
         return name switch
         {
-            "json_object" => JsonRules.AnyObject,
-            "format" when value.ValueKind == JsonValueKind.String => value.ValueEquals("json") ? JsonRules.AnyObject
+            "json_object" => OutputFormat.AnyObject,
+            "format" when value.ValueKind == JsonValueKind.String => value.ValueEquals("json") ? OutputFormat.AnyObject
                 : throw ApiErrors.Invalid(path, $"Invalid '{path}': expected 'json' or a JSON schema."),
-            "guided_json" or "json" when value.ValueKind == JsonValueKind.String => SchemaCompiler.Compile(Parsed(owner.RequiredText(name), path), path),
-            "json_schema" or "format" or "guided_json" or "json" => SchemaCompiler.Compile(value, path),
+            "guided_json" or "json" when value.ValueKind == JsonValueKind.String => OutputFormat.OfSchema(Parsed(owner.RequiredText(name), path), path),
+            "json_schema" or "format" or "guided_json" or "json" => OutputFormat.OfSchema(value, path),
             "regex" or "structural_tag" => throw ApiErrors.Unsupported(path, $"Unsupported parameter: '{path}'. Send a 'grammar' in GBNF instead."),
             _ when body.HasSome("tools") => throw ApiErrors.Unsupported(path, $"Unsupported value: '{path}' cannot be used together with 'tools'. Leave one of them out."),
-            "guided_choice" or "choice" => GbnfCompiler.Compile("root ::= " + string.Join(" | ", owner.Array(name, MaxChoices)!.Value.EnumerateArray().Select(Literal)), path),
-            _ => GbnfCompiler.Compile(owner.RequiredText(name), path),
+            "guided_choice" or "choice" => OutputFormat.OfGbnf("root ::= " + string.Join(" | ", owner.Array(name, MaxChoices)!.Value.EnumerateArray().Select(Literal)), path),
+            _ => OutputFormat.OfGbnf(owner.RequiredText(name), path),
         };
 
         string Literal(JsonElement choice, int index) => Encoding.UTF8.GetString(JsonTexts.Of(JsonFields.TextOf(choice, $"{path}[{index}]")));

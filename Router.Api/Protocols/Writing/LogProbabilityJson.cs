@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools.Servers;
 using Mesh.Serving.Answers;
 using Mesh.Templates;
 using Router.Api.Http.Json;
@@ -68,7 +69,7 @@ internal static class LogProbabilityJson
             WriteChat(json, completion, choice);
             return;
         }
-        var tokens = choice.Tokens.Where(t => t.Event.Finish != FinishReason.Stop).ToArray();
+        var tokens = choice.Tokens.Where(t => !t.IsThought && t.Event.Finish != FinishReason.Stop).ToArray();
         var tokenizer = completion.Tokenizer;
         json.WriteStartObject(Names.LogProbs);
         json.WriteStartArray(Names.Tokens);
@@ -110,7 +111,7 @@ internal static class LogProbabilityJson
     private static void WriteToken(Utf8JsonWriter json, Completion completion, ITokenizer tokenizer, int token, float logProbability)
     {
         var piece = tokenizer.Piece(token);
-        if (completion.Settings.ListsIds)
+        if (completion.Settings.ListsIds && tokenizer is not PieceList)
             json.WriteNumber(Names.Id, token);
         json.WriteString(Names.Token, Spell(piece));
         WriteNumber(json, Names.LogProb, logProbability);

@@ -61,9 +61,12 @@ internal static class TraceJson
     {
         var token = listed.Event;
         json.WriteStartObject();
-        json.WriteNumber(Names.Id, token.Token);
+        json.WriteNumber(Names.Id, listed.HasId ? token.Token : -1);
         json.WriteString(Names.Text, listed.Tokenizer.Piece(token.Token));
-        LogProbabilityJson.WriteNumber(json, Names.LogProb, token.LogProbability);
+        if (!listed.HasId && float.IsNaN(token.LogProbability))
+            json.WriteNull(Names.LogProb);
+        else
+            LogProbabilityJson.WriteNumber(json, Names.LogProb, token.LogProbability);
         if (token.Trace is { } trace)
         {
             json.WriteNumber(Names.Milliseconds, Math.Round(trace.Milliseconds, 3));

@@ -35,6 +35,10 @@ public sealed record ExpertSpec
     [JsonIgnore]
     public ExpertId? ReplicaOf { get; init; }
 
+    /// <summary>Set where this is a model that the server of that name lists. Neither sent nor stored.</summary>
+    [JsonIgnore]
+    public ExpertId? ListedBy { get; init; }
+
     /// <summary>On how many workers it shall run, 1 to <see cref="MaxReplicas"/>. It is not compared, so another number reloads nothing.</summary>
     [JsonIgnore]
     public int Replicas
@@ -49,7 +53,7 @@ public sealed record ExpertSpec
 
     /// <summary>
     /// Absolute path of the GGUF file, which must lie under one of the worker's model roots; or the name of a hub's model
-    /// (<c>hf:OWNER/REPO/FILE.gguf</c>), which the worker downloads unless it is there.
+    /// (<c>hf:OWNER/REPO/FILE.gguf</c>), which the worker downloads unless it is there; or <c>server:URL</c>.
     /// </summary>
     public required string ModelPath { get; init; }
 
@@ -95,7 +99,7 @@ public sealed record ExpertSpec
     public bool Equals(ExpertSpec? other) =>
         other is not null && (Id, ModelPath, Threads, GpuLayers, ContextLength, Description, ChatTemplate, DraftModelPath) ==
         (other.Id, other.ModelPath, other.Threads, other.GpuLayers, other.ContextLength, other.Description, other.ChatTemplate, other.DraftModelPath)
-        && ProjectorPath == other.ProjectorPath && Stages == other.Stages && ReplicaOf == other.ReplicaOf && Adapters.SequenceEqual(other.Adapters);
+        && ProjectorPath == other.ProjectorPath && Stages == other.Stages && ReplicaOf == other.ReplicaOf && ListedBy == other.ListedBy && Adapters.SequenceEqual(other.Adapters);
 
     public override int GetHashCode() => HashCode.Combine(Id, ModelPath, Threads, GpuLayers, ContextLength, Description, Adapters.Count);
 }

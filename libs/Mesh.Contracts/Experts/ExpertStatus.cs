@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Mesh.Contracts.Servers;
 
 namespace Mesh.Contracts.Experts;
 
@@ -74,6 +75,22 @@ public sealed record ExpertStatus
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HostsOnlyStages { get; init; }
 
+    /// <summary>Set where it is no model, but another server. See <see cref="OfServer"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ServerListing? Server { get; init; }
+
+    /// <summary>What a joined machine claims as the examples of its server's only model.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ExampleQuestions? ServerExamples { get; init; }
+
+    /// <summary>It stands for a machine or a server, and never has a card.</summary>
+    [JsonIgnore]
+    public bool IsHost => HostsOnlyStages || Server is not null;
+
+    /// <summary>It is ready, but its server loads it only with the first request.</summary>
+    [JsonIgnore]
+    public bool LoadsOnRequest { get; init; }
+
     /// <summary>Set while it is split, and loaded or being loaded. It can change while <see cref="Model"/> and the stream stay.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Chain? Chain { get; init; }
@@ -123,6 +140,10 @@ public sealed record ExpertStatus
     /// <summary>How long it stays loaded without a request, by its machine's settings. Null or negative: until memory is short.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TimeSpan? KeepAlive { get; init; }
+
+    /// <summary>A server that answers counts as unloaded, because the mesh has nothing to load for it.</summary>
+    public static ExpertStatus OfServer(ExpertId id, ServerListing listing) =>
+        new() { Id = id, State = listing.Fault is null ? ExpertState.Unloaded : ExpertState.Refused, Reason = listing.Fault, Server = listing };
 }
 
 /// <param name="Done">Bytes of all parts of the model.</param>

@@ -12,6 +12,10 @@ public sealed record ModelCard
     [JsonIgnore]
     public bool IsJoined => new ModelSource(ModelPath).Kind == SourceKind.Machine;
 
+    /// <inheritdoc cref="ModelSource.IsOnServer"/>
+    [JsonIgnore]
+    public bool IsOnServer => new ModelSource(ModelPath).IsOnServer;
+
     /// <summary>SHA-256, lower-case hex, over the ordered vocabulary, its merges and special ids.</summary>
     public required string TokenizerFingerprint { get; init; }
 

@@ -1,11 +1,9 @@
-using Mesh.Contracts.Requests;
-
 namespace Mesh.Contracts.Servers;
 
 /// <summary>Another program that answers whole requests, such as Ollama. Safe for concurrent use.</summary>
 /// <remarks>
 /// Every call is bounded in time and size, and cancelling it ends the request at the server. A call throws <see cref="ServerException"/> if the server has failed,
-/// and <see cref="ApiException"/> if it cannot obey the request. In both cases another server may do better. No message holds a key or an address.
+/// and an <c>ApiException</c> if it cannot obey the request. In both cases another server may do better. No message holds a key or an address.
 /// </remarks>
 public interface IServer
 {

@@ -61,9 +61,9 @@ public sealed class ExpertLoad
     /// <summary>Since its last session of this router ended.</summary>
     internal TimeSpan IdleFor(long now) => TimeSpan.FromTicks(Sessions > 0 ? 0 : now - Volatile.Read(ref _usedAt));
 
-    internal void AddSessions(int count) => Interlocked.Add(ref _sessions, count);
+    public void AddSessions(int count) => Interlocked.Add(ref _sessions, count);
 
-    internal void AddTokens(int count) => Interlocked.Add(ref _tokens, count);
+    public void AddTokens(int count) => Interlocked.Add(ref _tokens, count);
 
     internal void AddUnread(int tokens) => Interlocked.Add(ref _unread, tokens);
 

@@ -66,7 +66,8 @@ public sealed record AnswerStatement(
 
 /// <param name="Share">Of the answer's weight, in ten-thousandths.</param>
 /// <param name="Model">Hash of what the expert says to compute with: its files and the library; null: it does not say.</param>
-public sealed record AnswerPart(ExpertId Expert, int Share, string? Model = null);
+/// <param name="Unaudited">True: another server computed it, which no audit can check. Null otherwise.</param>
+public sealed record AnswerPart(ExpertId Expert, int Share, string? Model = null, bool? Unaudited = null);
 
 /// <summary>A replica that was given the text of a request. A split one is listed again, with a share of 0, for each joined machine that had a stage.</summary>
 /// <param name="Untrusted">It is on a joined machine that was not invited as one of the mesh's own.</param>

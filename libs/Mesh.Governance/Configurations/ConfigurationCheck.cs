@@ -193,7 +193,10 @@ public static class ConfigurationCheck
 
     private static void CheckExpert(Faults faults, ExpertSpec spec, int replicas)
     {
-        faults.Unless(IsPath(spec.ModelPath) || IsHubFile(spec.ModelPath), $"The model of '{spec.Id}' must be an absolute path or hf:OWNER/REPO/FILE.gguf.");
+        faults.Unless(IsPath(spec.ModelPath) || IsHubFile(spec.ModelPath) || ServerAddress.Is(spec.ModelPath),
+            $"The model of '{spec.Id}' must be an absolute path or hf:OWNER/REPO/FILE.gguf. Another server is server:URL.");
+        var ofServer = ServerAddress.FaultOf(spec with { Replicas = replicas }, isAtRunTime: true);
+        faults.Unless(ofServer is null, $"'{spec.Id}' is not valid. {ofServer}");
         faults.Unless(spec.DraftModelPath is not { } draft || IsPath(draft) || IsHubFile(draft),
             $"The draft model of '{spec.Id}' must be an absolute path or hf:OWNER/REPO/FILE.gguf.");
         faults.Unless(spec.ProjectorPath is not { Length: > 0 } projector || IsPath(projector) || IsHubFile(projector),

@@ -94,7 +94,7 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
                 { State: "waiting" } => $"waiting for memory: {status.Reason}",
                 _ when !isListed => null,
                 { State: "unloaded", Reason: { } reason } when hasStarted => $"not loaded: {reason}",
-                { State: "ready" or "offline" or "quarantined" or "canary" } => status.State,
+                { State: "ready" or "connected" or "offline" or "quarantined" or "canary" } => status.State,
                 { State: "downloading" } when !isTerminal && status.Libraries is null => $"downloading, {Math.Min(status.Percent, 99) / 25 * 25} %",
                 _ => null,
             };
@@ -130,8 +130,8 @@ internal sealed class ExpertNews(Action<string> write, bool isTerminal, TimeProv
                 news.Add((name, outage, outage == "away" ? null : status.Reason));
             else if (status.State == "ready" && (expert.Said is not null || !expert.WasReady) && IsNew(expert, "ready"))
                 news.Add((name, "ready", null));
-            else if (status.State == "quarantined" && IsNew(expert, "quarantined"))
-                news.Add((name, "quarantined", null));
+            else if (status.State is "quarantined" or "connected" && IsNew(expert, status.State))
+                news.Add((name, status.State, null));
             // The load of one that was unloaded on purpose is no outage.
             expert.WasReady = status.State == "ready" || (expert.WasReady && status.State is not ("unloaded" or "waiting"));
             // An outage becomes news as time passes.

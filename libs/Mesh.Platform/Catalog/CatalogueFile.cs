@@ -49,11 +49,12 @@ internal sealed class CatalogueFile(string file, string? endpoint)
     {
         if (entry is null)
             throw Wrong(at, "is null; it must be an object with a 'path'.");
-        var model = ModelOf(entry.Path, $"{at}.path");
+        var server = ServerOf(entry.Path, $"{at}.path");
+        var model = server?.ToString() ?? ModelOf(entry.Path, $"{at}.path");
         var isId = ExpertId.TryParse(entry.Name, out var id);
         var spec = new ExpertSpec
         {
-            Id = isId ? id : ExpertId.FromText(entry.Name is null ? ModelName.ExpertOf(model) : Checked(entry.Name, $"{at}.name")),
+            Id = isId ? id : entry.Name is null ? server?.Id ?? ExpertId.FromText(ModelName.ExpertOf(model)) : ExpertId.FromText(Checked(entry.Name, $"{at}.name")),
             GivenName = isId ? null : entry.Name,
             Aliases = NamesOf(entry.Aliases, $"{at}.aliases"),
             KeepAlive = KeepAliveOf(entry, at),
@@ -71,6 +72,8 @@ internal sealed class CatalogueFile(string file, string? endpoint)
                 : ExampleQuestions.TryCreate(entry.Examples, out var examples, out var fault) ? examples : throw Wrong($"{at}.examples", fault),
             ChatTemplate = entry.ChatTemplate is null ? null : TemplateOf(entry.ChatTemplate, $"{at}.chat_template"),
         };
+        if (ServerAddress.FaultOf(spec, isAtRunTime: false) is { } refusal)
+            throw Wrong(at, $"is not valid. {refusal}");
         return SplitSetting.ConflictOf(spec) is { } conflict ? throw Wrong($"{at}.split", $"is not allowed: {conflict}") : spec;
     }
 
@@ -108,6 +111,18 @@ internal sealed class CatalogueFile(string file, string? endpoint)
         name is { Length: > 0 and <= MaxNameLength } && char.IsLetterOrDigit(name[0]) && !char.IsWhiteSpace(name[^1]) && !name.Any(char.IsControl) ? name : throw Wrong(at,
             $"is not a valid name. A name has 1 to {MaxNameLength} characters on one line, such as letters, digits and . _ - : /. " +
             "It must begin with a letter or digit, and must not end with a space.");
+
+    private ServerAddress? ServerOf(string? given, string at)
+    {
+        try
+        {
+            return ServerAddress.Is(given ?? "") ? ServerAddress.Parse(given!).From(_folder) : null;
+        }
+        catch (CatalogException fault)
+        {
+            throw Wrong(at, $"names no server. {fault.Message}");
+        }
+    }
 
     private string ModelOf(string? given, string at)
     {

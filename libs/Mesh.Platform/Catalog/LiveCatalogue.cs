@@ -46,7 +46,7 @@ public sealed class LiveCatalogue(string models, string baseDirectory, TimeProvi
 
     /// <summary>The entries that are files or folders.</summary>
     private IEnumerable<string> Paths => _entries
-        .Where(entry => !ModelName.IsOfStore(entry) && !ModelName.Is(entry) && !HubAddress.Is(entry, _variable(HubAddress.EndpointVariable)))
+        .Where(entry => !ModelName.IsOfStore(entry) && !ModelName.Is(entry) && !ServerAddress.Is(entry) && !HubAddress.Is(entry, _variable(HubAddress.EndpointVariable)))
         .Select(entry => Path.TrimEndingDirectorySeparator(Path.GetFullPath(entry, baseDirectory)));
 
     /// <summary>Also a downloader's note beside a model, such as <c>NAME.gguf.aria2</c>: the model counts once that is gone.</summary>

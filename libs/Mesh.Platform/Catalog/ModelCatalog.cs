@@ -4,7 +4,7 @@ using Mesh.Contracts.Settings;
 namespace Mesh.Platform.Catalog;
 
 /// <summary>
-/// The experts that <c>Mesh:Models</c> names: GGUF files, folders of them, names and addresses of the hub, catalogue files, and the models of other programs
+/// The experts that <c>Mesh:Models</c> names: GGUF files, folders of them, names and addresses of the hub, catalogue files, other servers, and the models of other programs
 /// (<see cref="ModelStores"/>), several separated by <c>;</c>.
 /// Names are unique; a second file of the same name gets <c>-2</c>, and so on. Order is that of the list, in a folder alphabetical.
 /// A model in several files (<see cref="SplitFile"/>) is one expert, listed by its first part.
@@ -12,8 +12,10 @@ namespace Mesh.Platform.Catalog;
 /// </summary>
 public static class ModelCatalog
 {
+    /// <summary>The experts that have files, which leaves out other servers.</summary>
     /// <inheritdoc cref="ReadAll"/>
-    public static IReadOnlyList<ExpertSpec> Read(string models, string baseDirectory, Func<string, string?>? variable = null) => ReadAll(models, baseDirectory, variable).Experts;
+    public static IReadOnlyList<ExpertSpec> Read(string models, string baseDirectory, Func<string, string?>? variable = null) =>
+        [.. ReadAll(models, baseDirectory, variable).Experts.Where(spec => !ServerAddress.Is(spec.ModelPath))];
 
     /// <param name="variable">Of the environment; null: of this process.</param>
     /// <exception cref="CatalogException">A path does not exist or a catalogue file is malformed: all faults, one a line.</exception>
@@ -50,6 +52,12 @@ public static class ModelCatalog
                 if (ModelName.IsOfStore(entry))
                 {
                     leftOut.AddRange(ModelStores.AddTo(specs, entry, baseDirectory, variable));
+                    continue;
+                }
+                if (ServerAddress.Is(entry))
+                {
+                    var server = ServerAddress.Parse(entry).From(baseDirectory);
+                    specs.Add(new(new() { Id = server.Id, ModelPath = server.ToString() }));
                     continue;
                 }
                 var path = ModelName.OfEntry(entry, Path.GetFullPath(entry, baseDirectory), endpoint);
@@ -109,7 +117,7 @@ public static class ModelCatalog
     public static IReadOnlyList<string> Roots(IEnumerable<ExpertSpec> specs) =>
     [
         .. specs.SelectMany(s => s.Adapters.Select(a => a.Path).Prepend(s.ModelPath).Append(s.DraftModelPath ?? s.ModelPath)).Where(p => !ModelName.IsOfHub(p))
-            .Select(p => Path.GetDirectoryName(p)!).Distinct(),
+            .Where(p => !ServerAddress.Is(p)).Select(p => Path.GetDirectoryName(p)!).Distinct(),
     ];
 
     /// <summary>The name of a split model keeps its first part's number: clients and votes may know it by that.</summary>

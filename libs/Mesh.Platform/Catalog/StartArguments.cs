@@ -49,7 +49,7 @@ public static partial class StartArguments
     /// <summary>Also a path that does not exist, so that the message can say so.</summary>
     private static bool IsModel(string word) =>
         ModelName.Is(word) || ModelName.IsOfStore(word) || ModelFiles.IsGguf(word) || word.EndsWith(".json", StringComparison.OrdinalIgnoreCase)
-        || SuggestedModel.Named(word) is not null || word.AsSpan(Math.Min(1, word.Length)).ContainsAny('/', '\\') || Path.Exists(word);
+        || ServerAddress.Is(word) || SuggestedModel.Named(word) is not null || word.AsSpan(Math.Min(1, word.Length)).ContainsAny('/', '\\') || Path.Exists(word);
 
     [GeneratedRegex(@"\A[A-Za-z][A-Za-z0-9]*[:_][\w.:-]+\z")]
     private static partial Regex SettingName();

@@ -47,6 +47,7 @@ public sealed class GivenPath
     /// <summary>Several, separated by <c>;</c>. Names and addresses of models stay as they are.</summary>
     public string ResolveAll(string given) => string.Join(';', given.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         .Select(entry => ModelName.IsOfStore(entry) ? ModelStores.Resolve(entry, Resolve)
+                : ServerAddress.Is(entry) ? ServerAddress.Parse(entry).From(_current).ToString()
             : ModelName.Is(entry) || ModelName.IsOfWorkers(entry) || IsAddress(entry) ? entry : Resolve(entry)));
 
     /// <summary>The folder of everything kept. The one that this very setting opened in the first release goes before a newer one: its mesh must not seem lost.</summary>

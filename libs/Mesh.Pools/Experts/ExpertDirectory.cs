@@ -19,6 +19,7 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
     private volatile Dictionary<ExpertId, ExpertSpec> _entries = [];
     private volatile Dictionary<ExpertId, ExampleQuestions> _examples = [];
     private volatile ExpertFiles _files = new();
+    private volatile ServerModelNames _serverNames = new([], []);
     private ModelCard? _tokenizer;
     private bool _isStarted;
     private volatile bool _hasReadStore;
@@ -37,15 +38,18 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
     /// <inheritdoc cref="ReplicaSnapshot.IsStarting"/>
     public bool IsStarting => Now.IsStarting;
 
-    /// <summary>Whether the catalogue and the store have been read. Until then, experts are missing from the lists.</summary>
-    public bool IsComplete => _hasReadStore && Catalogue is not null;
+    /// <summary>Whether the catalogue, the store and the servers' lists have been read. Until then, experts are missing from the lists.</summary>
+    public bool IsComplete => _hasReadStore && Catalogue is not null && !Now.IsListing;
 
     /// <inheritdoc cref="ReplicaGroups.Experts"/>
     public IReadOnlyList<ExpertId> Experts => Now.Groups.Experts;
 
     /// <summary>Every replica under its own name, in order of registration. An expert's first replica has the expert's name.</summary>
-    /// <remarks>The row of a machine that only hosts stages is no replica.</remarks>
-    public IReadOnlyList<ExpertStatus> List() => [.. Now.All.Where(row => !row.HostsOnlyStages).Select(row => row.Status)];
+    /// <remarks>The rows of servers, and of machines that only host stages, are no replicas.</remarks>
+    public IReadOnlyList<ExpertStatus> List() => [.. Now.All.Where(row => !row.IsHost).Select(row => row.Status)];
+
+    /// <summary>As <see cref="List"/>, and the servers too.</summary>
+    public IReadOnlyList<ExpertStatus> ListWithServers() => [.. Now.All.Where(row => !row.IsHost || row.IsServer).Select(row => row.Status)];
 
     /// <inheritdoc cref="ReplicaSnapshot.Own"/>
     public IReadOnlyList<ExpertStatus> ListOwn() => [.. Now.Own.Select(row => row.Status)];
@@ -75,7 +79,14 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
         replica is { } one ? RowOf(one) is { IsLoading: true } && !IsOffline(one) : Now.All.Any(row => row.IsLoading && !IsOffline(row.Id.Name));
 
     /// <summary>What clients call it: the name that the catalogue gives it, else its id.</summary>
-    public string NameOf(ExpertId id) => _entries.GetValueOrDefault(id)?.GivenName ?? (SpecOf(id) is { } spec ? PulledNames.NameOf(spec) : null) ?? id.Value;
+    public string NameOf(ExpertId id) => _entries.GetValueOrDefault(id)?.GivenName
+        ?? (SpecOf(id) is { } spec ? PulledNames.NameOf(spec) ?? _serverNames.NameOf(spec, Now.Groups) : null) ?? id.Value;
+
+    /// <inheritdoc cref="Replica.IsServer"/>
+    public bool IsServer(ExpertId id) => RowOf(id) is { IsServer: true };
+
+    /// <inheritdoc cref="ServerModelNames.OnlyModelOf"/>
+    public ExpertId? OnlyModelOf(ExpertId server) => _serverNames.OnlyModelOf(server);
 
     /// <summary>Further names that the catalogue gives it.</summary>
     public IReadOnlyList<string> AliasesOf(ExpertId id) => _entries.GetValueOrDefault(id)?.Aliases ?? [];
@@ -86,7 +97,7 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
     /// <summary>Questions of the expert's field; the same list until they change.</summary>
     /// <remarks>Only the first replica's card counts, so a machine that brings a copy cannot change them.</remarks>
     public IReadOnlyList<string> ExamplesOf(ExpertId id) =>
-        ExpertOf(id) is var expert && _examples.TryGetValue(expert, out var given) ? given : RowOf(expert)?.Examples ?? ExampleQuestions.None;
+        ExpertOf(id) is var expert && _examples.TryGetValue(expert, out var given) ? given : ExamplesOnServers(expert) ?? RowOf(expert)?.Examples ?? ExampleQuestions.None;
 
     /// <inheritdoc cref="ExpertLayers.HasVotedExamples"/>
     public bool HasVotedExamples(ExpertId id) => _layers.HasVotedExamples(id);
@@ -143,7 +154,8 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
         // The same model keeps its examples unless others are given.
         var had = same is null ? null : _examples.GetValueOrDefault(spec.Id);
         spec = spec with { Examples = spec.Examples ?? had };
-        if (same is null or { State: ReplicaState.Refused } || same.Spec.Replicas != spec.Replicas || !Equals(had, ExampleQuestions.OrNull(spec.Examples)))
+        if (same is null or { State: ReplicaState.Refused } or { IsServer: true } || same.Spec.Replicas != spec.Replicas
+            || !Equals(had, ExampleQuestions.OrNull(spec.Examples)))
             await StoreAsync(stored => stored.With(spec), cancellationToken, restarted: same is { State: ReplicaState.Refused } ? spec.Id : null);
         await table.LoadNextAsync(new(spec.Id));
         return Find(spec.Id) ?? new() { Id = spec.Id, State = ExpertState.Refused, Reason = "It was removed by a vote." };
@@ -196,6 +208,20 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
         return true;
     }
 
+    /// <summary>Gives each model that a server lists a row, and removes the rows of those that it has dropped.</summary>
+    public async Task FollowServersAsync(CancellationToken cancellationToken)
+    {
+        using var turn = await TakeTurnAsync(cancellationToken);
+        if (_layers.Servers.After(Now) is var lists && lists != _layers.Servers)
+            await ApplyAsync(_layers with { Servers = lists });
+    }
+
+    /// <summary>Which server comes first depends on which answered, so the examples of any trusted one count.</summary>
+    private ExampleQuestions? ExamplesOnServers(ExpertId expert) => RowOf(expert) is not { IsOnServer: true } ? null
+        : ReplicasOf(expert).Where(id => id == expert || !IsUntrusted(id))
+            .SelectMany(id => SpecOf(id)?.ListedBy is { } server && OnlyModelOf(server) == id ? [id, server] : new[] { id })
+            .Select(_examples.GetValueOrDefault).FirstOrDefault(given => given is not null);
+
     private Replica? RowOf(ExpertId name) => Now.Find(new(name)) is { IsReference: false } row ? row : null;
 
     /// <summary>A file that is still being written is read when that has ended. Another computer's clock may have dated it.</summary>
@@ -232,20 +258,26 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
         (_layers, _entries, _examples) = (layers, layers.Catalogue?.Experts.ToDictionary(spec => spec.Id) ?? [], layers.Examples(_examples));
         // Stamped before a worker reads them, but shown only afterwards: until then requests wait for the turn.
         var files = new ExpertFiles(_files, layers.Own.Values, layers.Catalogue, outdated);
-        await table.SetAsync(new(layers.Wanted)
+        var wanted = layers.Wanted;
+        _serverNames = new(wanted, Ensembles);
+        await table.SetAsync(new(wanted)
         {
             // The gate comes with the workers' catalogue, and a pool needs it from its first expert on.
             IsComplete = layers.Catalogue is not null,
             IsDeferred = !_isStarted,
             Tokenizer = _tokenizer,
-            Untrusted = [.. layers.Governed.Joined.Where(joined => !joined.IsOwn).Select(joined => joined.Spec.Id)],
-            Offline = [.. layers.Stored.Offline],
+            Untrusted = WithModels([.. layers.Governed.Joined.Where(joined => !joined.IsOwn).Select(joined => joined.Spec.Id)]),
+            Offline = WithModels([.. layers.Stored.Offline]),
+            ListedServers = [.. wanted.Where(layers.Servers.Has).Select(spec => spec.Id)],
             Admitted = layers.Governed.Admitted,
             Awaited = [.. _entries.Keys.Where(id => before is null || (before != layers.Catalogue && RowOf(id) is not null) || outdated.Contains(id))],
             Restarted = restarted,
             Outdated = outdated,
         });
         _files = files;
+
+        ImmutableHashSet<ExpertId> WithModels(ImmutableHashSet<ExpertId> ids) =>
+            ids.Union(wanted.Where(spec => spec.ListedBy is { } server && ids.Contains(server)).Select(spec => spec.Id));
     }
 
     private async Task<Turn> TakeTurnAsync(CancellationToken cancellationToken)

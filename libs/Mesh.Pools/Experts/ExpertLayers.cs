@@ -12,6 +12,8 @@ internal sealed record ExpertLayers
     public StoredExperts Stored { get; init; } = new();
     public GovernedExperts Governed { get; init; } = new([], []);
 
+    public ServerLists Servers { get; init; } = ServerLists.None;
+
     /// <summary>All that shall be there, in order; whoever replaces another takes its place. Further replicas follow their expert.</summary>
     public List<ExpertSpec> Wanted
     {
@@ -23,12 +25,13 @@ internal sealed record ExpertLayers
             {
                 wanted.Add(spec);
                 // Only the first replica may be split: two chains would compete for the same machines.
-                for (var i = 1; i < spec.Replicas; i++)
+                for (var i = 1; i < spec.Replicas && spec.Source.Kind != SourceKind.Server; i++)
                     wanted.Add(spec with { Id = FreeName(spec.Id, names ??= Names(own.Keys)), ReplicaOf = spec.Id, Replicas = 1, Stages = 1, GivenName = null, Aliases = [] });
             }
             var ids = wanted.Select(spec => spec.Id).ToHashSet();
             wanted.AddRange(Governed.Joined.Select(j => j.Spec).Where(spec => !removed.Contains(spec.Id) && ids.Add(spec.Id)));
-            return wanted;
+            removed.UnionWith(Stored.Removed);
+            return [.. wanted, .. Servers.ModelsOf(wanted.ExceptBy(Governed.Withheld, spec => spec.Id), ids).Where(spec => !removed.Contains(spec.Id))];
         }
     }
 

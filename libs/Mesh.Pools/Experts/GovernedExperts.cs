@@ -8,6 +8,9 @@ public sealed record GovernedExperts(IReadOnlyList<ExpertSpec> Admitted, IReadOn
 {
     public IReadOnlyList<JoinedExpert> Joined { get; init; } = [];
 
+    /// <summary>Those that are in quarantine or only being tried. A server among them brings no models.</summary>
+    public IReadOnlyList<ExpertId> Withheld { get; init; } = [];
+
     /// <summary>The numbers of replicas that people have voted for. They go over those of the specifications.</summary>
     public IReadOnlyDictionary<ExpertId, int> Replicas { get; init; } = new Dictionary<ExpertId, int>();
 

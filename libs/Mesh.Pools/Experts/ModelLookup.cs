@@ -23,11 +23,22 @@ public static class ModelLookup
     /// </summary>
     public static ModelTarget? Named(this ExpertDirectory experts, string model)
     {
+        var found = experts.NamedOrServer(model);
+        return found?.Expert?.Id is not { } id || !experts.IsServer(id) ? found : experts.TargetOf(experts.OnlyModelOf(id) ?? experts.Now.Groups.OfServerName(model));
+    }
+
+    /// <summary>As <see cref="Named"/>, but a server's name means the server, and not its only model.</summary>
+    public static ModelTarget? NamedOrServer(this ExpertDirectory experts, string model) => experts.Listed(model) ?? experts.TargetOf(experts.Now.Groups.OfServerName(model));
+
+    private static ModelTarget? TargetOf(this ExpertDirectory experts, ExpertId? id) => id is { } name && experts.Find(name) is { } expert ? new(expert, null) : null;
+
+    private static ModelTarget? Listed(this ExpertDirectory experts, string model)
+    {
         if (model == Mixture)
             return new(null, null);
         if (ById(model) is { } exact)
             return exact;
-        var all = experts.ListOwn();
+        var all = experts.Now.Own.Where(row => row.Spec.ListedBy is null).Select(row => row.Status).ToList();
         return FindTagged(model)
             ?? (model.IndexOf(Library, StringComparison.Ordinal) is >= 0 and var at && (at == 0 || model[at - 1] == '/') ? FindTagged(model[(at + Library.Length)..]) : null);
 

@@ -21,7 +21,7 @@ public sealed record StoredExperts
     public IReadOnlyList<GivenExamples>? Examples { get; init; }
 
     public StoredExperts With(ExpertSpec spec) =>
-        this with { Specs = [.. Specs.Where(s => s.Id != spec.Id), spec], Removed = [.. Removed.Where(r => r != spec.Id)], Examples = ExamplesWithout(spec.Id) };
+        this with { Specs = [.. Specs.Where(s => s.Id != spec.Id), spec], Removed = [.. Removed.Where(r => !Brings(spec, r))], Examples = ExamplesWithout(spec.Id) };
 
     public StoredExperts With(GivenExamples examples) => this with { Examples = [.. ExamplesWithout(examples.Id) ?? [], examples] };
 
@@ -38,6 +38,10 @@ public sealed record StoredExperts
 
     /// <summary>By the stored form: the equality of records looks neither into lists nor at an expert's replicas and examples.</summary>
     public bool IsSame(StoredExperts other) => JsonSerializer.Serialize(this) == JsonSerializer.Serialize(other);
+
+    /// <summary>A server that is added again comes with all its models.</summary>
+    private static bool Brings(ExpertSpec spec, ExpertId id) =>
+        id == spec.Id || (spec.Source.Kind == SourceKind.Server && id.Value.StartsWith($"{spec.Id}.", StringComparison.Ordinal));
 
     private List<GivenExamples>? ExamplesWithout(ExpertId id) => Examples?.Where(e => e.Id != id).ToList() is { Count: > 0 } others ? others : null;
 }

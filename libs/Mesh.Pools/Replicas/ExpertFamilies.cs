@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Labels;
 using Mesh.Ensemble.Experts;
 
 namespace Mesh.Pools.Replicas;
@@ -16,7 +17,7 @@ public sealed class ExpertFamilies
     private static readonly Members Nobody = new(null, [], []);
 
     private readonly Func<ReplicaSnapshot> _now;
-    private readonly OrderedDictionary<string, ExpertFamily> _known = [];
+    private readonly OrderedDictionary<(string Key, bool IsOnServer), ExpertFamily> _known = [];
     private readonly Dictionary<ExpertFamily, Members> _members = [];
     private readonly Dictionary<ExpertId, ExpertFamily> _byReplica = [];
     private long? _waitingSince;
@@ -31,10 +32,10 @@ public sealed class ExpertFamilies
     {
         (_now, _known, _waitingSince, _hasStandIn) = (before._now, new(before._known), before._waitingSince, before._hasStandIn);
         var given = wanted.Tokenizer is { } tokenizer ? FamilyOf(tokenizer) : null;
-        var usable = rows.Where(row => row.State != ReplicaState.Refused).ToList();
+        var usable = rows.Where(row => row is { State: not ReplicaState.Refused, IsServer: false }).ToList();
         // A replica that brings no tokenizer can only join a family that is there.
         foreach (var row in usable.Where(row => row.Card is not null).OrderBy(row => !row.HasTokenizer))
-            if (FamilyOf(row, usable, wanted.Tokenizer) is { } family)
+            if ((row.IsOnServer ? FamilyOnServers(groups.ExpertOf(row.Id.Name)) : FamilyOf(row, usable, wanted.Tokenizer)) is { } family)
                 _byReplica[row.Id.Name] = family;
         var members = usable.Where(row => Of(row.Id.Name) is not null).ToLookup(row => Of(row.Id.Name)!);
         // An expert whose first replica is refused lives on in its others.
@@ -42,7 +43,7 @@ public sealed class ExpertFamilies
             _byReplica.TryAdd(groups.ExpertOf(replica), family);
         var first = given ?? (wanted.IsComplete ? Elect(usable, grace, time) : null) ?? before.All[0];
         foreach (var empty in _known.Values.Where(family => family != first && !members.Contains(family)).SkipLast(MaxEmpty).ToArray())
-            _known.Remove(empty.Key);
+            _known.Remove((empty.Key, empty.IsOnServer));
         foreach (var family in _known.Values)
         {
             var leader = family == given ? new() { Id = ExpertId.Parse("mesh"), State = ExpertState.Ready, Model = wanted.Tokenizer } : LeaderOf(members[family]);
@@ -78,14 +79,20 @@ public sealed class ExpertFamilies
     {
         // A joined machine can send null for any field.
         var key = card.Family ?? card.OrdinaryTokens ?? card.TokenizerFingerprint ?? "";
-        return _known.GetValueOrDefault(key) ?? (_known[key] = new(key, _now));
+        return FamilyOf(key, isOnServer: false);
     }
+
+    /// <summary>Its tokens cannot be mixed, so each such expert is a family of its own.</summary>
+    private ExpertFamily FamilyOnServers(ExpertId expert) => FamilyOf(ValueHash.Of(ModelSource.ServerPrefix + expert), isOnServer: true);
+
+    private ExpertFamily FamilyOf(string key, bool isOnServer) =>
+        _known.GetValueOrDefault((key, isOnServer)) ?? (_known[(key, isOnServer)] = new(key, _now) { IsOnServer = isOnServer });
 
     private ExpertFamily? FamilyOf(Replica row, List<Replica> all, ModelCard? given)
     {
         var card = row.Card!;
         // A worker of an earlier release names no family, only its hashes.
-        if (card.Family is null && all.Find(other => Of(other.Id.Name) is not null && IsAlike(other.Card!)) is { } relative)
+        if (card.Family is null && all.Find(other => Of(other.Id.Name) is { IsOnServer: false } && IsAlike(other.Card!)) is { } relative)
             return Of(relative.Id.Name);
         return given is not null && IsAlike(given) ? FamilyOf(given) : row.HasTokenizer ? FamilyOf(card) : null;
 
@@ -95,6 +102,9 @@ public sealed class ExpertFamilies
     /// <returns>Null: the default family stays as it is.</returns>
     private ExpertFamily? Elect(List<Replica> usable, TimeSpan grace, TimeProvider time)
     {
+        // Only a model that the mesh runs itself can read questions for the gate, so a server's model leads only where there is none.
+        var hasOwn = usable.Exists(row => row is { IsJoined: false, IsOnServer: false, Card: null or { EmbeddingsOnly: false } });
+        usable = usable.FindAll(row => !row.IsOnServer || (!hasOwn && row is not { Card: null, State: ReplicaState.Away }));
         var at = usable.FindIndex(row => row.Card is { EmbeddingsOnly: false } && Of(row.Id.Name) is not null);
         if (at < 0)
             return null;

@@ -14,6 +14,9 @@ public sealed class ExpertFamily : IExpertPool
     /// <inheritdoc cref="ModelPool.Family"/>
     public string Key { get; }
 
+    /// <summary>It is one model of other servers.</summary>
+    public bool IsOnServer { get; internal init; }
+
     /// <summary>The expert whose tokenizer and template the family has in common, with its card: the first that writes. Null until a header is read.</summary>
     /// <remarks>A family keeps its leader when all its experts are gone.</remarks>
     public ExpertStatus? Leader => _now().Families.MembersOf(this).Leader;

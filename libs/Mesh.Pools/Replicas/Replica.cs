@@ -17,6 +17,12 @@ public sealed record Replica(ExpertSpec Spec)
 
     public bool IsJoined { get; } = Spec.Source.Kind == SourceKind.Machine;
 
+    /// <inheritdoc cref="ModelSource.IsOnServer"/>
+    public bool IsOnServer { get; } = Spec.Source.IsOnServer;
+
+    /// <summary>It is no model, but another server. Each model that it lists has a row of its own.</summary>
+    public bool IsServer => IsJoined ? Observed.Server is not null : !IsOnServer && Source.Kind == SourceKind.Server;
+
     /// <summary>The keys of the workers that compute it, or the name of its machine. Empty: whichever worker its <see cref="IReplicaHost"/> picks.</summary>
     public ImmutableArray<string> Hosts { get; init; } = Spec.Source.Machine is { } machine ? [machine] : [];
 
@@ -47,8 +53,8 @@ public sealed record Replica(ExpertSpec Spec)
     /// <summary>Its machine joined, and was not invited as one of the mesh's own.</summary>
     public bool IsUntrusted => IsJoined && !Standing.IsOwn;
 
-    /// <inheritdoc cref="ExpertStatus.HostsOnlyStages"/>
-    public bool HostsOnlyStages => Observed.HostsOnlyStages;
+    /// <inheritdoc cref="ExpertStatus.IsHost"/>
+    public bool IsHost => Observed.HostsOnlyStages || IsServer;
 
     /// <summary>It is the mesh's own, and has not been ready since the start or since it was unloaded. An ensemble is not whole without it.</summary>
     public bool IsCold { get; internal init; }
@@ -59,7 +65,7 @@ public sealed record Replica(ExpertSpec Spec)
         ReplicaState.Inspecting => !IsJoined,
         ReplicaState.Inspected => Wanted == WantedState.Loaded && !IsDisplaced,
         ReplicaState.Loading or ReplicaState.Connecting => true,
-        ReplicaState.Away => !IsJoined && !IsOverdue && (!WasReady || (IsCold && Wanted == WantedState.Loaded)),
+        ReplicaState.Away => !IsJoined && !IsOnServer && !IsOverdue && (!WasReady || (IsCold && Wanted == WantedState.Loaded)),
         _ => false,
     };
 
@@ -91,7 +97,7 @@ public sealed record Replica(ExpertSpec Spec)
     internal string? Digest { get; init; }
 
     /// <summary>False for a machine of an earlier release, which sends no tokenizer.</summary>
-    internal bool HasTokenizer => Card is not null && (!IsJoined || Card.TokenizerFile is not null);
+    internal bool HasTokenizer => Card is not null && (!IsJoined || IsOnServer || Card.TokenizerFile is not null);
 
     internal ExpertStanding Standing { get; init; } = new();
 

@@ -1,5 +1,6 @@
 using Mesh.Contracts.Experts;
 using Mesh.Ensemble.Experts;
+using Mesh.Platform.Catalog;
 
 namespace Mesh.Pools.Replicas;
 
@@ -12,6 +13,7 @@ public sealed class ReplicaGroups
     private readonly Dictionary<ExpertId, Group> _groups = [];
     private readonly HashSet<ExpertId> _onlyByName = [], _undecided = [];
     private readonly Dictionary<ExpertPeer, ExpertPeer> _peers = [];
+    private readonly Dictionary<string, ExpertId> _byServerName = [];
 
     /// <summary>Without any experts.</summary>
     internal ReplicaGroups()
@@ -23,10 +25,10 @@ public sealed class ReplicaGroups
     /// <param name="before">A peer that has not changed stays the same object.</param>
     internal ReplicaGroups(IReadOnlyList<Replica> all, bool sharesOwn, ReplicaGroups before)
     {
-        var joined = all.Where(row => row.IsJoined).OrderBy(row => row.IsUntrusted).ToList();
+        var joined = all.Where(row => row is { IsJoined: true, IsOnServer: false }).OrderBy(row => row.IsUntrusted).ToList();
         var brought = joined.Select(row => row.Card).Where(card => card?.Digest is not null).Select(card => ModelTraits.Of(card!)).ToHashSet();
         var (byDigest, unread) = (new Dictionary<(string, ModelTraits), List<Group>>(), new Dictionary<ModelTraits, Group>());
-        foreach (var own in all.Where(row => !row.IsJoined))
+        foreach (var own in all.Where(row => row is { IsJoined: false, IsOnServer: false }))
         {
             if (own.Spec.ReplicaOf is { } first && _groups.TryGetValue(first, out var group))
             {
@@ -61,7 +63,9 @@ public sealed class ReplicaGroups
             else if (!sharesOwn && row.IsUntrusted && !group.IsUntrusted)
                 _onlyByName.Add(row.Id.Name);
         }
-        Experts = [.. all.Where(row => !row.HostsOnlyStages).Select(row => row.Id.Name).Where(name => ExpertOf(name) == name)];
+        foreach (var namesakes in all.Where(row => row.IsOnServer).OrderBy(row => row.IsUntrusted).GroupBy(row => ServerNames.KeyOf(row.Source.ServerModel!)))
+            AddServerModels(namesakes, sharesOwn);
+        Experts = [.. all.Where(row => !row.IsHost).Select(row => row.Id.Name).Where(name => ExpertOf(name) == name)];
         foreach (var peer in all.Select(row => row.Peer).OfType<ExpertPeer>())
             _peers[peer] = Renamed(before._peers.GetValueOrDefault(peer, peer));
 
@@ -90,8 +94,33 @@ public sealed class ReplicaGroups
     /// <summary>A worker still hashes a model that may have the same files. Until then the replica counts as one of that expert, and answers only by name.</summary>
     public bool IsUndecided(ExpertId name) => _undecided.Contains(name);
 
+    /// <summary>The expert that servers call so. An untrusted machine gives no name a meaning.</summary>
+    public ExpertId? OfServerName(string model) => _byServerName.TryGetValue(ServerNames.KeyOf(model), out var expert) ? expert : null;
+
     /// <summary>The row's peer, with its expert's name. Null: the row is not connected.</summary>
     internal ExpertPeer? PeerOf(Replica row) => row.Peer is { } peer ? _peers[peer] : null;
+
+    /// <summary>Servers tell no hash that they share. So models of one name are one expert, unless their sizes show that they differ.</summary>
+    private void AddServerModels(IGrouping<string, Replica> namesakes, bool sharesOwn)
+    {
+        const double Tolerance = 0.02;
+        var known = new List<(Group Group, long Parameters)>();
+        foreach (var row in namesakes)
+        {
+            var size = row.Card?.Parameters ?? 0;
+            var at = known.FindIndex(one => one.Parameters == 0 || size == 0 || Math.Abs(one.Parameters - size) <= size * Tolerance);
+            var group = Add(at < 0 ? new(row) : known[at].Group, row);
+            if (at < 0)
+                known.Add((group, size));
+            else if (known[at].Parameters == 0)
+                known[at] = (group, size);
+            if (!row.IsUntrusted)
+                _byServerName.TryAdd(namesakes.Key, group.Expert);
+            // No audit can check its claim, so by default it does not answer for another untrusted machine either.
+            else if (at >= 0 && !sharesOwn)
+                _onlyByName.Add(row.Id.Name);
+        }
+    }
 
     private Group Add(Group group, Replica row)
     {

@@ -14,7 +14,10 @@ public sealed class ReplicaSnapshot
     internal ReplicaSnapshot(ImmutableArray<Replica> rows, IReadOnlyDictionary<ExpertId, int> index, WantedReplicas wanted, ReplicaGroups groups, ExpertFamilies families)
     {
         (_rows, _index, Wanted, Groups, Families) = (rows, index, wanted, groups, families);
-        IsStarting = !wanted.IsComplete || Own.Any(row => row is { IsAwaited: true, IsCold: true, Observed.Model: null, IsLoading: true });
+        IsListing = Own.Any(row => row.IsServer ? !wanted.ListedServers.Contains(row.Id.Name) : row is { IsOnServer: true, State: ReplicaState.Inspecting });
+        // A server that is slow to answer keeps no model of the mesh's own waiting.
+        IsStarting = !wanted.IsComplete || (IsListing && families.MembersOf(families.All[0]).Leader is null)
+            || Own.Any(row => row is { IsAwaited: true, IsCold: true, Observed.Model: null, IsLoading: true, Source.Kind: not SourceKind.Server });
     }
 
     /// <summary>The rows in the order of the catalogue, without the references of audits.</summary>
@@ -31,6 +34,9 @@ public sealed class ReplicaSnapshot
 
     /// <summary>The headers of the catalogue's experts are still being read, so the ensembles are not known yet.</summary>
     public bool IsStarting { get; }
+
+    /// <summary>A server is being asked for its models for the first time, so names may be missing.</summary>
+    public bool IsListing { get; }
 
     /// <summary>Completes when the table has a newer snapshot.</summary>
     public Task Replaced => WaitAsync();

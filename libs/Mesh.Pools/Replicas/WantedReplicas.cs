@@ -28,6 +28,9 @@ public sealed record WantedReplicas(IReadOnlyList<ExpertSpec> Specs)
     /// <summary>The default ensemble waits for the headers of these, if their rows are new.</summary>
     public ImmutableHashSet<ExpertId> Awaited { get; init; } = [];
 
+    /// <summary>The servers whose models are in <see cref="Specs"/>.</summary>
+    public ImmutableHashSet<ExpertId> ListedServers { get; init; } = [];
+
     /// <summary>An expert that begins anew even if it is the same.</summary>
     public ExpertId? Restarted { get; init; }
 

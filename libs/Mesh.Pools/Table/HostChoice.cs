@@ -11,7 +11,7 @@ namespace Mesh.Pools.Table;
 /// </summary>
 internal sealed class HostChoice(OrderRunner orders, Residency residency, Rows rows, TimeProvider time)
 {
-    public static bool IsMovable(Replica row) => row is { IsJoined: false, IsReference: false };
+    public static bool IsMovable(Replica row) => row is { Source.Kind: SourceKind.File or SourceKind.Hub, IsReference: false };
 
     /// <summary>For a row without a connection.</summary>
     public Replica Choose(Replica row)
@@ -151,7 +151,8 @@ internal sealed class HostChoice(OrderRunner orders, Residency residency, Rows r
         var workers = orders.HostOf(row).Workers;
         residency.Of(row.Id).IsSurplus = false;
         // Unloaded experts are spread as if all were loaded, so that an ensemble can use several machines.
-        var others = rows.Own.Where(other => other.Id != row.Id && !residency.Of(other.Id).IsSurplus && (other.Wanted == WantedState.Loaded || row.Wanted != WantedState.Loaded));
+        var others = rows.Own.Where(IsMovable)
+            .Where(other => other.Id != row.Id && !residency.Of(other.Id).IsSurplus && (other.Wanted == WantedState.Loaded || row.Wanted != WantedState.Loaded));
         // One of unknown size goes where most would fit. Downloads stay where they are made, so they are spread by number: sizes would change the choice midway.
         var neighbours = tenant.Card is not null ? others.Select(PlannedOf)
             : others.Where(other => (row.Source.Kind, other.Source.Kind) is (SourceKind.Hub, SourceKind.Hub)).Select(other => PlannedOf(other) with { Card = null });

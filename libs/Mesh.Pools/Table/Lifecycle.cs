@@ -93,14 +93,15 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
         if (row.Host != before.Host)
             return row.Give(OrderKind.Inspect);
         row = Observe(row, report);
-        if (row.State == ReplicaState.Refused && before.Report?.State != ExpertState.Refused && !row.IsReference && !report.HostsOnlyStages)
+        if (row.State == ReplicaState.Refused && before.Report?.State != ExpertState.Refused && !row.IsReference && !report.IsHost)
             log.LogRefused(row.Id, report.Reason);
-        if (report.IsAway && !before.Observed.IsAway && row.Card is not null)
+        if (report.IsAway && !before.Observed.IsAway && row is { Card: not null, IsOnServer: false })
             log.LogAway(row.Id);
         return (row.State, row.Wanted) switch
         {
             (ReplicaState.Connecting or ReplicaState.Draining, WantedState.Unloading) => Poll(row),
             (ReplicaState.Connecting, _) => report.Model is null ? BackOff(Lose(row, "It reported ready without a model.")) : row.Give(OrderKind.Connect),
+            (ReplicaState.Inspecting, _) when row.Source.Kind == SourceKind.Server => Wait(row, options.WatchInterval),
             _ when report.State == ExpertState.Loading => Poll(row),
             // News ends these two pauses. Without any, the replica is asked now and then all the same, because its host may be gone.
             (ReplicaState.Inspected, WantedState.Loaded) when row.Obstacle == Obstacle.NoMemory => Wait(row, LongPause),
@@ -127,7 +128,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             return moves.HandOver(row, report) is { } kept ? WatchUnlessOrdered(kept, row.Order) : BackOff(Lose(row, $"It is on {report.Worker} now."));
         row.Handover?.Memory?.Dispose();
         row = row with { Handover = null };
-        if (report.State == ExpertState.Ready && report.Model == row.Observed.Model)
+        if (report.State == ExpertState.Ready && KeepsConnection(row, report.Model))
             return WatchUnlessOrdered(moves.Improve(Observe(row, report)), row.Order);
         // A new chain has another context. The old connection serves until one with the new card is there.
         if (report is { State: ExpertState.Ready, Model: { IsSplit: true } card } && card.Weights == row.Observed.Model?.Weights)
@@ -137,6 +138,10 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             ? Watch(Observe(row, report))
             : BackOff(Lose(row, report.Reason ?? $"Its actor reports the state {report.State}."));
     }
+
+    /// <summary>A server tells more of a model once it has loaded it. Only what a pool reads from the peer's card needs a new one.</summary>
+    private static bool KeepsConnection(Replica row, ModelCard? card) =>
+        row.IsOnServer ? (card?.Projector, card?.EmbeddingsOnly) == (row.Peer!.Card.Projector, row.Peer.Card.EmbeddingsOnly) : card == row.Observed.Model;
 
     private Replica OnMoveStep(Replica row, OrderEnded ended)
     {
@@ -191,7 +196,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
     private Replica Lose(Replica row, string reason)
     {
         // While everything is still coming up, or the mesh is halted, nothing is lost; /mesh/experts has the reason. Machines come and go as they like.
-        if (!row.WasReady || row.IsJoined || row.IsReference || orders.HostOf(row).IsSuspended)
+        if (!row.WasReady || row.IsJoined || row.IsOnServer || row.IsReference || orders.HostOf(row).IsSuspended)
             log.LogWaiting(row.Id, reason);
         else if (row.State != ReplicaState.Away)
             log.LogLost(row.Id, reason);
@@ -213,12 +218,12 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
     /// <summary>Sets the observed state. The accounts of memory hear of it first, since that may change the wanted state.</summary>
     private Replica Observe(Replica row, ExpertStatus status)
     {
-        var (resident, card, state) = (residency.Of(row.Id), status.Model ?? row.Card, status.ReplicaState);
+        var (resident, card, state) = (residency.Of(row.Id), status.Server is null ? status.Model ?? row.Card : null, status.ReplicaState);
         // A worker frees an earlier model before it reads the next header.
         var inherited = state == ReplicaState.Inspecting ? row.Inherited : [];
         resident.Report(status, replaces: row.Inherited.Except(inherited));
-        if (row.Observed.HostsOnlyStages && status is { Model: null, State: not ExpertState.Refused })
-            status = status with { HostsOnlyStages = true };
+        if (row.Observed.IsHost && status is { Model: null, IsHost: false, State: not ExpertState.Refused })
+            status = status with { HostsOnlyStages = row.Observed.HostsOnlyStages, Server = row.Observed.Server };
         if (status.Chain is { } chain)
             row.Peer?.Chain = chain;
         return row with

@@ -22,7 +22,8 @@ internal sealed class Membership(Rows rows, HostChoice hosts, Residency residenc
             if (row.IsReference ? spec is null : IsSame(row, spec, wanted))
                 continue;
             // A host that is given another specification replaces the model itself, and keeps one that is the same.
-            var retires = spec is null || row.IsReference || wanted.Outdated.Contains(row.Expert) || spec.Source.Machine != row.Source.Machine;
+            var retires = spec is null || row.IsReference || wanted.Outdated.Contains(row.Expert) || spec.Source.Machine != row.Source.Machine
+                || spec.Source.Kind == SourceKind.Server || row.Source.Kind == SourceKind.Server;
             departures[row.Id.Name] = Remove(row, retires);
         }
         var listed = wanted.Specs.Select(spec => departures.GetValueOrDefault(spec.Id) switch
@@ -59,7 +60,8 @@ internal sealed class Membership(Rows rows, HostChoice hosts, Residency residenc
     }
 
     private static bool IsSame(Replica row, ExpertSpec? spec, WantedReplicas wanted) => spec is not null && spec == row.Spec && spec.KeepAlive == row.Spec.KeepAlive
-        && row.Expert != wanted.Restarted && !wanted.Outdated.Contains(row.Expert) && row.IsUntrusted == (row.IsJoined && wanted.Untrusted.Contains(spec.Id));
+        && (spec.ListedBy ?? row.Expert) != wanted.Restarted && !wanted.Outdated.Contains(row.Expert)
+        && row.IsUntrusted == (row.IsJoined && wanted.Untrusted.Contains(spec.Id));
 
     private static ExpertId NameOf(ExpertId audited, int number)
     {

@@ -182,7 +182,7 @@ internal sealed class OrderRunner(
         if (row is { Connection: null, IsReference: false } && await FindFaultAsync(host, row, cancellationToken) is { } reason)
             return new Rejected(row.Id, order, reason);
         var connection = await host.ConnectAsync(row, cancellationToken);
-        if (row.IsJoined)
+        if (row is { IsJoined: true, IsOnServer: false })
             standings?.OnDeclared(row.Id, row.Report!.Model!.Digest);
         return new Connected(row.Id, order, connection);
     }

@@ -179,7 +179,8 @@ public sealed class ReplicaTable
             row => row with { Hashing = new(OrderKind.Digest) { File = row.Card!.Weights?.Id } });
         Change(_rows.Own.Where(row => row.WholeCopy != WholeCopyOf(row, groups)), row => GiveWay(row, WholeCopyOf(row, groups)));
         // In order, so that the same ones are loaded at every start where not all fit.
-        Change(_rows.Listed.TakeWhile(row => row is not { IsAwaited: true, Card: null, IsLoading: true }).Where(row => IsPreloaded(row, families)), row =>
+        Change(_rows.Listed.TakeWhile(row => row is not { IsAwaited: true, Card: null, IsLoading: true, Source.Kind: not SourceKind.Server })
+            .Where(row => IsPreloaded(row, families)), row =>
         {
             _residency.Preload(row.Id.Name, evicts: row.Preload == Preload.Requested);
             return row with { Preload = Preload.Done };

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Mesh.Chat;
 using Mesh.Chat.Thoughts;
+using Mesh.Contracts.Servers;
 using Mesh.Pools;
 using Mesh.Serving.Requests;
 
@@ -13,20 +14,33 @@ public sealed class AnswerPlan
     private const int IdLength = 29;
 
     /// <summary>The question of a prompt that is no conversation is its end, up to this length.</summary>
-    private const int MaxQuestionTokens = 1024;
+    private const int MaxQuestionTokens = 1024, MaxQuestionCharacters = 4096;
 
     /// <param name="id">Null makes a new id.</param>
     internal AnswerPlan(AnswerRequest request, ModelLease model, IReadOnlyList<int[]> prompts, int maxTokens, string? id = null)
     {
         (Request, Prompts, MaxTokens) = (request, [.. prompts.Select(tokens => tokens.ToImmutableArray())], maxTokens);
         Settings = request.Settings with { Sampling = SamplingDefaults.Apply(request.Settings.Sampling, model) };
-        Id = id ?? request.IdPrefix + RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", IdLength);
+        Id = id ?? NewId(request);
         if (prompts is not [var prompt])
             return;
         var chat = request.Input as AnswerInput.Chat;
         Question = chat?.Turns.LastOrDefault(turn => turn.Role == "user")?.Words ?? model.Tokenizer.Decode(prompt.AsSpan(Math.Max(0, prompt.Length - MaxQuestionTokens)));
         Reasoning = chat is null ? null : ChatPrompt.ThoughtsBehind(prompt, model.Tokenizer, Settings.Form, chat.End);
     }
+
+    /// <summary>The plan for a model on other servers.</summary>
+    internal AnswerPlan(AnswerRequest request, IReadOnlyList<ServerRequest> forServers, int maxTokens, string? id)
+    {
+        (Request, Settings, ForServers, MaxTokens, Id) = (request, request.Settings, forServers, maxTokens, id ?? NewId(request));
+        Prompts = [.. forServers.Select(_ => ImmutableArray<int>.Empty)];
+        if (forServers is [var only])
+            Question = only.Prompt?[Math.Max(0, only.Prompt.Length - MaxQuestionCharacters)..]
+                ?? ((AnswerInput.Chat)request.Input).Turns.LastOrDefault(turn => turn.Role == "user")?.Words;
+    }
+
+    /// <summary>One for each prompt if the model is on other servers; otherwise null.</summary>
+    public IReadOnlyList<ServerRequest>? ForServers { get; }
 
     /// <summary>The answer's id. All parts of an answer share it.</summary>
     public string Id { get; }
@@ -36,7 +50,7 @@ public sealed class AnswerPlan
     /// <summary>The request's settings, with the <see cref="SamplingDefaults"/> of its model.</summary>
     public CompletionSettings Settings { get; }
 
-    /// <summary>No prompt is empty. Each has <see cref="CompletionSettings.Candidates"/> choices, in order.</summary>
+    /// <summary>They are empty only for other servers. Each has <see cref="CompletionSettings.Candidates"/> choices, in order.</summary>
     public ImmutableArray<ImmutableArray<int>> Prompts { get; }
 
     /// <summary>The last thing that the user said, or the end of a text; null where there are several prompts.</summary>
@@ -50,4 +64,7 @@ public sealed class AnswerPlan
 
     /// <summary>Whether a text has the form of an answer's id.</summary>
     public static bool IsId(string text) => text.Length > IdLength && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_');
+
+    private static string NewId(AnswerRequest request) =>
+        request.IdPrefix + RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", IdLength);
 }

@@ -45,7 +45,10 @@ public sealed class Completion
     public IReadOnlyList<CompletionChoice> Choices { get; }
 
     /// <summary>Whether thoughts can come before its text.</summary>
-    public bool MayThink => _run.Plan.Reasoning is not null;
+    public bool MayThink => _run.Plan.Reasoning is not null || IsFromServer;
+
+    /// <summary>Another server writes it or its first part. It then has no token ids, and the size of its prompt may be known only at the end.</summary>
+    public bool IsFromServer => _run.Model.IsOnServer;
 
     /// <inheritdoc cref="Pools.ModelLease.Halted"/>
     public CancellationToken Halted => _run.Model.Halted;
@@ -59,7 +62,7 @@ public sealed class Completion
     /// <summary>Of all tokens of all answers; null when there are none.</summary>
     public double? MeanLogProbability => Choices.Sum(c => c.Drawn) is > 0 and var drawn ? Choices.Sum(c => c.MeanLogProbability * c.Drawn) / drawn : null;
 
-    public int PromptTokens => Prompts.Sum(p => p.Length);
+    public int PromptTokens => Choices.Chunk(Settings.Candidates).Sum(answers => answers.Max(PromptTokensOf));
 
     /// <summary>Of <see cref="PromptTokens"/>. The answers to one prompt share its work, so the least of them counts.</summary>
     public int CachedTokens => Choices.Chunk(Settings.Candidates).Sum(answers => answers.Min(c => c.CachedTokens));
@@ -70,6 +73,11 @@ public sealed class Completion
     public int ThoughtTokens => Choices.Sum(c => c.ThoughtTokens);
 
     public ReadOnlySpan<int> PromptOf(CompletionChoice choice) => Prompts[choice.Index / Settings.Candidates].AsSpan();
+
+    public int PromptTokensOf(CompletionChoice choice) => PromptOf(choice) is { IsEmpty: false } prompt ? prompt.Length : choice.ServerPromptTokens;
+
+    /// <summary>Of a prompt that is no conversation.</summary>
+    public string PromptTextOf(CompletionChoice choice) => _run.Plan.ForServers?[choice.Index / Settings.Candidates].Prompt ?? Tokenizer.DecodeWhole(PromptOf(choice));
 
     private static string Fingerprint(AnswerRun run)
     {

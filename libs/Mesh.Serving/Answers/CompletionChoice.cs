@@ -3,6 +3,7 @@ using Mesh.Chat.Text;
 using Mesh.Chat.Thoughts;
 using Mesh.Chat.Tools;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools.Servers;
 using Mesh.Serving.Requests;
 using Mesh.Templates;
 
@@ -15,25 +16,31 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     private ThoughtReader? _thoughts = ThoughtsOf(settings, thoughts);   // of the part that is being written
     private ThoughtReader? _firstThoughts;   // set once a second part has begun
     private PartLog? _parts;
-    private readonly TokenSpelling? _spelling = settings.Form.Tools is null ? null : TokenSpelling.Of(tokenizer);
+    private PieceReader? _pieces;   // set once another server has written
+    private readonly TokenSpelling? _spelling = settings.Form.Tools is null || tokenizer is PieceList ? null : TokenSpelling.Of(tokenizer);
     private ToolCallFinder? _calls = CallsOf(settings, tokenizer, thoughts);
     private readonly bool _list = settings.LogProbabilities is not null || settings.Trace;
     private readonly List<TokenEvent>? _added = settings.TakesBack ? [] : null;   // the text is made anew from them
     private (int[] Prompt, float[]? Scores)? _echo;
     private Withdrawal? _withdrawal;
     private bool _isWritten, _isInlineOpen;
-    private int _offset, _taken;   // _taken: of _added, those that were written
+    private int _counted, _offset, _taken;   // _taken: of _added, those that were written
 
     public int Index { get; } = index;
 
     /// <summary>Tokens of the answer, without the one that ended it.</summary>
-    public int TokenCount { get; private set; }
+    public int TokenCount => _counted + UncountedTokens;
+
+    /// <summary>How many more tokens other servers have counted than they sent pieces.</summary>
+    internal int UncountedTokens { get; set; }
+
+    internal int ServerPromptTokens { get; set; }
 
     /// <summary>Tokens of its prompt that no expert had to compute; known with the first token.</summary>
     public int CachedTokens { get; internal set; }
 
     /// <summary>Of those, the tokens of its thought.</summary>
-    public int ThoughtTokens => Shown?.TokenCount ?? 0;
+    public int ThoughtTokens => Shown?.TokenCount ?? Math.Min(_pieces?.ReasoningTokens ?? 0, TokenCount);
 
     /// <summary>Those that have begun; empty for an answer that is written in one piece.</summary>
     public IReadOnlyList<WrittenPart> Parts => _parts?.Written ?? [];
@@ -51,13 +58,13 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     public ReadOnlySpan<byte> Text => _text.Ready;
 
     /// <summary>UTF-8 of what the model thought before it answered, as far as it was not written yet.</summary>
-    public ReadOnlySpan<byte> Thought => Shown is { } shown ? shown.Text : [];
+    public ReadOnlySpan<byte> Thought => Shown is { } shown ? shown.Text : _pieces is null ? [] : _pieces.Reasoning;
 
     /// <summary>Tokens that were not written yet, when log-probabilities or traces were asked for.</summary>
     public List<ListedToken> Tokens { get; } = [];
 
     /// <summary>Calls of the client's functions, in order.</summary>
-    public IReadOnlyList<ToolCall> Calls => _calls?.Calls ?? [];
+    public IReadOnlyList<ToolCall> Calls => (IReadOnlyList<ToolCall>?)(_calls?.Calls ?? _pieces?.Calls) ?? [];
 
     /// <summary>True when the answer ended by itself in calls that were the model's own choice: OpenAI calls the end of a named one <c>stop</c>.</summary>
     public bool EndedInCalls => Finish == FinishReason.Stop && Calls.Count > 0 && settings.Form.Tools?.Mode != ToolMode.Named;
@@ -83,7 +90,7 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     {
         get
         {
-            if (_calls?.Calls is { } calls)
+            if ((_calls?.Calls ?? _pieces?.Calls) is { } calls)
                 foreach (var call in calls)
                     if (call.HasNews)
                         return true;
@@ -139,7 +146,7 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     private (int Text, int Thought, int[] Calls) Restart()
     {
         (_text, _thoughts, _calls, _offset) = (new(settings.Stops, settings.KeepsStop), ThoughtsOf(settings, thoughts), CallsOf(settings, tokenizer, thoughts), 0);
-        (TokenCount, Drawn, MeanLogProbability, Finish, _isInlineOpen) = (0, 0, 0, FinishReason.None, false);
+        (_counted, Drawn, MeanLogProbability, Finish, _isInlineOpen, _pieces) = (0, 0, 0, FinishReason.None, false, null);
         Tokens.Clear();
         if (_echo is var (prompt, scores))
             Echo(prompt, scores);
@@ -162,7 +169,7 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
                 ReadCounted(_thoughts.Finish());
             _firstThoughts = _parts.Current == 1 ? _thoughts : _firstThoughts;
             // The gap is listed as tokens that nobody chose, so that the listed tokens still spell the text.
-            foreach (var token in part.Tokenizer.Encode(PartLog.Gap))
+            foreach (var token in part.GapTokens())
             {
                 if (_list)
                     Tokens.Add(new(new(token, 0, FinishReason.None, Trace: part.GapTrace), _offset) { Tokenizer = part.Tokenizer });
@@ -180,13 +187,15 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
     private void TakeIn(in TokenEvent token)
     {
         var ends = token.Finish == FinishReason.Stop;
-        MeanLogProbability += (token.LogProbability - MeanLogProbability) / ++Drawn;
+        if (!float.IsNaN(token.LogProbability))
+            MeanLogProbability += (token.LogProbability - MeanLogProbability) / ++Drawn;
         if (_list)
-            Tokens.Add(new(token, _offset) { Tokenizer = Writer });
+            Tokens.Add(new(token, _offset) { Tokenizer = Writer, IsThought = float.IsNaN(token.LogProbability) });
         if (!ends)
         {
-            TokenCount++;
-            var piece = _thoughts is { IsOver: false } ? BehindThought(_thoughts.Append(token.Token))
+            _counted++;
+            var piece = (Writer as PieceList)?.At(token.Token) is var (kind, text, _) ? (_pieces ??= new(settings.Form.Tools)).Read(kind, text, _parts is not { Current: > 0 })
+                : _thoughts is { IsOver: false } ? BehindThought(_thoughts.Append(token.Token))
                 : _spelling is null ? Piece(token.Token)
                 : _spelling.Spell(token.Token);
             ReadCounted(piece);
@@ -235,6 +244,7 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
             call.Take();
         _text.Take();
         Shown?.Take();
+        _pieces?.Take();
         Tokens.Clear();
     }
 
@@ -242,7 +252,9 @@ public sealed class CompletionChoice(int index, ITokenizer tokenizer, Completion
 
     /// <summary>Beside a schema the answer is a call from its first byte on, or never: its strings may hold the mark.</summary>
     private static ToolCallFinder? CallsOf(CompletionSettings settings, ITokenizer tokenizer, ThoughtStart? start) =>
-        settings.Form.Tools is { } tools ? new(tools, CallMarkup.Of(tokenizer), isFirst: settings.Form.Grammar is not null, mayThink: start is not null) : null;
+        settings.Form.Tools is { } tools && tokenizer is not PieceList
+            ? new(tools, CallMarkup.Of(tokenizer), isFirst: settings.Form.Grammar is not null, mayThink: start is not null)
+            : null;
 
     /// <summary>Marks the newest token as one of the thought where it gave the answer nothing. If the answer begins without a thought, all were the answer's.</summary>
     private ReadOnlySpan<byte> BehindThought(ReadOnlySpan<byte> piece)

@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Text;
 using Mesh.Chat.Thoughts;
+using Mesh.Contracts.Servers;
 using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools.Servers;
 using Mesh.Templates;
 
 namespace Mesh.Serving.Answers;
@@ -54,5 +56,8 @@ internal sealed class PartLog
     }
 
     /// <param name="Tokens">Of the answer before it.</param>
-    public sealed record Entry(WrittenPart Part, int Tokens, ITokenizer Tokenizer, ThoughtStart? Thoughts, TokenTrace? GapTrace);
+    public sealed record Entry(WrittenPart Part, int Tokens, ITokenizer Tokenizer, ThoughtStart? Thoughts, TokenTrace? GapTrace)
+    {
+        public int[] GapTokens() => Tokenizer is PieceList pieces ? [pieces.Add(ServerEventKind.Text, Gap)] : Tokenizer.Encode(Gap);
+    }
 }

@@ -58,6 +58,15 @@ public sealed record CompletionSettings
     /// <summary>The stop string that ends the answer is a part of its text.</summary>
     public bool KeepsStop { get; init; }
 
+    /// <summary>The API tells which stop string ended the answer.</summary>
+    public bool NamesStop { get; init; }
+
+    /// <summary>Ollama's <c>num_ctx</c>, in tokens. Only other servers get it.</summary>
+    public int? ContextLength { get; init; }
+
+    /// <summary>Tokens are listed only because the API adds their ids. The client has not asked for them.</summary>
+    public bool ListsUnasked { get; init; }
+
     /// <summary>They end the answer as the model's own end tokens do.</summary>
     public IReadOnlyList<int> StopTokens { get; init; } = [];
 

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
+using Mesh.Contracts.Requests;
 using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Conversations;
@@ -39,11 +41,22 @@ internal sealed class ChatModel(GovernanceClient router, string name)
     /// <summary>In tokens. It can change when the model is loaded.</summary>
     public async Task<int?> ContextLengthAsync(CancellationToken cancellationToken) => (await ListedAsync(router, name, cancellationToken))?.ContextLength;
 
-    /// <summary>The tokens of the prompt that these messages make.</summary>
-    public async Task<int> CountAsync(Message[] messages, CancellationToken cancellationToken) => router.Read(
-        await router.PostAsync("v1/tokenize", JsonSerializer.Serialize(new(name, messages), ChatWire.Default.CountRequest), cancellationToken,
-            more: messages.Any(message => message.Images.Count > 0) ? ImageCountTimeout : default),
-        ChatWire.Default.CountAnswer).Count;
+    /// <summary>The tokens of the prompt that these messages make. For a model on another server, it is a high estimate.</summary>
+    public async Task<int> CountAsync(Message[] messages, CancellationToken cancellationToken)
+    {
+        const int BytesPerToken = 3, TokensPerMessage = 8, TokensPerImage = 500;
+        try
+        {
+            return router.Read(
+                await router.PostAsync("v1/tokenize", JsonSerializer.Serialize(new(name, messages), ChatWire.Default.CountRequest), cancellationToken,
+                    more: messages.Any(message => message.Images.Count > 0) ? ImageCountTimeout : default),
+                ChatWire.Default.CountAnswer).Count;
+        }
+        catch (ToolException refusal) when (refusal.Reason == ApiErrors.UnsupportedValue)
+        {
+            return messages.Sum(message => TokensPerMessage + Encoding.UTF8.GetByteCount(message.Content) / BytesPerToken + message.Images.Count * TokensPerImage);
+        }
+    }
 
     /// <summary>What a request for it waits for; null if no model.</summary>
     public async Task<string?> LoadingAsync(CancellationToken cancellationToken)

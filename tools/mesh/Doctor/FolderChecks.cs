@@ -56,12 +56,12 @@ internal static class FolderChecks
         {
             var given = settings["Mesh:Models"] is { Length: > 0 } named ? named : null;
             var models = given is null ? Installation.Models : Preset.ExpandAll(GivenPath.Here.ResolveAll(given), Installation.Models);
-            var paths = ModelCatalog.Read(models, Environment.CurrentDirectory).Select(spec => spec.ModelPath).ToArray();
+            var paths = ModelCatalog.ReadAll(models, Environment.CurrentDirectory).Experts.Select(spec => spec.ModelPath).ToArray();
             foreach (var name in paths.Where(ModelName.IsOfHub))
                 HubName.Parse(name);
             if (paths.Length == 0)
                 return Finding.Error("models", "No model was found.", Remedy);
-            return Array.Find(paths, path => !ModelName.IsOfHub(path) && !File.Exists(path)) is { } missing
+            return Array.Find(paths, path => !ModelName.IsOfHub(path) && !ServerAddress.Is(path) && !File.Exists(path)) is { } missing
                 ? Finding.Warning("models", $"'{missing}' does not exist.", Remedy)
                 : Finding.Ok("models", $"{paths.Length} {(given is null ? "bundled" : "in Mesh__Models")}");
         }

@@ -83,7 +83,7 @@ internal sealed record ExpertAnswer(
     string Id, string State, float Progress = 0, string? Reason = null, string? Worker = null, int ActiveSessions = 0, ModelAnswer? Model = null, string? Source = null,
     string? Name = null, IReadOnlyList<string>? Aliases = null, string? Pool = null, bool? Loaded = null, long UsedBytes = 0, DateTimeOffset? ExpiresAt = null,
     string? Device = null, int? GpuLayers = null, int? Layers = null, string? DeviceReason = null, string? ReplicaOf = null, string? OnlyByName = null, int? CpuExpertLayers = null,
-    string? SourceHash = null, bool? Kept = null, ChainAnswer? Chain = null, long? MissingBytes = null)
+    string? SourceHash = null, bool? Kept = null, ChainAnswer? Chain = null, long? MissingBytes = null, string? OnServer = null)
 {
     public string Called => Name ?? Id;
 

@@ -32,6 +32,8 @@ internal sealed record GivenModel(string Word, HubName? Hub = null, ExpertSpec? 
             var endpoint = variable(HubAddress.EndpointVariable);
             if (ModelName.IsOfHub(word) || (HubAddress.Is(word, endpoint) && !Path.Exists(word)))
                 return new(word, Hub: HubName.Parse(HubAddress.ToName(word, endpoint)));
+            if (ServerAddress.Is(word))
+                throw Several(ServerAddress.Parse(word).ToString());
             if (ModelName.IsOfPreset(word))
                 throw Several(word);
             if (ModelName.IsOfStore(word))

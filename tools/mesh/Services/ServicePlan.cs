@@ -54,12 +54,12 @@ internal sealed partial record ServicePlan(string Program, string[] Arguments, s
     /// <summary>For printing.</summary>
     public ServicePlan WithoutSecrets() => this with { Secrets = new(Secrets.ToDictionary(secret => secret.Key, _ => Hidden), StringComparer.Ordinal) };
 
-    [GeneratedRegex(@"^((Mesh|Logging)__|(MESH_LLAMA|HF|HUGGING_?FACE|GGML|CUDA|VK|OMP|OTEL|ASPIRE|SSL_CERT)_|DOTNET_ROOT)|^((HTTPS?|ALL|NO)_PROXY"
+    [GeneratedRegex(@"^((Mesh|Logging)__|(MESH_LLAMA|MESH_KEY|HF|HUGGING_?FACE|GGML|CUDA|VK|OMP|OTEL|ASPIRE|SSL_CERT)_|DOTNET_ROOT)|^((HTTPS?|ALL|NO)_PROXY"
         + @"|MeshGpu|PATH|HOME|LD_LIBRARY_PATH|CONDA_PREFIX|VIRTUAL_ENV|XDG_CACHE_HOME|OLLAMA_MODELS|DAPRD|ASPNETCORE_URLS|AllowedHosts|npm_config_registry)\z",
         RegexOptions.IgnoreCase)]
     private static partial Regex Kept();
 
-    [GeneratedRegex(@"(key|token|secret|password|connectionstring|headers)\z", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"^MESH_KEY_|(key|token|secret|password|connectionstring|headers)\z", RegexOptions.IgnoreCase)]
     private static partial Regex SecretName();
 
     /// <summary>An address with a user or a signature in it, a proxy's <c>user:password@host</c>, or a token of Hugging Face.</summary>

@@ -62,10 +62,10 @@ internal static class PsVerb
                 expert.Name ?? expert.Id,
                 expert.Chain is { Stages: [var only] } ? $"machine {only.Host}"
                 : expert.Chain is { } chain ? $"{chain.Stages.Count} stages"
-                    : new ModelSource(expert.Source ?? "").Machine is { } machine ? $"machine {machine}" : expert.Worker ?? "-",
+                    : new ModelSource(expert.Source ?? "").Machine is { } machine ? $"machine {machine}" : expert.OnServer is { } server ? $"server {server}" : expert.Worker ?? "-",
                 (expert.UsedBytes > 0 ? expert.UsedBytes : expert.Model?.MemoryBytes) is > 0 and var bytes ? Sizes.Of(bytes) : "-",
                 expert.Processor ?? "-",
-                $"{expert.Model?.ContextLength}",
+                expert.Model?.ContextLength is > 0 and var context ? $"{context}" : "-",
                 expert.Model?.TokensPerSecond is > 0 and var speed ? speed.ToString(speed < 100 ? "0.0" : "0", CultureInfo.InvariantCulture) : "-",
                 $"{expert.ActiveSessions}",
                 UntilOf(expert, now),
@@ -75,5 +75,6 @@ internal static class PsVerb
 
     private static string UntilOf(ExpertAnswer expert, DateTimeOffset now) =>
         expert.State == "loading" ? $"loading, {Math.Floor(expert.Progress * 100)} %"
-        : (expert.ExpiresAt is { } end ? $"{Durations.Text(end - now)} from now" : "memory is short") + (expert.State == "ready" ? "" : $" ({expert.State})");
+        : (expert.OnServer is not null ? "-" : expert.ExpiresAt is { } end ? $"{Durations.Text(end - now)} from now" : "memory is short")
+            + (expert.State == "ready" ? "" : $" ({expert.State})");
 }

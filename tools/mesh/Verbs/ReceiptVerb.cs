@@ -63,7 +63,7 @@ internal static class ReceiptVerb
             + $"at {DateTimeOffset.FromUnixTimeSeconds(act.Created):u}{(hasText ? ", with this text" : "")}.");
         foreach (var part in act.Experts)
             terminal.Print(string.Create(CultureInfo.InvariantCulture,
-                $"{part.Share / 100.0,6:0.0} %  {part.Expert}  {(part.Model is { } model ? $"model {model[..16]}" : "unknown model")}"));
+                $"{part.Share / 100.0,6:0.0} %  {part.Expert}  {ModelOf(part)}"));
         foreach (var span in act.Spans ?? [])
             terminal.Print($"{span.Expert} wrote characters {span.From + 1} to {span.To}{(act.Spans!.Any(other => other.Choice > 0) ? $" of answer {span.Choice + 1}" : "")}.");
         foreach (var (index, hash) in (act.Images ?? []).Index())
@@ -73,6 +73,9 @@ internal static class ReceiptVerb
         var signers = isInLedger ? "It is in the ledger, cosigned by a quorum of the mesh's nodes." : "It did not reach the ledger in time, so only the router signed it.";
         terminal.Print($"Label: {act.Label.Name()}. {signers}");
     }
+
+    private static string ModelOf(AnswerPart part) =>
+        part.Unaudited == true ? "another server, which audits cannot check" : part.Model is { } model ? $"model {model[..16]}" : "unknown model";
 
     private static void Print(Terminal terminal, IReadOnlyList<AnswerMachine> machines, int? more)
     {

@@ -24,7 +24,7 @@ export function take(message, chunk, request) {
   if (choice.delta.reasoning_content) message.thought = (message.thought ?? "") + choice.delta.reasoning_content;
   if (message.thought && message.content === "") state.held = [];   // tokens of the thought and its marks are no part of the answer
   if (message.calls) state.held = [];   // nor are those of a call
-  const isEnd = tokens.length > 0 && text === "" && listed.length < tokens.length;
+  const isEnd = tokens.length > 0 && text === "" && listed.length < tokens.length && (tokens[0].mode !== "server" || tokens.at(-1).text === "");
   if (text !== "" || isEnd) {
     add(state, message.content.length, text, tokens, isEnd);
     message.content += text;

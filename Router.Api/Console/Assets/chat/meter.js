@@ -3,7 +3,7 @@
 import { post } from "../page/client.js";
 import { $ } from "../page/dom.js";
 import { requestOf } from "../settings/settings.js";
-import { contextLength } from "../experts/experts.js";
+import { contextLength, isOnServer } from "../experts/experts.js";
 import { historyOf, imagesOf } from "./history.js";
 import { conversation, isRunning, on } from "./session.js";
 
@@ -35,6 +35,10 @@ async function recount() {
   counting = new AbortController();
   const draft = $("question").value.trim();
   const { model, system, tools } = requestOf();
+  if (isOnServer(model)) {
+    used = conversation().messages.findLast(message => message.usage)?.usage.total_tokens ?? 0;   // only its server can count
+    return draw();
+  }
   // Images are not uploaded at every pause in typing. The last answer's usage has their tokens, so only what follows it is counted.
   const all = [...conversation().messages, ...(draft ? [{ role: "user", content: draft }] : [])];
   const last = imagesOf(all).length > 0 ? all.findLastIndex(message => message.usage) : -1;

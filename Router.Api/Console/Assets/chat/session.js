@@ -71,13 +71,23 @@ async function answer() {
   tell("started", run);
   try {
     const messages = await withFiles(request.messages);
-    for await (const chunk of stream("/v1/chat/completions", { ...request, messages }, run.controller.signal)) {
+    for await (const chunk of chunksOf({ ...request, messages }, run.controller.signal)) {
       if (running !== run) return;   // what is still on its way belongs to nobody
       tell("grew", { message, tokens: take(message, chunk, request) });
     }
     end(run, message.finish ?? "stop");
   } catch (error) {
     end(run, "error", error);
+  }
+}
+
+/** Log-probabilities only fill the token panel, and not every server has them. */
+async function* chunksOf(request, signal) {
+  try {
+    yield* stream("/v1/chat/completions", request, signal);
+  } catch (error) {
+    if (error.code !== "unsupported_value" || !error.param?.endsWith("logprobs")) throw error;
+    yield* stream("/v1/chat/completions", { ...request, logprobs: undefined, top_logprobs: undefined }, signal);
   }
 }
 

@@ -43,6 +43,12 @@ export const isAvailable = ({ state }) => state === "ready" || state === "unload
 /** The pool of "mesh". */
 export const defaultPool = () => status?.pools.find(pool => pool.default)?.family;
 
+/** Whether the model of this name runs on another server. */
+export const isOnServer = name => Boolean((name === "mesh" ? experts.find(({ pool }) => pool === defaultPool()) : expertOf(name))?.on_server);
+
+/** What a server's entry stands for; empty for a model. */
+export const served = ({ server }) => server?.program ? `${server.program} with ${count(server.models, "model")}` : "";
+
 /** The tokens that a conversation may have; undefined while nobody would answer. */
 export const contextLength = name => modelOf(name)?.context_length;
 
@@ -151,7 +157,9 @@ function detail(expert, share) {
   if (expert.audits) parts.push(audited(expert));
   if (share !== undefined) parts.push(`${percent(share)} of the last 50 tokens`);
   if (expert.model?.tokens_per_second > 0) parts.push(`${Math.round(expert.model.tokens_per_second).toLocaleString("en")}\u00a0tokens/s`);
-  if (expert.model) parts.push(`${(expert.model.parameters / 1e6).toFixed(1)}\u00a0M\u00a0parameters`, `context\u00a0${expert.model.context_length}`);
+  if (expert.model?.parameters) parts.push(`${(expert.model.parameters / 1e6).toFixed(1)}\u00a0M\u00a0parameters`);
+  if (expert.model?.context_length) parts.push(`context\u00a0${expert.model.context_length}`);
+  if (served(expert)) parts.push(served(expert));
   if (expert.machine ?? expert.worker) parts.push(expert.machine ?? expert.worker);
   if (expert.device) parts.push(expert.gpu_layers > 0 ? `${gpuLayers(expert)} on ${expert.device}` : "CPU");
   if (expert.device_reason) parts.push(expert.device_reason);

@@ -30,7 +30,7 @@ export const forms = {
   admit_expert: {
     label: "Admit an expert",
     fields: [{ id: "id", label: "Name", required: true, maxLength: 64 },
-      { id: "model", label: "GGUF file", required: true, maxLength: 1024, placeholder: "hf:OWNER/REPO/FILE.gguf" }, replicas, examples],
+      { id: "model", label: "GGUF file", required: true, maxLength: 1024, placeholder: "hf:OWNER/REPO/FILE.gguf or server:URL" }, replicas, examples],
     make: ({ id, model, replicas, examples }) => ({
       kind: "admit_expert",
       spec: { id, model_path: model, adapters: [], gpu_layers: 10000, ...(replicas > 1 ? { replicas } : {}), ...(examples && { examples: linesOf(examples) }) },

@@ -1,4 +1,4 @@
-// Adds a model of the hub. The router downloads it, and the list shows how far that is.
+// Adds a model of the hub, or another server. The list shows how far a download is.
 
 import { modelOf } from "../experts/experts.js";
 import { command } from "../governance/commands.js";

@@ -2,7 +2,7 @@
 
 import { chatWith } from "../chat/picker.js";
 import { layersOf, paused, stageFacts } from "../experts/chain.js";
-import { gpuLayers, isAvailable, meshStatus, replicated } from "../experts/experts.js";
+import { gpuLayers, isAvailable, meshStatus, replicated, served } from "../experts/experts.js";
 import { command } from "../governance/commands.js";
 import { keep } from "../governance/render.js";
 import { call } from "../page/client.js";
@@ -23,7 +23,7 @@ export function showModels(experts) {
   keep($("model-rows"), experts, ({ id }) => id, rowOf, update, $("models-title"));
   $("all-models").hidden = experts.length === 0;
   const { experts_known: known = 0, experts_ready: ready } = meshStatus() ?? {};
-  const own = experts.filter(expert => !expert.replica_of);
+  const own = experts.filter(expert => !expert.replica_of && !expert.server);
   const loaded = own.length === known ? own.filter(expert => expert.loaded || expert.replicas_ready > 0).length : ready;
   set($("models-loaded"), known === 0 ? "" : `${loaded} of ${count(known, "model")} loaded. A model loads when it is asked, and leaves when memory is short.`);
   const row = [...$("model-rows").children].find(({ dataset }) => dataset.id === added);
@@ -50,10 +50,10 @@ function update(row, expert) {
   const name = nameOf(expert.id);
   set(part(".name"), name);
   row.classList.toggle("replica", Boolean(expert.replica_of));
-  set(part(".source"), expert.replica_of ? `replica of ${nameOf(expert.replica_of)} on ${expert.machine ?? expert.worker ?? "a worker"}` : expert.source ?? "");
+  set(part(".source"), expert.replica_of ? `replica of ${nameOf(expert.replica_of)} on ${expert.machine ?? expert.worker ?? expert.on_server ?? "a worker"}` : expert.source ?? "");
   set(part(".chain"), (expert.chain?.stages ?? []).map(stage => `${layersOf(stage)} on ${stage.host}: ${stageFacts(stage)}`).join("\n"));
   set(part(".replicas"), replicated(expert));
-  Object.assign(part(".replicas"), { href: `#machines/${encodeURIComponent(expert.id)}`, hidden: !replicated(expert) });
+  Object.assign(part(".replicas"), { href: `#machines/${encodeURIComponent(expert.id)}`, hidden: !replicated(expert) || Boolean(expert.on_server) });
   set(part(".state"), state);
   part(".state").className = `state ${state}`;
   Object.assign(part("progress"), { hidden: state !== "loading", value: expert.progress, ariaLabel: `Progress of ${name}` });
@@ -65,7 +65,8 @@ function update(row, expert) {
   Object.assign(part(".chat"), { hidden: !(isAvailable(expert) || expert.replicas_ready > 0) || model?.embeddings_only === true, ariaLabel: `Chat with ${name}` });
   const examples = expert.example_count ? `Examples (${expert.example_count})` : "Examples";
   set(part(".examples"), examples);
-  Object.assign(part(".examples"), { hidden: Boolean(expert.replica_of) || state === "refused" || model?.embeddings_only === true, ariaLabel: `${examples} of ${name}` });
+  const hasNoField = Boolean(expert.replica_of || expert.server) || state === "refused" || model?.embeddings_only === true;
+  Object.assign(part(".examples"), { hidden: hasNoField, ariaLabel: `${examples} of ${name}` });
   // Only what never answered: removing a model that works would be one careless click.
   const isKept = Boolean(expert.machine || expert.replica_of) || (state !== "refused" && (Boolean(model) || state === "offline"));
   Object.assign(part(".remove"), { hidden: isKept, ariaLabel: `Remove ${name}` });
@@ -75,11 +76,11 @@ function factsOf(expert) {
   const { model, pool, loaded, device, used_bytes: used, budget_bytes: budget } = expert;
   // A family's hash tells people nothing, so it is named after its first expert.
   const relatives = meshStatus()?.pools.find(({ family }) => family === pool)?.experts ?? [];
-  const traits = [model?.projector && "sees images", relatives.length > 1 && `family of ${nameOf(relatives[0])}`];
+  const traits = [model?.projector && "sees images", relatives.length > 1 && !expert.on_server && `family of ${nameOf(relatives[0])}`];
   return {
-    family: [model?.architecture, model?.embeddings_only ? "embeddings only" : traits.filter(Boolean).join(", ")],
-    size: [model?.file_bytes && bytes(model.file_bytes), model && [parameters(model.parameters), model.quantization].filter(Boolean).join(", ")],
-    memory: [loaded && bytes(used), expert.chain ? `in ${count(expert.chain.stages.length, "stage")}`
+    family: [model?.architecture ?? served(expert), model?.embeddings_only ? "embeddings only" : traits.filter(Boolean).join(", ")],
+    size: [model?.file_bytes && bytes(model.file_bytes), model && [model.parameters && parameters(model.parameters), model.quantization].filter(Boolean).join(", ")],
+    memory: [loaded && !expert.on_server && bytes(used), expert.chain ? `in ${count(expert.chain.stages.length, "stage")}`
       : loaded ? budget && `of ${bytes(budget)}` : model?.memory_bytes && `needs ${bytes(model.memory_bytes)}`],
     device: [device === "cpu" ? "CPU" : device, gpuLayers(expert)],
     speed: [speed(model?.tokens_per_second)],

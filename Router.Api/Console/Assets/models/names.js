@@ -5,16 +5,20 @@ import { shortNames } from "./short-names.js";
 const most = 64;   // characters of an id
 const publicHub = /^(www\.)?(huggingface|hf)\.co$/i;
 const isFile = text => /\.gguf$/i.test(text);
+const isServer = text => /^server:/i.test(text);
 
 /**
- * `path` is for the router; `name` is the same as hf:OWNER/REPO..., as the router will show it; `isFile` tells whether it means one file.
+ * `path` is for the router; `name` is the same as hf:OWNER/REPO..., as the router will show it; `isFile` tells whether it means one file or one server.
  * @throws {Error} It names no repository.
  */
 export function readName(typed) {
   const text = shortNames.get(typed.trim().toLowerCase()) ?? typed.trim();
+  if (isServer(text)) return { path: text, name: text, isFile: true };
   const isAddress = /^https?:\/\//i.test(text) || publicHub.test(text.split("/")[0]);
   const name = isAddress ? nameOfAddress(text) : text.replace(/^(hf|huggingface):(\/\/)?/i, "");
-  if (!/^[^/\s:]+\/[^/\s]/.test(name)) throw new Error(`“${text}” is not a model of the hub. Use OWNER/REPO, OWNER/REPO:QUANT, or the address of its page.`);
+  const hint = /:\d+(\/|$)/.test(text) ? ` For a running server, write server:${text}` : "";
+  if (!/^[^/\s:]+\/[^/\s]/.test(name))
+    throw new Error(`“${text}” is not a model of the hub. Use OWNER/REPO, OWNER/REPO:QUANT, or the address of its page.${hint}`);
   return { path: isAddress ? text : `hf:${name}`, name: `hf:${name}`, isFile: isFile(name) };
 }
 
@@ -38,7 +42,8 @@ function decoded(step) {
 
 /** As a catalogue names it: after the file, else after the repository and quantization. A number is added where `isTaken` says so, for an id that exists would be replaced. */
 export function idOf(name, isTaken) {
-  const words = isFile(name) ? name.slice(name.lastIndexOf("/") + 1, -".gguf".length) : name.slice(name.indexOf("/") + 1).replace(/-GGUF/gi, "");
+  const words = isServer(name) ? name.replace(/^server:(\w+:\/\/)?|(\/v1)?\/?(\?[^#]*)?(?=#|$)/gi, "")
+    : isFile(name) ? name.slice(name.lastIndexOf("/") + 1, -".gguf".length) : name.slice(name.indexOf("/") + 1).replace(/-GGUF/gi, "");
   const cut = length => words.toLowerCase().replace(/[^a-z0-9_]/g, "-").replace(/^[-_]+/, "").slice(0, length).replace(/[-_]+$/, "") || "expert";
   let id = cut(most);
   for (let number = 2; isTaken(id); number++) id = `${cut(most - `-${number}`.length)}-${number}`;

@@ -26,6 +26,7 @@ export class ApiError extends Error {
     super(body?.error?.message ?? body?.detail ?? body?.title ?? `The router answered with status ${status}.`);   // OpenAI's error, or governance's problem
     this.status = status;
     this.code = body?.error?.code ?? body?.code;
+    this.param = body?.error?.param;
   }
 }
 

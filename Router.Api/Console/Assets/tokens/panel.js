@@ -10,8 +10,9 @@ export const showNoToken = () => $("token").replaceChildren(element("p", { class
 
 function describe(token) {
   const parts = [
-    element("p", { className: "chosen" }, element("span", { className: "piece", textContent: shown(token.text) }), ` chosen with ${chance(token.logprob)}`),
-    element("p", { className: "hint", textContent: `Token ${token.id} · ${token.milliseconds?.toFixed(1) ?? "?"} ms · ${token.mode ?? ""}` }),
+    element("p", { className: "chosen" }, element("span", { className: "piece", textContent: shown(token.text) }),
+      token.logprob === null ? "" : ` chosen with ${chance(token.logprob)}`),
+    element("p", { className: "hint", textContent: `${token.id < 0 ? "" : `Token ${token.id} · `}${token.milliseconds?.toFixed(1) ?? "?"} ms · ${token.mode ?? ""}` }),
   ];
   if (token.votes?.length)
     parts.push(table("Who voted", ["Expert", "Weight", "Probability", "ms", "Bytes"], [...token.votes].sort((a, b) => b.weight - a.weight).map(vote => [

@@ -114,6 +114,7 @@ internal sealed partial class ConfigurationFollower(
                 Admitted = [.. control.Admitted, .. brought],
                 Removed = [.. control.Removed.Where(r => brought.All(b => b.Id != r))],
                 Replicas = control.Replicas,
+                Quarantined = [.. control.Quarantined, .. brought.Select(spec => spec.Id)],
                 Examples = [.. control.Examples ?? [], .. configuration.Canary?.Routing.Experts.Examples?.Where(e => brought.Exists(b => b.Id == e.Id)) ?? []],
             },
             node.Configuration?.Machines);
@@ -125,6 +126,7 @@ internal sealed partial class ConfigurationFollower(
         await experts.GovernAsync(new(next.Experts.Admitted, next.Experts.Removed)
         {
             Joined = [.. joined],
+            Withheld = next.Experts.Quarantined,
             Replicas = (control.Replicas ?? []).ToDictionary(count => count.Id, count => count.Count),
             Examples = next.Experts.Examples!,
         }, cancellationToken);

@@ -30,7 +30,7 @@ internal static class ChatEndpoints
             LogProbabilities = ReadLogProbabilities(body),
             // The first word is llama-server's, and the second Groq's.
             InlinesReasoning = body.TryGet("reasoning_format", out var format) && format.ToString() is "none" or "raw",
-            Form = new(ResponseFormat.Read(body), ToolSet.Read(body), TemplateVariables.Read(body)) { ThoughtBudget = ThoughtLimit.Read(body) },
+            Form = AnswerForm.Of(ResponseFormat.Read(body), ToolSet.Read(body), TemplateVariables.Read(body)) with { ThoughtBudget = ThoughtLimit.Read(body) },
         };
         if (end == ChatEnd.Open && settings.Form.Grammar is not null)
             throw ApiErrors.Invalid("continue_final_message",

@@ -1,3 +1,4 @@
+using Mesh.Chat;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Requests;
 using Router.Api.Http.Json;
@@ -38,7 +39,7 @@ internal static class CompletionEndpoints
         {
             Echo = echo,
             LogProbabilities = SettingsReader.ReadLogProbabilities(body),
-            Form = new(ResponseFormat.Read(body)),
+            Form = AnswerForm.Of(ResponseFormat.Read(body)),
         };
         settings = settings with { Candidates = ReadBestOf(body, settings) };
         return new("cmpl-", ReadInput(body, echo), settings) { DefaultMaxTokens = DefaultMaxTokens };

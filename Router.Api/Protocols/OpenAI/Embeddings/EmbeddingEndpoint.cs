@@ -25,14 +25,14 @@ internal static class EmbeddingEndpoint
             body.HasSome("encoding_format") && body.Name("encoding_format", "float", "base64") == "base64", (int)(body.Integer("dimensions", 0, int.MaxValue) ?? 0),
             reader.ReadModel(body), EmbeddingInputs.Read(body, "input"), EmbeddingInputs.ReadIsRaw(body), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
-        var texts = inputs.Encode(model);
-        float[][] vectors = [.. (await model.EmbedAsync(texts, isRaw, context.RequestAborted)).Select(vector => Shorten(vector, dimensions, isRaw))];
+        var (whole, tokens) = await inputs.EmbedAsync(model, isRaw, context.RequestAborted);
+        float[][] vectors = [.. whole.Select(vector => Shorten(vector, dimensions, isRaw))];
 
         using var answer = buffers.Bounded(context, JsonResponse.ContentType, model.Halted);
         var sending = answer.SendAsync();
         try
         {
-            await WriteAsync(answer, name, vectors, texts.Sum(i => i.Length), base64);
+            await WriteAsync(answer, name, vectors, tokens, base64);
         }
         catch (OperationCanceledException) when (answer.ReaderGone.IsCancellationRequested)
         {

@@ -42,6 +42,17 @@ internal static class RerankEndpoint
             raw = isTei && body.Flag("raw_scores");
         }
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
+        var (scores, tokens) = model.IsOnServer
+            ? await ScoreAtServerAsync(model, query, documents, raw, context.RequestAborted)
+            : await ScoreAsync(model, query, documents, field, raw, context.RequestAborted);
+        var ranked = scores.Select((score, i) => (Index: i, Score: score)).OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);
+        var shown = repeat ? documents : null;
+        await buffers.SendWholeAsync(context, isTei ? json => WriteTei(json, ranked, shown) : json => Write(json, name, ranked, shown, tokens), model.Halted);
+    }
+
+    private static async Task<(IEnumerable<float> Scores, int Tokens)> ScoreAsync(
+        ModelLease model, string query, string[] documents, string field, bool raw, CancellationToken cancellationToken)
+    {
         var ranks = model.Card!.Ranks;
         int[][] texts = ranks
             ? [.. documents.Select(text => model.Tokenizer.EncodePair(query, text))]
@@ -49,12 +60,25 @@ internal static class RerankEndpoint
         if (!ranks)
             model.CheckInputs(texts[..1], "query");
         model.CheckInputs(ranks ? texts : texts[1..], field);
-        var vectors = await model.EmbedAsync(texts, isRaw: false, context.RequestAborted);
+        var vectors = await model.EmbedAsync(texts, isRaw: false, cancellationToken);
 
-        var ranked = Enumerable.Range(0, documents.Length).Select(i => (Index: i, Score: ranks ? Relevance(vectors[i], raw) : Score(vectors[0], vectors[i + 1], raw)))
-            .OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);
-        var shown = repeat ? documents : null;
-        await buffers.SendWholeAsync(context, isTei ? json => WriteTei(json, ranked, shown) : json => Write(json, name, ranked, shown, texts.Sum(t => t.Length)), model.Halted);
+        return (documents.Select((_, i) => ranks ? Relevance(vectors[i], raw) : Score(vectors[0], vectors[i + 1], raw)), texts.Sum(text => text.Length));
+    }
+
+    /// <summary>The scores of a server's reranker are passed on as they are. Any other model ranks by its embeddings.</summary>
+    private static async Task<(IEnumerable<float> Scores, int Tokens)> ScoreAtServerAsync(
+        ModelLease model, string query, string[] documents, bool raw, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var (scores, tokens) = await model.EmbedAsync(new("", documents) { Query = query }, cancellationToken);
+            return (scores.Select(score => score[0]), tokens);
+        }
+        catch (ApiException refusal) when (refusal is { Code: ApiErrors.UnsupportedValue } or { Kind: ErrorKind.NotSupported })
+        {
+            var (vectors, tokens) = await model.EmbedAsync(new("", [query, .. documents]), cancellationToken);
+            return (vectors.Skip(1).Select(vector => Score(vectors[0], vector, raw)), tokens);
+        }
     }
 
     private static string Read(JsonElement document, string name) => document.ValueKind == JsonValueKind.Object

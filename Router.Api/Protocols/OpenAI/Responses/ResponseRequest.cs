@@ -51,7 +51,7 @@ internal sealed record ResponseRequest
                 MaxTokens = reader.ReadMaxTokens(body, "max_output_tokens"),
                 LogProbabilities = IncludesLogProbabilities(body) || top > 0 ? top ?? 0 : null,
                 Stops = SettingsReader.ReadStops(body, "stop"),
-                Form = new((text is { } asked ? ReadGrammar(asked) : null) ?? ResponseFormat.Read(body), ResponseTools.Read(body), TemplateVariables.Read(body))
+                Form = AnswerForm.Of((text is { } asked ? ReadGrammar(asked) : null) ?? ResponseFormat.Read(body), ResponseTools.Read(body), TemplateVariables.Read(body)) with
                 {
                     ThoughtBudget = ThoughtLimit.Read(body),
                 },
@@ -90,7 +90,7 @@ internal sealed record ResponseRequest
     private static bool IncludesLogProbabilities(in JsonFields body) =>
         body.Array("include", 32)?.EnumerateArray().Select((name, i) => JsonFields.TextOf(name, $"include[{i}]")).ToArray().Contains("message.output_text.logprobs") ?? false;
 
-    private static Rule? ReadGrammar(in JsonFields text)
+    private static OutputFormat? ReadGrammar(in JsonFields text)
     {
         if (text.Object("format") is not { } format)
             return null;
@@ -99,7 +99,7 @@ internal sealed record ResponseRequest
             case "text":
                 return null;
             case "json_object":
-                return JsonRules.AnyObject;
+                return OutputFormat.AnyObject;
             case "json_schema":
                 _ = format.Text("name");
                 return format.TryGet("schema", out var schema) ? ResponseFormat.Compile(format, schema) : throw ApiErrors.Missing(format.Path("schema"));

@@ -38,7 +38,7 @@ internal static class RemoveVerb
     private static string DeleteDownload(MeshModels models, ExpertAnswer expert, IReadOnlyList<ExpertAnswer> rest)
     {
         if (!expert.IsDownload)
-            return "Its file stays.";
+            return ServerAddress.Is(expert.Source ?? "") ? "Nothing was changed at the server." : "Its file stays.";
         var later = $"`mesh models remove {expert.Source}`";
         if (models.Cache is not { } cache)
             return $"To delete its download, run {later} on the mesh's machine.";

@@ -14,6 +14,10 @@ internal static class ExpertFiles
     public static string ModelOf(string given, Terminal terminal)
     {
         var endpoint = Environment.GetEnvironmentVariable(HubAddress.EndpointVariable);
+        if (ServerAddress.Is(given))
+            return ServerAddress.FaultOf(new() { Id = default, ModelPath = given }, isAtRunTime: true) is { } refusal
+                ? throw ToolException.Usage(refusal)
+                : ServerAddress.Parse(given).ToString();
         if (!ModelName.Is(given) && !HubAddress.Is(given, endpoint))
             return Checked(given, terminal);
         try

@@ -41,7 +41,7 @@ internal static class ProposeExperts
         var name = Expert();
         var model = new Option<string>("--model")
         {
-            Description = "Absolute GGUF path on the workers, hf:OWNER/REPO/FILE.gguf or preset:NAME.",
+            Description = "Absolute GGUF path on the workers, hf:OWNER/REPO/FILE.gguf, preset:NAME or server:URL.",
             Required = true,
         };
         var adapters = new Option<AdapterSpec[]>("--adapter") { Description = "LoRA adapter, PATH or PATH=SCALE; repeatable.", CustomParser = Adapters, HelpName = "path=scale" };

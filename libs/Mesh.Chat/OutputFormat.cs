@@ -1,0 +1,24 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+using Mesh.Grammar.Gbnf;
+using Mesh.Grammar.Machine;
+using Mesh.Grammar.Rules;
+using Mesh.Grammar.Schemas;
+
+namespace Mesh.Chat;
+
+/// <summary>The grammar of an answer, with the text that it was made of. Another server needs that text.</summary>
+/// <param name="Schema">A JSON schema; null if there is <paramref name="Gbnf"/>.</param>
+/// <param name="IsLoose">Keywords that cannot be enforced are left out instead of refused.</param>
+public sealed record OutputFormat(Rule Rule, string? Schema = null, string? Gbnf = null, bool IsLoose = false)
+{
+    public static OutputFormat AnyObject { get; } = new(JsonRules.AnyObject, """{"type":"object"}""");
+
+    /// <param name="path">The request's field, for errors.</param>
+    public static OutputFormat OfSchema(JsonElement schema, string path, bool isLoose = false) =>
+        new(isLoose ? LooseSchema.CompileAnswer(schema, path) : SchemaCompiler.Compile(schema, path), Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(schema)), null, isLoose);
+
+    /// <inheritdoc cref="OfSchema"/>
+    public static OutputFormat OfGbnf(string grammar, string path) => new(GbnfCompiler.Compile(grammar, path), Gbnf: grammar);
+}

@@ -1,0 +1,119 @@
+using System.Text;
+using Mesh.Contracts.Servers;
+using Mesh.Ensemble.TokenLoop;
+using Mesh.Pools.Servers;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+
+namespace Mesh.Serving.Running;
+
+/// <summary>Puts the events of one or more servers into a choice, and knows what is left to ask after a failure.</summary>
+internal sealed class ServerAnswer(ChoiceRequest request)
+{
+    private readonly PieceList _pieces = (PieceList)request.Run.Model.Tokenizer;
+    private readonly StringBuilder _text = new();
+
+    /// <summary>The choice's tokens before this part, and before this server.</summary>
+    private readonly int _start = request.Choice.TokenCount;
+    private int _resumed = request.Choice.TokenCount;
+    private bool _hasCalls, _isReasoning;
+
+    /// <summary>The choice, or this part of it, has ended.</summary>
+    public bool IsOver { get; private set; }
+
+    public bool HasBegun => Written > 0;
+
+    private int Written => Choice.TokenCount - _start;
+
+    private CompletionChoice Choice => request.Choice;
+
+    private CompletionSettings Settings => request.Run.Plan.Settings;
+
+    /// <returns>Null: the client has seen something that no server can continue.</returns>
+    public ServerRequest? RestOf(ServerRequest asked) =>
+        !HasBegun ? asked : _hasCalls || _isReasoning ? null : ServerRequests.After(asked with { MaxTokens = asked.MaxTokens - Written }, _text.ToString());
+
+    public void OnFailed(ServerAttempt attempt)
+    {
+        if (HasBegun && !Settings.Stream)
+        {
+            // Nobody has seen it, so the next server begins again.
+            Choice.TakeBack(Written);
+            request.Observer.OnWeight(attempt.Peer, -1, attempt.Pieces);
+            (_text.Length, _hasCalls, _isReasoning) = (0, false, false);
+        }
+        else if (Written >= request.MaxTokens)
+            End(new(ServerEventKind.End, "") { IsCut = true }, null);
+        _resumed = Choice.TokenCount;
+    }
+
+    public void Add(in ServerEvent next, ServerAttempt attempt)
+    {
+        var (peer, observer, elapsed) = (attempt.Peer, request.Observer, attempt.OnEvent(next));
+        var trace = !Settings.Trace ? null
+            : new TokenTrace(elapsed.TotalMilliseconds, [new(peer.Id, 1, null, elapsed.TotalMilliseconds, 0, null) { Replica = peer.Replica }], "server", request.Run.Routing.Current);
+        if (next.Usage is { } usage && Choice.Parts.Count == 0)
+        {
+            // A server that continues has read the answer's start as a part of its prompt.
+            Choice.ServerPromptTokens = Math.Max(0, usage.PromptTokens - _resumed);
+            Choice.CachedTokens = Math.Min(usage.CachedTokens, Choice.ServerPromptTokens);
+        }
+        if (!HasBegun)
+            observer.OnFirstScore(peer.Id, 0);
+        if (!HasBegun || next.Kind != ServerEventKind.End)
+        {
+            observer.OnRound(elapsed, 1);
+            observer.OnVote(peer.Id, 1, elapsed, 1);
+            observer.OnWeight(peer, 1, 1);
+        }
+        if (next.Kind == ServerEventKind.End)
+            End(next, trace);
+        else
+            Append(next, trace);
+    }
+
+    private void Append(in ServerEvent next, TokenTrace? trace)
+    {
+        var (kind, isReasoning) = (next.Kind, next.Kind == ServerEventKind.Reasoning);
+        if (Settings.InlinesReasoning && isReasoning != _isReasoning)
+            Take(new(_pieces.Add(ServerEventKind.Text, isReasoning ? "<think>\n" : "\n</think>\n\n"), float.NaN, FinishReason.None, Trace: trace));
+        (_isReasoning, _hasCalls) = (isReasoning, _hasCalls || kind == ServerEventKind.Call);
+        if (kind == ServerEventKind.Text)
+            _text.Append(next.Text);
+        if (next is not { Kind: ServerEventKind.Text, Tokens: { Count: > 0 } tokens })
+        {
+            Take(new(_pieces.Add(isReasoning && Settings.InlinesReasoning ? ServerEventKind.Text : kind, next.Text), float.NaN, FinishReason.None, Trace: trace));
+            return;
+        }
+        // The listed tokens need not spell the text exactly, so the last one brings all of it.
+        foreach (var (i, token) in tokens.Index())
+            Take(new(_pieces.Add(kind, i == tokens.Count - 1 ? next.Text : "", token.Bytes), token.LogProbability, FinishReason.None, TopOf(token), trace));
+    }
+
+    private TokenChance[] TopOf(ServerToken token) =>
+        [.. (token.Top ?? []).Take(Settings.LogProbabilities ?? 0).Select(other => new TokenChance(_pieces.Add(ServerEventKind.Text, "", other.Bytes), other.LogProbability))];
+
+    private void End(in ServerEvent end, TokenTrace? trace)
+    {
+        if (end.Usage is { AnswerTokens: > 0 } usage)
+            Choice.UncountedTokens += (int)Math.Min(_resumed + (long)usage.AnswerTokens, _start + request.MaxTokens) - Choice.TokenCount;
+        if (request.IsLast || Choice.TokenCount >= request.Run.Plan.MaxTokens)
+        {
+            Take(new(_pieces.Add(ServerEventKind.End, ""), float.NaN, FinishReason.Stop, Trace: trace));
+            if (end.IsCut || !request.IsLast || Choice.Parts.Any(part => part.IsCut))
+                Choice.EndCut();
+        }
+        else
+            Choice.Parts[^1].IsCut = end.IsCut;
+        IsOver = true;
+    }
+
+    private void Take(in TokenEvent token)
+    {
+        if (IsOver)
+            return;
+        Choice.Add(token);
+        request.Observer.OnToken(token);
+        IsOver = Choice.Finish != FinishReason.None;
+    }
+}
