@@ -41,7 +41,7 @@ internal sealed class MachineOffice(GovernanceLedger ledger, IConfiguration conf
         var state = await ledger.RefreshAsync(cancellationToken);
         var isThere = state.Configuration!.FindMachine(act.Machine) is { } known && known.Key == act.Key && known.Experts.SequenceEqual(act.Experts);
         if (!isThere || !signed.Note.IsSignedBy(VerifierKey.Parse(act.Key)))
-            await ledger.AppendAsync(Drafts.Join(signed, state.IsOwn(act)), cancellationToken);
+            await ledger.AppendAsync(Drafts.Join(signed, state.IsOwn(act), state.MayAsk(act)), cancellationToken);
         return act;
     }
 

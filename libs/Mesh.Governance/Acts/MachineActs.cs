@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Members;
@@ -14,6 +15,10 @@ namespace Mesh.Governance.Acts;
 public sealed record Invitation(string Mesh, string Member, string Machine, string Key, long Created, long Expires, bool Own) : IAct<Invitation>
 {
     public const int MostDays = 30;
+
+    /// <inheritdoc cref="Members.Machine.MayAsk"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayAsk { get; init; }
 
     static string IAct<Invitation>.Kind => "invitation";
 

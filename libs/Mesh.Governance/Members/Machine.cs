@@ -14,6 +14,13 @@ public sealed record Machine(string Name, string Key, IReadOnlyList<ExpertId> Ex
     public const int MostNameCharacters = 32;
     private VerifierKey? _verifier;
 
+    /// <summary>An untrusted machine may ask the mesh through its door. It is not set for own machines, which always may. Format 9.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayAsk { get; init; }
+
+    [JsonIgnore]
+    public bool HasDoor => Own || MayAsk;
+
     /// <exception cref="FormatException">It is none; a configuration that was checked has no such key.</exception>
     [JsonIgnore]
     public VerifierKey Verifier => _verifier?.Text == Key ? _verifier : _verifier = VerifierKey.Parse(Key);
@@ -26,7 +33,8 @@ public sealed record Machine(string Name, string Key, IReadOnlyList<ExpertId> Ex
     /// <summary>Whether an expert can be this machine's.</summary>
     public static bool IsOf(string machine, ExpertId expert) => expert.Value == machine || expert.Value.StartsWith(machine + ".", StringComparison.Ordinal);
 
-    public bool Equals(Machine? other) => other is not null && (Name, Key, Own) == (other.Name, other.Key, other.Own) && Experts.SequenceEqual(other.Experts);
+    public bool Equals(Machine? other) =>
+        other is not null && (Name, Key, Own, MayAsk) == (other.Name, other.Key, other.Own, other.MayAsk) && Experts.SequenceEqual(other.Experts);
 
     public override int GetHashCode() => HashCode.Combine(Name, Key);
 }

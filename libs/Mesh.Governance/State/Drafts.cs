@@ -54,8 +54,9 @@ public static class Drafts
     public static EntryDraft Invitation(SignedAct<Invitation> act) => Note(EntryTypes.Invitation, EntryIds.Invitation(act.Hash), act.Note.ToString());
 
     /// <param name="isOwn">What <see cref="GovernanceState.IsOwn"/> says.</param>
-    public static EntryDraft Join(SignedAct<MachineRequest> act, bool isOwn) =>
-        Of(EntryTypes.Machine, EntryIds.Machine(act.Hash), new(Stage.Joined, act.Note.ToString(), isOwn), GovernanceJson.Default.MachineBody);
+    /// <param name="mayAsk">What <see cref="GovernanceState.MayAsk"/> says.</param>
+    public static EntryDraft Join(SignedAct<MachineRequest> act, bool isOwn, bool mayAsk = false) =>
+        Of(EntryTypes.Machine, EntryIds.Machine(act.Hash), new(Stage.Joined, act.Note.ToString(), isOwn) { MayAsk = mayAsk }, GovernanceJson.Default.MachineBody);
 
     public static EntryDraft Revocation(SignedAct<MachineRevocation> act) =>
         Of(EntryTypes.Machine, EntryIds.Machine(act.Hash), new(Stage.Revoked, act.Note.ToString(), Own: false), GovernanceJson.Default.MachineBody);

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Configurations;
 using Mesh.Governance.Tiers;
@@ -131,7 +132,12 @@ public sealed record DecisionBody(string Proposal, Outcome Outcome, string? Reas
 /// <param name="Stage"><see cref="Stage.Joined"/> or <see cref="Stage.Revoked"/>.</param>
 /// <param name="Note">The machine's request, or a member's revocation.</param>
 /// <param name="Own">What the invitation of a machine that joins says, so that a node needs no invitations; false for a revocation.</param>
-public sealed record MachineBody(Stage Stage, string Note, bool Own);
+public sealed record MachineBody(Stage Stage, string Note, bool Own)
+{
+    /// <inheritdoc cref="Members.Machine.MayAsk"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayAsk { get; init; }
+}
 
 /// <param name="Machine">In formats 3 and 4: the note of the act by which a machine joined or was revoked.</param>
 public sealed record ConfigurationBody(Stage Stage, MeshConfiguration Configuration, string? Proposal = null, string? Halt = null, string? Machine = null)

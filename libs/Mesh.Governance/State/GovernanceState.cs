@@ -162,6 +162,10 @@ public sealed record GovernanceState
     public bool IsOwn(MachineRequest request) =>
         Governed.FindMachine(request.Machine)?.Own ?? (request.Invitation is { } hash && Invitations.GetValueOrDefault(hash)?.Act.Own == true);
 
+    /// <summary>Whether the machine is untrusted, and its invitation lets it ask the mesh.</summary>
+    public bool MayAsk(MachineRequest request) =>
+        Governed.FindMachine(request.Machine)?.MayAsk ?? (request.Invitation is { } hash && Invitations.GetValueOrDefault(hash)?.Act is { MayAsk: true, Own: false });
+
     /// <summary>The state with one more entry.</summary>
     /// <exception cref="ActRefusedException">The entry breaks a rule.</exception>
     public GovernanceState Reduce(LedgerEntry entry)

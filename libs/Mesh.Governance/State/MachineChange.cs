@@ -19,7 +19,7 @@ public sealed record MachineChange(string Name, Machine? Machine = null)
                 return [.. (entry.Read(GovernanceJson.Default.GenesisBody).Configuration.Machines ?? []).Select(machine => new MachineChange(machine.Name, machine))];
             case EntryTypes.Machine:
                 var body = entry.Read(GovernanceJson.Default.MachineBody);
-                return [body.Stage == Stage.Joined ? Joining(body.Note, _ => body.Own) : Revoking(body.Note)];
+                return [body.Stage == Stage.Joined ? Joining(body.Note, _ => body.Own, body.MayAsk) : Revoking(body.Note)];
             case EntryTypes.Configuration when entry.Body.TryGetProperty("machine", out _):
                 var version = entry.Read(GovernanceJson.Default.ConfigurationBody);
                 return version.Stage switch
@@ -35,10 +35,10 @@ public sealed record MachineChange(string Name, Machine? Machine = null)
 
     public MachineRoster ApplyTo(MachineRoster roster) => Machine is null ? roster.Without(Name) : roster.With(Machine);
 
-    private static MachineChange Joining(string note, Func<string, bool> isOwn)
+    private static MachineChange Joining(string note, Func<string, bool> isOwn, bool mayAsk = false)
     {
         var act = SignedAct.Parse<MachineRequest>(note).Act;
-        return new(act.Machine, new(act.Machine, act.Key, act.Experts, isOwn(act.Machine)));
+        return new(act.Machine, new(act.Machine, act.Key, act.Experts, isOwn(act.Machine)) { MayAsk = mayAsk });
     }
 
     private static MachineChange Revoking(string note) => new(SignedAct.Parse<MachineRevocation>(note).Act.Machine);

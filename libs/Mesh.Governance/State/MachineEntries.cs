@@ -37,8 +37,9 @@ internal static class MachineEntries
     {
         var body = entry.Read(GovernanceJson.Default.MachineBody);
         Require(body.Stage is Stage.Joined or Stage.Revoked, ActCode.Invalid, "The stage of a machine's entry must be 'joined' or 'revoked'.");
-        var (after, isOwn) = body.Stage == Stage.Joined ? Join(state, entry, body.Note) : (Revoke(state, entry, body.Note), false);
+        var (after, isOwn, mayAsk) = body.Stage == Stage.Joined ? Join(state, entry, body.Note) : (Revoke(state, entry, body.Note), false, false);
         Require(body.Own == isOwn, ActCode.Conflict, "The entry and the invitation disagree on whether the machine is one of the mesh's own.");
+        Require(body.MayAsk == mayAsk, ActCode.Conflict, "The entry and the invitation disagree on whether the machine may ask.");
         return after;
     }
 
@@ -52,12 +53,12 @@ internal static class MachineEntries
         return state.Governing(after, entry.Time);
     }
 
-    private static (GovernanceState After, bool IsOwn) Join(GovernanceState state, LedgerEntry entry, string note)
+    private static (GovernanceState After, bool IsOwn, bool MayAsk) Join(GovernanceState state, LedgerEntry entry, string note)
     {
         var (now, signed) = (state.Governed, SignedAct.Parse<MachineRequest>(note).Of(state.Governed));
         var (act, roster) = (signed.Act, MachineRoster.Of(now.Machines));
         entry.RequireId(EntryIds.Machine(signed.Hash));
-        var machine = new Machine(act.Machine, act.Key, act.Experts, state.IsOwn(act));
+        var machine = new Machine(act.Machine, act.Key, act.Experts, state.IsOwn(act)) { MayAsk = state.MayAsk(act) };
         Require(signed.Note.IsSignedBy(machine.Verifier), ActCode.WrongSignature, "This request is not signed with the machine's key.");
         state.RequireRunning();
         var known = roster.Find(act.Machine);
@@ -70,7 +71,7 @@ internal static class MachineEntries
             RequireRoom(now, roster, machine);
             state = state with { Invitations = state.Invitations.SetItem(used.Hash, used) };
         }
-        return (state with { Configuration = now.With(roster.With(machine)) }, machine.Own);
+        return (state with { Configuration = now.With(roster.With(machine)) }, machine.Own, machine.MayAsk);
     }
 
     private static void RequireRoom(MeshConfiguration now, MachineRoster roster, Machine machine)

@@ -106,6 +106,24 @@ public sealed class MachineTests
         _ledger.Refused(ActCode.Conflict, () => _ledger.Append(Drafts.Join(signed, isOwn: true)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_untrusted_machine_may_ask_only_if_its_invitation_says_so(bool mayAsk)
+    {
+        var request = Request(Invite(Ada, mayAsk: mayAsk), Sam, "sam");
+        _ledger.Refused(ActCode.Conflict, () => _ledger.Append(Drafts.Join(SignedAct.Sign(request, Sam, Token), isOwn: false, !mayAsk)));
+        Append(request, Sam, Token);
+        Append(Request(null, Sam, "sam.other"), Sam);
+        Assert.Equal(mayAsk, Assert.Single(Now.Machines!).HasDoor);
+        Assert.Equal(Now.Machines![0], Assert.Single(MachineChange.In(_ledger.Entries[^1])).Machine);
+
+        // Joined machines are sent configurations, and those of earlier releases refuse a field that they do not know.
+        _ledger.Apply(Ada, new AddMember(new("zoe", Key("zoe").Verifier.Text, [])));
+        var written = _ledger.Entries.Where(entry => entry.Body.GetRawText().Contains("may_ask", StringComparison.Ordinal));
+        Assert.Equal(mayAsk ? [EntryTypes.Invitation, EntryTypes.Machine, EntryTypes.Machine] : [], written.Select(entry => entry.Type));
+    }
+
     [Fact]
     public void No_key_belongs_to_both_a_machine_and_a_member()
     {
@@ -132,11 +150,12 @@ public sealed class MachineTests
         Assert.Equal("routing.phase", Assert.Single(Change.Of(new SetPhase(3), full).Diff).Path);
     }
 
-    private string Invite(SigningKey member, long? expires = null, string machine = "sam")
+    private string Invite(SigningKey member, long? expires = null, string machine = "sam", bool mayAsk = false)
     {
         var now = (long)_ledger.Now;
         var key = machine == "sam" ? Token : Key(machine);
-        var signed = SignedAct.Sign(new Invitation(People.Mesh, member.Name, machine, key.Verifier.Text, Math.Min(now, (expires ?? long.MaxValue) - 1), expires ?? now + Hour, Own: false), member);
+        var invitation = new Invitation(People.Mesh, member.Name, machine, key.Verifier.Text, Math.Min(now, (expires ?? long.MaxValue) - 1), expires ?? now + Hour, Own: false);
+        var signed = SignedAct.Sign(invitation with { MayAsk = mayAsk }, member);
         _ledger.Append(Drafts.Invitation(signed));
         return signed.Hash;
     }
@@ -150,7 +169,8 @@ public sealed class MachineTests
         return request;
     }
 
-    private void Append(MachineRequest request, params SigningKey[] signers) => _ledger.Append(Drafts.Join(SignedAct.Sign(request, signers), _ledger.State.IsOwn(request)));
+    private void Append(MachineRequest request, params SigningKey[] signers) =>
+        _ledger.Append(Drafts.Join(SignedAct.Sign(request, signers), _ledger.State.IsOwn(request), _ledger.State.MayAsk(request)));
 
     private void Revoke(SigningKey member)
     {

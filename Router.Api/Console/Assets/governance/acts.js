@@ -24,9 +24,9 @@ export const haltText = (mesh, requester, reason) => text("halt", { mesh, reques
 export const resumeText = (mesh, halts, reason) => text("resume", { mesh, halts, reason: plain(reason), time: now(), nonce: random(16) });
 
 /** `key` is the invitation's own verifier key; `seconds` is how long it can be used. */
-export const invitationText = (mesh, member, machine, key, seconds, own) => {
+export const invitationText = (mesh, member, machine, key, seconds, own, mayAsk = false) => {
   const created = now();
-  return text("invitation", { mesh, member, machine, key, created, expires: created + seconds, own });
+  return text("invitation", { mesh, member, machine, key, created, expires: created + seconds, own, ...(mayAsk && !own ? { may_ask: true } : {}) });
 };
 
 export const revocationText = (mesh, member, machine, reason) => text("revocation", { mesh, member, machine, reason: plain(reason), created: now(), nonce: random(16) });

@@ -44,27 +44,29 @@ const setting = value => element("code", { textContent: `Mesh__Gateway__Address$
 
 const isHere = address => /^(localhost|127\.[\d.]+|\[::1\]):\d+$/.test(address);
 
-const asked = () => ({ machine: $("invite-name").value.trim(), length: $("invite-expires").value, own: $("invite-whose").value === "own" });
+const asked = () => ({
+  machine: $("invite-name").value.trim(), length: $("invite-expires").value, own: $("invite-whose").value === "own", mayAsk: $("invite-whose").value === "may-ask",
+});
 
 function draw() {
-  const { machine, length, own } = asked();
+  const { machine, length, own, mayAsk } = asked();
   const isAllowed = has("admin");
   $("invite-now").hidden = !isAllowed;
   $("invite-now").disabled = !known?.gateways.length;
-  const line = command("invite", "--name", machine || "...", ...(length === usual ? [] : ["--expires", length]), ...(own ? ["--own"] : []));
+  const line = command("invite", "--name", machine || "...", ...(length === usual ? [] : ["--expires", length]), ...(own ? ["--own"] : mayAsk ? ["--may-ask"] : []));
   fill($("invite-instead"), [isAllowed, Boolean(member()), line], () => isAllowed ? [] : [
     ...(member() ? ["Inviting requires the admin role."] : ["This browser has no enrolled key: see ", element("a", { href: "#governance", textContent: "Governance" }), "."]),
     " From a terminal: ", typed(line)]);
 }
 
 async function invite() {
-  const { machine, length, own } = asked();
+  const { machine, length, own, mayAsk } = asked();
   // A machine replaces nobody's expert, so it would join and never be asked.
   const [same] = (await askExperts({ only: machine })).experts;
   if (same && same.machine !== machine) throw new Error(`The mesh already has an expert named '${machine}'. Choose another name.`);
   const { mesh } = state.configuration;
   const { key, seed } = await createSeed(machine);
-  const text = invitationText(mesh, member().name, machine, key.text, lengths[length][1], own);
+  const text = invitationText(mesh, member().name, machine, key.text, lengths[length][1], own, mayAsk);
   let late = "";
   try {
     await send("/governance/machines/invitations", await sign(text, state.signer));

@@ -19,7 +19,8 @@ internal static class InviteVerb
         var name = new Option<string>("--name") { Description = "Machine name.", Required = true };
         var expires = new Option<TimeSpan?>("--expires") { Description = "Token lifetime. Default: 1h.", CustomParser = Durations.Parse, HelpName = "time" };
         var own = new Option<bool>("--own") { Description = "Trust the machine as your own." };
-        var command = new Verb("invite", "Create a token for one machine to join.", "mesh invite --name sam") { name, expires, own };
+        var mayAsk = new Option<bool>("--may-ask") { Description = "Let programs on an untrusted machine ask the mesh. Own machines always may." };
+        var command = new Verb("invite", "Create a token for one machine to join.", "mesh invite --name sam") { name, expires, own, mayAsk };
         var mesh = new MeshOptions(command, terminal);
         var keys = new MemberKeys(command, mesh);
         command.Does(terminal, async (arguments, cancellationToken) =>
@@ -37,7 +38,8 @@ internal static class InviteVerb
             if (known.Machines.All(m => m.Name != machine) && experts.Any(e => e.IsCalled(machine)))
                 throw new ToolException(ExitCode.Refused, $"The mesh already has an expert '{machine}'. Give the machine another name.");
             var until = terminal.Now + (long)(arguments.GetValue(expires) ?? DefaultValidity).TotalSeconds;
-            var signed = SignedAct.Sign(new Invitation(configuration.Mesh, key.Name, machine, KeyOf(machine, seed), terminal.Now, until, arguments.GetValue(own)), key);
+            var invitation = new Invitation(configuration.Mesh, key.Name, machine, KeyOf(machine, seed), terminal.Now, until, arguments.GetValue(own));
+            var signed = SignedAct.Sign(invitation with { MayAsk = arguments.GetValue(mayAsk) && !invitation.Own }, key);
             try
             {
                 await client.PostNoteAsync("governance/machines/invitations", signed.Note.ToString(), cancellationToken);
@@ -49,7 +51,7 @@ internal static class InviteVerb
             var token = new JoinToken(configuration.Mesh, machine, known.Authority, signed.Hash, seed, [.. known.Gateways.Select(g => g.Address)]).ToString();
             terminal.Print(mesh.IsJson(arguments) ? JsonSerializer.Serialize(new(token, machine, until), AnswerJson.Default.InvitationAnswer) : token);
             var lifetime = Durations.Text(TimeSpan.FromSeconds(until - terminal.Now));
-            var models = arguments.GetValue(own) ? "" : " --models PATH";
+            var models = invitation.Own || signed.Act.MayAsk ? "" : " --models PATH";
             terminal.Say($"On the other machine: mesh join TOKEN{models}. The token works once, for {lifetime}. Anyone who has it can join.");
             if (!arguments.GetValue(own))
                 terminal.Say($"The owner of that machine can read the prompts that it answers.");
