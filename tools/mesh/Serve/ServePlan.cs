@@ -77,8 +77,8 @@ internal sealed class ServePlan
             variables["Mesh__GrpcPort"] = $"{GrpcPort}";
         if (app.Worker is not null)
             variables["Mesh__StreamPort"] = "0";
-        // Everybody who may tell the others of a halt, or asks them to witness the ledger.
-        if (Governance is not null && (app == Router || app == Governance))
+        // Everybody who may tell the others of a halt, or asks them to witness the ledger. Gateways bring doors' requests to the router.
+        if (Governance is not null && app != Agent)
             variables["Mesh__Governance__NodeUrls"] = string.Concat(Apps.Where(node => node != Agent).Select(node => $"{node.Name}={node.Address};"));
         // No driver is loaded into the router's process.
         if (app == Workers[1] && !HasReplicas)
