@@ -166,7 +166,7 @@ internal sealed class MachineTunnel : IDisposable
         var (wait, timeout) = (_host.IdleWait * (1 - Random.Shared.NextDouble() / 4), _host.Timeout);
         try
         {
-            var path = $"/news?seen={_tag}&wait={(int)wait.TotalMilliseconds}&timeout={(int)(timeout + Margin).TotalMilliseconds}{(Machine.Own ? "&stages=true" : "")}";
+            var path = $"/news?seen={_tag}&wait={(int)wait.TotalMilliseconds}&timeout={(int)(timeout + Margin).TotalMilliseconds}{(Machine.HasDoor ? "&stages=true" : "")}";
             return await AskAsync(path, null, wait + timeout, CancellationToken.None) is not [];
         }
         catch (HttpRequestException refused) when (refused.StatusCode == HttpStatusCode.NotFound)
@@ -183,15 +183,16 @@ internal sealed class MachineTunnel : IDisposable
         try
         {
             var gateways = QueryString.Create((_gateways = _host.Gateways).Select(address => KeyValuePair.Create("gateway", (string?)address)));
-            var answer = await AskAsync($"/experts{(Machine.Own ? gateways.Add("stages", "true") : gateways)}", null, _host.Timeout, CancellationToken.None);
+            var answer = await AskAsync($"/experts{(Machine.HasDoor ? gateways.Add("stages", "true") : gateways)}", null, _host.Timeout, CancellationToken.None);
             var (before, tag) = (_tag, TagOf(answer));
             if (tag == before)
                 return;
             var told = JsonSerializer.Deserialize<ExpertStatus[]>(answer, JsonSerializerOptions.Web) ?? throw new JsonException("It did not list its experts.");
-            var host = Machine.Own && told is [.., { HostsOnlyStages: true } last] ? MachineStatus.CleanHost(last, Machine.Name) : null;
+            // An untrusted machine gets no stage. Its entry only says that it is a door without a model.
+            var host = Machine.HasDoor && told is [.., { HostsOnlyStages: true } last] ? MachineStatus.CleanHost(last, Machine.Name) : null;
             _experts = host is not null && told.Length == 1 && Machine.Experts.Contains(host.Id) ? [host]
                 : [.. told.SkipLast(host is null ? 0 : 1).Where(e => Machine.Experts.Contains(e.Id)).Select(e => MachineStatus.Clean(e, Machine.Name))];
-            _stageHost = host is { Memory: not null } && told[^1].State != ExpertState.Draining ? host : null;
+            _stageHost = Machine.Own && host is { Memory: not null } && told[^1].State != ExpertState.Draining ? host : null;
             _tag = tag;
             Interlocked.Exchange(ref _told, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
             _host.OnChanged(this, isFirst: before is null);
