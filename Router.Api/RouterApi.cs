@@ -48,7 +48,7 @@ public static class RouterApi
         services.AddSingleton<IValidateOptions<RouterOptions>, ValidateRouterOptions>();
         services.AddPools();
         builder.AddGovernance();
-        services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>();
+        services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>().AddSingleton<DoorUsage>();
         Origins.AddTo(services);
         services.AddSingleton<RateLimits>().AddSingleton<BodyBudget>();
         services.AddRequestDecompression();
@@ -78,6 +78,7 @@ public static class RouterApi
         // They start counting now. The meter makes the pools, so a gate file that cannot be used ends the start, not the first request.
         _ = (app.Services.GetRequiredService<RouterClock>(), app.Services.GetRequiredService<RouterMeter>(), app.Services.GetRequiredService<AnswerBuffers>());
         app.UseMiddleware<ReverseProxy>();
+        app.Use(DoorRequests.StripPrefixAsync);
         app.UseRequestIds();
         app.UseWaking();
         app.UseLeaseHeader();
@@ -92,6 +93,7 @@ public static class RouterApi
         app.UseRequestDecompression();
         app.UseCors();   // answers preflights, which carry no key
         app.Use(RequestLimits.CheckAsync);
+        app.UseMiddleware<DoorRequests>();
         app.UseMiddleware<Authentication>();
         app.Use(app.Services.GetRequiredService<RateLimits>().InvokeAsync);
         app.MapMeshDocument();
@@ -130,6 +132,7 @@ public static class RouterApi
             ActivatorUtilities.CreateInstance<ReceiptFilter>(provider),
             ActivatorUtilities.CreateInstance<LabelFilter>(provider),
             ActivatorUtilities.CreateInstance<ObservationFilter>(provider),
+            ActivatorUtilities.CreateInstance<MachineUsageFilter>(provider),
         ],
         [
             ActivatorUtilities.CreateInstance<GovernanceFilter>(provider),

@@ -15,14 +15,7 @@ internal sealed class GatewayConnections
 
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        ConnectionContext? oldest = null;
-        lock (_open)
-        {
-            if (_open.Count == Most)
-                _open.Remove(_open.GetAt(0).Key, out oldest);
-            _open.Add(connection.ConnectionId, connection);
-        }
-        oldest?.Abort(new("This gateway has too many connections."));
+        Count(connection);
         try
         {
             await next(connection);
@@ -38,5 +31,34 @@ internal sealed class GatewayConnections
     {
         lock (_open)
             _open.Remove(connectionId);
+    }
+
+    /// <summary>Does not count a connection during a door's request, so that a long answer is never closed as the oldest. Such requests have their own bound.</summary>
+    public async Task ExemptAsync(string connectionId, Func<Task> request)
+    {
+        ConnectionContext? connection;
+        lock (_open)
+            _open.Remove(connectionId, out connection);
+        try
+        {
+            await request();
+        }
+        finally
+        {
+            if (connection is not null)
+                Count(connection);
+        }
+    }
+
+    private void Count(ConnectionContext connection)
+    {
+        ConnectionContext? oldest = null;
+        lock (_open)
+        {
+            if (_open.Count == Most)
+                _open.Remove(_open.GetAt(0).Key, out oldest);
+            _open.Add(connection.ConnectionId, connection);
+        }
+        oldest?.Abort(new("This gateway has too many connections."));
     }
 }

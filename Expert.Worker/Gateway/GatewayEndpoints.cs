@@ -1,9 +1,13 @@
+using System.Text.Json;
+using Expert.Worker.Doors;
 using Expert.Worker.Tunnels;
 using Mesh.Governance.Http;
 using Mesh.Governance.Http.Certificates;
+using Mesh.Governance.Http.Doors;
 using Mesh.Governance.Http.Hosting;
 using Mesh.Governance.Http.Joining;
 using Mesh.Governance.Members;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Options;
@@ -29,6 +33,9 @@ internal static class GatewayEndpoints
         gateway.MapOffers(ForMachineAsync);
         gateway.MapGet("/genesis", TellGenesisAsync);
         gateway.MapGet("/tunnel", OpenAsync).DisableRequestTimeout();
+        gateway.MapGet("/door-facts", (HttpContext context, [FromServices] DoorRelay doors) =>
+            ForMachineAsync(context, Patience, machine => Task.FromResult(Results.Json(doors.FactsFor(machine, context.Connection), JsonSerializerOptions.Web))));
+        gateway.Map(DoorProof.Prefix + "/{**path}", RelayAsync).DisableRequestTimeout();
         app.Map("/machines/{name}/chorus/{path}", GovernAsync).AllowAnonymous();   // on the sidecar's port, beside the node's own /chorus
     }
 
@@ -54,6 +61,21 @@ internal static class GatewayEndpoints
         await tunnels.HoldAsync(machine, stream, end.Token);
         return Results.Empty;
     });
+
+    /// <summary>Programs on the machine read these refusals, so they have the form of its APIs.</summary>
+    private static Task RelayAsync(HttpContext context, [FromServices] DoorRelay doors, [FromServices] IMeshNode node, [FromServices] GatewayListener listener)
+    {
+        if (CallerOf(context) is not { } name)
+        {
+            context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();   // the next connection may show a renewed one
+            return DoorErrors.SendAsync(
+                context, StatusCodes.Status403Forbidden, "certificate_required", "This machine has no valid certificate of the mesh. It gets a new one when it reconnects.");
+        }
+        if (node.Configuration!.FindMachine(name.Name) is { } machine && name.IsOf(machine.Verifier))
+            return doors.SendAsync(context, machine, listener.Connections);
+        var (code, message) = DoorAccess.Revoked(name.Name);
+        return DoorErrors.SendAsync(context, StatusCodes.Status403Forbidden, code, message);
+    }
 
     /// <summary>Serves a machine that belongs to the mesh now, and refuses everybody else.</summary>
     private static async Task<IResult> ForMachineAsync(HttpContext context, TimeSpan patience, Func<Machine, Task<IResult>> serve)

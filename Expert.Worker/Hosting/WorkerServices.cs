@@ -113,6 +113,9 @@ internal static partial class WorkerServices
         builder.Services.AddOptions<GatewayOptions>().BindConfiguration(GatewayOptions.Section).ValidateDataAnnotations().ValidateOnStart();
         builder.Services.AddSingleton(listener).AddSingleton(new AppAddresses(builder.Configuration)).AddSingleton<GovernanceCalls>().AddSingleton<NodeCertificate>();
         builder.Services.AddSingleton<CertificateOffice>(services => (note, token) => services.GetRequiredService<GovernanceCalls>().PostAsync("certificates", note, token));
+        builder.Services.AddHttpForwarder().AddSingleton<DoorRelay>();
+        // YARP warns of every client that leaves.
+        builder.Logging.AddFilter("Yarp", LogLevel.Error);
         builder.Services.AddSingleton<ActForwarder>().AddSingleton<RouterCalls>().AddSingleton<SplitForecast>().AddSingleton<ExpertOffers>().AddSingleton<MachineDownloads>();
         if (IsGateway(builder))
             builder.Services.AddHostedService<GatewayReporter>().AddHostedService<GatewayAnnouncer>().AddHostedService(services => services.GetRequiredService<MachineTunnels>());

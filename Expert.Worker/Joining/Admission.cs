@@ -31,7 +31,7 @@ public static class Admission
         {
             var facts = await entrance.ReachAsync(isNew: true, end.Token);
             if (specs is null)
-                await JoinedWorker.FetchAsync(options, folder.Joined, entrance, facts, say, end.Token, cancellationToken);
+                await JoinedWorker.FetchAsync(options, folder.Joined, entrance, facts, MayAskAsync, say, end.Token, cancellationToken);
             else
                 await entrance.JoinAsync([.. specs.Select(spec => spec.Id)], token, end.Token);
         }
@@ -39,6 +39,8 @@ public static class Admission
         {
             throw new HttpRequestException($"The mesh did not answer within {Timeout.TotalSeconds:0} s.");
         }
+
+        async Task<bool> MayAskAsync() => await MachineDoor.AskAsync(entrance, clock, end.Token) is { MayAsk: true };
     }
 
     internal static JoinRefusedException NotJoined(string folder) =>

@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Expert.Worker.Doors;
 using Expert.Worker.Gateway;
 using Mesh.Governance.Http.Certificates;
 using Mesh.Governance.Http.Joining;
@@ -12,7 +13,11 @@ using Mesh.Governance.Http.Joining;
 namespace Expert.Worker.Joining;
 
 /// <summary>The mesh does not let this machine in; trying again does not help. The message is for people.</summary>
-public sealed class JoinRefusedException(string message) : Exception(message);
+public sealed class JoinRefusedException(string message) : Exception(message)
+{
+    /// <summary>Set if the only trouble is that the mesh has no model for this machine.</summary>
+    internal string? WhyNoModel { get; init; }
+}
 
 /// <summary>One gateway, as a machine dials it. Nothing is sent to whoever cannot show a certificate of the mesh.</summary>
 internal sealed partial class GatewayClient : IDisposable
@@ -38,14 +43,7 @@ internal sealed partial class GatewayClient : IDisposable
             ActivityHeadersPropagator = null,
             // A tunnel shows the newest certificate, so it takes a connection of its own.
             PooledConnectionLifetime = TimeSpan.Zero,
-            SslOptions = new()
-            {
-                EnabledSslProtocols = NodeCertificate.Protocols,
-                AllowTlsResume = false,   // a resumed session shows the certificate of before, or none
-                CertificateChainPolicy = MeshTrust.NoSystemRoots(),
-                LocalCertificateSelectionCallback = (_, _, _, _, _) => identity.Certificate!,
-                RemoteCertificateValidationCallback = (_, shown, _, _) => IsGateway(trust, shown),
-            },
+            SslOptions = TlsOf(identity, shown => Accepts(trust, shown)),
         })
         {
             BaseAddress = new($"https://{address}/"),
@@ -59,6 +57,18 @@ internal sealed partial class GatewayClient : IDisposable
     /// <summary>Whether the gateway's queue was full, or it closed the connection as it does when it has too many.</summary>
     public static bool IsBusy(HttpRequestException fault) => fault.StatusCode == HttpStatusCode.TooManyRequests
         || fault.GetBaseException() is IOException or SocketException { SocketErrorCode: SocketError.ConnectionReset };
+
+    public static SslClientAuthenticationOptions TlsOf(TlsIdentity identity, Func<X509Certificate?, bool> accepts) => new()
+    {
+        EnabledSslProtocols = NodeCertificate.Protocols,
+        AllowTlsResume = false,   // a resumed session shows the certificate of before, or none
+        CertificateChainPolicy = MeshTrust.NoSystemRoots(),
+        LocalCertificateSelectionCallback = (_, _, _, _, _) => identity.Certificate!,
+        RemoteCertificateValidationCallback = (_, shown, _, _) => accepts(shown),
+    };
+
+    public async Task<DoorFacts> DoorAsync(CancellationToken cancellationToken) =>
+        await GetAsync<DoorFacts>("door-facts", cancellationToken) ?? throw new JsonException("It did not say whether this machine may ask.");
 
     /// <summary>Also sets the clock.</summary>
     public async Task<MeshFacts> AskAsync(CancellationToken cancellationToken)
@@ -154,9 +164,12 @@ internal sealed partial class GatewayClient : IDisposable
     }
 
     /// <summary>When it is valid is not asked: this machine's clock may be wrong. The configuration says which nodes there are.</summary>
-    private bool IsGateway(MeshTrust trust, X509Certificate? shown)
+    public static bool IsGateway(MeshTrust trust, X509Certificate? shown) =>
+        shown is X509Certificate2 certificate && trust.Read(certificate, certificate.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2) is { IsMachine: false };
+
+    private bool Accepts(MeshTrust trust, X509Certificate? shown)
     {
-        if (shown is X509Certificate2 certificate && trust.Read(certificate, certificate.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2) is { IsMachine: false })
+        if (IsGateway(trust, shown))
             return true;
         _foreign = $"The server at {Address} is not a gateway of this mesh: the mesh's authority did not sign its certificate. Nothing was sent to it.";
         return false;

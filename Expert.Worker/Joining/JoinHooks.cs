@@ -9,6 +9,9 @@ internal sealed record JoinHooks
     /// <summary>Opens the connections to gateways, below TLS. Null: plain sockets.</summary>
     public Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
 
+    /// <summary>False: the machine opens no port, even if it may ask.</summary>
+    public bool OpensDoor { get; init; } = true;
+
     /// <summary>How often the machine looks for news to print.</summary>
     public TimeSpan Poll { get; init; } = TimeSpan.FromMilliseconds(100);
 }

@@ -1,3 +1,4 @@
+using Expert.Worker.Doors;
 using Expert.Worker.Experts;
 using Expert.Worker.Hosting;
 using Expert.Worker.StageHosting;
@@ -32,9 +33,11 @@ public sealed record JoinOptions(string Folder, string? Models, string BaseDirec
     internal JoinHooks Hooks { get; init; } = new();
 }
 
-/// <summary>A machine that joins the mesh of others: it hosts its models, dials the gateways and opens no port. It needs neither Dapr nor a store.</summary>
+/// <summary>A machine that joins the mesh of others: it hosts its models, dials the gateways and listens only on loopback. It needs neither Dapr nor a store.</summary>
 public static class JoinedWorker
 {
+    private const string OnlyAsks = "This machine serves no model. It stays, so that its programs can ask the mesh.";
+
     /// <summary>Until it is cancelled.</summary>
     /// <param name="say">Gets what happens, a line each, for people.</param>
     /// <exception cref="JoinRefusedException">The mesh does not let it in or puts it out, or it has no model that runs and that the mesh takes.</exception>
@@ -42,26 +45,30 @@ public static class JoinedWorker
     /// <exception cref="InvalidDataException">The folder is another mesh's, or damaged.</exception>
     public static async Task RunAsync(JoinOptions options, Action<string> say, CancellationToken cancellationToken)
     {
-        while (await ServeAsync(options, say, cancellationToken))
+        using var folder = (options.Token is { } token ? MachineFolder.Make(options.Folder, token) : MachineFolder.Open(options.Folder))
+            ?? throw Admission.NotJoined(options.Folder);
+        var joined = folder.Joined;
+        var clock = new MeshClock(TimeProvider.System);
+        using var identity = Admission.IdentityOf(folder);
+        using var entrance = new Entrance(folder, new(joined.Mesh, joined.Authority), identity, clock, say) { Connect = options.Hooks.Connect };
+        await using var door = new MachineDoor(options, folder, identity, entrance, clock, say);
+        while (await ServeAsync(options, joined, entrance, door, clock, say, cancellationToken))
             options = options with { Token = null };
     }
 
     /// <returns>True: it has stayed for a split that is not needed, and has to choose its models again.</returns>
-    private static async Task<bool> ServeAsync(JoinOptions options, Action<string> say, CancellationToken cancellationToken)
+    private static async Task<bool> ServeAsync(
+        JoinOptions options, JoinedMesh joined, Entrance entrance, MachineDoor door, MeshClock clock, Action<string> say, CancellationToken cancellationToken)
     {
-        using var folder = (options.Token is { } token ? MachineFolder.Make(options.Folder, token) : MachineFolder.Open(options.Folder))
-            ?? throw Admission.NotJoined(options.Folder);
-        var joined = folder.Joined;
         var models = options.Models ?? (options.Token is null ? ServedModels.Recall(options.Folder) : null);
         var examples = options.Examples ?? (options.Models is null && models is not null ? ServedModels.RecallExamples(options.Folder) : null);
         if (models is null && examples is not null)
             throw new CatalogException(JoinOptions.ExamplesNeedModel);
         var specs = models is null ? null : JoinedExperts.Name(joined.Machine, models, options.BaseDirectory, examples);
-        var clock = new MeshClock(TimeProvider.System);
-        using var identity = Admission.IdentityOf(folder);
-        using var entrance = new Entrance(folder, new(joined.Mesh, joined.Authority), identity, clock, say) { Connect = options.Hooks.Connect };
         var facts = await entrance.ReachAsync(isNew: options.Token is not null, cancellationToken);
-        models ??= await FetchAsync(options, joined, entrance, facts, say, cancellationToken, cancellationToken);
+        models ??= await FetchAsync(options, joined, entrance, facts, door.OpenAsync, say, cancellationToken, cancellationToken);
+        var waitsForSplit = models == ServedModels.None;
+        models ??= ServedModels.None;
         specs ??= models == ServedModels.None ? [] : JoinedExperts.Name(joined.Machine, models, options.BaseDirectory);
         var listener = new DialledListener();
         await using var app = Build(options with { Models = models }, joined.Machine, specs, facts, clock, listener, say);
@@ -72,8 +79,9 @@ public static class JoinedWorker
         using var end = new CancellationTokenSource();
         var hardware = app.Services.GetRequiredService<IHardwareSource>().Found;
         var (node, lease) = (app.Services.GetRequiredService<IMeshNode>(), app.Services.GetRequiredService<OnDemandLease>());
-        Task[] running = [TellAsync(experts, hardware, node, lease, joined.Mesh, say, options.Hooks.Poll, clock, end.Token), EnterAsync(end.Token)];
-        if (specs.Count == 0)
+        var admitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task[] running = [WatchAsync(end.Token), EnterAsync(end.Token)];
+        if (waitsForSplit)
             running = [.. running, ServedModels.WaitForNoSplitAsync(() => entrance.AnyAsync(gateway => gateway.OffersAsync(end.Token), end.Token), clock, end.Token)];
         try
         {
@@ -94,31 +102,62 @@ public static class JoinedWorker
             await app.StopAsync(CancellationToken.None);
         }
 
+        async Task WatchAsync(CancellationToken ended)
+        {
+            try
+            {
+                await TellAsync(experts, hardware, node, lease, joined.Mesh, say, options.Hooks.Poll, clock, ended);
+            }
+            // Nobody has named these models, so the door is reason enough to stay.
+            catch (JoinRefusedException) when (ServedModels.AreFetched(options.Folder, models))
+            {
+                await admitted.Task.WaitAsync(ended);
+                if (!await door.OpenAsync().WaitAsync(ended))
+                    throw;
+                say(OnlyAsks);
+                await Task.Delay(Timeout.InfiniteTimeSpan, clock, ended);
+            }
+        }
+
         async Task EnterAsync(CancellationToken ended)
         {
             await entrance.JoinAsync([.. specs.Select(s => s.Id).DefaultIfEmpty(ExpertId.Parse(joined.Machine))], options.Token, ended);
+            _ = door.OpenAsync();
+            admitted.SetResult();
             ServedModels.Keep(options.Folder, models, examples);
             await app.StartAsync(ended);   // only now, with the genesis: it is governed from its first answer on
             _ = new StandingWatch(
                 () => experts.All.Count(expert => expert.HasStreams), token => entrance.AnyAsync(gateway => gateway.StandingAsync(token), token), experts.OnRejected, say, clock)
                 .RunAsync(ended);
             _ = stages.TellHaltsAsync(node, say, ended);
-            if (specs.Count == 0)
+            if (waitsForSplit)
                 say($"Waiting for the mesh '{joined.Mesh}' to send layers. Press Ctrl+C to leave.");
             await entrance.ServeAsync(listener, ended);
         }
     }
 
     /// <summary>Only a machine with a certificate is told what the mesh needs. So it joins under its own name first, and names its experts later.</summary>
+    /// <param name="openDoor">Called once the machine is admitted. Returns whether it has a door.</param>
     /// <param name="admission">Ends the wait to be let in. A download may take any time.</param>
-    /// <returns>Its models, as <c>Mesh:Models</c>.</returns>
-    internal static async Task<string> FetchAsync(
-        JoinOptions options, JoinedMesh joined, Entrance entrance, MeshFacts facts, Action<string> say, CancellationToken admission, CancellationToken cancellationToken)
+    /// <returns>Its models, as <c>Mesh:Models</c>. Null: the mesh has none for it, and it stays as a door.</returns>
+    internal static async Task<string?> FetchAsync(
+        JoinOptions options, JoinedMesh joined, Entrance entrance, MeshFacts facts, Func<Task<bool>> openDoor, Action<string> say,
+        CancellationToken admission, CancellationToken cancellationToken)
     {
         // It is never started: it only finds the budget as the real one will.
         await using var worker = Build(options, joined.Machine, [], facts, new(TimeProvider.System), new(), say);
         await entrance.JoinAsync([ExpertId.Parse(joined.Machine)], options.Token, admission);
-        return await ServedModels.FetchAsync(options.Folder, entrance, worker.Services, say, cancellationToken);
+        var hasDoor = await openDoor().WaitAsync(admission);
+        try
+        {
+            return await ServedModels.FetchAsync(options.Folder, entrance, worker.Services, say, cancellationToken);
+        }
+        catch (JoinRefusedException refused) when (hasDoor && refused.WhyNoModel is { } why)
+        {
+            say(why);
+            say(OnlyAsks);
+            return null;
+        }
     }
 
     private static async Task HandOverAsync(JoinedExperts experts, IServiceProvider services, Action<string> say)
@@ -234,13 +273,5 @@ public static class JoinedWorker
                 throw new JoinRefusedException(
                     $"{(rejected > 0 ? "The mesh takes no model of this machine" : "No model of this machine can run")}. Run the command again with different --models.");
         }
-    }
-
-    /// <summary>The caller handles Ctrl+C. The host's own lifetime would swallow the second one.</summary>
-    private sealed class CallersLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

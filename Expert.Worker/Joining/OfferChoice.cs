@@ -25,8 +25,10 @@ internal static class OfferChoice
             chosen.Add(offer);
             (memoryLeft, diskLeft) = (memoryLeft - inMemory, diskLeft - onDisk);
         }
-        return chosen.Count + offers.Split.Count + offers.Undecided.Count > 0 ? chosen
-            : throw new JoinRefusedException(string.Join(' ', WhyNone(offers, memory, disk).Concat(Notices(offers)).Append(Advice)));
+        if (chosen.Count + offers.Split.Count + offers.Undecided.Count > 0)
+            return chosen;
+        var why = string.Join(' ', WhyNone(offers, memory, disk).Concat(Notices(offers)));
+        throw new JoinRefusedException($"{why} {Advice}") { WhyNoModel = why };
     }
 
     /// <summary>Why the mesh does not offer some of its experts.</summary>

@@ -44,7 +44,7 @@ internal static class DryRunEndpoint
             return TypedResults.Ok(new DryRun(row.Tier, row.Domain, row.HasCanary, Shown(state.Configuration!), null, [], null, refused.Message));
         }
 
-        MeshConfiguration Shown(MeshConfiguration configuration) => machines == false ? configuration.WithoutMachines() : configuration;
+        MeshConfiguration Shown(MeshConfiguration configuration) => configuration.Shown(machines);
     }
 
     private static Operation Read(JsonElement json)

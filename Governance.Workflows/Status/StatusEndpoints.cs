@@ -97,7 +97,7 @@ internal static class StatusEndpoints
     private static async Task<Ok<MeshConfiguration>> ConfigurationAsync(GovernanceLedger ledger, bool? machines, CancellationToken cancellationToken)
     {
         var configuration = (await ledger.RefreshAsync(cancellationToken)).Configuration!;
-        return TypedResults.Ok(machines == false ? configuration.WithoutMachines() : configuration);
+        return TypedResults.Ok(configuration.Shown(machines));
     }
 
     private static async Task<Ok<MeshConfiguration>> VersionAsync(long version, GovernanceLedger ledger, CancellationToken cancellationToken)

@@ -38,7 +38,17 @@ public sealed record MachineView(
     [Description("It joined without a model of its own. Left out otherwise.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HostsOnlyStages { get; init; }
+
+    [Description("The answers that it worked on since this router started. Each of its models counts for itself.")]
+    public GivenView Gave { get; init; } = new(0, 0);
+
+    [Description("What it asked through its door since this router started. Null for a worker, and for a machine that may not ask.")]
+    public TakenView? Took { get; init; }
 }
+
+public sealed record GivenView(long Requests, [property: Description("Of answers.")] long Tokens);
+
+public sealed record TakenView([property: Description("Answers, embeddings and rankings.")] long Requests, long PromptTokens, [property: Description("Of answers.")] long Tokens);
 
 public sealed record HardwareView(string? Cpu, [property: Description("Logical cores that it may use.")] int Cores, long MemoryBytes, IReadOnlyList<GpuView> Gpus);
 

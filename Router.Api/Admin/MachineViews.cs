@@ -4,13 +4,14 @@ using Mesh.Governance.Http;
 using Mesh.Pools;
 using Mesh.Pools.Experts;
 using Microsoft.Extensions.Options;
+using Router.Api.Http.Security;
 using Router.Api.Settings;
 
 namespace Router.Api.Admin;
 
 /// <summary>Says of each machine what the ledger, the workers' list, its replicas and their connections know of it.</summary>
 internal sealed class MachineViews(
-    ExpertDirectory experts, ModelDirectory models, ExpertViews views, RecentWork work, IMeshNode node, IOptions<RegistryOptions> options)
+    ExpertDirectory experts, ModelDirectory models, ExpertViews views, RecentWork work, DoorUsage doors, IMeshNode node, IOptions<RegistryOptions> options)
 {
     private const int MaxModels = 16;
 
@@ -61,6 +62,9 @@ internal sealed class MachineViews(
     {
         Stages = machine.Stages.Count > 0 ? [.. machine.Stages.Take(MaxModels)] : null,
         HostsOnlyStages = machine.HostsOnlyStages,
+        Gave = work.GivenBy(machine.Name, machine.IsJoined),
+        Took = machine.IsJoined && node.Configuration?.FindMachine(machine.Name) is { HasDoor: true } && doors.Of(machine.Name) is var took
+            ? new(took.Requests, took.PromptTokens, took.Tokens) : null,
     };
 
     private IEnumerable<string?> TextsOf(ReplicaRow replica) => [replica.Status.Id.Value, experts.NameOf(replica.Status.Id), experts.ExpertOf(replica.Status.Id).Value];

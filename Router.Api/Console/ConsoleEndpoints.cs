@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Net.Http.Headers;
 using Router.Api.Http;
+using Router.Api.Http.Security;
 
 namespace Router.Api.Console;
 
@@ -18,6 +19,7 @@ internal static class ConsoleEndpoints
 
     private static readonly string Html = Encoding.UTF8.GetString(Assets[Page].Content);
 
+    private static readonly Asset DoorPage = Asset.Of(Page, Encoding.UTF8.GetBytes(Html.Replace("<body>", "<body data-door>")));
     private static readonly string Policy =
         $"default-src 'none'; script-src 'self' '{HashOfInlineScript()}'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
         + "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types dompurify";   // no text becomes markup but through DOMPurify
@@ -50,6 +52,8 @@ internal static class ConsoleEndpoints
     /// <summary>Its links are relative. Where a proxy names its prefix they begin with that, and so they are right before the page has added a missing last slash.</summary>
     private static IResult SendPage(HttpContext context)
     {
+        if (DoorRequests.MachineOf(context) is not null)
+            return Send(context, DoorPage);
         var prefix = context.Request.PathBase;
         return Send(context, prefix.HasValue ? Asset.Of(Page, Encoding.UTF8.GetBytes(Html.Replace("=\"./", $"=\"{prefix.ToUriComponent()}/"))) : Assets[Page]);
     }

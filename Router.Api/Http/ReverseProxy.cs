@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ServiceDefaults;
 
 namespace Router.Api.Http;
 
@@ -39,12 +40,9 @@ internal sealed partial class ReverseProxy(RequestDelegate next, EndpointDataSou
         return next(context);
     }
 
-    /// <summary>The host and port that the proxy was called by; null if it names none.</summary>
-    public static string? HostOf(HttpRequest request) => First(request, "X-Forwarded-Host") is var host && Host().IsMatch(host) ? host : null;
-
     /// <summary>The router's address as the caller knows it, without a last slash. It is for messages only.</summary>
     public static string AddressOf(HttpRequest request) =>
-        $"{(First(request, "X-Forwarded-Proto") is "https" ? "https" : request.Scheme)}://{HostOf(request) ?? request.Host.Value}{request.PathBase}";
+        $"{(First(request, "X-Forwarded-Proto") is "https" ? "https" : request.Scheme)}://{PageRules.ForwardedHostOf(request) ?? request.Host.Value}{request.PathBase}";
 
     private static PathString PrefixOf(HttpRequest request)
     {
@@ -61,7 +59,4 @@ internal sealed partial class ReverseProxy(RequestDelegate next, EndpointDataSou
     /// <summary>No segment is empty, <c>.</c> or <c>..</c>, and no character means anything in HTML. So a link that begins with it stays on this host.</summary>
     [GeneratedRegex(@"^(/(?!\.\.?(/|\z))[\w.~@:+= -]+)+\z")]
     private static partial Regex Prefix();
-
-    [GeneratedRegex(@"^([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?\z")]
-    private static partial Regex Host();
 }

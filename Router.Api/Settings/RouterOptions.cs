@@ -1,3 +1,4 @@
+using Mesh.Platform.Network;
 using Microsoft.Extensions.Options;
 
 namespace Router.Api.Settings;

@@ -15,7 +15,7 @@ import { startLearning } from "./learning/view.js";
 import { startMachines } from "./machines/view.js";
 import { startModels } from "./models/view.js";
 import { startNumbers } from "./page/numbers.js";
-import { startPages } from "./page/pages.js";
+import { isDoor, startPages } from "./page/pages.js";
 import { startPanel } from "./page/panels.js";
 import { startSelfPrompt } from "./selfprompt/view.js";
 import { startSettings } from "./settings/settings.js";
@@ -36,9 +36,11 @@ startMeter();
 startPicker();
 startBanner();
 startExperts();
-startModels();
-startGovernance();
-startSelfPrompt();
-startMachines();
-startLearning();
+if (!isDoor) {
+  startModels();
+  startGovernance();
+  startSelfPrompt();
+  startMachines();
+  startLearning();
+}
 document.addEventListener("settings", refresh);

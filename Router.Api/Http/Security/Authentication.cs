@@ -8,24 +8,20 @@ using ServiceDefaults;
 namespace Router.Api.Http.Security;
 
 /// <summary>Asks for a key on everything but health, where keys are in use: as <c>Authorization: Bearer</c>, or in a header of its own as Anthropic's and Azure's clients send it.</summary>
-internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKeys wrong, Origins origins, IOptions<RouterOptions> options, IConfiguration configuration)
+internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKeys wrong, PageRules pages, IOptions<RouterOptions> options, IConfiguration configuration)
 {
-    public const string ForeignHost = "foreign_host", ForeignOrigin = "foreign_origin", WrongKey = "invalid_api_key";
+    public const string ForeignHost = PageRules.ForeignHost, ForeignOrigin = PageRules.ForeignOrigin, WrongKey = "invalid_api_key";
     private const string Scheme = "Bearer ";
 
-    /// <summary>Without keys only this machine may ask, also when a name that someone else controls points here (DNS rebinding).</summary>
-    private readonly bool _localNamesOnly = !keys.Required && configuration["AllowedHosts"] is null or "*";
     private readonly SidecarToken _sidecar = new(configuration);
 
     public Task InvokeAsync(HttpContext context)
     {
-        if (_localNamesOnly && !ForeignPages.IsLocalName(context.Request.Host))
-            throw new HttpException(
-                StatusCodes.Status403Forbidden,
-                "Without API keys, this router accepts only the host names localhost, 127.0.0.1 and [::1]. Set 'AllowedHosts' to allow other names.", code: ForeignHost);
+        if (DoorRequests.MachineOf(context) is { } machine)
+            return ServeAsync(context, new(DoorRequests.CallerNameOf(machine), "", ApiKeyRole.User));
         // Without keys a browser would let any page it shows act here.
-        if (!keys.Required)
-            origins.Check(context.Request);
+        if (!keys.Required && pages.RefusalOf(context.Request) is var (code, message))
+            throw new HttpException(StatusCodes.Status403Forbidden, message, code);
         // Without a token anybody passes for the sidecar, and these answers hold the paths of models.
         if (keys.Required && !_sidecar.IsSet && IsOfGateway(context.Request.Path))
             throw HttpErrors.Unauthorized("This router requires API keys, so it answers gateways only with APP_API_TOKEN. Set it for the router and its Dapr sidecar.", WrongKey);
@@ -48,15 +44,23 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
             wrong.OnWrong(address);
             throw HttpErrors.Unauthorized("Incorrect API key provided.", WrongKey);
         }
-        context.Items[typeof(Authentication)] = known;
+        return ServeAsync(context, known);
+    }
+
+    private Task ServeAsync(HttpContext context, ApiKey caller)
+    {
+        context.Items[typeof(Authentication)] = caller;
         if (context.GetEndpoint()?.Metadata.GetMetadata<AdminOnlyAttribute>() is not null)
             RequireAdmin(context);
         return next(context);
     }
 
-    /// <exception cref="ApiException">403: keys are in use, and this one is a user's.</exception>
+    /// <exception cref="ApiException">403: the request has a user's key, or came through a door.</exception>
     public static void RequireAdmin(HttpContext context)
     {
+        if (DoorRequests.MachineOf(context) is not null)
+            throw new HttpException(
+                StatusCodes.Status403Forbidden, "This needs the admin role, but a machine's door has the role user. Do it at the mesh's router.", code: "admin_required");
         if (context.Items[typeof(Authentication)] is ApiKey { IsAdmin: false } known)
             throw new HttpException(
                 StatusCodes.Status403Forbidden,
@@ -65,7 +69,7 @@ internal sealed class Authentication(RequestDelegate next, ApiKeys keys, WrongKe
 
     public static bool IsAdmin(HttpContext context) => context.Items[typeof(Authentication)] is not ApiKey { IsAdmin: false };
 
-    /// <summary>Whose key it was; null where none is needed.</summary>
+    /// <summary>Whose key or door it was; null where no key is needed.</summary>
     public static string? KeyName(HttpContext context) => (context.Items[typeof(Authentication)] as ApiKey)?.Name;
 
     /// <summary>The first key that is shown: others are not looked at.</summary>

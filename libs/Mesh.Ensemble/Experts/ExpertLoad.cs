@@ -7,7 +7,7 @@ public sealed class ExpertLoad
     private static readonly TimeSpan Doubt = TimeSpan.FromSeconds(2);
 
     private int _outstanding, _sessions;
-    private long _work, _tokens, _unread, _doubtedUntil = long.MinValue, _usedAt;
+    private long _work, _tokens, _requests, _unread, _doubtedUntil = long.MinValue, _usedAt;
     private volatile int _otherSessions;
     private volatile bool _isLeaving, _isSilent;
 
@@ -21,6 +21,9 @@ public sealed class ExpertLoad
 
     /// <summary>Tokens of this router's answers that it has voted on.</summary>
     public long Tokens => Interlocked.Read(ref _tokens);
+
+    /// <summary>This router's sessions that it has taken part in.</summary>
+    public long Requests => Interlocked.Read(ref _requests);
 
     /// <summary>Its worker is about to stop. It still answers, but sessions go to another replica if there is one.</summary>
     public bool IsLeaving { get => _isLeaving; set => _isLeaving = value; }
@@ -62,6 +65,8 @@ public sealed class ExpertLoad
     internal TimeSpan IdleFor(long now) => TimeSpan.FromTicks(Sessions > 0 ? 0 : now - Volatile.Read(ref _usedAt));
 
     internal void AddSessions(int count) => Interlocked.Add(ref _sessions, count);
+
+    internal void AddRequest() => Interlocked.Increment(ref _requests);
 
     internal void AddTokens(int count) => Interlocked.Add(ref _tokens, count);
 

@@ -12,6 +12,9 @@ internal sealed class Seat
     private ExpertLoad? _load;
     private int _unread;
 
+    /// <summary>A lane may vacate and occupy the same replica many times, which is still one request.</summary>
+    private bool _isCounted;
+
     /// <summary>Those that are admitted now. Changing it does not move the lane.</summary>
     public ExpertPeer[] Replicas { get; set; } = [];
 
@@ -32,6 +35,7 @@ internal sealed class Seat
 
     public void Begin(ReplicaId replica)
     {
+        _isCounted = false;
         _sitters.Clear();
         _sitters.Add((replica.Name, int.MaxValue));
     }
@@ -42,7 +46,7 @@ internal sealed class Seat
         if (FirstPart == int.MaxValue)
             _sitters.RemoveAt(_sitters.Count - 1);
         _sitters.Add((replica.Name, int.MaxValue));
-        Session = SessionId.New();
+        (Session, _isCounted) = (SessionId.New(), false);
     }
 
     public bool HasHadAny(List<ExpertId> replicas) => _sitters.Exists(sitter => replicas.Contains(sitter.Replica));
@@ -57,6 +61,9 @@ internal sealed class Seat
         (_load, _unread) = (load, unread);
         load.AddSessions(1);
         load.AddUnread(unread);
+        if (!_isCounted)
+            load.AddRequest();
+        _isCounted = true;
     }
 
     public void OnRead()

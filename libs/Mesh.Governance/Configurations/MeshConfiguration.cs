@@ -66,6 +66,11 @@ public sealed record MeshConfiguration
     /// <summary>What people voted on, as it is stored.</summary>
     public MeshConfiguration WithoutMachines() => Machines is null ? this : this with { Machines = null };
 
+    /// <summary>As the API shows it.</summary>
+    /// <param name="machines">Null: with machines, but without <see cref="Machine.MayAsk"/>. Commands of earlier releases ask so, and refuse a field that they do not know.</param>
+    public MeshConfiguration Shown(bool? machines) => machines == false ? WithoutMachines()
+        : machines is null && Machines?.Any(m => m.MayAsk) == true ? this with { Machines = [.. Machines.Select(m => m with { MayAsk = false })] } : this;
+
     /// <summary>As one pool sees it: both routings are that pool's, and no other pool is named.</summary>
     public MeshConfiguration For(string family, bool isDefault)
     {

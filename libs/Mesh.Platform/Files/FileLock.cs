@@ -20,4 +20,18 @@ public static class FileLock
             return null;
         }
     }
+
+    /// <summary>It writes nothing.</summary>
+    public static bool IsHeld(string path)
+    {
+        try
+        {
+            File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite).Dispose();
+            return false;
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            return fault is IOException && File.Exists(path);
+        }
+    }
 }

@@ -1,3 +1,5 @@
+using Mesh.Platform.Files;
+
 namespace Mesh.Platform.Paths;
 
 /// <summary>The file that a running mesh holds open, so that its data folder is its alone.</summary>
@@ -8,16 +10,5 @@ public static class DataLock
     public static string In(string data) => Path.Combine(data, FileName);
 
     /// <summary>Whether a mesh runs on that folder. It writes nothing.</summary>
-    public static bool IsHeld(string data)
-    {
-        try
-        {
-            File.Open(In(data), FileMode.Open, FileAccess.Read, FileShare.ReadWrite).Dispose();
-            return false;
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
-        {
-            return fault is IOException && File.Exists(In(data));
-        }
-    }
+    public static bool IsHeld(string data) => FileLock.IsHeld(In(data));
 }

@@ -61,7 +61,7 @@ internal sealed class GovernanceClient : IDisposable
         GetAsync("governance/configuration?machines=false", GovernanceJson.Default.MeshConfiguration, cancellationToken);
 
     public Task<MeshConfiguration> ConfigurationWithMachinesAsync(CancellationToken cancellationToken) =>
-        GetAsync("governance/configuration", GovernanceJson.Default.MeshConfiguration, cancellationToken);
+        GetAsync("governance/configuration?machines=true", GovernanceJson.Default.MeshConfiguration, cancellationToken);
 
     public async Task<IReadOnlyList<ExpertAnswer>> ExpertsAsync(CancellationToken cancellationToken) =>
         (await GetAsync("mesh/experts", AnswerJson.Default.ExpertsAnswer, cancellationToken)).Experts;

@@ -9,7 +9,7 @@ using Mesh.Tool.Governance;
 
 namespace Mesh.Tool.Pulling;
 
-/// <summary>The mesh that an everyday command means: the one whose address is given, or else the data folder's. Only that one is ever started.</summary>
+/// <summary>The mesh that an everyday command means: the one whose address is given, the data folder's, or the one behind this machine's door.</summary>
 internal sealed class MeshAccess(MeshOptions options, ParseResult arguments, Terminal terminal)
 {
     private BackgroundMesh? _background;
@@ -29,7 +29,7 @@ internal sealed class MeshAccess(MeshOptions options, ParseResult arguments, Ter
         if ((options.GivenUrl(arguments) ?? own) is { } url)
             return Open(url, own is not null && MeshOptions.UrlOf(url) == MeshOptions.UrlOf(own) ? data : null);
         if (options.NamesData(arguments) || terminal.Variable("Mesh__Port") is { Length: > 0 })
-            return null;
+            return OpenDoor(data);
         // A mesh in a container has no data folder here.
         var usual = Open(MeshOptions.DefaultUrl, null);
         try
@@ -40,9 +40,13 @@ internal sealed class MeshAccess(MeshOptions options, ParseResult arguments, Ter
         catch (ToolException fault) when (fault.Code == ExitCode.Unreachable)
         {
             usual.Dispose();
-            return null;
+            return OpenDoor(data);
         }
     }
+
+    /// <summary>For a command that only asks. Without a door, its own request reports a mesh that is away.</summary>
+    public async Task<GovernanceClient> OpenRouterAsync(CancellationToken cancellationToken) =>
+        DoorAddress.Find(options.Data(arguments)) is null ? options.Open(arguments) : (await OpenAsync(cancellationToken)).Router;
 
     /// <summary>A new mesh begins with the model, as <c>mesh serve MODEL</c> would. So it loads no bundled model, and the first answer does not wait for governance.</summary>
     public async Task<MeshModels> OpenOrStartAsync(GivenModel model, CancellationToken cancellationToken)
@@ -89,6 +93,8 @@ internal sealed class MeshAccess(MeshOptions options, ParseResult arguments, Ter
         DurableFile.Write(file, Encoding.UTF8.GetBytes(catalogue.ToJsonString()));
         return file;
     }
+
+    private MeshModels? OpenDoor(string data) => DoorAddress.Find(data) is { } door ? Open(door, null) : null;
 
     private MeshModels Open(string? url, string? data)
     {

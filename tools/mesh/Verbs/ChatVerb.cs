@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Mesh.Tool.Conversations;
 using Mesh.Tool.Governance;
+using Mesh.Tool.Pulling;
 
 namespace Mesh.Tool.Verbs;
 
@@ -19,7 +20,7 @@ internal static class ChatVerb
         {
             var settings = chat.Read(arguments, arguments.GetValue(name)!);
             var images = chat.ReadImages(arguments);
-            using var router = mesh.Open(arguments);
+            using var router = await new MeshAccess(mesh, arguments, terminal).OpenRouterAsync(cancellationToken);
             router.Service = Problem.Router;
             return await chat.TalkAsync(arguments, router, settings, images, cancellationToken);
         });

@@ -5,6 +5,7 @@ using Mesh.Contracts.Experts;
 using Mesh.Hub.Progress;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Governance.Views;
+using Mesh.Tool.Pulling;
 using Spectre.Console;
 
 namespace Mesh.Tool.Verbs;
@@ -18,7 +19,7 @@ internal static class PsVerb
         var mesh = new MeshOptions(command, terminal);
         command.Does(terminal, async (arguments, cancellationToken) =>
         {
-            using var router = mesh.Open(arguments);
+            using var router = await new MeshAccess(mesh, arguments, terminal).OpenRouterAsync(cancellationToken);
             router.Service = Problem.Router;
             var raw = await router.GetAsync("mesh/experts", cancellationToken);
             var all = router.Read(raw, AnswerJson.Default.ExpertsAnswer).Experts;

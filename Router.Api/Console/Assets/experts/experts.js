@@ -111,7 +111,7 @@ function show() {
 function lineOf({ id }) {
   const line = {
     state: element("span", { className: "state" }),
-    toggle: element("button", { type: "button", className: "small", onclick: () => toggle(id, line) }),
+    toggle: element("button", { type: "button", className: "small not-at-door", onclick: () => toggle(id, line) }),
     detail: element("span", { className: "detail" }),
     dial: dial(),
     alignment: element("span", { className: "alignment" }),

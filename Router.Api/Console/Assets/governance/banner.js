@@ -11,7 +11,8 @@ function showHalts(halts) {
   fill($("halted"), halts, () => halts.length === 0 ? [] : [
     element("strong", { textContent: "Halted" }),
     ...halts.map(({ requester, reason, time }) => element("span", { textContent: ` by ${requester} on ${date(time)}: ${reason} ` })),
-    element("span", {}, " Two other members can resume it on the page ", element("a", { href: "#governance", textContent: "Governance" }), " or with ", element("code",
+    element("span", { className: "not-at-door" },
+      " Two other members can resume it on the page ", element("a", { href: "#governance", textContent: "Governance" }), " or with ", element("code",
       { textContent: "mesh resume" }), "."),
   ]);
 }

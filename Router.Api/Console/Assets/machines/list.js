@@ -8,7 +8,7 @@ import { $, element, set } from "../page/dom.js";
 import { bytes, count, percent, speed } from "../page/format.js";
 import { askToRevoke } from "./revoke.js";
 
-const facts = { hardware: "Hardware", speed: "Speed", load: "Sessions", share: "Share" };
+const facts = { hardware: "Hardware", speed: "Speed", load: "Sessions", share: "Share", gave: "Gave", took: "Took" };
 const mostModels = 4, mostInvitations = 20;
 const whose = own => own ? "trusted" : "untrusted";
 
@@ -64,7 +64,9 @@ const toldOf = (model, machine) => [
   model.state === "loading" && percent(model.progress), machine.model_count > 1 && speed(model.tokens_per_second), audited(model),
 ].filter(Boolean).join(" · ");
 
-function factsOf({ hardware, tokens_per_second: writing, prompt_tokens_per_second: reading, sessions, tokens, share }) {
+const usageOf = usage => usage ? [count(usage.requests, "request"), count(usage.tokens, "token")] : [];
+
+function factsOf({ hardware, tokens_per_second: writing, prompt_tokens_per_second: reading, sessions, tokens, share, gave, took }) {
   return {
     hardware: !hardware ? [] : [
       `${count(hardware.cores, "core")}, ${bytes(hardware.memory_bytes)}`,
@@ -72,6 +74,8 @@ function factsOf({ hardware, tokens_per_second: writing, prompt_tokens_per_secon
     speed: [speed(writing), reading > 0 && `prompt ${speed(reading)}`],
     load: [sessions.toLocaleString("en")],
     share: [tokens > 0 && (share < 0.001 ? "<0.1%" : percent(share)), tokens > 0 && count(tokens, "token")],
+    gave: usageOf(gave),
+    took: usageOf(took),
   };
 }
 

@@ -4,9 +4,12 @@ import { $ } from "./dom.js";
 
 const names = ["chat", "models", "governance", "selfprompt", "machines", "learning"];
 
+/** A joined machine's door serves only the chat. */
+export const isDoor = "door" in document.body.dataset;
+
 const parts = () => location.hash.slice(1).split("/");
 
-export const page = () => names.find(name => name === parts()[0]) ?? "chat";
+export const page = () => names.find(name => !isDoor && name === parts()[0]) ?? "chat";
 
 /** What the address asks the page for, as a proposal's hash; empty when nothing. */
 export const wanted = () => parts()[1] ?? "";

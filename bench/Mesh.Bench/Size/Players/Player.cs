@@ -54,7 +54,7 @@ internal sealed class Player(string folder, ILoggerFactory loggers)
         _machines[part.Name] = (cable, expert);
         var options = new JoinOptions(Path.Combine(folder, part.Name, "joined"), model, folder, JoinToken.Parse(part.Token), Settings)
         {
-            Hooks = new() { Configure = Configure, Connect = cable.ConnectAsync, Poll = TimeSpan.FromMinutes(1) },
+            Hooks = new() { Configure = Configure, Connect = cable.ConnectAsync, Poll = TimeSpan.FromMinutes(1), OpensDoor = false },
         };
         await Task.WhenAny(admitted.Task, PlayAsync(part.Name, options));
 

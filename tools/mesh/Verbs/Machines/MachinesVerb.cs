@@ -95,6 +95,7 @@ internal static class MachinesVerb
                 facts is { Share: > 0 } ? (facts.Share * 100).ToString(facts.Share < 0.1 ? "0.0#" : "0", CultureInfo.InvariantCulture) + " %" : "-"));
         terminal.Out.Write(table);
         var all = machines.Select(machine => machine.Facts).OfType<MachineFacts>().ToList();
+        ShowUsage(terminal, all.FindAll(facts => facts.Gave?.Requests > 0 || facts.Took is not null));
         foreach (var alike in all.Where(facts => facts.Hardware is not null).GroupBy(facts => Describe(facts.Hardware!), facts => facts.Name))
             terminal.Print(Plain.Of($"{Plain.Some([.. alike])}: {alike.Key}"));
         if (all.SelectMany(facts => facts.Models).Where(model => model.OnlyByName is not null).Select(model => model.Id).ToArray() is { Length: > 0 } alone)
@@ -102,6 +103,22 @@ internal static class MachinesVerb
         foreach (var chain in all.SelectMany(facts => facts.Stages ?? []).GroupBy(part => part.Name))
             ChainView.Show(terminal, chain.Key, chain.Select(part => part.Stage), chain.First().Pause);
     }
+
+    /// <summary>A table of its own, because the first one fills a terminal's width.</summary>
+    private static void ShowUsage(Terminal terminal, List<MachineFacts> machines)
+    {
+        if (machines.Count == 0)
+            return;
+        var table = ProposalView.Table("machine", "gave", "took").NoBorder();
+        foreach (var machine in machines)
+            table.AddRow(ProposalView.Cells(machine.Name, Describe(machine.Gave), Describe(machine.Took)));
+        terminal.Print("");
+        terminal.Out.Write(table);
+        terminal.Print("");
+    }
+
+    private static string Describe(MachineUsage? usage) =>
+        usage is var (requests, tokens) ? $"{requests} {(requests == 1 ? "request" : "requests")}, {tokens} {(tokens == 1 ? "token" : "tokens")}" : "-";
 
     private static string ModelsOf(MachineFacts machine) =>
         string.Join(", ", machine.Models.ExceptBy((machine.Stages ?? []).Select(part => part.Id), model => model.Id)

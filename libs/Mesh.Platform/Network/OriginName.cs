@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
 
-namespace Router.Api.Settings;
+namespace Mesh.Platform.Network;
 
 /// <summary>Reads an origin of any scheme as people paste it: with capitals, a last slash or the scheme's default port.</summary>
-internal static partial class OriginName
+public static partial class OriginName
 {
     private const int MaxLength = 300;
 

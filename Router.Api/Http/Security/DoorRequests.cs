@@ -1,0 +1,64 @@
+using Mesh.Governance.Http;
+using Mesh.Governance.Http.Doors;
+
+namespace Router.Api.Http.Security;
+
+/// <summary>Admits the requests that gateways bring from machines' doors, to a user's routes only.</summary>
+internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimeProvider time)
+{
+    /// <summary>The gateway may know a new machine a moment before the router does.</summary>
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(3);
+
+    private static readonly object Mark = new();
+
+    /// <summary>Admins' endpoints among these are refused as for a user's key.</summary>
+    private static readonly PathString[] Allowed =
+    [
+        "/v1", "/api", .. RateLimits.LlamaPaths.Select(path => new PathString(path)), "/health", "/alive", "/console", "/openapi",
+        "/mesh/status", "/mesh/pool", "/mesh/experts", "/mesh/suggestions", "/mesh/select", "/mesh/aggregate", "/mesh/labels", "/mesh/feedback", "/mesh/learning",
+    ];
+
+    /// <summary>Null: the request did not come through a door.</summary>
+    public static string? MachineOf(HttpContext context) => context.Items[typeof(DoorRequests)] as string;
+
+    /// <summary>No key's name has a space, not even in a file that was written by hand.</summary>
+    public static string CallerNameOf(string machine) => $"machine {machine}";
+
+    /// <summary>Before anything reads the path. The proof alone marks a request too, in case something on the way has rewritten its path.</summary>
+    public static Task StripPrefixAsync(HttpContext context, RequestDelegate next)
+    {
+        var hasPrefix = context.Request.Path.StartsWithSegments(DoorProof.Prefix, out var rest);
+        if (hasPrefix)
+            context.Request.Path = rest.HasValue ? rest : "/";
+        if (hasPrefix || context.Request.Headers.ContainsKey(DoorProof.Header))
+            context.Items[Mark] = Mark;
+        return next(context);
+    }
+
+    /// <summary>After the routing, so it checks the path that chose the endpoint.</summary>
+    public Task InvokeAsync(HttpContext context) => context.Items.ContainsKey(Mark) ? AdmitAsync(context) : next(context);
+
+    private async Task AdmitAsync(HttpContext context)
+    {
+        var (name, key) = DoorProof.Verify(context.Request.Headers[DoorProof.Header].ToString(), node.Configuration, time.GetUtcNow())
+            ?? throw Forbidden("invalid_door_proof", "No gateway of this mesh has signed this request, or its clock is more than 5 minutes off.");
+        var path = context.Request.Path;
+        if (context.GetEndpoint() is not null && path != "/" && !Array.Exists(Allowed, path.StartsWithSegments))
+            throw Forbidden("not_through_door", $"A machine's door does not serve {path}. Use the address of the mesh's router.");
+        if (node.Configuration!.FindMachine(name) is null)
+            await WaitForAsync(name, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        context.Items[typeof(DoorRequests)] = name;
+        if (await new DoorAccess(node, name, key).ServeAsync(context, next) is var (code, message))
+            throw Forbidden(code, message);
+    }
+
+    private async Task WaitForAsync(string machine, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(JoinTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        for (var revision = node.Revision; node.Configuration!.FindMachine(machine) is null;)
+            revision = await node.WaitForChangeAsync(revision, either.Token);
+    }
+
+    private static HttpException Forbidden(string code, string message) => new(StatusCodes.Status403Forbidden, message, code);
+}
