@@ -1,5 +1,6 @@
 using Mesh.Pools;
 using Router.Api.Http.Json;
+using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 
@@ -14,7 +15,9 @@ internal static class LlamaEmbeddings
             reader.ReadModel(body), EmbeddingInputs.Read(body, body.Has("input") ? "input" : "content"), EmbeddingInputs.ReadIsRaw(body),
             SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
-        var vectors = await model.EmbedAsync(inputs.Encode(model), isRaw, context.RequestAborted);
+        var texts = inputs.Encode(model);
+        var vectors = await model.EmbedAsync(texts, isRaw, context.RequestAborted);
+        DoorUsage.Count(context, texts.Sum(text => text.Length));
         await buffers.SendWholeAsync(context, json =>
         {
             json.WriteStartArray();

@@ -5,6 +5,7 @@ using Mesh.Pools;
 using Mesh.Serving.Requests;
 using Router.Api.Http;
 using Router.Api.Http.Json;
+using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 
@@ -18,6 +19,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
         var began = time.GetTimestamp();
         var request = await RequestBody.ReadAsync(context, body => Read(body, "input", context.Request));
         var result = await EmbedAsync(request, mayBeRaw: false, context.RequestAborted);
+        DoorUsage.Count(context, result.Tokens);
         await buffers.SendWholeAsync(context, json =>
         {
             json.WriteStartObject();
@@ -41,6 +43,7 @@ internal sealed class OllamaEmbeddings(ModelDirectory models, AnswerBuffers buff
             return Read(body, "prompt", context.Request);
         });
         var result = await EmbedAsync(request, mayBeRaw: true, context.RequestAborted);
+        DoorUsage.Count(context, result.Tokens);
         await buffers.SendWholeAsync(context, json =>
         {
             json.WriteStartObject();

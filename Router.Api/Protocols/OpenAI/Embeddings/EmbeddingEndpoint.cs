@@ -5,6 +5,7 @@ using System.Text.Json;
 using Mesh.Pools;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 
@@ -27,6 +28,7 @@ internal static class EmbeddingEndpoint
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
         var texts = inputs.Encode(model);
         float[][] vectors = [.. (await model.EmbedAsync(texts, isRaw, context.RequestAborted)).Select(vector => Shorten(vector, dimensions, isRaw))];
+        DoorUsage.Count(context, texts.Sum(text => text.Length));
 
         using var answer = buffers.Bounded(context, JsonResponse.ContentType, model.Halted);
         var sending = answer.SendAsync();

@@ -5,6 +5,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 
@@ -50,6 +51,7 @@ internal static class RerankEndpoint
             model.CheckInputs(texts[..1], "query");
         model.CheckInputs(ranks ? texts : texts[1..], field);
         var vectors = await model.EmbedAsync(texts, isRaw: false, context.RequestAborted);
+        DoorUsage.Count(context, texts.Sum(text => text.Length));
 
         var ranked = Enumerable.Range(0, documents.Length).Select(i => (Index: i, Score: ranks ? Relevance(vectors[i], raw) : Score(vectors[0], vectors[i + 1], raw)))
             .OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);
