@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Governance.Http.Joining;
+using Mesh.Platform.Paths;
 using Mesh.Testing;
 using Mesh.Testing.Hub;
 
@@ -132,6 +133,40 @@ public abstract class JoinContract<TMesh>(TMesh mesh) : IClassFixture<TMesh>, ID
         if (fault == "leaves")
             Assert.Equal(0, await machine.ExitAsync(Limit));
         Assert.Equal(0, (await mesh.RevokeAsync(name)).Code);
+    }
+
+    [SkippableFact]
+    public async Task A_machine_without_a_model_asks_through_its_door_until_it_is_revoked()
+    {
+        Skip.If(mesh.Missing is not null, mesh.Missing);
+        await using var giver = new JoinedProcess(Path.Combine(_folder, "giver"), await mesh.InviteAsync("gil"));
+        await using var machine = new JoinedProcess(Path.Combine(_folder, "joined"), await mesh.InviteAsync("dot", "--may-ask"), models: "");
+        await machine.SaysAsync("This machine serves no model.", Limit);
+        await giver.SaysAsync("may not ask the mesh", Limit);
+        await mesh.AnswersAsync("gil", giver);
+
+        using var door = new HttpClient { BaseAddress = new(DoorAddress.Find(_folder)!), Timeout = Limit };
+        using (var answer = await LongAnswer.BeginSumAsync(door, "gil"))
+            await answer.FinishAsync();
+        (await door.PostAsJsonAsync("/v1/embeddings", new { model = "arithmetic", input = "17" })).EnsureSuccessStatusCode().Dispose();
+        foreach (var path in (string[])["/dapr/subscribe", "/chorus/halt", "/governance/machines"])
+            Assert.Equal(HttpStatusCode.Forbidden, (await door.GetAsync(path)).StatusCode);
+        var listed = (await MeshTool.RunAsync(mesh.Data, "machines", "--url", mesh.Router.BaseAddress!.ToString())).Said;
+        Assert.Matches("dot +0 requests, 0 tokens +2 requests, 490 tokens", listed);
+        Assert.Matches(@"gil +[1-9]\d* requests, \d{3,} tokens +-", listed);
+        foreach (var command in (string[][])[["list"], ["ps"], ["chat", "arithmetic", "What is 17 + 25?"], ["run", "arithmetic", "What is 17 + 25?"]])
+        {
+            var (code, said) = await MeshTool.RunAsync(_folder, command);
+            Assert.True(code == 0 && said.Contains(command.Length == 1 ? "arithmetic" : "17 + 25", StringComparison.Ordinal), said);
+        }
+
+        // Commands of earlier releases read these, and refuse a field that they do not know.
+        foreach (var path in (string[])["/governance/configuration", "/governance/history"])
+            Assert.DoesNotContain("may_ask", await mesh.Router.GetStringAsync(path));
+        Assert.Equal(0, (await MeshTool.RunAsync(mesh.Data, "ledger", "verify", "--url", mesh.Router.BaseAddress.ToString())).Code);
+
+        Assert.Equal((0, 0), ((await mesh.RevokeAsync("dot")).Code, (await mesh.RevokeAsync("gil")).Code));
+        Assert.Equal(1, await machine.ExitAsync(Limit));
     }
 
     /// <summary>Its users can see who is in the mesh, and by whose word. Who only reaches a gateway cannot.</summary>

@@ -50,9 +50,10 @@ public sealed class MachinePageTests : GovernanceTest
             "samuntrusted", "readyvia worker-1, worker-2",
             "sam.small replica of alpha · Its machine is untrusted, so it answers only as 'sam.small'. Mesh__UntrustedReplicas=true lets it answer for 'alpha' "
                 + "and read those prompts. · 20 tokens/s · 1 audit passedsam.large unreachable It does not answer.",
-            "8 cores, 32 GBRyzen 7", "20 tokens/sprompt 200 tokens/s", "0", "100%7 tokens", "Revoke",
+            "8 cores, 32 GBRyzen 7", "20 tokens/sprompt 200 tokens/s", "0", "100%7 tokens", "0 requests7 tokens", "–", "Revoke",
         ]);
-        await Expect(Row(page, "attic").Locator("th, td")).ToHaveTextAsync(["attictrusted", "away", "attic", "8 cores, 32 GBRyzen 7", "–", "0", "–", "Revoke"]);
+        await Expect(Row(page, "attic").Locator("th, td")).ToHaveTextAsync(
+            ["attictrusted", "away", "attic", "8 cores, 32 GBRyzen 7", "–", "0", "–", "0 requests0 tokens", "0 requests0 tokens", "Revoke"]);
 
         var button = page.GetByLabel("Revoke attic");
         await button.FocusAsync();
