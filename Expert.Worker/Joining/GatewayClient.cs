@@ -56,6 +56,9 @@ internal sealed partial class GatewayClient : IDisposable
 
     public string Address { get; }
 
+    /// <summary>The node whose certificate was shown there last.</summary>
+    public string? Node { get; private set; }
+
     /// <summary>Whether the gateway's queue was full, or it closed the connection as it does when it has too many.</summary>
     public static bool IsBusy(HttpRequestException fault) => fault.StatusCode == HttpStatusCode.TooManyRequests
         || fault.GetBaseException() is IOException or SocketException { SocketErrorCode: SocketError.ConnectionReset };
@@ -156,8 +159,12 @@ internal sealed partial class GatewayClient : IDisposable
     /// <summary>When it is valid is not asked: this machine's clock may be wrong. The configuration says which nodes there are.</summary>
     private bool IsGateway(MeshTrust trust, X509Certificate? shown)
     {
-        if (shown is X509Certificate2 certificate && trust.Read(certificate, certificate.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2) is { IsMachine: false })
+        if (shown is X509Certificate2 certificate
+            && trust.Read(certificate, certificate.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2) is { IsMachine: false } node)
+        {
+            Node = node.Name;
             return true;
+        }
         _foreign = $"The server at {Address} is not a gateway of this mesh: the mesh's authority did not sign its certificate. Nothing was sent to it.";
         return false;
     }
