@@ -35,7 +35,7 @@ export function showGateways(machines) {
   known = machines;
   const gateways = known?.gateways.map(({ address }) => address);
   fill($("gateways"), gateways, () => !gateways ? []
-    : gateways.length === 0 ? ["This mesh does not accept other machines. Start the mesh with ", setting("=ADDRESS"), ", an address of this machine that the other one can reach."]
+    : gateways.length === 0 ? ["This mesh does not accept other machines. Open it to this network above, or start it with ", setting("=ADDRESS"), "."]
     : [`Machines connect to ${gateways.join(" or ")}.`, ...(gateways.every(isHere) ? [" Only this machine can reach that address. ", setting(""), " changes it."] : [])]);
   draw();
 }
