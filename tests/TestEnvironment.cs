@@ -28,6 +28,8 @@ internal static class TestEnvironment
         else
             foreach (var name in (string[])["CUDA_VISIBLE_DEVICES", "GGML_VK_VISIBLE_DEVICES"])
                 Environment.SetEnvironmentVariable(name, Environment.GetEnvironmentVariable(name) ?? "");
+        // No test announces a mesh on the real network, or pairs with one there.
+        Environment.SetEnvironmentVariable("MESH_LAN_INTERFACE", "lo");
         // A proxy stays, for the tests that fetch packages.
         var direct = Environment.GetEnvironmentVariable("no_proxy") ?? Environment.GetEnvironmentVariable("NO_PROXY");
         Environment.SetEnvironmentVariable("no_proxy", $"localhost,127.0.0.1,{direct}".TrimEnd(','));

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Expert.Worker.Gateway;
 using Expert.Worker.Streams;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Http;
@@ -7,8 +8,8 @@ using ServiceDefaults;
 namespace Expert.Worker.Actors;
 
 /// <summary>Keeps this gateway in the list of gateways: often at first, when the list moves with every gateway that comes up.</summary>
-internal sealed partial class GatewayAnnouncer(WorkerIdentity identity, SidecarHttp sidecar, NodeSleep sleep, TimeProvider time, ILogger<GatewayAnnouncer> log)
-    : BackgroundService
+internal sealed partial class GatewayAnnouncer(
+    GatewayListener listener, WorkerIdentity identity, SidecarHttp sidecar, NodeSleep sleep, TimeProvider time, ILogger<GatewayAnnouncer> log) : BackgroundService
 {
     private const string Path = $"actors/{GatewayActorContract.ActorType}/{GatewayActorContract.Id}/method/{GatewayActorContract.Announce}";
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(500), CallTimeout = TimeSpan.FromSeconds(3);
@@ -17,6 +18,7 @@ internal sealed partial class GatewayAnnouncer(WorkerIdentity identity, SidecarH
     {
         for (var pause = MinPause; ;)
         {
+            await listener.WaitUntilOpenAsync(stoppingToken);
             pause = !await TryAsync(stoppingToken) ? MinPause : pause * 2 < GatewayActorContract.AnnounceInterval ? pause * 2 : GatewayActorContract.AnnounceInterval;
             await sleep.Awake.WaitAsync(stoppingToken);
             await Task.Delay(pause, time, stoppingToken);

@@ -7,7 +7,7 @@ public sealed class GatewayOptions
 {
     public const string Section = "Mesh:Gateway";
 
-    /// <summary>Address on which machines can join, such as <c>0.0.0.0</c>. Default: none can.</summary>
+    /// <summary>Address on which machines can join, such as <c>0.0.0.0</c>. Default: all with <c>--lan</c>, else none.</summary>
     public string Address { get; set; } = "";
 
     /// <summary>Port for joining. AppHost's second worker uses the next.</summary>

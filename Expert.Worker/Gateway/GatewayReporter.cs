@@ -29,21 +29,28 @@ internal sealed partial class GatewayReporter(
         {
             for (var revision = node.Revision; !node.IsGoverned;)
                 revision = await node.WaitForChangeAsync(revision, stoppingToken);
+            if (!_isTold)
+                await listener.WaitUntilOpenAsync(stoppingToken);
+            var changed = listener.Changed;
             var isTold = await TryAsync(stoppingToken);
             if (isTold)
-                await sleep.Awake.WaitAsync(stoppingToken);
+                await Task.WhenAny(sleep.Awake, changed).WaitAsync(stoppingToken);
             await Task.Delay(isTold ? MinPause : Again, time, stoppingToken);
             if (isTold)
-                await tunnels.Arrivals.After(_position!.Value).WaitAsync(Interval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await WaitForNewsAsync(changed, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stoppingToken.ThrowIfCancellationRequested();
         }
     }
+
+    private async Task WaitForNewsAsync(Task changed, CancellationToken cancellationToken) =>
+        await Task.WhenAny(tunnels.Arrivals.After(_position!.Value).WaitAsync(Interval, time, cancellationToken), changed).Unwrap();
 
     private async Task<bool> TryAsync(CancellationToken cancellationToken)
     {
         _last = Math.Max(_last + 1, time.GetUtcNow().ToUnixTimeMilliseconds());
         var changes = tunnels.Arrivals.Read(_position ?? 0, MostMachines);
-        var report = new GatewayReport(node.Configuration!.Mesh, node.Name, listener.Advertised, changes.Connected, _last, _position is null ? null : changes.Gone);
+        var report = new GatewayReport(
+            node.Configuration!.Mesh, node.Name, listener.Advertised, changes.Connected, _last, _position is null ? null : changes.Gone, listener.IsOpen ? null : true);
         try
         {
             await certificate.GetAsync(cancellationToken);   // nobody can dial it without one
@@ -54,7 +61,8 @@ internal sealed partial class GatewayReporter(
                 _position = changes.Position;
                 if (!_isTold)
                     LogReady(listener.Advertised);
-                return _isTold = true;
+                _isTold = report.Closed is null;
+                return true;
             }
             if (status == HttpStatusCode.Conflict)
                 _position = null;

@@ -27,13 +27,19 @@ internal sealed class GovernanceCalls(AppAddresses addresses, TimeProvider time)
     /// <param name="note">A signed act.</param>
     /// <exception cref="HttpRequestException">It is away.</exception>
     /// <exception cref="TimeoutException">It does not answer.</exception>
-    public async Task<(HttpStatusCode Status, string Body)> PostAsync(string path, string note, CancellationToken cancellationToken)
+    public Task<(HttpStatusCode Status, string Body)> PostAsync(string path, string note, CancellationToken cancellationToken) => SendAsync(path, note, cancellationToken);
+
+    /// <inheritdoc cref="PostAsync"/>
+    public Task<(HttpStatusCode Status, string Body)> GetAsync(string path, CancellationToken cancellationToken) => SendAsync(path, null, cancellationToken);
+
+    private async Task<(HttpStatusCode Status, string Body)> SendAsync(string path, string? note, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            using var response = await _http.PostAsync(new Uri(Address + path), new StringContent(note), either.Token);
+            var url = new Uri(Address + path);
+            using var response = await (note is null ? _http.GetAsync(url, either.Token) : _http.PostAsync(url, new StringContent(note), either.Token));
             return (response.StatusCode, await response.Content.ReadAsStringAsync(either.Token));
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

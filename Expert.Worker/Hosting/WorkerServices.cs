@@ -104,7 +104,7 @@ internal static partial class WorkerServices
     public static IPhases StartPhases(IConfiguration configuration) =>
         new PhaseLoop(new(configuration.GetSection("Mesh:Phases").Get<PhaseOptions>() ?? new(), TimeProvider.System));
 
-    private static bool IsGateway(WebApplicationBuilder builder) => builder.Configuration[$"{GatewayOptions.Section}:{nameof(GatewayOptions.Address)}"] is { Length: > 0 };
+    private static bool IsGateway(WebApplicationBuilder builder) => GatewayListener.CanOpen(builder.Configuration);
 
     private static void AddGateway(this WebApplicationBuilder builder)
     {
@@ -115,7 +115,8 @@ internal static partial class WorkerServices
         builder.Services.AddSingleton<CertificateOffice>(services => (note, token) => services.GetRequiredService<GovernanceCalls>().PostAsync("certificates", note, token));
         builder.Services.AddSingleton<ActForwarder>().AddSingleton<RouterCalls>().AddSingleton<SplitForecast>().AddSingleton<ExpertOffers>().AddSingleton<MachineDownloads>();
         if (IsGateway(builder))
-            builder.Services.AddHostedService<GatewayReporter>().AddHostedService<GatewayAnnouncer>().AddHostedService(services => services.GetRequiredService<MachineTunnels>());
+            builder.Services.AddHostedService<GatewayReporter>().AddHostedService<GatewayAnnouncer>().AddHostedService<LanFollower>()
+                .AddHostedService(services => services.GetRequiredService<MachineTunnels>());
     }
 
     public static void MapExpertWorker(this WebApplication app)
@@ -128,6 +129,7 @@ internal static partial class WorkerServices
         app.MapStreams();
         app.MapMeshNode();   // on the sidecar's port
         app.MapGateway();
+        app.MapKnocks();
     }
 
     /// <summary>Each port serves its own endpoints, and answers 404 to the others.</summary>

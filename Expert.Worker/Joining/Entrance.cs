@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Authentication;
 using System.Security.Cryptography;
@@ -24,13 +25,11 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
     private readonly SemaphoreSlim _certifying = new(1);
     private readonly Dictionary<string, GatewayClient> _gateways = [];
     private readonly Channel<string[]> _named = Channel.CreateBounded<string[]>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+    private readonly GatewayAddresses _addresses = new(folder, clock, say);
 
-    /// <summary>The gateway that answered last is asked first: one that is silent costs seconds each time.</summary>
-    private volatile string? _answered;
-
-    /// <summary>By the addresses of the gateways that are dialled: why the last attempt failed; null if it did not.</summary>
-    private readonly Dictionary<string, string?> _faults = [];
-    private bool _isSaidCutOff;
+    /// <summary>By node. A gateway holds one tunnel of each machine, so two addresses of one gateway would keep ending each other's.</summary>
+    private readonly ConcurrentDictionary<string, SemaphoreSlim> _tunnels = [];
+    private bool _isSaidKnown;
 
     /// <inheritdoc cref="JoinHooks.Connect"/>
     public Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
@@ -52,8 +51,13 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
                     say($"This machine's clock is {clock.Ahead.Duration():d\\.hh\\:mm\\:ss} {(clock.Ahead > TimeSpan.Zero ? "behind" : "ahead")}. The mesh's time is used.");
                 return facts;
             }
-            catch (HttpRequestException fault) when (!isNew || (GatewayClient.IsBusy(fault) && pause < LongestPause))
+            catch (HttpRequestException fault)
             {
+                var mayWait = !isNew || pause < LongestPause;
+                if (mayWait && await _addresses.SearchAsync(cancellationToken))
+                    continue;
+                if (!mayWait || (isNew && !GatewayClient.IsBusy(fault)))
+                    throw;
                 if (!isSaid)
                     say($"{fault.Message} Trying again.");
                 isSaid = true;
@@ -95,9 +99,12 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
                 failures = fault.StatusCode == HttpStatusCode.TooManyRequests ? 0 : failures + 1;
                 if (pause == Pause)
                     say($"{fault.Message} Trying again.");
-                await PauseAsync(pause, cancellationToken);
+                if (fault.StatusCode is not null || !await _addresses.SearchAsync(cancellationToken))
+                    await PauseAsync(pause, cancellationToken);
             }
-        say($"The mesh knows this machine as '{Machine}'.");
+        if (!_isSaidKnown)
+            say($"The mesh knows this machine as '{Machine}'.");
+        _isSaidKnown = true;
     }
 
     /// <summary>A gateway says which others there are. One that was away when this machine joined, or is new, is dialled too.</summary>
@@ -110,6 +117,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var dialling = new Dictionary<string, Task>();
         var renewing = PauseAsync(Often, end.Token);
+        var finding = FindAgainAsync(end.Token);
         var named = _named.Reader.ReadAsync(end.Token).AsTask();
         try
         {
@@ -117,21 +125,25 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             {
                 foreach (var address in folder.Joined.Gateways.Where(a => !dialling.ContainsKey(a)))
                     dialling[address] = DialAsync(ClientOf(address), listener, end.Token);
-                var ended = await Task.WhenAny([renewing, named, .. dialling.Values]);
-                await ended;   // a loop ends by a fault alone
+                var ended = await Task.WhenAny([renewing, finding, named, .. dialling.Values]);
+                await ended;
                 if (ended == renewing)
-                {
                     renewing = PauseAsync(await RenewAsync(cancellationToken) ? Often : LongestPause, end.Token);
-                    continue;
+                else if (ended == finding)
+                    finding = FindAgainAsync(end.Token);
+                else if (ended == named)
+                {
+                    _addresses.Add(await named);
+                    named = _named.Reader.ReadAsync(end.Token).AsTask();
                 }
-                Keep(folder.Joined.Gateways.Union(await named));
-                named = _named.Reader.ReadAsync(end.Token).AsTask();
+                else
+                    dialling.Remove(dialling.First(loop => loop.Value == ended).Key);
             }
         }
         finally
         {
             await end.CancelAsync();
-            await Task.WhenAll(dialling.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll([finding, .. dialling.Values]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -142,20 +154,29 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
         _certifying.Dispose();
     }
 
+    /// <summary>Returns when the address is not the mesh's any more.</summary>
     private async Task DialAsync(GatewayClient gateway, DialledListener listener, CancellationToken cancellationToken)
     {
         var isFirst = true;
-        Note(gateway, isConnected: false);
-        for (var pause = Pause; ; isFirst = false)
+        _addresses.Note(gateway.Address, isConnected: false);
+        for (var pause = Pause; _addresses.All.Contains(gateway.Address); isFirst = false)
         {
+            SemaphoreSlim? held = null;
             try
             {
-                if (!isFirst)
+                if (!isFirst || gateway.Node is null)
                     await gateway.AskAsync(cancellationToken);   // the clock of a machine that slept stood still
+                var tunnel = _tunnels.GetOrAdd(gateway.Node!, _ => new(1));
+                var turn = tunnel.WaitAsync(cancellationToken);
+                var waits = !turn.IsCompleted;
+                await turn;
+                held = tunnel;
+                if (waits)
+                    await gateway.AskAsync(cancellationToken);
                 await using var stream = await gateway.DialAsync(cancellationToken);
                 say($"Connected to {gateway.Address}.");
-                (var connected, _answered) = (clock.GetTimestamp(), gateway.Address);
-                Note(gateway, isConnected: true);
+                (var connected, _addresses.Answered) = (clock.GetTimestamp(), gateway.Address);
+                _addresses.Note(gateway.Address, isConnected: true);
                 await listener.ServeAsync(stream, cancellationToken);
                 cancellationToken.ThrowIfCancellationRequested();
                 // A gateway that drops each connection at once must not be dialled in a tight loop.
@@ -169,25 +190,24 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             }
             catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or IOException)
             {
-                Note(gateway, isConnected: false, fault.Message);
+                _addresses.Note(gateway.Address, isConnected: false, fault.Message);
+            }
+            finally
+            {
+                held?.Release();
             }
             await PauseAsync(pause, cancellationToken);
             pause = Longer(pause);
         }
+        _addresses.Forget(gateway.Address);
     }
 
-    /// <summary>Says once when no gateway at all can be reached.</summary>
-    private void Note(GatewayClient gateway, bool isConnected, string? fault = null)
+    /// <summary>Returns when the mesh was lost and has been found at a new address.</summary>
+    private async Task FindAgainAsync(CancellationToken cancellationToken)
     {
-        lock (_faults)
-        {
-            _faults[gateway.Address] = fault;
-            _isSaidCutOff &= !isConnected;
-            if (_isSaidCutOff || folder.Joined.Gateways.Any(address => !_faults.ContainsKey(address)) || _faults.ContainsValue(null))
-                return;
-            _isSaidCutOff = true;
-            say($"{string.Join(' ', _faults.Values)} Trying again.");
-        }
+        do
+            await PauseAsync(LongestPause, cancellationToken);
+        while (!_addresses.IsCutOff || !await _addresses.SearchAsync(cancellationToken));
     }
 
     /// <summary>Up to half of it shorter, so that machines that lost the mesh together do not all come back at the same moment.</summary>
@@ -219,7 +239,7 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
             var answer = await AnyAsync(gateway => gateway.PostAsync("certificates", order, cancellationToken), cancellationToken);
             identity.Take(answer.GetProperty("certificate").GetBytesFromBase64());
             if (answer.TryGetProperty("gateways", out var known))
-                Keep(known.EnumerateArray().Select(g => g.GetString()!));
+                _addresses.Replace([.. known.EnumerateArray().Select(g => g.GetString()!)]);
         }
         finally
         {
@@ -227,22 +247,16 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
         }
     }
 
-    private void Keep(IEnumerable<string> gateways)
-    {
-        lock (_gateways)
-            folder.KeepGateways([.. gateways.TakeLast(JoinToken.MostGateways)]);
-    }
-
     /// <summary>What the first gateway says that answers.</summary>
     /// <exception cref="HttpRequestException">None does; the message has the reason of each.</exception>
     public async Task<T> AnyAsync<T>(Func<GatewayClient, Task<T>> ask, CancellationToken cancellationToken)
     {
         var faults = new List<Exception>();
-        foreach (var address in folder.Joined.Gateways.OrderBy(address => address != _answered))
+        foreach (var address in _addresses.BestFirst)
             try
             {
                 var answer = await ask(ClientOf(address));
-                _answered = address;
+                _addresses.Answered = address;
                 return answer;
             }
             catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is HttpRequestException or JsonException or IOException)

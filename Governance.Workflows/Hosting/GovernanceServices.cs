@@ -15,6 +15,7 @@ using Governance.Workflows.Machines;
 using Governance.Workflows.Nodes;
 using Governance.Workflows.Orchestration;
 using Governance.Workflows.Overseeing;
+using Governance.Workflows.Pairing;
 using Governance.Workflows.Pooling;
 using Governance.Workflows.Proposals;
 using Governance.Workflows.SelfImprovement;
@@ -75,6 +76,7 @@ internal static class GovernanceServices
         services.AddSingleton<RouterKey>().AddSingleton<MeshNodes>().AddSingleton<DevelopmentGenesis>().AddSingleton<GovernanceMeter>().AddSingleton<Announcements>().AddSingleton<WorkflowStarter>();
         services.AddSingleton<Trials>().AddSingleton<Probing>().AddSingleton<RoutingEvaluation>().AddSingleton<Revisions>().AddSingleton<ProposalViews>().AddSingleton<Decider>().AddSingleton<ProposalOffice>().AddSingleton<HaltOffice>().AddSingleton<SelfRecorder>().AddSingleton<OverrideOffice>();
         services.AddSingleton<AuditRecorder>().AddSingleton<RulingRecorder>().AddSingleton<Gateways>().AddSingleton<MachineOffice>().AddSingleton<ProposalWorkflows>();
+        services.AddSingleton(new LanSwitch(builder.Configuration)).AddSingleton<Knocks>().AddSingleton<PairingOffice>();
         services.AddHostedService<Beginning>();
         services.AddSingleton<NewsDelivery>().AddSingleton<MeshSleep>().AddSingleton<Cosigning>().AddHostedService(provider => provider.GetRequiredService<Cosigning>());
         services.AddHostedService<HaltCatchUp>().AddSingleton<IRequiredWorkflows, DueWorkflows>();
@@ -99,6 +101,7 @@ internal static class GovernanceServices
         app.MapLabels();
         app.MapAudits();
         app.MapMachines();
+        app.MapPairing();
         app.MapArtifacts();
         app.MapLedger();
         app.MapOpenApi("/governance/openapi/{documentName}.json");

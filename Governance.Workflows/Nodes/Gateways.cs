@@ -35,7 +35,8 @@ internal sealed class Gateways(GovernanceLedger ledger, NodeSleep sleep)
         }
     }
 
-    private IEnumerable<(GatewayReport Report, TimeSpan At, HashSet<string> Machines)> Living => _known.Values.Where(g => sleep.AwakeTime - g.At < Valid);
+    private IEnumerable<(GatewayReport Report, TimeSpan At, HashSet<string> Machines)> Living =>
+        _known.Values.Where(g => g.Report.Closed != true && sleep.AwakeTime - g.At < Valid);
 
     /// <summary>The names of those that a machine has dialled, the newest report first.</summary>
     public IReadOnlyList<string> Of(string machine)

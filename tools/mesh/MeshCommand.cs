@@ -26,7 +26,7 @@ internal static class MeshCommand
             InitVerb.Create(terminal), KeysVerb.Create(terminal), SignVerb.Create(terminal), MemberVerb.Create(terminal),
             ProposeVerb.Create(terminal), WaitingVerb.Create(terminal), ShowVerb.Create(terminal), VoteVerb.Approve(terminal), VoteVerb.Reject(terminal), WithdrawVerb.Create(terminal),
             StatusVerb.Create(terminal), PhaseVerb.Create(terminal), HaltVerb.Create(terminal), ResumeVerb.Create(terminal), OverrideVerb.Create(terminal), LedgerVerb.Create(terminal),
-            InviteVerb.Create(terminal), JoinVerb.Create(terminal), MachinesVerb.Create(terminal), RevokeVerb.Create(terminal),
+            InviteVerb.Create(terminal), JoinVerb.Create(terminal), PairVerb.Create(terminal), MachinesVerb.Create(terminal), RevokeVerb.Create(terminal),
             SelfPromptVerb.Create(terminal), ExpertsVerb.Create(terminal), ModelsVerb.Create(terminal),
             ApiKeysVerb.Create(terminal), UpVerb.Create(terminal), ServiceVerb.Create(terminal),
             SimulateVerb.Create(terminal), FieldprintVerb.Create(terminal), ReceiptVerb.Create(terminal),

@@ -26,6 +26,23 @@ public sealed class MeshTrust(string mesh, string fingerprint)
         DisableCertificateDownloads = true,
     };
 
+    /// <summary>For a machine that knows no mesh yet. The time is not checked, because its clock may be wrong.</summary>
+    /// <returns>The mesh and the authority that really signed a node's certificate; null for any other certificate.</returns>
+    public static (string Mesh, string Authority)? MeshOfNode(X509Certificate? shown)
+    {
+        try
+        {
+            if (shown is not X509Certificate2 certificate || certificate.Extensions[RootExtension] is null || CertifiedName.Read(certificate) is not { IsMachine: false } name)
+                return null;
+            var trust = Of(certificate, name.Mesh);
+            return trust.Read(certificate, certificate.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2) is null ? null : (name.Mesh, trust.Fingerprint);
+        }
+        catch (Exception fault) when (fault is CryptographicException or ArgumentException)
+        {
+            return null;
+        }
+    }
+
     internal static string FingerprintOf(ReadOnlySpan<byte> certificate) => Convert.ToHexStringLower(SHA256.HashData(certificate));
 
     /// <summary>Null: the mesh's authority did not sign it, or it is not valid at that time.</summary>

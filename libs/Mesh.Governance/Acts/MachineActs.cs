@@ -90,8 +90,9 @@ public sealed record CertificateOrder(string Mesh, string Name, string TlsKey) :
 /// <param name="Address">Where machines dial it: <c>host:port</c>.</param>
 /// <param name="Created">Unix time in milliseconds; every report of a gateway has a later one.</param>
 /// <param name="Gone">Machines that have left since its last report; <paramref name="Machines"/> are then those that have come. Null: it has no others.</param>
-public sealed record GatewayReport(string Mesh, string Gateway, string Address, IReadOnlyList<string> Machines, long Created, IReadOnlyList<string>? Gone = null)
-    : IAct<GatewayReport>
+/// <param name="Closed">True in its last report before it stops listening.</param>
+public sealed record GatewayReport(
+    string Mesh, string Gateway, string Address, IReadOnlyList<string> Machines, long Created, IReadOnlyList<string>? Gone = null, bool? Closed = null) : IAct<GatewayReport>
 {
     private const int MostAddressCharacters = 280;
 

@@ -32,7 +32,7 @@ public sealed class MeshSettings
     /// <summary>Where it serves gRPC; null: a free port.</summary>
     public int? GrpcPort { get; private init; }
 
-    /// <summary>Where the first worker takes in machines that join, and the next worker one port above; used only with Mesh__Gateway__Address.</summary>
+    /// <summary>Where the first worker takes in machines that join, and the next worker one port above.</summary>
     public int GatewayPort { get; private init; }
 
     /// <summary>Whether people govern this mesh: unless a setting says no.</summary>
@@ -82,8 +82,19 @@ public sealed class MeshSettings
         values.TryAdd("Mesh__SelfPrompt__Enabled", values["Mesh__Governance__Enabled"]);
         var ports = ReadPorts(configuration);
         var settings = new MeshSettings(values) { Port = ports.Router, GrpcPort = ports.Grpc, GatewayPort = ports.Gateway };
+        settings.CheckLan();
         settings.OfferGate(Path.Combine(repository, "models"));
         return settings;
+    }
+
+    private void CheckLan()
+    {
+        if (_values.GetValueOrDefault("Mesh__Lan") is not { Length: > 0 } value)
+            return;
+        if (!bool.TryParse(value, out var isOn))
+            throw new StartException($"Mesh__Lan is '{value}'; it must be true or false.");
+        if (isOn && !IsGoverned)
+            throw new StartException("--lan needs governance, because an admin confirms each machine. Remove Mesh__Governance__Enabled=false.");
     }
 
     private static MeshPorts ReadPorts(IConfiguration configuration)

@@ -17,6 +17,8 @@ public sealed class ServiceLines(string[] services, Screen screen, MeshNews news
             return;
         if (StatusLine.Parse(line) is { } status)
             news.Take(status);
+        else if (NoticeLine.Parse(line) is { } notice)
+            screen.Write(notice);
         else if (verbosity.ShowsLogs)
             Write(service, Warnings.WithoutEvent(line));
         else if (warnings.Pick(service, line, isError) is { } warning)

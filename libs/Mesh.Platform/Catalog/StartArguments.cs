@@ -28,6 +28,8 @@ public static partial class StartArguments
             var isSetting = SettingName().IsMatch(name) || HostOptions.Contains(name);
             if (word == $"--{Verbose}")
                 settings.Add((Verbose, null));
+            else if (parts[0] == "--lan")
+                settings.Add(("Mesh:Lan", parts.Length == 2 ? parts[1] : "true"));
             else if (parts[0] is "--models" or "--model" or "-m")
                 models.Add(Value());
             else if (!word.StartsWith('-') && !(isSetting && parts.Length == 2) && IsModel(word))

@@ -7,10 +7,12 @@ namespace Mesh.Platform.Network;
 /// <summary>The ports that settings choose for a mesh on one machine. All its other ports are free ones.</summary>
 /// <param name="Router">On loopback.</param>
 /// <param name="Grpc">The router's; null: a free one.</param>
-/// <param name="Gateway">Where the first worker takes in machines that join, and the next worker one port above; used only with Mesh__Gateway__Address.</param>
+/// <param name="Gateway">Where the first worker takes in machines that join, and the next worker one port above.</param>
 public sealed record MeshPorts(int Router, int? Grpc, int Gateway)
 {
-    private const int DefaultRouter = 8080, DefaultGateway = 8443;
+    public const int DefaultGateway = 8443;
+
+    private const int DefaultRouter = 8080;
 
     private static readonly string[] DashboardAddresses =
         ["ASPNETCORE_URLS", "ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL", "ASPIRE_DASHBOARD_OTLP_HTTP_ENDPOINT_URL", "ASPIRE_RESOURCE_SERVICE_ENDPOINT_URL"];

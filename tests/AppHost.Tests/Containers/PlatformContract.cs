@@ -159,7 +159,7 @@ public abstract partial class PlatformContract(Podman podman, ITestOutputHelper 
         await UntilAsync("there is a gateway", async () => Assert.NotEmpty((await router.ReadAsync("/governance/machines")).All("gateways")));
         var token = (await MeshAsync("invite", "--name", "sam", "--as", "ann")).Trim();
         await podman.RunAsync("podman", "run", "--detach", "--name=sam", $"--pod={Outside}", "--read-only", $"--volume={Home}",
-            $"--volume={Checkout.Root}/models:/models:ro", "mesh-tool", "join", token, "--models", "/models/arithmetic.gguf");
+            $"--volume={Checkout.Root}/models:/models:ro", "--env=MESH_LAN_INTERFACE=lo", "mesh-tool", "join", token, "--models", "/models/arithmetic.gguf");
         await UntilAsync("the machine answers", () => router.AssertAddsAsync("sam"));
     }
 

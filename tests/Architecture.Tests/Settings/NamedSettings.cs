@@ -10,6 +10,7 @@ internal static class NamedSettings
         new("Mesh__ApiKeysFile", "", "Require an API key from this file."),
         new("Mesh__GateFile", "", "Trained gate. Default: that of the bundled models or the preset. Empty: none."),
         new("Mesh__Gpu", "`auto`", "`off`, or one [backend](models.md#gpus): `cuda`, `cuda12`, `cuda13`, `vulkan` or `metal`."),
+        new("Mesh__Lan", "", "`true` lets machines on this network [pair](machines.md#pair-a-machine), like `--lan`. Default: as the console's switch was left, at first off."),
         new("Mesh__Verbose", "`false`", "Print all logs, like `--verbose`. AppHost and `mesh serve` only."),
         new("Mesh__Deterministic", "`false`", "The same request always gets the same tokens. Slower. AppHost and `mesh serve` only."),
         new("Mesh__Sidecar", "", "`embedded` or `daprd`. Default: `daprd` if it is found and starts. AppHost only."),
@@ -27,6 +28,7 @@ internal static class NamedSettings
     public static IReadOnlyList<(string Names, string Text)> Variables { get; } =
     [
         ("MESH_URL MESH_API_KEY MESH_KEYS", "For `mesh`: router address, API key, folder of members' keys."),
+        ("MESH_LAN_INTERFACE", "The only network interface on which a mesh is announced or looked for."),
         ("HF_TOKEN HUGGING_FACE_HUB_TOKEN HF_TOKEN_PATH", "Hugging Face token, or its file."),
         ("HF_HUB_CACHE HUGGINGFACE_HUB_CACHE HF_HOME XDG_CACHE_HOME", "Download cache. Default: `~/.cache/huggingface/hub`."),
         ("HF_ENDPOINT HF_HUB_OFFLINE", "Another hub; `1` forbids downloads."),

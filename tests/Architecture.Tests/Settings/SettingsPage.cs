@@ -40,7 +40,7 @@ internal static class SettingsPage
     private static readonly string[] Common =
     [
         "Mesh__Models", "Mesh__Port", "Mesh__Data", "Mesh__ApiKeysFile", "Mesh__GateFile", "Mesh__Inference__MaxContext", "Mesh__Worker__MemoryBudget", "Mesh__Gateway__Address",
-        "Mesh__Governance__Enabled", "Mesh__SelfPrompt__Enabled", "Mesh__Sidecar", "Mesh__Deterministic", "Mesh__Verbose",
+        "Mesh__Lan", "Mesh__Governance__Enabled", "Mesh__SelfPrompt__Enabled", "Mesh__Sidecar", "Mesh__Deterministic", "Mesh__Verbose",
     ];
 
     public static string Write() => $"""

@@ -208,6 +208,19 @@ public sealed class EntranceTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task After_a_move_the_old_address_goes_and_the_proved_one_stays()
+    {
+        using var folder = MachineFolder.Make(_folder.Path, new("lab", "sam", _authority.Fingerprint, new('0', 64), new byte[32], ["old.invalid:1"]));
+        var addresses = new GatewayAddresses(folder, TimeProvider.System, _said.Enqueue);
+        await addresses.MoveAsync([$"127.0.0.1:{Ports.Free(1)[0]}", Address], CancellationToken.None);
+        Assert.Equal([Address, "old.invalid:1"], addresses.BestFirst);
+        addresses.Add(["new.invalid:1"]);
+        Assert.Equal([Address, "new.invalid:1"], addresses.All);
+        addresses.Replace([.. Enumerable.Range(1, 30).Select(port => $"new.invalid:{port}")]);
+        Assert.Equal((Address, JoinToken.MostGateways), (addresses.All[0], addresses.All.Count));
+    }
+
     public Task InitializeAsync() => _app.StartAsync();
 
     public async Task DisposeAsync()

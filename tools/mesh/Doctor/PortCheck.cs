@@ -36,7 +36,8 @@ internal static class PortCheck
             yield return new(IPAddress.Loopback, grpc, "gRPC service", "Mesh__GrpcPort");
         foreach (var (variable, port) in Installation.IsArchive ? [] : MeshPorts.OfDashboard(name => settings[name]))
             yield return new(IPAddress.Loopback, port, "dashboard", variable);
-        if (settings["Mesh:Gateway:Address"] is not { Length: > 0 } given)
+        var given = settings["Mesh:Gateway:Address"] is { Length: > 0 } named ? named : bool.TryParse(settings["Mesh:Lan"], out var isLan) && isLan ? "0.0.0.0" : null;
+        if (given is null)
             yield break;
         if (!IPAddress.TryParse(given, out var address) || MeshPorts.Try(address, 0) != SocketError.Success)
             throw new SettingException($"Mesh__Gateway__Address is '{given}'; it must be an address of this machine, or 0.0.0.0 for all of them.");

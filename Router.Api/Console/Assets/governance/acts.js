@@ -29,6 +29,10 @@ export const invitationText = (mesh, member, machine, key, seconds, own, mayAsk 
   return text("invitation", { mesh, member, machine, key, created, expires: created + seconds, own, ...(mayAsk && !own ? { may_ask: true } : {}) });
 };
 
+export const lanText = (mesh, member, on, revision) => text("lan", { mesh, member, on, revision });
+
+export const refusalText = (mesh, member, knock) => text("refusal", { mesh, member, knock });
+
 export const revocationText = (mesh, member, machine, reason) => text("revocation", { mesh, member, machine, reason: plain(reason), created: now(), nonce: random(16) });
 
 /** What a note's text asks for. @throws {Error} It is another act, or of another mesh. */

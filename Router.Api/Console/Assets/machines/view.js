@@ -9,6 +9,7 @@ import { onSearch, pager } from "../page/pager.js";
 import { onWanted, page, whileShown } from "../page/pages.js";
 import { showGateways, startInvite } from "./invite.js";
 import { showInvitations, showMachines } from "./list.js";
+import { showPairing, startPairing } from "./pairing.js";
 import { startRevoke } from "./revoke.js";
 
 const every = 2000, everyMember = 30_000;   // ms between two looks at the machines, and at who is at this browser
@@ -35,6 +36,7 @@ export function startMachines() {
     await loadSigner();
   });
   startInvite(lookAgain);
+  startPairing(lookAgain);
   startRevoke(lookAgain);
   showGateways(null);
   setInterval(() => page() === "machines" && tick($("machines")), 1000);
@@ -78,10 +80,11 @@ async function askGovernance() {
   try {
     const only = machines.filter(({ kind }) => kind === "joined").map(({ name }) => name).join(",");
     const isDue = performance.now() - memberSeen > everyMember;
-    const [known] = await Promise.all([get(`/governance/machines?${new URLSearchParams({ only: only || "," })}`), isDue && refresh()]);
+    const [known, pairing] = await Promise.all([get(`/governance/machines?${new URLSearchParams({ only: only || "," })}`), get("/governance/pairing"), isDue && refresh()]);
     if (isDue) memberSeen = performance.now();
     gateways = new Map(known.machines.map(machine => [machine.name, machine.gateways]));
     showMachines(machines, gateways);
+    showPairing(pairing, known.gateways.length > 0);
     showGateways(known);
     showInvitations(known.invitations);
     fail("governance", "");

@@ -19,6 +19,10 @@ public sealed class InstallVerbTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Fact]
+    public async Task The_service_is_open_to_the_network_with_lan() =>
+        Assert.Contains(" serve --Mesh:Lan=true\n", (await _mesh.RunAsync("service", "install", "serve", "--lan", "--print", "--format", "systemd")).Output);
+
     [Theory]
     [InlineData("--print --Mesh:Port=9000 --verbose")]
     [InlineData("up --Mesh:Port 9000 --verbose --dry-run")]

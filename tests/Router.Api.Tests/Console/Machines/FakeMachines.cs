@@ -2,6 +2,7 @@ using System.Text;
 using Mesh.Contracts.Experts;
 using Mesh.Governance.Acts;
 using Mesh.Governance.Http;
+using Mesh.Governance.Http.Joining;
 using Mesh.Governance.Members;
 using Mesh.Testing.Governance;
 using Microsoft.AspNetCore.Builder;
@@ -38,6 +39,8 @@ internal sealed class FakeMachines(FakeGovernance governance)
     /// <summary>The answer to an act that was taken all the same.</summary>
     public (string Code, string Detail)? Late { get; set; }
 
+    public PairingView Pairing { get; set; } = new(false, PairingDigits.NewNonce(), []);
+
     public void Map(WebApplication app)
     {
         _node = (FakeNode)app.Services.GetRequiredService<IMeshNode>();
@@ -51,6 +54,15 @@ internal sealed class FakeMachines(FakeGovernance governance)
             gateways = Gateways.Select((address, i) => new { name = $"worker-{i + 1}", address }),
             authority = Authority,
         })).ExcludeFromDescription();
+        app.MapGet("/governance/pairing", () => Results.Json(
+            Pairing with { Knocks = [.. Pairing.Knocks.Where(knock => Invitations.All(signed => signed.Act.Key != knock.Key))] })).ExcludeFromDescription();
+        app.MapPost("/governance/pairing/lan", (HttpRequest request) => TakeAsync<LanOrder>(request, order => order.Member, [Role.Admin], signed =>
+        {
+            Assert.Equal(Pairing.Revision, signed.Act.Revision);
+            Pairing = new(signed.Act.On, PairingDigits.NewNonce(), []);
+        })).ExcludeFromDescription();
+        app.MapPost("/governance/pairing/refusals", (HttpRequest request) => TakeAsync<KnockRefusal>(request, refusal => refusal.Member, [Role.Admin],
+            signed => Pairing = Pairing with { Knocks = [.. Pairing.Knocks.Where(knock => knock.Id != signed.Act.Knock)] })).ExcludeFromDescription();
         // Before the router's own, which would ask the real one.
         app.MapPost("/governance/machines/invitations", (HttpRequest request) => TakeAsync<Invitation>(request, i => i.Member, [Role.Admin], signed =>
         {

@@ -17,15 +17,16 @@ internal static class JoinVerb
     public static Command Create(Terminal terminal)
     {
         var command = new Verb("join", "Join a mesh, and serve the models that it needs or your own. Ctrl+C hands running answers over first.",
-            "mesh join mesh-join-AQNkZXY...\nmesh join mesh-join-AQNkZXY... --models model.gguf");
+            "mesh join\nmesh join 192.168.1.10 --name sam\nmesh join mesh-join-AQNkZXY... --models model.gguf");
         command.HandlesInterrupt = true;
-        Define(command, terminal, async (_, options, cancellationToken) =>
+        Define(command, terminal, async (_, options, pairing, cancellationToken) =>
         {
             using var leave = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Leave);
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Leave);
             try
             {
+                options = await pairing.PrepareAsync(options, leave.Token);
                 await JoinedWorker.RunAsync(options, line => terminal.Say($"{line}"), leave.Token);
             }
             catch (OperationCanceledException) when (leave.IsCancellationRequested)
@@ -45,17 +46,23 @@ internal static class JoinVerb
     }
 
     /// <summary>Gives a command the arguments and the exit codes of <c>mesh join</c>.</summary>
-    public static void Define(Verb command, Terminal terminal, Func<ParseResult, JoinOptions, CancellationToken, Task<int>> work)
+    public static void Define(Verb command, Terminal terminal, Func<ParseResult, JoinOptions, JoinPairing, CancellationToken, Task<int>> work)
     {
-        var token = new Argument<string?>("token") { Description = "From `mesh invite`; only needed once.", Arity = ArgumentArity.ZeroOrOne };
+        var token = new Argument<string?>("token")
+        {
+            Description = "A token from `mesh invite`, or the mesh's address as HOST[:PORT]. Default: the mesh of last time, or else one on this network.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var name = new Option<string?>("--name") { Description = "This machine's name when it pairs. Default: its host name." };
         var models = new Option<string?>("--models")
         {
             Description = "Models to serve, as in Mesh__Models: a file, a folder, ollama:NAME or lmstudio:NAME. "
-                + "Default: with a token, those that the mesh needs most and that fit; without one, the same as last time.",
+                + "Default: those that the mesh needs most and that fit; when it rejoins, the same as last time.",
         };
         var examples = new Option<string?>("--examples") { Description = "5 to 20 questions of your model's field, one per line.", HelpName = "file" };
         var data = new Option<string?>("--data") { Description = "State folder. Default: joined in the data folder." };
         command.Add(token);
+        command.Add(name);
         command.Add(models);
         command.Add(examples);
         command.Add(data);
@@ -65,14 +72,18 @@ internal static class JoinVerb
             var folder = arguments.GetValue(data) is { } named ? Path.GetFullPath(named) : Path.Combine(MeshOptions.DataOf(terminal, null), "joined");
             try
             {
-                var given = arguments.GetValue(token) is { } text ? JoinToken.Parse(text) : null;
+                var (text, machine) = (arguments.GetValue(token), arguments.GetValue(name));
+                var address = text is null ? null : JoinTarget.AddressOf(text);
+                var given = text is not null && address is null ? JoinToken.Parse(text) : null;
+                if (given is not null && machine is not null && machine != given.Machine)
+                    throw ToolException.Usage($"This token is for the machine '{given.Machine}'. Leave out --name.");
                 var all = arguments.GetValue(models) is { } list ? Preset.ExpandAll(list, Installation.Models) : null;
                 foreach (var notice in ModelCatalog.Notices(all ?? "", Environment.CurrentDirectory))
                     terminal.Say($"{notice}");
                 var questions = arguments.GetValue(examples) is { } file ? ExamplesFile.Read(file) : null;
                 if (questions is not null && all is null && given is not null)
                     throw ToolException.Usage(JoinOptions.ExamplesNeedModel);
-                return await work(arguments, new(folder, all, Environment.CurrentDirectory, given, []) { Examples = questions }, cancellationToken);
+                return await work(arguments, new(folder, all, Environment.CurrentDirectory, given, []) { Examples = questions }, new(terminal, address, machine), cancellationToken);
             }
             catch (JoinRefusedException refused)
             {

@@ -43,16 +43,16 @@ internal sealed class InstallVerb(Terminal terminal)
     private Verb Join()
     {
         var join = new Verb("join", "Run `mesh join`. The token is used at once and is not stored.", "mesh service install join mesh-join-AQNkZXY...");
-        JoinVerb.Define(join, terminal, (arguments, options, cancellationToken) =>
+        JoinVerb.Define(join, terminal, (arguments, options, pairing, cancellationToken) =>
         {
             var given = arguments.CommandResult.Children.OfType<OptionResult>().Where(option => !option.Implicit && join.Options.Contains(option.Option));
             string[] words = [.. given.SelectMany(option => option.Tokens.Select(token => $"{option.Option.Name}={token.Value}").DefaultIfEmpty(option.Option.Name))];
             if (Array.Find(words, word => ServicePlan.IsSecret("", word)) is { } secret)
                 throw ToolException.Usage($"{secret.Split('=')[0]} contains a password or key, which a service must not show. Download the model first, or set HF_TOKEN.");
             return InstallAsync(
-                arguments, ["join", .. words], [], manager => options.Token is null ? AdmitAsync() : manager.StopForAsync(AdmitAsync, cancellationToken), cancellationToken);
+                arguments, ["join", .. words], [], manager => pairing.IsRejoin(options) ? AdmitAsync() : manager.StopForAsync(AdmitAsync, cancellationToken), cancellationToken);
 
-            Task AdmitAsync() => Admission.EnsureAsync(options, line => terminal.Say($"{line}"), cancellationToken);
+            async Task AdmitAsync() => await Admission.EnsureAsync(await pairing.PrepareAsync(options, cancellationToken), line => terminal.Say($"{line}"), cancellationToken);
         });
         return join;
     }

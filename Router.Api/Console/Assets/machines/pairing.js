@@ -1,0 +1,75 @@
+// The switch for the local network, and the machines that knock. One click signs the invitation for a knock's key.
+
+import { askExperts } from "../experts/experts.js";
+import { attempt } from "../governance/act.js";
+import { invitationText, lanText, refusalText } from "../governance/acts.js";
+import { send } from "../governance/api.js";
+import { command, typed } from "../governance/commands.js";
+import { sign } from "../governance/note.js";
+import { fill, keep } from "../governance/render.js";
+import { has, member, state } from "../governance/state.js";
+import { $, element, set } from "../page/dom.js";
+
+const invitationSeconds = 3600;
+let shown = null, look = null;
+
+export function startPairing(lookAgain) {
+  look = lookAgain;
+  $("lan").addEventListener("click", () => attempt($("lan"), $("pairing-failure"), toggle, look));
+}
+
+/** `pairing` is the answer of /governance/pairing. */
+export function showPairing(pairing, hasGateway) {
+  shown = pairing;
+  const isAllowed = has("admin");
+  $("pairing").hidden = false;
+  $("lan").hidden = !isAllowed;
+  set($("lan"), pairing.lan ? "Close to this network" : "Open to this network");
+  set($("lan-state"), !pairing.lan ? "The mesh is not announced on this network, and no machine can ask to join."
+    : !hasGateway ? "No gateway is open yet. If this lasts, see the mesh's terminal: its port may be taken."
+    : pairing.knocks.length > 0 ? "Confirm a machine only if it shows the same digits. Its owner can read the prompts that it answers."
+    : "Run “mesh join” on the other machine. It then appears here. Closing also disconnects the machines that came in this way.");
+  fill($("lan-instead"), [isAllowed, pairing.lan], () => isAllowed || pairing.lan ? []
+    : ["Opening it here requires an admin's key in this browser. From a terminal: ", typed(command("serve", "--lan"))]);
+  keep($("knocks"), pairing.knocks, ({ id }) => id, () => element("li"), (row, knock) => fill(row, [isAllowed, knock], () => partsOf(knock, isAllowed)), $("pairing-title"));
+}
+
+const partsOf = (knock, isAllowed) => [
+  element("strong", { className: "digits", textContent: knock.digits }),
+  element("span", { className: "who", textContent: `${knock.machine} at ${knock.from}` }),
+  ...(isAllowed ? [
+    button(knock, "My own machine", () => confirm(knock, true, false)),
+    button(knock, "Untrusted", () => confirm(knock, false, false)),
+    button(knock, "Untrusted, may ask", () => confirm(knock, false, true)),
+    button(knock, "Refuse", () => refuse(knock)),
+  ] : [element("span", { className: "instead" }, "An admin confirms it, with --own for an own machine: ", typed(command("pair", knock.digits)))]),
+];
+
+function button(knock, textContent, run) {
+  // The second click of a double click may land on the next knock, which has moved up.
+  const onclick = event => event.detail > 1 || attempt(made, $("pairing-failure"), run, look);
+  const made = element("button", { type: "button", className: "small", textContent, ariaLabel: `${textContent}: ${knock.machine}, ${knock.digits}`, onclick });
+  return made;
+}
+
+const signed = async (path, text) => send(`/governance/${path}`, await sign(text, state.signer));
+
+async function toggle() {
+  const on = !shown.lan;
+  await signed("pairing/lan", lanText(state.configuration.mesh, member().name, on, shown.revision));
+  return `The mesh is ${on ? "open" : "closed"} to this network.`;
+}
+
+async function confirm({ id, machine, key, digits }, own, mayAsk) {
+  if (shown.knocks.some(other => other.id !== id && other.digits === digits)) throw new Error("Several machines have these digits. Run “mesh join” again on yours.");
+  // A machine replaces nobody's expert, so it would join and never be asked.
+  const [same] = (await askExperts({ only: machine })).experts;
+  if (same && same.machine !== machine) throw new Error(`The mesh already has an expert named '${machine}'. On that machine, run “mesh join --name NAME” with another name.`);
+  await signed("machines/invitations", invitationText(state.configuration.mesh, member().name, machine, key, invitationSeconds, own, mayAsk));
+  return `${machine} is confirmed.`;
+}
+
+async function refuse({ id, machine }) {
+  await signed("pairing/refusals", refusalText(state.configuration.mesh, member().name, id));
+  return `${machine} is refused.`;
+}

@@ -1,0 +1,37 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+
+namespace Mesh.Platform.Discovery;
+
+/// <summary>An IPv4 address of this machine, and the interface that has it.</summary>
+public sealed record LanInterface(int Index, IPAddress Address, bool HasMulticast)
+{
+    /// <summary>Names the only interface to use. Tests stay off the real network with it.</summary>
+    public const string Variable = "MESH_LAN_INTERFACE";
+
+    /// <summary>The one that others most likely reach comes first. A bridge for containers has no router, and a VPN seldom has multicast.</summary>
+    public static LanInterface[] All()
+    {
+        var only = Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } name ? name : null;
+        try
+        {
+            return
+            [
+                .. from card in NetworkInterface.GetAllNetworkInterfaces()
+                   where only is null ? card.NetworkInterfaceType != NetworkInterfaceType.Loopback : card.Name == only
+                   where card.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown
+                   let facts = card.GetIPProperties()
+                   from address in facts.UnicastAddresses.Select(unicast => unicast.Address)
+                   where address.AddressFamily == AddressFamily.InterNetwork
+                   let hasRouter = facts.GatewayAddresses.Any(router => !router.Address.Equals(IPAddress.Any))
+                   orderby address.GetAddressBytes() is [169, 254, ..], !hasRouter, !card.SupportsMulticast
+                   select new LanInterface(facts.GetIPv4Properties().Index, address, card.SupportsMulticast || IPAddress.IsLoopback(address)),
+            ];
+        }
+        catch (Exception fault) when (fault is NetworkInformationException or IOException or UnauthorizedAccessException)
+        {
+            return [];   // an interface went away while it was read, or a sandbox hides them
+        }
+    }
+}

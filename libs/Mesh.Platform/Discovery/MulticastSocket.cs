@@ -1,0 +1,84 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Mesh.Platform.Discovery;
+
+/// <summary>The mDNS group on some interfaces. It shares its port with the system's own responder.</summary>
+internal sealed class MulticastSocket : IDisposable
+{
+    private const int MaxPacketBytes = 9000;
+    private static readonly IPEndPoint Group = new(IPAddress.Parse("224.0.0.251"), 5353);
+    private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+    private readonly byte[] _buffer = new byte[MaxPacketBytes];
+    private readonly Lock _sending = new();
+
+    public MulticastSocket(IEnumerable<LanInterface> interfaces)
+    {
+        var isBound = Try(() =>
+        {
+            _socket.Blocking = false;
+            _socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
+            Set(SocketOptionName.PacketInformation, 1);
+            Set(SocketOptionName.MulticastTimeToLive, 255);
+            // Bound to the group, it takes no unicast packets away from avahi. Only Linux can send from such a socket.
+            _socket.Bind(OperatingSystem.IsLinux() ? Group : new(IPAddress.Any, Group.Port));
+        });
+        Joined = [.. interfaces.Where(card => isBound && card.HasMulticast).DistinctBy(card => card.Index).Where(Join)];
+
+        void Set(SocketOptionName name, int value) => _socket.SetSocketOption(SocketOptionLevel.IP, name, value);
+    }
+
+    /// <summary>Empty where this machine has no multicast.</summary>
+    public LanInterface[] Joined { get; }
+
+    /// <returns>False if the system refuses it.</returns>
+    public bool Send(DnsMessage message, LanInterface card) => Try(() =>
+    {
+        lock (_sending)
+        {
+            _socket.SetSocketOption(SocketOptionLevel.IP, SocketOptionName.MulticastInterface, card.Address.GetAddressBytes());
+            _socket.SendTo(message.ToBytes(), Group);
+        }
+    });
+
+    /// <summary>Hands on each well-formed message for a while. It ignores packets that were not sent to the group, because those may come from other networks.</summary>
+    public async Task ListenAsync(TimeSpan duration, Action<DnsMessage, LanInterface> take, TimeProvider time, CancellationToken cancellationToken)
+    {
+        using var over = new CancellationTokenSource(duration, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancellationToken);
+        try
+        {
+            while (Joined.Length > 0)
+            {
+                var packet = await _socket.ReceiveMessageFromAsync(_buffer, new IPEndPoint(IPAddress.Any, 0), either.Token);
+                if (Group.Address.Equals(packet.PacketInformation.Address) && Array.Find(Joined, card => card.Index == packet.PacketInformation.Interface) is { } card
+                    && DnsReader.Read(_buffer.AsMemory(0, packet.ReceivedBytes)) is { } message)
+                    take(message, card);
+            }
+        }
+        catch (Exception fault) when (fault is SocketException or OperationCanceledException)
+        {
+            // A socket that fails waits out the time too, so that no caller spins.
+        }
+        await Task.Delay(Timeout.InfiniteTimeSpan, time, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    public void Dispose() => _socket.Dispose();
+
+    private bool Join(LanInterface card) =>
+        Try(() => _socket.SetSocketOption(SocketOptionLevel.IP, SocketOptionName.AddMembership, new MulticastOption(Group.Address, card.Address)));
+
+    private static bool Try(Action action)
+    {
+        try
+        {
+            action();
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+}

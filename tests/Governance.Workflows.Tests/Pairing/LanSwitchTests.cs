@@ -1,0 +1,36 @@
+using Governance.Workflows.Pairing;
+using Mesh.Governance.Acts;
+using Mesh.Testing;
+using Microsoft.Extensions.Configuration;
+
+namespace Governance.Workflows.Tests.Pairing;
+
+public sealed class LanSwitchTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void An_order_is_remembered_and_the_setting_overrides_it_at_a_start()
+    {
+        var lan = Start(null);
+        Assert.Equal((false, true, false), (lan.IsOn, Start("true").IsOn, Start("").IsOn));
+        lan.Apply(new("lab", "ada", true, lan.Revision));
+        Assert.Equal((true, false), (Start(null).IsOn, Start("false").IsOn));
+        lan.Apply(new("lab", "ada", false, lan.Revision));
+        Assert.False(Start(null).IsOn);
+    }
+
+    [Fact]
+    public void An_order_works_only_once()
+    {
+        var lan = Start(null);
+        var order = new LanOrder("lab", "ada", true, lan.Revision);
+        lan.Apply(order);
+        Assert.Throws<ActRefusedException>(() => lan.Apply(order));
+        Assert.Throws<ActRefusedException>(() => Start(null).Apply(order));
+    }
+
+    private LanSwitch Start(string? setting) => new(new ConfigurationBuilder().AddInMemoryCollection([new("Mesh:Data", _folder.Path), new("Mesh:Lan", setting)]).Build());
+}
