@@ -43,7 +43,7 @@ internal sealed partial class GatewayClient : IDisposable
             ActivityHeadersPropagator = null,
             // A tunnel shows the newest certificate, so it takes a connection of its own.
             PooledConnectionLifetime = TimeSpan.Zero,
-            SslOptions = TlsOf(identity, shown => Accepts(trust, shown)),
+            SslOptions = TlsOf(identity, shown => IsGateway(trust, shown)),
         })
         {
             BaseAddress = new($"https://{address}/"),
@@ -53,6 +53,9 @@ internal sealed partial class GatewayClient : IDisposable
     }
 
     public string Address { get; }
+
+    /// <summary>The node whose certificate was shown there last.</summary>
+    public string? Node { get; private set; }
 
     /// <summary>Whether the gateway's queue was full, or it closed the connection as it does when it has too many.</summary>
     public static bool IsBusy(HttpRequestException fault) => fault.StatusCode == HttpStatusCode.TooManyRequests
@@ -164,13 +167,18 @@ internal sealed partial class GatewayClient : IDisposable
     }
 
     /// <summary>When it is valid is not asked: this machine's clock may be wrong. The configuration says which nodes there are.</summary>
-    public static bool IsGateway(MeshTrust trust, X509Certificate? shown) =>
-        shown is X509Certificate2 certificate && trust.Read(certificate, certificate.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2) is { IsMachine: false };
+    /// <returns>Null: it is no node of this mesh.</returns>
+    public static string? NodeOf(MeshTrust trust, X509Certificate? shown) =>
+        shown is X509Certificate2 certificate && trust.Read(certificate, certificate.NotAfter.ToUniversalTime() - MeshAuthority.Validity / 2) is { IsMachine: false } node
+            ? node.Name : null;
 
-    private bool Accepts(MeshTrust trust, X509Certificate? shown)
+    private bool IsGateway(MeshTrust trust, X509Certificate? shown)
     {
-        if (IsGateway(trust, shown))
+        if (NodeOf(trust, shown) is { } node)
+        {
+            Node = node;
             return true;
+        }
         _foreign = $"The server at {Address} is not a gateway of this mesh: the mesh's authority did not sign its certificate. Nothing was sent to it.";
         return false;
     }
