@@ -34,6 +34,9 @@ internal sealed class Entrance(MachineFolder folder, MeshTrust trust, TlsIdentit
     /// <inheritdoc cref="JoinHooks.Connect"/>
     public Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
 
+    /// <summary>The addresses of the gateways, the most promising first.</summary>
+    public string[] Gateways => _addresses.BestFirst;
+
     private string Machine => folder.Joined.Machine;
 
     /// <summary>Asks the gateways what this mesh is. A machine that was there before waits for the mesh.</summary>

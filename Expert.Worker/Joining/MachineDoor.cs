@@ -87,7 +87,7 @@ internal sealed class MachineDoor(JoinOptions options, MachineFolder folder, Tls
         var trust = new MeshTrust(folder.Joined.Mesh, folder.Joined.Authority);
         return new(
             forwarder, new() { ConnectCallback = options.Hooks.Connect, SslOptions = GatewayClient.TlsOf(identity, shown => GatewayClient.NodeOf(trust, shown) is not null) },
-            () => folder.Joined.Gateways.Select(address => new Uri($"https://{address}")),
+            () => entrance.Gateways.Select(address => new Uri($"https://{address}")),
             $"The mesh '{folder.Joined.Mesh}' cannot be reached from this machine. Check that it is running and that the network is up.");
     }
 }
