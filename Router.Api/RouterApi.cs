@@ -50,7 +50,7 @@ public static class RouterApi
         services.AddPools();
         services.TryAddSingleton<MeshVia>();
         builder.AddGovernance();
-        services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>();
+        services.AddSingleton<ApiKeys>().AddSingleton<WrongKeys>().AddSingleton<DoorUsage>();
         Origins.AddTo(services);
         services.AddSingleton<RateLimits>().AddSingleton<BodyBudget>();
         services.AddRequestDecompression();
@@ -80,6 +80,7 @@ public static class RouterApi
         // They start counting now. The meter makes the pools, so a gate file that cannot be used ends the start, not the first request.
         _ = (app.Services.GetRequiredService<RouterClock>(), app.Services.GetRequiredService<RouterMeter>(), app.Services.GetRequiredService<AnswerBuffers>());
         app.UseMiddleware<ReverseProxy>();
+        app.Use(DoorRequests.StripPrefixAsync);
         app.UseRequestIds();
         app.UseOtherMeshes();
         app.UseWaking();
@@ -95,6 +96,7 @@ public static class RouterApi
         app.UseRequestDecompression();
         app.UseCors();   // answers preflights, which carry no key
         app.Use(RequestLimits.CheckAsync);
+        app.UseMiddleware<DoorRequests>();
         app.UseMiddleware<Authentication>();
         app.Use(app.Services.GetRequiredService<RateLimits>().InvokeAsync);
         app.MapMeshDocument();
@@ -133,6 +135,7 @@ public static class RouterApi
             ActivatorUtilities.CreateInstance<ReceiptFilter>(provider),
             ActivatorUtilities.CreateInstance<LabelFilter>(provider),
             ActivatorUtilities.CreateInstance<ObservationFilter>(provider),
+            ActivatorUtilities.CreateInstance<MachineUsageFilter>(provider),
         ],
         [
             ActivatorUtilities.CreateInstance<GovernanceFilter>(provider),

@@ -1,5 +1,6 @@
 using Mesh.Pools;
 using Router.Api.Http.Json;
+using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 
@@ -14,7 +15,8 @@ internal static class LlamaEmbeddings
             reader.ReadModel(body), EmbeddingInputs.Read(body, body.Has("input") ? "input" : "content"), EmbeddingInputs.ReadIsRaw(body),
             SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
-        var (vectors, _) = await inputs.EmbedAsync(model, isRaw, context.RequestAborted);
+        var (vectors, tokens) = await inputs.EmbedAsync(model, isRaw, context.RequestAborted);
+        DoorUsage.Count(context, tokens);
         await buffers.SendWholeAsync(context, json =>
         {
             json.WriteStartArray();

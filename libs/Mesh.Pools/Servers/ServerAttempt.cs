@@ -79,6 +79,7 @@ public sealed class ServerAttempt : IDisposable
 
     private void OnFirst(TimeSpan elapsed)
     {
+        _replica.Load.AddRequest();
         _replica.Pace.AddWriting(1);
         _replica.Pace.Remember(_prompt);
         // The next request may come before the server's next list.

@@ -5,6 +5,7 @@ using System.Text.Json;
 using Mesh.Pools;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 
@@ -26,6 +27,7 @@ internal static class EmbeddingEndpoint
             reader.ReadModel(body), EmbeddingInputs.Read(body, "input"), EmbeddingInputs.ReadIsRaw(body), SettingsReader.ReadNeeds(ModelUse.Embed, body, context.Request)));
         using var model = await models.LeaseAsync(name, needs, context.RequestAborted);
         var (whole, tokens) = await inputs.EmbedAsync(model, isRaw, context.RequestAborted);
+        DoorUsage.Count(context, tokens);
         float[][] vectors = [.. whole.Select(vector => Shorten(vector, dimensions, isRaw))];
 
         using var answer = buffers.Bounded(context, JsonResponse.ContentType, model.Halted);

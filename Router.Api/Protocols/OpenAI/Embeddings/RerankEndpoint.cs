@@ -5,6 +5,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Pools;
 using Router.Api.Http.Json;
 using Router.Api.Http.OpenApi;
+using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 using Router.Api.Protocols.Reading;
 
@@ -45,6 +46,7 @@ internal static class RerankEndpoint
         var (scores, tokens) = model.IsOnServer
             ? await ScoreAtServerAsync(model, query, documents, raw, context.RequestAborted)
             : await ScoreAsync(model, query, documents, field, raw, context.RequestAborted);
+        DoorUsage.Count(context, tokens);
         var ranked = scores.Select((score, i) => (Index: i, Score: score)).OrderByDescending(r => r.Score).ThenBy(r => r.Index).Take(most);
         var shown = repeat ? documents : null;
         await buffers.SendWholeAsync(context, isTei ? json => WriteTei(json, ranked, shown) : json => Write(json, name, ranked, shown, tokens), model.Halted);
@@ -61,7 +63,6 @@ internal static class RerankEndpoint
             model.CheckInputs(texts[..1], "query");
         model.CheckInputs(ranks ? texts : texts[1..], field);
         var vectors = await model.EmbedAsync(texts, isRaw: false, cancellationToken);
-
         return (documents.Select((_, i) => ranks ? Relevance(vectors[i], raw) : Score(vectors[0], vectors[i + 1], raw)), texts.Sum(text => text.Length));
     }
 
