@@ -6,32 +6,35 @@ using Mesh.Contracts.Servers;
 using Mesh.Governance.Http;
 using Mesh.Servers.Relaying;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Options;
 
 namespace Expert.Worker.Joining;
 
 /// <summary>The servers that this machine brings. It tells the mesh their lists, and passes its requests on while it has the lease. Safe for concurrent use.</summary>
-internal sealed class JoinedServers(IReadOnlyList<ExpertSpec> specs, Action<string> say, IMeshNode node, OnDemandLease lease, IHardwareSource hardware, TimeProvider time)
+internal sealed class JoinedServers(
+    IReadOnlyList<ExpertSpec> all, Action<string> say, IMeshNode node, OnDemandLease lease, IHardwareSource hardware, IOptions<WorkerOptions> options, TimeProvider time)
     : IAsyncDisposable
 {
     /// <summary>Only a gateway of an earlier release shows it.</summary>
     private const string NeedsUpdate = "It is another server, which this mesh can use only after an update.";
 
+    private readonly ExpertSpec[] _specs = [.. all.Where(spec => spec.Source.Kind == SourceKind.Server)];
     private readonly ConcurrentDictionary<ExpertId, string> _said = [];
     private readonly ConcurrentDictionary<Task, bool> _running = [];
     private volatile JoinedServer[] _servers = [];
     private volatile bool _isLeaving;
 
-    /// <summary>False if there is none, or if each has a fault that only a person can mend.</summary>
-    public bool MayAnswer => _servers.Count(server => server.Listing is { IsRefused: true } && _said.ContainsKey(server.Spec.Id)) < specs.Count;
+    /// <summary>False if there is none, or if each has had a fault from the start that only a person can mend.</summary>
+    public bool MayAnswer => _servers.Count(server => server.Listing is { IsRefused: true, Models.Count: 0 } && _said.ContainsKey(server.Spec.Id)) < _specs.Length;
 
     /// <summary>Once the machine has the genesis, by which the mesh knows its own requests.</summary>
     public void Start()
     {
         var via = new MeshVia(node);
-        _servers = [.. specs.Select(spec => new JoinedServer(spec, () => via.Value, Tell, time))];
+        _servers = [.. _specs.Select(spec => new JoinedServer(spec, () => via.Value, Tell, time))];
     }
 
-    public IEnumerable<ExpertStatus> Describe() => specs.Select(spec => Find(spec.Id.Value)?.Listing is not { } listing
+    public IEnumerable<ExpertStatus> Describe() => _specs.Select(spec => Find(spec.Id.Value)?.Listing is not { } listing
         ? new ExpertStatus { Id = spec.Id, State = ExpertState.Loading, Reason = "Its machine is asking the server for its models." }
         : ExpertStatus.OfServer(spec.Id, _isLeaving ? listing with { Fault = "Its machine is leaving." } : listing) with
         {
@@ -58,10 +61,10 @@ internal sealed class JoinedServers(IReadOnlyList<ExpertSpec> specs, Action<stri
     }
 
     /// <summary>Takes no more requests, and gives those that run some time to end.</summary>
-    public async Task LeaveAsync(TimeSpan timeout)
+    public async Task LeaveAsync()
     {
         _isLeaving = true;
-        await Task.WhenAll(_running.Keys).WaitAsync(timeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_running.Keys).WaitAsync(options.Value.DrainTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public async ValueTask DisposeAsync()

@@ -74,6 +74,7 @@ public static class JoinedWorker
         await using var app = Build(options with { Models = models }, joined.Machine, specs, facts, clock, listener, say);
         app.MapJoined(entrance);
         var (experts, stages) = (app.Services.GetRequiredService<JoinedExperts>(), app.Services.GetRequiredService<JoinedStages>());
+        var servers = app.Services.GetRequiredService<JoinedServers>();
         _ = experts.LoadAsync();   // while the mesh lets the machine in
         // Not the caller's token: the connections have to outlast the steps that still run when it leaves.
         using var end = new CancellationTokenSource();
@@ -91,7 +92,7 @@ public static class JoinedWorker
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             say("Leaving the mesh.");
-            await Task.WhenAll(stages.LeaveAsync(), HandOverAsync(experts, app.Services, say));
+            await Task.WhenAll(stages.LeaveAsync(), servers.LeaveAsync(), HandOverAsync(experts, app.Services, say));
             return false;
         }
         finally
@@ -126,6 +127,7 @@ public static class JoinedWorker
             admitted.SetResult();
             ServedModels.Keep(options.Folder, models, examples);
             await app.StartAsync(ended);   // only now, with the genesis: it is governed from its first answer on
+            servers.Start();
             _ = new StandingWatch(
                 () => experts.All.Count(expert => expert.HasStreams), token => entrance.AnyAsync(gateway => gateway.StandingAsync(token), token), experts.OnRejected, say, clock)
                 .RunAsync(ended);
@@ -202,7 +204,7 @@ public static class JoinedWorker
         builder.Services.AddSingleton<IStreamGuard, DialledGuard>().AddSingleton<OnDemandLease>().AddSingleton<IConnectionListenerFactory>(listener);
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<JoinedExperts>(services, machine, specs));
         var evicts = ServedModels.AreFetched(options.Folder, options.Models);
-        builder.Services.AddSingleton<JoinedStages>();
+        builder.Services.AddSingleton<JoinedStages>().AddSingleton(services => ActivatorUtilities.CreateInstance<JoinedServers>(services, specs, say));
         builder.AddStages(services => ActivatorUtilities.CreateInstance<StageRunner>(
             services, machine, say, new WholeModels(AreKept: !evicts, evicts ? ActivatorUtilities.CreateInstance<ReplicaEviction>(services, specs).RunAsync : null)));
         builder.WebHost.ConfigureKestrel(kestrel =>
@@ -269,7 +271,7 @@ public static class JoinedWorker
                 if (now is not null && told.GetValueOrDefault(status.Id) != now)
                     say(told[status.Id] = now);
             }
-            if (refused + rejected == experts.All.Count && !experts.IsStageHost)
+            if (refused + rejected == experts.All.Count && !experts.IsStageHost && !experts.HasServer)
                 throw new JoinRefusedException(
                     $"{(rejected > 0 ? "The mesh takes no model of this machine" : "No model of this machine can run")}. Run the command again with different --models.");
         }
