@@ -18,6 +18,7 @@ public sealed class RoomTests
         ["Mesh.Pools"] = ["Mesh.Ensemble", "Mesh.Training", "Mesh.Chat", "Mesh.Platform"],
         ["Mesh.Serving"] = ["Mesh.Pools"],
         ["Mesh.Ledger"] = ["Mesh.Platform"],
+        ["Mesh.Servers"] = ["Mesh.Platform"],
     };
 
     /// <summary>Of each room of the router, the other rooms that it may use and the libraries that it may reach. The project's own files put them together.</summary>

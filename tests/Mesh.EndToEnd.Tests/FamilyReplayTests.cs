@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Mesh.Testing;
 using Mesh.Testing.Models;
+using Mesh.Testing.Servers;
 using Mesh.Testing.Sidecars;
 using Xunit.Abstractions;
 

@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Mesh.EndToEnd.Tests.Halting;
 using Mesh.Testing;
 using Mesh.Testing.Models;
+using Mesh.Testing.Servers;
 using Xunit.Abstractions;
 
 namespace Mesh.EndToEnd.Tests.Images;

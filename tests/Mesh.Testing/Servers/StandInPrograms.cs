@@ -1,0 +1,88 @@
+using System.Text.Json.Nodes;
+
+namespace Mesh.Testing.Servers;
+
+/// <summary>vLLM and LM Studio, as their documents describe them. A model named "reasons" reasons, and one named "sees" takes images.</summary>
+public static class StandInPrograms
+{
+    public const int ContextLength = 1024;
+
+    private const string Common = "model messages prompt max_tokens stream stream_options stop temperature top_p top_k seed presence_penalty frequency_penalty logit_bias "
+        + "tools tool_choice parallel_tool_calls response_format logprobs top_logprobs";
+
+    private const string OfVllm = $"{Common} min_p repetition_penalty ignore_eos min_tokens stop_token_ids skip_special_tokens chat_template_kwargs reasoning_effort "
+        + "continue_final_message add_generation_prompt structured_outputs guided_grammar thinking_token_budget";
+
+    private static readonly string[] Answer = ["The", " capital", " is", " Rome", "."];
+
+    public static StandInServer AsVllm(this StandInServer server)
+    {
+        server.Routes["/v1/models"] = call => call.JsonAsync(new { data = server.Models.Select(id => new { id, owned_by = "vllm", max_model_len = ContextLength }) });
+        server.Routes[StandInServer.Chat] = server.Routes["/v1/completions"] = call => (TokensOf(call), (int?)call.Body["max_tokens"]) switch
+        {
+            (var tokens and >= ContextLength, _) =>
+                call.ErrorAsync(400, $"This model's maximum context length is {ContextLength} tokens. However, your request has {tokens} input tokens."),
+            var (tokens, max) when max > ContextLength - tokens => call.ErrorAsync(400, $"'max_tokens' or 'max_completion_tokens' is too large: {max}. "
+                + $"This model's maximum context length is {ContextLength} tokens and your request has {tokens} input tokens."),
+            _ => AnswerAsync(call, OfVllm, "reasoning"),
+        };
+        server.Routes["/v1/embeddings"] = EmbedAsync;
+        return server;
+    }
+
+    public static StandInServer AsLmStudio(this StandInServer server)
+    {
+        server.Routes["*"] = call => call.JsonAsync(new { error = $"Unexpected endpoint or method. (GET {call.Path})" });
+        server.Routes["/api/v1/models"] = call => call.JsonAsync(new
+        {
+            models = server.Models.Select(key => new
+            {
+                key,
+                type = key == "embeds" ? "embedding" : "llm",
+                loaded_instances = new[] { new { id = key, config = new { context_length = ContextLength, parallel = 4 } } },
+                capabilities = new { vision = key == "sees", reasoning = key == "reasons" ? new { @default = "on" } : null },
+            }),
+        });
+        server.Routes["/api/v1/models/unload"] = call => call.JsonAsync(call.Body);
+        server.Routes[StandInServer.Chat] = server.Routes["/v1/completions"] = call => TokensOf(call) < ContextLength
+            ? AnswerAsync(call, $"{Common} repeat_penalty ttl", "reasoning_content")
+            : call.JsonAsync(new { error = $"Trying to keep the first {TokensOf(call)} tokens. The model is loaded with context length of only {ContextLength} tokens." }, 400);
+        server.Routes["/v1/embeddings"] = EmbedAsync;
+        return server;
+    }
+
+    private static int TokensOf(StandInCall call) => (call.Body["messages"] ?? call.Body["prompt"])!.ToJsonString().Split(' ').Length;
+
+    private static async Task AnswerAsync(StandInCall call, string fields, string reasoningField)
+    {
+        var (body, model) = (call.Body, (string?)call.Body["model"]);
+        var content = body["messages"]?.AsArray()[^1]!["content"];
+        // The real programs would ignore it, and no test would notice.
+        if (body.Select(field => field.Key).Except(fields.Split(' ')).FirstOrDefault() is { } unknown)
+            await call.ErrorAsync(500, $"The field {unknown} is not documented.");
+        else if (content is JsonArray parts)
+            await (model == "sees" ? call.AnswerAsync($"{parts.ToJsonString().Sum(letter => letter)}") : call.ErrorAsync(400, $"{model} is not a multimodal model"));
+        else if (body["tools"]?[0]!["function"]!["name"] is { } name)
+        {
+            await call.DeltaAsync(new { tool_calls = new[] { new { index = 0, id = "1", function = new { name } } } });
+            foreach (var arguments in new[] { "{\"city\":", "\"Paris\"}" })
+                await call.DeltaAsync(new { tool_calls = new[] { new { index = 0, function = new { arguments } } } });
+            await call.EndAsync(3, "tool_calls");
+        }
+        else if (body["response_format"]?["json_schema"]?["schema"] is not null)
+            await call.AnswerAsync("{\"city\":", "\"Rome\"}");
+        else
+        {
+            if (model == "reasons" && (bool?)body["chat_template_kwargs"]?["enable_thinking"] != false)
+                await call.DeltaAsync(new JsonObject { [reasoningField] = "Well." });
+            var written = (bool?)body["continue_final_message"] == true ? content!.ToString().Length : 0;
+            await call.AnswerAsync([.. Answer.SkipWhile(piece => (written -= piece.Length) >= 0).TakeWhile(piece => piece != (string?)body["stop"]?[0])]);
+        }
+    }
+
+    private static Task EmbedAsync(StandInCall call) => call.JsonAsync(new
+    {
+        data = call.Body["input"]!.AsArray().Select((text, index) => new { index, embedding = new[] { text!.ToString().Length, 4f } }).Reverse(),
+        usage = new { prompt_tokens = 2 },
+    });
+}
