@@ -39,9 +39,10 @@ public sealed class ServerWatch : IAsyncDisposable
     {
         while (true)
         {
+            var began = time.GetTimestamp();
             var found = await ListAsync();
             // One lost connection must not take a working server out of its pools.
-            if (found.Fault is not null && _listing is { Fault: null })
+            if (found.Fault is not null && _listing is { Fault: null } && time.GetElapsedTime(began) < PollInterval)
             {
                 await Task.Delay(RetryPause, time, _stop.Token);
                 found = await ListAsync();

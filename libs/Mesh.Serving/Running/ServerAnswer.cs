@@ -16,7 +16,7 @@ internal sealed class ServerAnswer(ChoiceRequest request)
     /// <summary>The choice's tokens before this part, and before this server.</summary>
     private readonly int _start = request.Choice.TokenCount;
     private int _resumed = request.Choice.TokenCount;
-    private bool _hasCalls, _isReasoning;
+    private bool _hasMoreThanText, _isReasoning;
 
     /// <summary>The choice, or this part of it, has ended.</summary>
     public bool IsOver { get; private set; }
@@ -29,9 +29,9 @@ internal sealed class ServerAnswer(ChoiceRequest request)
 
     private CompletionSettings Settings => request.Run.Plan.Settings;
 
-    /// <returns>Null: the client has seen something that no server can continue.</returns>
+    /// <returns>Null: the client has seen reasoning or calls. Their markup is lost, so no server can continue them.</returns>
     public ServerRequest? RestOf(ServerRequest asked) =>
-        !HasBegun ? asked : _hasCalls || _isReasoning ? null : ServerRequests.After(asked with { MaxTokens = asked.MaxTokens - Written }, _text.ToString());
+        !HasBegun ? asked : _hasMoreThanText ? null : ServerRequests.After(asked with { MaxTokens = asked.MaxTokens - Written }, _text.ToString());
 
     public void OnFailed(ServerAttempt attempt)
     {
@@ -40,7 +40,7 @@ internal sealed class ServerAnswer(ChoiceRequest request)
             // Nobody has seen it, so the next server begins again.
             Choice.TakeBack(Written);
             request.Observer.OnWeight(attempt.Peer, -1, attempt.Pieces);
-            (_text.Length, _hasCalls, _isReasoning) = (0, false, false);
+            (_text.Length, _hasMoreThanText, _isReasoning) = (0, false, false);
         }
         else if (Written >= request.MaxTokens)
             End(new(ServerEventKind.End, "") { IsCut = true }, null);
@@ -77,7 +77,7 @@ internal sealed class ServerAnswer(ChoiceRequest request)
         var (kind, isReasoning) = (next.Kind, next.Kind == ServerEventKind.Reasoning);
         if (Settings.InlinesReasoning && isReasoning != _isReasoning)
             Take(new(_pieces.Add(ServerEventKind.Text, isReasoning ? "<think>\n" : "\n</think>\n\n"), float.NaN, FinishReason.None, Trace: trace));
-        (_isReasoning, _hasCalls) = (isReasoning, _hasCalls || kind == ServerEventKind.Call);
+        (_isReasoning, _hasMoreThanText) = (isReasoning, _hasMoreThanText || kind != ServerEventKind.Text);
         if (kind == ServerEventKind.Text)
             _text.Append(next.Text);
         if (next is not { Kind: ServerEventKind.Text, Tokens: { Count: > 0 } tokens })
