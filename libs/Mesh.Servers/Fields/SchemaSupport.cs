@@ -25,13 +25,19 @@ internal sealed partial class SchemaSupport(Action<string> ignored, bool isVllm)
         "uri-template", "json-pointer", "relative-json-pointer", "regex",
     ];
 
+    private readonly Queue<JsonNode?> _pending = [];
+    private readonly HashSet<JsonNode?> _seen = [];
+
     /// <summary>The schema to send. A loose one loses the keywords that are not enforced, since some make the converter fail.</summary>
     public static JsonNode Read(ServerRequest request, Refusals refuse, bool isVllm = false)
     {
         var schema = ClientJson.Parse(request.Schema!, Refusals.Schema);
         var support = new SchemaSupport(
             keyword => refuse.If(!request.IsSchemaLoose, Refusals.Schema, $"enforce '{keyword}' in this schema", "Leave that keyword out, set 'strict' to false"), isVllm);
-        support.Visit(schema);
+        support._pending.Enqueue(schema);
+        while (support._pending.TryDequeue(out var part))
+            if (support._seen.Add(part))
+                support.Visit(part);
         return schema as JsonObject ?? [];
     }
 
@@ -58,8 +64,8 @@ internal sealed partial class SchemaSupport(Action<string> ignored, bool isVllm)
                 if (keyword is not ("required" or "oneOf" or "allOf" or "prefixItems"))
                     schema.Remove(keyword);
             }
-        foreach (var part in schema.SelectMany(field => Parts(field.Key, field.Value)).ToArray())
-            Visit(part);
+        foreach (var part in schema.SelectMany(field => Parts(field.Key, field.Value)).Append(Resolve(schema)))
+            _pending.Enqueue(part);
         // Ollama fails on a schema that only describes.
         if (schema.All(field => field.Key is "title" or "description" or "default"))
             schema.Clear();

@@ -73,5 +73,6 @@ internal abstract class AnswerParser(ServerRequest request)
         IsValid(token) && (token!.Top is not { } top || (top.Count <= ServerLimits.MaxAlternatives && top.All(other => IsValid(other) && other.Top is null)));
 
     private bool IsValid(ServerToken? token) =>
-        token is { Bytes.Length: <= ServerLimits.MaxTokenBytes, LogProbability: <= 0 and >= float.MinValue } && (_tokenBytes += token.Bytes.Length) <= ServerLimits.MaxAnswerLength;
+        token is { Bytes.Length: <= ServerLimits.MaxTokenBytes, LogProbability: <= 0 and >= float.MinValue }
+        && (_tokenBytes += token.Bytes.Length) <= ServerLimits.MaxAnswerLength;
 }

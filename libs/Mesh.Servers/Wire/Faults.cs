@@ -83,7 +83,7 @@ internal static partial class Faults
     [GeneratedRegex(@"(?:context length (?:is |of )(?:only )?|context size \(|batch size: )(\d+)")]
     private static partial Regex Limit();
 
-    [GeneratedRegex(@"jinja|^template:|mmproj|image input|image: unknown format|(load|decode|process) image|only supports one image|json schema|parse grammar"
+    [GeneratedRegex(@"jinja|^template:|mmproj|image input|image: unknown format|(load|decode|process) (image|inputs)|only supports one image|json schema|parse grammar"
         + "|parse tool call arguments|parse (messages|tools)|not support (embed|logits)|logits computation|vocabulary required for format", RegexOptions.IgnoreCase)]
     private static partial Regex OfRequest();
 

@@ -8,7 +8,7 @@ namespace Mesh.Servers.Programs.Ollama;
 /// <param name="Stops">The model's own. A request's stops would replace them.</param>
 /// <param name="HasParser">Ollama reads its answers with code for that family, and not by its template.</param>
 /// <param name="HasRenderer">The same for its prompts.</param>
-internal sealed record OllamaModel(ServerModel Listed, string[] Stops, bool Fills, bool HasParser, bool HasRenderer, bool IsGguf) : KnownModel(Listed)
+internal sealed record OllamaModel(ServerModel Listed, string[] Stops, bool Fills, bool HasParser, bool HasRenderer, bool HasProjector, bool IsGguf) : KnownModel(Listed)
 {
     public bool IsHarmony => Listed.Architecture is "gptoss" or "gpt-oss";
 }
@@ -63,7 +63,8 @@ internal sealed class OllamaModels(ServerHttp http)
             CallsTools = can.Has("tools"),
             Reasons = can.Has("thinking"),
         };
-        return new(model, [.. parameters["stop"].Take(MaxStops).Select(Unquote)], can.Has("insert"), Has("PARSER"), Has("RENDERER"), details.At("format").Text() != "safetensors");
+        return new(model, [.. parameters["stop"].Take(MaxStops).Select(Unquote)], can.Has("insert"), Has("PARSER"), Has("RENDERER"),
+            shown.At("projector_info").Exists(), details.At("format").Text() != "safetensors");
 
         bool Has(string command) => shown.At("modelfile").Text().Contains($"\n{command} ", StringComparison.Ordinal);
     }

@@ -8,7 +8,7 @@ namespace Mesh.Servers.Programs.Ollama;
 /// <param name="version">Null for a build without a number.</param>
 internal sealed class OllamaProgram(ServerHttp http, Version? version) : ServerProgram(http, "Ollama")
 {
-    /// <summary>Before 0.30, Ollama runs these in its own engine.</summary>
+    /// <summary>Before 0.30, Ollama runs these in its own engine, unless they have a projector in a separate file.</summary>
     private static readonly HashSet<string> EngineFamilies =
     [
         "deepseek2", "deepseekocr", "gemma3", "gemma3n", "gemma4", "glm4moelite", "glmocr", "gpt-oss", "gptoss", "laguna", "lfm2", "lfm2moe", "llama4", "mistral3", "mllama",
@@ -82,6 +82,9 @@ internal sealed class OllamaProgram(ServerHttp http, Version? version) : ServerP
         Refuse.If(request.Suffix is { Length: > 0 } && !model.Fills, "suffix", "fill a gap with this model");
         Refuse.If(!PlacesImages(model) && request.Messages.Any(message => message.Texts.Skip(1).SkipLast(1).Any(text => !string.IsNullOrWhiteSpace(text))),
             "messages", "put text between the images of one message", "Give each image its own message");
+        // Its runner would crash.
+        Refuse.If(model.HasProjector && version < RunsLlamaServer && request.Messages.Any(message => message.Images.Any(image => image.Span.StartsWith("RIFF"u8))),
+            "messages", "read WebP for this model", "Send a PNG or JPEG file");
         var reasons = model.Listed.Reasons && (model.IsHarmony || request.Thinks() != false);
         Refuse.If(reasons && (request.LimitsReasoning() || request.ReasoningBudget == 0), Refusals.Budget, "limit reasoning");
         Refuse.If(reasons && request.Effort() is not (null or "low" or "medium" or "high"), Refusals.Effort, advice: "Set it to 'low', 'medium' or 'high'");
@@ -90,7 +93,7 @@ internal sealed class OllamaProgram(ServerHttp http, Version? version) : ServerP
 
     private JsonObject BodyOf(ServerRequest request, OllamaModel model)
     {
-        var isEngine = !model.IsGguf || (version < RunsLlamaServer && EngineFamilies.Contains(model.Listed.Architecture));
+        var isEngine = !model.IsGguf || (version < RunsLlamaServer && !model.HasProjector && EngineFamilies.Contains(model.Listed.Architecture));
         var options = (isEngine ? OptionTable.OllamaEngine : OptionTable.Ollama).Translate(request.Options, model.Listed.ContextLength, Refuse);
         options["num_predict"] = request.MaxTokens;
         if (request.Stops.Count > 0)

@@ -27,6 +27,7 @@ internal sealed record LlamaModel(ServerModel Listed, bool IsRouted, JsonElement
 /// <summary>Lists the models of llama-server without loading or waking one.</summary>
 internal sealed class LlamaModels(ServerHttp http)
 {
+    private const string FallbackTemplateStart = "{%- for message in messages -%}\n  {{- '<|im_start|>'";
     private volatile Dictionary<string, LlamaModel> _last = [];
     private volatile Tuple<string, bool>? _embeds;
 
@@ -73,7 +74,7 @@ internal sealed class LlamaModels(ServerHttp http)
         if (_embeds is { } known && known.Item1 == path)
             return known.Item2;
         var template = props.At("chat_template").Text();
-        if (props.At("is_sleeping").Flag() == true || (template.Length > 0 && !template.StartsWith("{%- for message in messages -%}\n  {{- '<|im_start|>'", StringComparison.Ordinal)))
+        if (props.At("is_sleeping").Flag() == true || (template.Length > 0 && !template.StartsWith(FallbackTemplateStart, StringComparison.Ordinal)))
             return false;
         // Without an input nothing is computed. The status is 501 if embeddings are off.
         return (_embeds = new(path, (await http.AskAsync("v1/embeddings", [], cancellationToken)).Status == 400)).Item2;

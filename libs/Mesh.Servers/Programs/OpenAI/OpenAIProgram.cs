@@ -101,5 +101,6 @@ internal abstract class OpenAIProgram(ServerHttp http, OptionTable options, stri
     }
 
     /// <summary>vLLM has only the routes that its model can serve.</summary>
-    private static bool LacksRoute(JsonReply reply) => reply.Status == 404 && (reply.Body.At("detail").Text() == "Not Found" || reply.Body.At("error").At("message").Text() == "Not Found");
+    private static bool LacksRoute(JsonReply reply) =>
+        reply.Status == 404 && (reply.Body.At("detail").Text() == "Not Found" || reply.Body.At("error").At("message").Text() == "Not Found");
 }
