@@ -10,8 +10,8 @@ using Mesh.Servers;
 namespace Router.Api.Workers;
 
 /// <summary>
-/// The ways to other servers. The router watches those that the mesh's people have named. A joined machine watches its own and reports their lists, so their addresses
-/// and keys stay there. Safe for concurrent use.
+/// The ways to other servers. The router watches those that the mesh's people have named. A joined machine watches its own and reports their lists, so their keys
+/// stay there. Safe for concurrent use.
 /// </summary>
 /// <param name="directory">It is made of the table's hosts, so it cannot be had at the start.</param>
 internal sealed class ServerLinks(

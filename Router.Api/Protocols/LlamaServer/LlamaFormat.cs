@@ -112,7 +112,9 @@ internal sealed class LlamaFormat(bool listProbabilities, ResponseFields? fields
     {
         var (settings, sampling) = (completion.Settings, completion.Settings.Sampling);
         json.WriteStartObject("generation_settings"u8);
-        SamplingJson.Write(json, sampling);
+        // Another server has defaults of its own, and does not tell them.
+        if (!completion.IsFromServer)
+            SamplingJson.Write(json, sampling);
         json.WriteNumber("n_predict"u8, settings.MaxTokens ?? -1);
         json.WriteNumber("max_tokens"u8, settings.MaxTokens ?? -1);
         json.WriteNumber("n_probs"u8, settings.LogProbabilities ?? 0);

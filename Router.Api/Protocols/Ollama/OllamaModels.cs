@@ -97,7 +97,7 @@ internal sealed class OllamaModels(ModelDirectory models, Residency residency, R
     private void WriteDetails(Utf8JsonWriter json, ServedModel model, ModelTag? tag)
     {
         var (files, architectures) = (FilesOf(model), ArchitecturesOf(model));
-        var modified = tag?.Modified ?? files.Max(card => card.Weights?.Modified) ?? DateTimeOffset.FromUnixTimeSeconds(clock.StartedUnixSeconds);
+        var modified = tag?.Modified ?? files.Max(card => card.IsOnServer ? null : card.Weights?.Modified) ?? DateTimeOffset.FromUnixTimeSeconds(clock.StartedUnixSeconds);
         json.WriteString("modified_at"u8, modified.UtcDateTime);
         json.WriteStartObject("details"u8);
         json.WriteString("parent_model"u8, tag?.Parent ?? "");

@@ -34,7 +34,8 @@ public static partial class HubAddress
         var shown = scheme.Value + parts[0][(parts[0].Split('/')[0].LastIndexOf('@') + 1)..];
         var isPage = !scheme.Groups["own"].Success;
         var path = !isPage ? parts[0] : BelowHub(parts[0], endpoint) ?? throw new CatalogException(
-            $"'{shown}' is not an address of the hub. For a mirror of the hub, set {EndpointVariable}. Otherwise download the GGUF file and give its path.");
+            $"'{shown}' is not an address of the hub. For a mirror of the hub, set {EndpointVariable}. Otherwise download the GGUF file and give its path. "
+            + "For a running server such as Ollama, write server:URL.");
         var steps = path.Split('/', StringSplitOptions.RemoveEmptyEntries).Select(Uri.UnescapeDataString).ToArray();
         if (steps is ["models", _, _, ..])
             steps = steps[1..];

@@ -58,12 +58,17 @@ public sealed record ServerAddress(Uri Url, string? KeyVariable, string? KeyFile
     /// <param name="isAtRunTime"><see cref="KeyRule"/> applies.</param>
     public static string? FaultOf(ExpertSpec spec, bool isAtRunTime)
     {
+        var isPlain = spec is { Replicas: 1, KeepAlive: null } && spec == new ExpertSpec { Id = spec.Id, ModelPath = spec.ModelPath, Description = spec.Description };
+        return !Is(spec.ModelPath) ? null
+            : FaultOf(spec.ModelPath, isAtRunTime) ?? (isPlain ? null : "A server takes only a name, aliases, a description and examples. Set everything else at the server.");
+    }
+
+    /// <summary>The same for an address alone.</summary>
+    public static string? FaultOf(string entry, bool isAtRunTime)
+    {
         try
         {
-            return !Is(spec.ModelPath) ? null
-                : !Parse(spec.ModelPath).KeepsKeyRule && isAtRunTime ? KeyRule
-                : spec.Replicas == 1 && spec.KeepAlive is null && spec == new ExpertSpec { Id = spec.Id, ModelPath = spec.ModelPath, Description = spec.Description } ? null
-                : "A server takes only a name, aliases, a description and examples. Set everything else at the server.";
+            return !Parse(entry).KeepsKeyRule && isAtRunTime ? KeyRule : null;
         }
         catch (CatalogException fault)
         {

@@ -47,13 +47,16 @@ public sealed class GivenPath
     /// <summary>Several, separated by <c>;</c>. Names and addresses of models stay as they are.</summary>
     public string ResolveAll(string given) => string.Join(';', given.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         .Select(entry => ModelName.IsOfStore(entry) ? ModelStores.Resolve(entry, Resolve)
-                : ServerAddress.Is(entry) ? ServerAddress.Parse(entry).From(_current).ToString()
+                : ServerAddress.Is(entry) ? ResolveServer(entry)
             : ModelName.Is(entry) || ModelName.IsOfWorkers(entry) || IsAddress(entry) ? entry : Resolve(entry)));
 
     /// <summary>The folder of everything kept. The one that this very setting opened in the first release goes before a newer one: its mesh must not seem lost.</summary>
     /// <returns>The absolute path.</returns>
     public string ResolveData(string given) =>
         Earlier(given).FirstOrDefault(folder => Array.Exists(OfAMesh, name => Path.Exists(Path.Combine(folder, name)))) ?? Path.GetFullPath(given, _current);
+
+    /// <summary>A malformed one stays as it is: the catalogue refuses it with the reason.</summary>
+    private string ResolveServer(string entry) => ServerAddress.FaultOf(entry, isAtRunTime: false) is null ? ServerAddress.Parse(entry).From(_current).ToString() : entry;
 
     private bool IsAddress(string entry) => HubAddress.Is(entry, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable)) && !Path.Exists(Resolve(entry));
 

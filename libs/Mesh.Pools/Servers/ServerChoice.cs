@@ -29,17 +29,20 @@ public sealed class ServerChoice(Func<IEnumerable<ExpertPeer>> admitted, IReadOn
     /// <summary>What the first server that failed has done, in sentences; null if none has.</summary>
     public string? Failure { get; private set; }
 
+    /// <summary>The first refusal, if all servers so far have refused the request.</summary>
+    public ApiException? Refusal => Failure is null ? _refusal : null;
+
     public bool HasNext => Untried().Count > 0;
 
     /// <summary>Whether another server may do better. A cancellation counts too, so the caller must rule out its own.</summary>
     public static bool IsOfServer(Exception fault) => fault is ServerException or ApiException or OperationCanceledException or ObjectDisposedException;
 
-    /// <exception cref="ApiException">No server is left. If all have refused the request, it is the first refusal.</exception>
+    /// <exception cref="ApiException">No server is left.</exception>
     public ServerAttempt Next(CancellationToken cancellationToken)
     {
         var bids = Untried().ConvertAll(peer => new Bid(peer, ((ServerReplica)peer.Channel).Pace.KnownTokens(prefixes)));
         if (bids.Count == 0)
-            throw Failure is null && _refusal is not null ? _refusal : ApiErrors.NoExperts(Failure ?? "No server of this model is ready. GET /mesh/experts says why.");
+            throw Refusal ?? ApiErrors.NoExperts(Failure ?? "No server of this model is ready. GET /mesh/experts says why.");
         // One that is not measured counts as the fastest, and wins a tie, so that it gets measured.
         var fastest = bids.Min(bid => bid.Replica.Pace.TokenSeconds) ?? UsualTokenSeconds;
         var (whole, mostKnown) = (prefixes is [.., var last] ? last : default, bids.Max(bid => bid.Known));

@@ -20,7 +20,8 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
         while (true)
         {
             if (answer.RestOf(asked) is not { } rest || (answer.HasBegun && !servers.HasNext))
-                throw new ApiException(ErrorKind.Unavailable, $"The answer is incomplete, and no other server can continue it. {servers.Failure}", code: "server_failed");
+                // Some refusals show only in the answer, such as a call that was not forced.
+                throw servers.Refusal ?? new(ErrorKind.Unavailable, $"The answer is incomplete, and no other server can continue it. {servers.Failure}", code: "server_failed");
             using var attempt = servers.Next(cancellationToken);
             request.Observer.OnAsked(attempt.Peer);
             await using var events = attempt.Server.AnswerAsync(rest with { Model = attempt.Model }, attempt.Stopped).GetAsyncEnumerator(attempt.Stopped);
@@ -77,7 +78,7 @@ internal sealed partial class ServerSource(TimeProvider time, ILogger log) : IAn
         catch (Exception fault) when (ServerChoice.IsOfServer(fault))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            servers.OnFailed(attempt, fault is ApiException && attempt.Pieces > 0 ? new ServerException(fault.Message) : fault);
+            servers.OnFailed(attempt, fault);
             if (fault is not ApiException)
                 LogFailed(attempt.Peer.Replica.Name.Value, attempt.Pieces);
             return false;

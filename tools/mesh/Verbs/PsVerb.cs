@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using Mesh.Contracts.Experts;
 using Mesh.Hub.Progress;
+using Mesh.Platform.Catalog;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Governance.Views;
 using Mesh.Tool.Pulling;
@@ -30,7 +31,8 @@ internal static class PsVerb
                 terminal.Print("No model is loaded. `mesh experts` lists all models.");
             else
                 Show(terminal, [.. running.Select(e => e.First)]);
-            if (!mesh.IsJson(arguments) && all.Where(e => e.State == "away").Select(e => e.Name ?? e.Id).ToArray() is { Length: > 0 } away)
+            if (!mesh.IsJson(arguments)
+                && all.Where(e => e.State == "away" && !ServerAddress.Is(e.Source ?? "")).Select(e => e.Name ?? e.Id).ToArray() is { Length: > 0 } away)
                 terminal.Print(Plain.Of($"{Plain.Some(away)}: away. `mesh machines` lists the machines."));
             foreach (var waiting in all.Where(e => e.MissingBytes > 0 && !mesh.IsJson(arguments)))
                 terminal.Print(Plain.Of($"{waiting.Called} is waiting for memory: {waiting.Reason}"));

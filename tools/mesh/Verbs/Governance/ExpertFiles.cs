@@ -15,7 +15,7 @@ internal static class ExpertFiles
     {
         var endpoint = Environment.GetEnvironmentVariable(HubAddress.EndpointVariable);
         if (ServerAddress.Is(given))
-            return ServerAddress.FaultOf(new() { Id = default, ModelPath = given }, isAtRunTime: true) is { } refusal
+            return ServerAddress.FaultOf(given, isAtRunTime: true) is { } refusal
                 ? throw ToolException.Usage(refusal)
                 : ServerAddress.Parse(given).ToString();
         if (!ModelName.Is(given) && !HubAddress.Is(given, endpoint))
