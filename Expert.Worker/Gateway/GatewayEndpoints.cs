@@ -65,7 +65,7 @@ internal static class GatewayEndpoints
     /// <summary>Programs on the machine read these refusals, so they have the form of its APIs.</summary>
     private static Task RelayAsync(HttpContext context, [FromServices] DoorRelay doors, [FromServices] IMeshNode node, [FromServices] GatewayListener listener)
     {
-        if (CallerOf(context) is not { } name)
+        if (PooledCallerOf(context) is not { } name)
         {
             context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();   // the next connection may show a renewed one
             return DoorErrors.SendAsync(
@@ -89,6 +89,16 @@ internal static class GatewayEndpoints
     }
 
     private static CertifiedName? CallerOf(HttpContext context) => context.RequestServices.GetRequiredService<NodeCertificate>().MachineOf(context.Connection.ClientCertificate);
+
+    /// <summary>Checking a certificate's chain takes milliseconds, so later requests of a connection check only that it has not expired.</summary>
+    private static CertifiedName? PooledCallerOf(HttpContext context)
+    {
+        var connection = context.Features.GetRequiredFeature<IConnectionItemsFeature>().Items;
+        if (!connection.TryGetValue(typeof(CertifiedName), out var caller))
+            connection[typeof(CertifiedName)] = caller = CallerOf(context);
+        var now = context.RequestServices.GetRequiredService<TimeProvider>().GetUtcNow().UtcDateTime;
+        return now < context.Connection.ClientCertificate?.NotAfter.ToUniversalTime() ? caller as CertifiedName : null;
+    }
 
     /// <summary>A machine that has just joined may be here before the configuration that names it.</summary>
     private static async Task<Machine?> FindAsync(IMeshNode node, CertifiedName name, TimeSpan patience, TimeProvider time, CancellationToken cancellationToken)

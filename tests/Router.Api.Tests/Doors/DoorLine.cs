@@ -19,7 +19,7 @@ using Router.Api.Tests.Features.Governance;
 
 namespace Router.Api.Tests.Doors;
 
-/// <summary>The real door of the machine sam and a real gateway, before a test's router. The machine's first gateway is down.</summary>
+/// <summary>The real door of the machine sam and a real gateway, before a test's router.</summary>
 internal sealed class DoorLine : IAsyncDisposable
 {
     private readonly TemporaryFolder _data = new();
@@ -29,7 +29,7 @@ internal sealed class DoorLine : IAsyncDisposable
 
     private DoorLine(RouterHost router, bool mayAsk, string[] settings)
     {
-        var ports = Ports.Free(2);
+        var ports = Ports.Free(2);   // nobody listens on the first
         using var authority = MeshAuthority.Open(Path.Combine(Data, "authority.pem"), "test", TimeProvider.System);
         _folder = MachineFolder.Make(Path.Combine(Data, "joined"), new("test", "sam", authority.Fingerprint, "", new byte[32], [.. ports.Select(port => $"127.0.0.1:{port}")]));
         Certify(authority, Node.Key!, isMachine: false).Dispose();

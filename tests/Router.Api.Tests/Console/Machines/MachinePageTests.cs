@@ -179,6 +179,17 @@ public sealed class MachinePageTests : GovernanceTest
     }
 
     [SkippableFact]
+    public async Task An_untrusted_machine_can_be_invited_to_ask()
+    {
+        var page = await ShowAsync(await VisitAsync("ada", Role.Admin));
+        await page.GetByLabel("Machine name").FillAsync("sam");
+        await page.GetByLabel("Trust").SelectOptionAsync("may-ask");
+        await Button(page, "Invite").ClickAsync();
+        await Expect(Button(page, "Copy the token")).ToBeVisibleAsync();
+        Assert.True(Assert.Single(_machines.Invitations).Act is { MayAsk: true, Own: false });
+    }
+
+    [SkippableFact]
     public async Task Without_an_enrolled_key_the_commands_are_shown()
     {
         _machines.Joined = [new("sam", false, ["sam"])];
