@@ -24,7 +24,11 @@ internal sealed class GatewayListener
     public int? Port { get; private set; }
 
     /// <summary>What machines are told to dial, <c>host:port</c>.</summary>
-    public string Advertised => IsLan && !_hasHost && Interfaces() is [var best, ..] ? $"{best.Address}:{Port}" : _configured;
+    /// <remarks>The switch does not rename a port that is always open. A machine of an earlier release would dial both names, and each tunnel would end the other.</remarks>
+    public string Advertised => _switched is null ? _configured : LanAddress;
+
+    /// <summary>What new machines are told.</summary>
+    public string LanAddress => IsLan && !_hasHost && Interfaces() is [var best, ..] ? $"{best.Address}:{Port}" : _configured;
 
     /// <summary>Whether the mesh is open to the local network.</summary>
     public bool IsLan { get; private set; }

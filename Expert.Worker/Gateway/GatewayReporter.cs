@@ -49,8 +49,10 @@ internal sealed partial class GatewayReporter(
     {
         _last = Math.Max(_last + 1, time.GetUtcNow().ToUnixTimeMilliseconds());
         var changes = tunnels.Arrivals.Read(_position ?? 0, MostMachines);
+        var (address, lan) = (listener.Advertised, listener.LanAddress);
         var report = new GatewayReport(
-            node.Configuration!.Mesh, node.Name, listener.Advertised, changes.Connected, _last, _position is null ? null : changes.Gone, listener.IsOpen ? null : true);
+            node.Configuration!.Mesh, node.Name, address, changes.Connected, _last, _position is null ? null : changes.Gone,
+            Closed: listener.IsOpen ? null : true, LanAddress: lan == address ? null : lan);
         try
         {
             await certificate.GetAsync(cancellationToken);   // nobody can dial it without one

@@ -92,7 +92,7 @@ internal sealed partial class LanFollower(
         // Governance must hear the new address before it is put into a token.
         listener.NoteChange();
         sleep.Wake();
-        var address = listener.Advertised;
+        var address = listener.LanAddress;
         var text = hasMulticast
             ? $"Machines on this network can join with `mesh join`, or with `mesh join {address}`."
             : $"The mesh cannot announce itself, because it has no network with multicast. Machines can join with `mesh join {address}`.";

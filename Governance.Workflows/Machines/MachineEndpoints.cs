@@ -59,7 +59,7 @@ internal static class MachineEndpoints
             [.. state.Invitations.Values.Where(i => i.Act.Expires > now && (name is null || i.Act.Machine == name) && (names is null || i.UsedBy is null))
                 .OrderBy(i => i.Act.Expires)
                 .Select(i => new InvitationView(i.Act.Machine, i.Act.Member, i.Act.Expires, i.Act.Own, i.UsedBy is not null))],
-            [.. gateways.Known.Select(g => new GatewayView(g.Gateway, g.Address))], office.Authority.Fingerprint));
+            [.. gateways.Known.Select(g => new GatewayView(g.Gateway, g.LanAddress ?? g.Address))], office.Authority.Fingerprint));
     }
 
     private static async Task<Ok<MachineAnswer>> InviteAsync(HttpRequest request, MachineOffice office, GovernanceLedger ledger, CancellationToken cancellationToken) =>

@@ -91,8 +91,10 @@ public sealed record CertificateOrder(string Mesh, string Name, string TlsKey) :
 /// <param name="Created">Unix time in milliseconds; every report of a gateway has a later one.</param>
 /// <param name="Gone">Machines that have left since its last report; <paramref name="Machines"/> are then those that have come. Null: it has no others.</param>
 /// <param name="Closed">True in its last report before it stops listening.</param>
+/// <param name="LanAddress">For tokens, where <paramref name="Address"/> is only a host name that the local network may not know.</param>
 public sealed record GatewayReport(
-    string Mesh, string Gateway, string Address, IReadOnlyList<string> Machines, long Created, IReadOnlyList<string>? Gone = null, bool? Closed = null) : IAct<GatewayReport>
+    string Mesh, string Gateway, string Address, IReadOnlyList<string> Machines, long Created, IReadOnlyList<string>? Gone = null, bool? Closed = null, string? LanAddress = null)
+    : IAct<GatewayReport>
 {
     private const int MostAddressCharacters = 280;
 
@@ -102,7 +104,8 @@ public sealed record GatewayReport(
 
     void IAct<GatewayReport>.Check()
     {
-        SignedAct.Require<GatewayReport>(Address.Length is > 0 and <= MostAddressCharacters, $"an address must have 1 to {MostAddressCharacters} characters.");
+        SignedAct.Require<GatewayReport>(Address.Length is > 0 and <= MostAddressCharacters && LanAddress?.Length is null or (> 0 and <= MostAddressCharacters),
+            $"an address must have 1 to {MostAddressCharacters} characters.");
         SignedAct.Require<GatewayReport>(Machines.Count <= Configurations.ConfigurationCheck.MostMachines,
             $"it can name at most {Configurations.ConfigurationCheck.MostMachines} machines.");
     }

@@ -17,7 +17,7 @@ public sealed class LoopbackLan : IAsyncLifetime
     {
         var (gateway, port) = (JoinableMesh.TwoPorts(), Ports.Free(1)[0]);
         Process = new(
-            [.. Running.Tool, "serve", "--lan", Checkout.Model("code"), $"--Mesh:Port={port}", "--Mesh:Gateway:Address=127.0.0.1", $"--Mesh:Gateway:Port={gateway}"], Data);
+            [.. Running.Tool, "serve", "--lan", Running.Model, $"--Mesh:Port={port}", "--Mesh:Gateway:Address=127.0.0.1", $"--Mesh:Gateway:Port={gateway}"], Data);
         Router = new() { BaseAddress = new($"http://127.0.0.1:{port}") };
         Gateway = new(new SocketsHttpHandler { SslOptions = { RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null } })
         {

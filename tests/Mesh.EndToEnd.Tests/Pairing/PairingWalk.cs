@@ -49,7 +49,7 @@ public sealed class PairingWalk(ITestOutputHelper output) : IDisposable
         string[] join = [.. laptop, .. Running.Tool, "join", "--name", "sam", "--models", JoinedProcess.Model];
         await using var watcher = new Running([.. laptop, _node, "-e", Watch], npm.Folder);
         await watcher.SaysAsync("watching");
-        await using var mesh = new Running([.. _desk, .. Running.Tool, "serve", Checkout.Model("code")], _mesh.Path);
+        await using var mesh = new Running([.. _desk, .. Running.Tool, "serve", Running.Model], _mesh.Path);
         await mesh.SaysAsync("The mesh is up");
         await ShowsAsync("/governance/machines", "authority");
         Assert.Contains("found none", await Running.ToEndAsync(join, _machine.Path, code: 1));

@@ -11,6 +11,7 @@ internal sealed class Running(string[] command, string folder) : IAsyncDisposabl
     public const string Digits = @"The digits are (\d{6})";
 
     public static readonly string[] Tool = [Path.ChangeExtension(MeshTool.Program, null)];
+    public static readonly string Model = Path.Combine(Checkout.Root, "models", "code.gguf");
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     private readonly ChildProcess _process = new(command[0], command[1..], Directory.CreateDirectory(folder).FullName, [new("Mesh__Data", folder)], comesBack: false);
