@@ -18,6 +18,9 @@ public sealed partial class ManualTests
             foreach (var word in use.Groups["word"].Captures.Select(word => word.Value).TakeWhile(_ => command.Subcommands.Count > 0))
                 command = Assert.Single(command.Subcommands, inner => inner.Name == word || inner.Aliases.Contains(word));
             var known = command.Options.Concat(root.Options).SelectMany(option => option.Aliases.Append(option.Name)).ToHashSet();
+            // These hand their words on to the host, which has its own help.
+            if (!command.TreatUnmatchedTokensAsErrors)
+                known.UnionWith(Option().Matches(Mesh.Hosting.Starting.Help.OfServe).Select(option => option.Value));
             Assert.All(Option().Matches(use.Value), option => Assert.Contains(option.Value, known));
         });
     }

@@ -90,7 +90,7 @@ public sealed class InstallVerbTests : IDisposable
     [InlineData("up --Mesh:Port", "--Mesh:Port has no value.")]
     [InlineData("--format upstart", "'upstart'")]
     [InlineData("join --models", "--models")]
-    [InlineData("join nonsense --models x.gguf", "Invalid token.")]
+    [InlineData("join non+sense --models x.gguf", "Invalid token.")]
     [InlineData("TOKEN", "mesh service install join TOKEN")]
     public async Task Wrong_words_are_refused(string words, string message)
     {

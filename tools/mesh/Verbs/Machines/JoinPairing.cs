@@ -82,8 +82,8 @@ internal sealed class JoinPairing(Terminal terminal, string? address, string? na
 
     private void Show(string digits)
     {
-        terminal.Say($"The digits are [bold]{digits}[/].");
-        terminal.Say($"An admin confirms them under Machines in the mesh's console, or with `mesh pair {digits}`. If the mesh shows other digits or none, press Ctrl+C.");
+        terminal.Say($"The digits are [bold]{digits}[/]. If the mesh shows others or none, press Ctrl+C.");
+        terminal.Say($"An admin confirms them in the mesh's console, or with `mesh pair {digits}`.");
     }
 
     /// <summary>A typing mistake must show before an admin is asked.</summary>

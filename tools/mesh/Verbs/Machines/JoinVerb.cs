@@ -83,7 +83,8 @@ internal static class JoinVerb
                 var questions = arguments.GetValue(examples) is { } file ? ExamplesFile.Read(file) : null;
                 if (questions is not null && all is null && given is not null)
                     throw ToolException.Usage(JoinOptions.ExamplesNeedModel);
-                return await work(arguments, new(folder, all, Environment.CurrentDirectory, given, []) { Examples = questions }, new(terminal, address, machine), cancellationToken);
+                var options = new JoinOptions(folder, all, Environment.CurrentDirectory, given, []) { Examples = questions };
+                return await work(arguments, options, new(terminal, address, machine), cancellationToken);
             }
             catch (JoinRefusedException refused)
             {

@@ -43,7 +43,10 @@ internal static class PairVerb
             else
             {
                 await CheckNameAsync(client, knock.Machine, cancellationToken);
-                var invitation = new Invitation(configuration.Mesh, key.Name, knock.Machine, knock.Key, terminal.Now, terminal.Now + InvitationSeconds, isOwn) { MayAsk = asks && !isOwn };
+                var invitation = new Invitation(configuration.Mesh, key.Name, knock.Machine, knock.Key, terminal.Now, terminal.Now + InvitationSeconds, isOwn)
+                {
+                    MayAsk = asks && !isOwn,
+                };
                 await client.PostNoteAsync("governance/machines/invitations", SignedAct.Sign(invitation, key).Note.ToString(), cancellationToken);
             }
             terminal.Print(mesh.IsJson(arguments) ? JsonSerializer.Serialize(knock, PairingJson.Default.KnockView)
