@@ -11,11 +11,11 @@ internal static partial class ModelOrigin
     /// <param name="name">Of the expert.</param>
     public static string Of(string path, string name)
     {
-        // Where a server's key is kept is a path of this machine too.
+        // The place of a server's key, and a model's name there, may be paths too.
+        if (new ModelSource(path) is { ServerModel: { } model } source)
+            return $"{Of(source.Server.ModelPath, name)}#{ServerNames.Shown(model)}";
         if (ServerAddress.Is(path))
-            return (ServerAddress.Parse(path) with { KeyVariable = null, KeyFile = null }).ToString();
-        if (new ModelSource(path).IsOnServer)
-            return path;
+            return ServerAddress.OrNull(path) is { } server ? $"{server with { KeyVariable = null, KeyFile = null }}" : ModelSource.ServerPrefix;
         if (Blob().IsMatch(path))
             return ModelName.Ollama + name;
         if (ModelName.Is(path))

@@ -28,14 +28,14 @@ internal sealed class ServerLinks(
         var (id, asking) = (row.Id.Name, new ExpertStatus { Id = row.Id.Name, State = ExpertState.Loading });
         if (row.Spec.ListedBy is { } server)
             return directory().Find(server) is { Server: not null } status ? status : asking;
-        var address = ServerAddress.Parse(row.Spec.ModelPath);
-        if (!address.KeepsKeyRule && directory().Catalogue?.Experts.Any(spec => spec.Source.Server == row.Source.Server) != true)
-            return ExpertStatus.OfServer(id, new("", []) { Fault = ServerAddress.KeyRule, IsRefused = true });
+        var isOfCatalogue = directory().Catalogue?.Experts.Any(spec => spec.Source.Server == row.Source.Server) == true;
+        if (ServerAddress.FaultOf(row.Spec.ModelPath, isAtRunTime: !isOfCatalogue) is { } fault)
+            return ExpertStatus.OfServer(id, new("", []) { Fault = fault, IsRefused = true });
         lock (_watches)
         {
             if (!_watches.TryGetValue(id, out var watch))
                 _watches[id] = watch = new(
-                    address.From(Path.Combine(Path.GetFullPath(GovernanceOptions.DataFolder(configuration)), ServerAddress.KeyFolder)),
+                    ServerAddress.Parse(row.Spec.ModelPath).From(Path.Combine(Path.GetFullPath(GovernanceOptions.DataFolder(configuration)), ServerAddress.KeyFolder)),
                     () => via.Value, () => sleep.Awake, _ => Changed?.Invoke(null), time);
             return watch.Listing is { } listing ? ExpertStatus.OfServer(id, listing) : asking;
         }

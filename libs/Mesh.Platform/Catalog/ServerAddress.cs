@@ -11,14 +11,14 @@ public sealed record ServerAddress(Uri Url, string? KeyVariable, string? KeyFile
     /// <summary>An API call or a proposal may name only such variables, and only files in that folder of the data. Otherwise it could have any secret sent to a server.</summary>
     public const string KeyPrefix = "MESH_KEY_", KeyFolder = "server-keys";
 
-    public const string KeyRule =
+    private const string KeyRule =
         $"A server that is added at run time takes its key from a variable that begins with {KeyPrefix}, or from a file in the data folder's '{KeyFolder}', named without a path.";
 
     private const string Variable = "key_env=", File = "key_file=";
     private const int MaxLength = 1024;
 
     /// <summary>Whether it keeps to <see cref="KeyRule"/>.</summary>
-    public bool KeepsKeyRule => KeyVariable?.StartsWith(KeyPrefix, StringComparison.Ordinal) != false
+    private bool KeepsKeyRule => KeyVariable?.StartsWith(KeyPrefix, StringComparison.Ordinal) != false
         && (KeyFile is null || (char.IsAsciiLetterOrDigit(KeyFile[0]) && KeyFile.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_')));
 
     /// <summary>Its name where people give none.</summary>
@@ -53,6 +53,9 @@ public sealed record ServerAddress(Uri Url, string? KeyVariable, string? KeyFile
         string? ValueOf(string name) =>
             parts is [_, var query] && query.Length > name.Length && query.StartsWith(name, StringComparison.Ordinal) && !query.Contains('&') ? query[name.Length..] : null;
     }
+
+    /// <summary>Null if it is malformed. Earlier releases stored any text as a model's path.</summary>
+    public static ServerAddress? OrNull(string entry) => FaultOf(entry, isAtRunTime: false) is null ? Parse(entry) : null;
 
     /// <summary>Why a server cannot be added as this expert, in sentences; null if it can, or if it is no server.</summary>
     /// <param name="isAtRunTime"><see cref="KeyRule"/> applies.</param>

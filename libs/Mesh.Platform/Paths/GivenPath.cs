@@ -56,7 +56,7 @@ public sealed class GivenPath
         Earlier(given).FirstOrDefault(folder => Array.Exists(OfAMesh, name => Path.Exists(Path.Combine(folder, name)))) ?? Path.GetFullPath(given, _current);
 
     /// <summary>A malformed one stays as it is: the catalogue refuses it with the reason.</summary>
-    private string ResolveServer(string entry) => ServerAddress.FaultOf(entry, isAtRunTime: false) is null ? ServerAddress.Parse(entry).From(_current).ToString() : entry;
+    private string ResolveServer(string entry) => ServerAddress.OrNull(entry)?.From(_current).ToString() ?? entry;
 
     private bool IsAddress(string entry) => HubAddress.Is(entry, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable)) && !Path.Exists(Resolve(entry));
 

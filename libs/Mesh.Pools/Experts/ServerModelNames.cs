@@ -20,7 +20,7 @@ internal sealed class ServerModelNames
     }
 
     /// <summary>Whether it is a server's model to which people have given no name.</summary>
-    public static bool IsUnnamed(ExpertSpec spec) => spec.Source.IsOnServer && (spec.ListedBy is not null || spec.Id == ServerAddress.Parse(spec.ModelPath).Id);
+    public static bool IsUnnamed(ExpertSpec spec) => spec.Source.IsOnServer && (spec.ListedBy is not null || spec.Id == ServerAddress.OrNull(spec.ModelPath)?.Id);
 
     /// <summary>Null unless it is a server with exactly one model. That model also has the server's names and examples.</summary>
     public ExpertId? OnlyModelOf(ExpertId? server) => _byServer[server].Count() == 1 ? _byServer[server].First() : null;

@@ -1,0 +1,35 @@
+using Mesh.Testing.Servers;
+using static Microsoft.Playwright.Assertions;
+
+namespace Router.Api.Tests.Console;
+
+[Trait("Tier", "CI")]
+public sealed class ServerPageTests(Browser browser) : ConsoleTest(browser)
+{
+    [SkippableFact]
+    public async Task A_server_without_log_probabilities_is_added_chatted_with_and_removed()
+    {
+        const string Name = "<b>heron</b>";
+        await using var server = (await StandInServer.StartAsync()).AsLmStudio();
+        server.Models = [Name];
+        Forget("400");
+        var page = await OpenAsync();
+        await page.EvaluateAsync("location.hash = 'models'");
+        await page.Locator("#hub-name").FillAsync($"{server.Url}");
+        await Button(page, "Add").ClickAsync();
+        await Expect(page.Locator("#add-told")).ToContainTextAsync($"write server:{server.Url}");
+        await page.Locator("#hub-name").FillAsync($"server:{server.Url}v1");
+        await Button(page, "Add").ClickAsync();
+        await Expect(page.Locator("#model-rows")).ToContainTextAsync("LM Studio with 1");
+        await CheckAsync(page, "a server");
+
+        await Button(page, $"Chat with {Name}").ClickAsync();
+        await AskAsync(page, "Hi");
+        await Expect(page.Locator(".answer .text")).ToHaveTextAsync("The capital is Rome.");
+        await Expect(page.Locator("#meter-text")).ToHaveTextAsync("15 of 1,024 tokens");
+
+        await page.EvaluateAsync("location.hash = 'models'");
+        await Button(page, $"Remove 127-0-0-1-{server.Url.Port}").ClickAsync();
+        await Expect(page.Locator("#model-rows")).Not.ToContainTextAsync("heron");
+    }
+}
