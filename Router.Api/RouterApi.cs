@@ -132,7 +132,6 @@ public static class RouterApi
             ActivatorUtilities.CreateInstance<ReceiptFilter>(provider),
             ActivatorUtilities.CreateInstance<LabelFilter>(provider),
             ActivatorUtilities.CreateInstance<ObservationFilter>(provider),
-            ActivatorUtilities.CreateInstance<MachineUsageFilter>(provider),
         ],
         [
             ActivatorUtilities.CreateInstance<GovernanceFilter>(provider),

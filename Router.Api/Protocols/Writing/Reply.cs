@@ -2,6 +2,7 @@ using Mesh.Contracts.Labels;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 
 namespace Router.Api.Protocols.Writing;
@@ -25,6 +26,13 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
     {
         await server.AnswerAsync(request, this, context.RequestAborted);
         await buffers.SendWholeAsync(context, json => format.WriteWhole(json, Completion), Completion.Halted);
+    }
+
+    /// <summary>Counts the answer for the machine whose door asked, also if it did not come to its end.</summary>
+    public void CountUsage()
+    {
+        if (Completion is not null)
+            DoorUsage.Count(context, Completion.PromptTokens, Completion.CompletionTokens);
     }
 
     public virtual ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken)

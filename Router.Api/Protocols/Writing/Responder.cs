@@ -37,5 +37,9 @@ internal sealed class Responder(ModelServer server, AnswerBuffers buffers, ILogg
             context.Response.Headers[ValueHeader] = refused.Hash;
             throw;
         }
+        finally
+        {
+            reply.CountUsage();
+        }
     }
 }

@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Expert.Worker.Gateway;
 using Mesh.Testing;
+using Mesh.Testing.Sidecars;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using static Router.Api.Tests.Doors.DoorAccessTests;
@@ -23,7 +24,8 @@ public sealed class DoorAnswerTests : IAsyncLifetime
         var usage = (await _router.AskAsync(ChatPath, Chat())).GetProperty("usage");
         foreach (var path in (string[])[ChatPath, "/chat/completions", "/v1/messages", "/api/chat"])
             Assert.Contains("Hello there", await TextAsync(path, Chat()));
-        Assert.Equal((4, 4 * usage.GetProperty("prompt_tokens").GetInt32(), 4 * usage.GetProperty("completion_tokens").GetInt32()), await TookAsync());
+        var expected = (4, 4 * usage.GetProperty("prompt_tokens").GetInt32(), 4 * usage.GetProperty("completion_tokens").GetInt32());
+        await Eventually.HoldsAsync(async () => await TookAsync() == expected, "the four answers are counted");
         foreach (var path in (string[])["/v1/completions", "/completion", "/api/generate"])
             Assert.Contains("Hello", await TextAsync(path, new { model = "mesh", prompt = "Hi", stream = false }));
     }
@@ -58,6 +60,14 @@ public sealed class DoorAnswerTests : IAsyncLifetime
         await _router.Node.HaltAsync("halt", default);
         Assert.Contains("mesh_halted", await stream.ReadToEndAsync().WaitAsync(Limit));
         Assert.Equal("mesh_halted", await CodeAsync(_line.Client.PostAsJsonAsync(ChatPath, Chat()), 503));
+    }
+
+    [Fact]
+    public async Task A_request_goes_with_its_body_to_the_next_server_if_one_is_down()
+    {
+        var nodes = _line.Node.Configuration!.Nodes;
+        _line.Node.Configuration = _line.Node.Configuration with { Nodes = [nodes[1] with { Name = "down", Url = $"http://127.0.0.1:{Ports.Free(1)[0]}" }, .. nodes] };
+        Assert.Contains("Hello there", await TextAsync(ChatPath, Chat()));
     }
 
     [Fact]
