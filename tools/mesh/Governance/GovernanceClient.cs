@@ -29,7 +29,9 @@ internal sealed class GovernanceClient : IDisposable
         _terminal = terminal;
         _http = new(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), AllowAutoRedirect = false, UseCookies = false, MaxResponseDrainSize = 0 })
         {
-            BaseAddress = url, MaxResponseContentBufferSize = MostBytes, Timeout = Timeout.InfiniteTimeSpan,
+            BaseAddress = url,
+            MaxResponseContentBufferSize = MostBytes,
+            Timeout = Timeout.InfiniteTimeSpan,
         };
         if (apiKey is { Length: > 0 })
             _http.DefaultRequestHeaders.Authorization = new("Bearer", apiKey);
