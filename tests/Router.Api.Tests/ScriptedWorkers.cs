@@ -161,7 +161,7 @@ internal sealed class ScriptedWorkers : IReplicaHost, IExpertActors, ITokenizerF
 
     public void Align(string name, Alignment? alignment) => this[name].Change(status => status with { Alignment = alignment });
 
-    bool IReplicaHost.Runs(ModelSource source) => true;
+    bool IReplicaHost.Runs(ModelSource source) => source.Kind != SourceKind.Server;
 
     Task<ExpertStatus> IReplicaHost.InspectAsync(Replica replica, CancellationToken cancellationToken) => TellAsync(replica.Id);
 

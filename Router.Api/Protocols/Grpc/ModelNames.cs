@@ -10,9 +10,11 @@ internal sealed class ModelNames(IOptions<RegistryOptions> options, IHostEnviron
 {
     public const int MostCharacters = 4096;
 
-    /// <exception cref="CatalogException">It is an address, but not of a model of the hub.</exception>
+    /// <exception cref="CatalogException">It is an address, but of neither a model of the hub nor a server.</exception>
     public string PathOf(string name)
     {
+        if (ServerAddress.Is(name))
+            return ServerAddress.FaultOf(name, isAtRunTime: true) is { } fault ? throw new CatalogException(fault) : ServerAddress.Parse(name).ToString();
         if (name != Path.GetFileName(name))
             return HubAddress.ToName(name, Environment.GetEnvironmentVariable(HubAddress.EndpointVariable));
         // This router cannot look into the workers' folders.

@@ -38,6 +38,7 @@ public static class Help
           Mesh__Models          GGUF files, folders, catalogue files or models to download, separated by ';':
                                 hf:OWNER/REPO[:QUANT], preset:smollm2, preset:qwen2.5. Default: the bundled models.
                                 ollama: and lmstudio: use those programs' models in place; ollama:NAME picks one, ollama:/PATH names the folder.
+                                server:URL uses the models of a running Ollama, llama-server, vLLM or LM Studio.
           Mesh__GateFile        A trained gate (mesh train gate). Default: that of the bundled models or of preset:smollm2.
           Mesh__Data            The data folder. Default: {Installation.Data ?? ".mesh"}
           Mesh__Transport       How tokens travel between router and workers: direct or actor. Default: direct.

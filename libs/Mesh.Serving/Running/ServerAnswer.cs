@@ -18,6 +18,9 @@ internal sealed class ServerAnswer(ChoiceRequest request)
     private int _resumed = request.Choice.TokenCount;
     private bool _hasMoreThanText, _isReasoning;
 
+    /// <summary>Text that came after a call. Some APIs cannot interrupt a call's arguments, so it waits for the end.</summary>
+    private List<ServerEvent>? _late;
+
     /// <summary>The choice, or this part of it, has ended.</summary>
     public bool IsOver { get; private set; }
 
@@ -40,7 +43,7 @@ internal sealed class ServerAnswer(ChoiceRequest request)
             // Nobody has seen it, so the next server begins again.
             Choice.TakeBack(Written);
             request.Observer.OnWeight(attempt.Peer, -1, attempt.Pieces);
-            (_text.Length, _hasMoreThanText, _isReasoning) = (0, false, false);
+            (_text.Length, _hasMoreThanText, _isReasoning, _late) = (0, false, false, null);
         }
         else if (Written >= request.MaxTokens)
             End(new(ServerEventKind.End, "") { IsCut = true }, null);
@@ -68,6 +71,8 @@ internal sealed class ServerAnswer(ChoiceRequest request)
         }
         if (next.Kind == ServerEventKind.End)
             End(next, trace);
+        else if (next.Kind is ServerEventKind.Text or ServerEventKind.Reasoning && Choice.Calls.Count > 0)
+            (_late ??= []).Add(next);
         else
             Append(next, trace);
     }
@@ -95,6 +100,8 @@ internal sealed class ServerAnswer(ChoiceRequest request)
 
     private void End(in ServerEvent end, TokenTrace? trace)
     {
+        foreach (var late in _late ?? [])
+            Append(late, trace);
         if (end.Usage is { AnswerTokens: > 0 } usage)
             Choice.UncountedTokens += (int)Math.Min(_resumed + (long)usage.AnswerTokens, _start + request.MaxTokens) - Choice.TokenCount;
         if (request.IsLast || Choice.TokenCount >= request.Run.Plan.MaxTokens)

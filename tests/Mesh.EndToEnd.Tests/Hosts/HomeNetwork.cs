@@ -69,7 +69,7 @@ internal sealed class HomeNetwork : IDisposable
     public Task PlugAsync(bool isIn) => IpAsync($"-n {_router} link set home {(isIn ? "up" : "down")}");
 
     /// <summary>The ports that are open on the host, a line each.</summary>
-    public Task<string> OpenPortsAsync() => RunAsync("ip", ["netns", "exec", _host, "ss", "-Hlntup"]);
+    public Task<string> OpenPortsAsync() => RunAsync("ip", ["netns", "exec", _host, "ss", "-Hlntup", "not src 127.0.0.1 and not src [::1]"]);
 
     public void Dispose()
     {

@@ -136,7 +136,7 @@ public sealed class ServerAnswerTests : ServerTest
         await AddBothAsync();
         var answer = await AskAsync(Chat, $$""" {{Question}}, "mesh": {"label": "external", "labels": true, "trace": true} """);
         Assert.Equal(("external", "first.model"), (At(answer, "mesh.label"), At(answer, "choices.0.mesh.tokens.0.votes.0.expert")));
-        using var rated = await Router.PostAsync("/mesh/feedback", $$"""{"id": "{{At(answer, "id")}}", "rating": "up"}""");
+        using var rated = await Router.PostAsync("/mesh/feedback", $$"""{"completion_id": "{{At(answer, "id")}}", "vote": "up"}""");
         Assert.True(rated.IsSuccessStatusCode, await rated.Content.ReadAsStringAsync());
     }
 }

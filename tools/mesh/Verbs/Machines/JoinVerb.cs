@@ -56,7 +56,7 @@ internal static class JoinVerb
         var name = new Option<string?>("--name") { Description = "This machine's name when it pairs. Default: its host name." };
         var models = new Option<string?>("--models")
         {
-            Description = "Models to serve, as in Mesh__Models: a file, a folder, ollama:NAME or lmstudio:NAME. "
+            Description = "Models to serve, as in Mesh__Models: a file, a folder, ollama:NAME, lmstudio:NAME or server:URL. "
                 + "Default: those that the mesh needs most and that fit; when it rejoins, the same as last time.",
         };
         var examples = new Option<string?>("--examples") { Description = "5 to 20 questions of your model's field, one per line.", HelpName = "file" };
