@@ -161,7 +161,7 @@ internal sealed class Lifecycle(OrderRunner orders, HostChoice hosts, Moves move
             orders.Close(old, finishes: true, old.OutlivesSidecar ? residency.KeepMemoryOf(residency.Of(row.Id)) : null);
         }
         if (!row.IsReference)
-            log.LogReady(row.Id, report.Worker);
+            log.LogReady(row.Id, row.IsOnServer ? "its server" : report.Worker);
         orders.Follow(row.Id, connection);
         // With the speed of now: what it was at load says little of how long to wait.
         var card = report.Speed is { } speed ? report.Model! with { TokensPerSecond = speed.TokensPerSecond, PromptTokensPerSecond = speed.PromptTokensPerSecond } : report.Model!;
