@@ -44,7 +44,7 @@ public sealed class LlamaTests(RunningPrograms programs) : RealServerContract("l
     [SkippableFact]
     public async Task A_listing_needs_the_key_and_lets_the_server_sleep()
     {
-        await using var llama = new LlamaServer(RunningPrograms.FileOf("calls"), "--alias", "model", "-c", "256", "--api-key", "right", "--sleep-idle-seconds", "1");
+        await using var llama = new LlamaServer(ServerModels.FileOf("calls"), "--alias", "model", "-c", "256", "--api-key", "right", "--sleep-idle-seconds", "1");
         await llama.ReadyAsync();
         using ServerClient none = Ask.Client(llama.Url), wrong = Ask.Client(llama.Url, "wrong"), right = Ask.Client(llama.Url, "right");
         foreach (var client in new[] { none, wrong })
@@ -58,7 +58,7 @@ public sealed class LlamaTests(RunningPrograms programs) : RealServerContract("l
     {
         using var folder = new TemporaryFolder();
         foreach (var name in new[] { "calls", "sees" })
-            File.Copy(RunningPrograms.FileOf(name), Path.Combine(folder.Path, $"{name}.gguf"));
+            File.Copy(ServerModels.FileOf(name), Path.Combine(folder.Path, $"{name}.gguf"));
         await using var router = new LlamaServer(null, "--models-dir", folder.Path);
         await router.ReadyAsync();
         using var client = Ask.Client(router.Url);

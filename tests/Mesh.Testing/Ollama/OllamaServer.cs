@@ -47,9 +47,12 @@ public sealed class OllamaServer : IAsyncDisposable
     }
 
     /// <summary>Runs <c>ollama create</c>.</summary>
-    public async Task CreateAsync(string name, string modelfile)
+    public Task CreateAsync(string name, string modelfile) => RunAsync("create", name, "-f", _home.Write("Modelfile", modelfile));
+
+    /// <summary>Runs the command <c>ollama</c>, which must succeed.</summary>
+    public async Task RunAsync(params string[] arguments)
     {
-        var (code, output) = await Programs.RunAsync(Program!, ["create", name, "-f", _home.Write("Modelfile", modelfile)], _home.Path, _environment);
+        var (code, output) = await Programs.RunAsync(Program!, arguments, _home.Path, _environment);
         Assert.True(code == 0, output);
     }
 
