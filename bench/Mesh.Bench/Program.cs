@@ -11,6 +11,7 @@ using Mesh.Bench.Peer;
 using Mesh.Bench.Replicas;
 using Mesh.Bench.Running;
 using Mesh.Bench.SelfWork;
+using Mesh.Bench.Servers;
 using Mesh.Bench.Sidecars;
 using Mesh.Bench.Size;
 using Mesh.Bench.Size.Players;
@@ -29,6 +30,7 @@ internal static class Program
         new("switch", "[rounds] [first] [second]", "Switching between two models, against starting llama-server on each.", SwitchBench.Help, SwitchBench.RunAsync),
         new("images", "[rounds]", "The first token after an image, against llama-server with the same projector.", ImageBench.Help, ImageBench.RunAsync),
         new("split", "[model] [MB] [parts...]", "A model in two stages, against the whole model and llama-server's RPC.", SplitBench.Help, SplitBench.RunAsync),
+        new("servers", "[rounds] [part...]", "llama-server and Ollama, asked directly and through the mesh in turns; pairing.", ServersBench.Help, ServersBench.RunAsync),
         new("speculation", "[rounds] [models...]", "The same greedy answers with and without speculative decoding.", SpeculationBench.Help, SpeculationBench.RunAsync),
         new("ensemble", "[rounds] [model]", "Four experts that answer together, against four bare libllama loops.", EnsembleBench.Help, EnsembleBench.RunAsync),
         new("adapter", "[rounds]", "A model with a LoRA adapter, against the model alone.", AdapterBench.Help, AdapterBench.RunAsync),
@@ -66,6 +68,8 @@ internal static class Program
             return await DurableApp.RunAsync(grpc, http, journal, args[4..]);
         if (args is [Player.Verb, var folder])
             return await Player.RunAsync(folder);
+        if (args is [PairingTime.Verb])
+            return await PairingTime.RunInsideAsync();
         if (args is [] or ["--help" or "-h" or "help"])
         {
             Usage(args is [] ? Console.Error : Console.Out);

@@ -26,7 +26,7 @@ internal sealed class Server : IAsyncDisposable
     /// <param name="command">Of the port to listen on.</param>
     /// <param name="models">For the mesh's <c>Mesh__Models</c>.</param>
     /// <exception cref="BenchException">There is no such program.</exception>
-    public Server(Func<int, string[]> command, string models)
+    public Server(Func<int, string[]> command, string models, Action<string>? onLine = null)
     {
         var port = FreePort();
         _client = new() { BaseAddress = new($"http://127.0.0.1:{port}"), Timeout = Limit };
@@ -38,6 +38,8 @@ internal sealed class Server : IAsyncDisposable
             ["Mesh__Models"] = models,
             ["Mesh__Sidecar"] = "embedded",
         });
+        _process.OutputDataReceived += (_, line) => onLine?.Invoke(line.Data ?? "");
+        _process.ErrorDataReceived += (_, line) => onLine?.Invoke(line.Data ?? "");
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
