@@ -40,5 +40,6 @@ internal sealed class JoinedServer : IServer, IAsyncDisposable
         : ServerNames.Find(all, only) is { } model ? all with { Models = [model] }
         : all with { Models = [], Fault = all.Fault ?? $"It has no model '{only}'." };
 
-    private IServer For(string model) => Listing?.Models.Any(one => one.Name == model) == true ? _watch.Server : throw new ServerException("Its machine does not share that model.");
+    private IServer For(string model) =>
+        Listing?.Models.Any(one => one.Name == model) == true ? _watch.Server : throw new ServerException("Its machine does not share that model.");
 }

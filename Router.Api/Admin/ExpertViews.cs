@@ -101,5 +101,6 @@ internal sealed class ExpertViews(ExpertDirectory experts, ModelDirectory models
     }
 
     /// <summary>A loaded one that is not connected has all of its model, and waits.</summary>
-    public static bool IsLoaded(ExpertStatus status) => !status.IsAway && !status.LoadsOnRequest && status is { State: ExpertState.Ready } or { State: ExpertState.Loading, Progress: 1 };
+    public static bool IsLoaded(ExpertStatus status) =>
+        !status.IsAway && !status.LoadsOnRequest && status is { State: ExpertState.Ready } or { State: ExpertState.Loading, Progress: 1 };
 }

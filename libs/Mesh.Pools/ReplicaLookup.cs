@@ -52,7 +52,8 @@ internal sealed class ReplicaLookup(ExpertDirectory experts, IPoolSource pools, 
 
     /// <summary>Whether it answers at once or after a load.</summary>
     public bool IsAvailable(ExpertStatus replica) =>
-        replica.State == ExpertState.Ready || (replica is { State: ExpertState.Unloaded, IsHost: false } && experts.Now.Find(new(replica.Id)) is not { Obstacle: Obstacle.NoWorker })
+        replica.State == ExpertState.Ready
+        || (replica is { State: ExpertState.Unloaded, IsHost: false } && experts.Now.Find(new(replica.Id)) is not { Obstacle: Obstacle.NoWorker })
         || experts.IsLoading(replica.Id);
 
     /// <summary>A split replica gets no new requests while a trusted one can answer with the whole model.</summary>

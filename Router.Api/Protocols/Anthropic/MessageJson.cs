@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Mesh.Chat.Tools;
+using Mesh.Contracts.Texts;
 using Mesh.Ensemble.TokenLoop;
 using Mesh.Serving.Answers;
 using Router.Api.Http.Json;
@@ -86,14 +87,7 @@ internal static class MessageJson
         if (choice.Text.Length > 0)
             WriteText(json, choice.Text);
         foreach (var call in choice.Calls)
-            WriteCall(json, call, IsWhole(call.Arguments) ? call.Arguments : "{}"u8);
-    }
-
-    /// <summary>False when the most tokens were reached inside it.</summary>
-    private static bool IsWhole(ReadOnlySpan<byte> value)
-    {
-        var reader = new Utf8JsonReader(value, isFinalBlock: false, default);
-        return reader.Read() && reader.TrySkip();
+            WriteCall(json, call, CallArguments.AreWhole(call.Arguments) ? call.Arguments : "{}"u8);
     }
 
     private static string StopReason(CompletionChoice choice) => choice.Finish switch

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Mesh.Chat.Tools;
+using Mesh.Contracts.Texts;
 using Router.Api.Http.Json;
 
 namespace Router.Api.Protocols.Ollama;
@@ -25,7 +26,7 @@ internal sealed class WholeCalls
     /// <returns>Whether any is left.</returns>
     public bool Finish()
     {
-        _calls.RemoveAll(call => !IsWhole(CollectionsMarshal.AsSpan(call.Arguments)));
+        _calls.RemoveAll(call => !CallArguments.AreWhole(CollectionsMarshal.AsSpan(call.Arguments)));
         return _calls.Count > 0;
     }
 
@@ -49,18 +50,5 @@ internal sealed class WholeCalls
             json.WriteEndObject();
         }
         json.WriteEndArray();
-    }
-
-    private static bool IsWhole(ReadOnlySpan<byte> arguments)
-    {
-        try
-        {
-            var reader = new Utf8JsonReader(arguments);
-            return reader.Read() && reader.TokenType == JsonTokenType.StartObject && reader.TrySkip() && !reader.Read();
-        }
-        catch (JsonException)
-        {
-            return false;
-        }
     }
 }

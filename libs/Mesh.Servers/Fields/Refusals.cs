@@ -19,6 +19,17 @@ internal sealed class Refusals(string program)
             throw Of(field, cannot, advice);
     }
 
+    /// <summary>For a program that cannot limit reasoning. Anthropic's clients always send a budget, and most answers stay within it.</summary>
+    public Action<ServerEvent> BeyondBudget(ServerRequest request)
+    {
+        var (tokens, isInText) = (0, false);
+        return piece =>
+        {
+            isInText = piece.Text == "<think>" || (isInText && piece.Text != "</think>");
+            If((piece.Kind == ServerEventKind.Reasoning || isInText) && ++tokens > request.ReasoningBudget, Budget, "end reasoning that has reached it", "Raise it");
+        };
+    }
+
     public void ContinuingIf(bool isRefused, string what) => If(isRefused, Continues, $"continue {what}", "End with a user's message");
 
     /// <summary>For a program that takes such a message as the start of its answer.</summary>

@@ -1,5 +1,8 @@
+using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Servers;
+using Mesh.Contracts.Texts;
 
 namespace Mesh.Servers.Wire;
 
@@ -8,6 +11,7 @@ internal abstract class AnswerParser(ServerRequest request)
 {
     private readonly long _maxPieces = ServerLimits.MaxPiecesPerToken * (request.MaxTokens + 16L);
     private long _length, _tokenBytes, _tokens, _idleBytes;
+    private readonly ArrayBufferWriter<byte> _arguments = new();
     private int _calls;
 
     public Queue<ServerEvent> Events { get; } = [];
@@ -56,6 +60,7 @@ internal abstract class AnswerParser(ServerRequest request)
         if (piece.Usage is { } usage && ((uint)usage.PromptTokens > ServerLimits.MaxTokenCount || (uint)usage.CachedTokens > usage.PromptTokens
             || (uint)usage.AnswerTokens > Math.Min(_maxPieces, ServerLimits.MaxTokenCount)))
             throw Faults.Invalid("impossible counts of tokens");
+        FollowArguments(piece);
         if (piece.Kind == ServerEventKind.Call && (++_calls > ServerLimits.MaxCalls || piece.Text.Length == 0 || piece.Text != ForeignText.Name(piece.Text)))
             throw Faults.Invalid("too many calls, or a call without a valid name");
         if (piece.Kind == ServerEventKind.Arguments && _calls == 0)
@@ -67,6 +72,20 @@ internal abstract class AnswerParser(ServerRequest request)
         var isUnwanted = piece.Kind is ServerEventKind.Call or ServerEventKind.Arguments ? request.CallsOnce && _calls > 1 : piece.Kind == ServerEventKind.Text && request.MustCall;
         if (!isUnwanted)
             Events.Enqueue(piece);
+    }
+
+    /// <summary>Some APIs send arguments as an object, and could only drop broken ones.</summary>
+    private void FollowArguments(in ServerEvent piece)
+    {
+        if (piece.Kind == ServerEventKind.Arguments)
+            Encoding.UTF8.GetBytes(piece.Text, _arguments);
+        if (_calls == 0 || piece is not { Kind: ServerEventKind.Call or ServerEventKind.End, IsCut: false })
+            return;
+        if (_arguments.WrittenCount == 0)
+            Add(new(ServerEventKind.Arguments, "{}"));
+        if (!CallArguments.AreWhole(_arguments.WrittenSpan))
+            throw Faults.Invalid("a call whose arguments are not a JSON object");
+        _arguments.ResetWrittenCount();
     }
 
     private bool IsValidWithTop(ServerToken? token) =>

@@ -54,7 +54,8 @@ internal sealed class ServerAnswer(ChoiceRequest request)
     {
         var (peer, observer, elapsed) = (attempt.Peer, request.Observer, attempt.OnEvent(next));
         var trace = !Settings.Trace ? null
-            : new TokenTrace(elapsed.TotalMilliseconds, [new(peer.Id, 1, null, elapsed.TotalMilliseconds, 0, null) { Replica = peer.Replica }], "server", request.Run.Routing.Current);
+            : new TokenTrace(
+                elapsed.TotalMilliseconds, [new(peer.Id, 1, null, elapsed.TotalMilliseconds, 0, null) { Replica = peer.Replica }], "server", request.Run.Routing.Current);
         if (next.Usage is { } usage && Choice.Parts.Count == 0)
         {
             // A server that continues has read the answer's start as a part of its prompt.

@@ -103,12 +103,12 @@ public sealed class AnswerStreamTests : ScriptedTest
         await Assert.ThrowsAsync(isOfRequest ? typeof(ApiException) : typeof(ServerException), () => Client.AllAsync(Ask.Greedy()));
     }
 
-    [Theory, InlineData(false, "get_time {} other [] "), InlineData(true, "get_time {} ")]
+    [Theory, InlineData(false, "get_time {} other { } "), InlineData(true, "get_time {} ")]
     public async Task A_name_is_put_together_and_only_the_allowed_calls_pass(bool callsOnce, string expected)
     {
         Answer(async call =>
         {
-            foreach (var (index, name, arguments) in new[] { (0, "get_", ""), (0, "time", ""), (0, "", "{}"), (1, "other", "[]") })
+            foreach (var (index, name, arguments) in new[] { (0, "get_", ""), (0, "time", ""), (0, "", "{}"), (1, "other", "{ }") })
                 await call.DeltaAsync(new { tool_calls = new[] { new { index, function = new { name, arguments } } } });
             await call.EndAsync(4);
         });

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Mesh.Testing.Servers;
 
 namespace Router.Api.Tests.Servers;
 
@@ -43,7 +44,7 @@ public sealed class ServerAnswerTests : ServerTest
         };
         await AddAsync("first", $"{First.Url}");
         foreach (var stream in new[] { "true", "false" })
-            Assert.Matches("(?s)Pondering.*weather.*city.*Paris", string.Concat<JsonNode>(await AskAsync(path, $"{fields}, \"stream\": {stream}")));
+            Assert.Matches("(?s)Pondering(?=.*weather).*city.*Paris", string.Concat<JsonNode>(await AskAsync(path, $"{fields}, \"stream\": {stream}")));
         Assert.All(ChatsOf(First), call => Assert.Equal("weather", At([call.Body], "tools.0.function.name")));
     }
 
@@ -57,7 +58,7 @@ public sealed class ServerAnswerTests : ServerTest
             await call.DeltaAsync(new { tool_calls = new[] { new { index = 0, function = new { name = "weather", arguments = "{\"a\":" } } } });
             await call.TextAsync("Between");
             await call.DeltaAsync(new { tool_calls = new[] { new { index = 0, function = new { arguments = "1},\"x\":[" } } } });
-            await call.EndAsync(9, "tool_calls");
+            await call.EndAsync(9, "length");
         };
         await AddAsync("first", $"{First.Url}");
         foreach (var stream in new[] { "true", "false" })
@@ -68,6 +69,35 @@ public sealed class ServerAnswerTests : ServerTest
             // Anthropic's clients fail on JSON for a block of text.
             Assert.InRange(events.Where(one => At([one], "delta.type") == "input_json_delta").DistinctBy(one => At([one], "index")).Count(), 0, 1);
         }
+    }
+
+    [Theory, InlineData("", 200), InlineData("{\"a\":", 503)]
+    public async Task A_finished_call_has_an_object_as_its_arguments_or_fails(string arguments, int status)
+    {
+        First.Routes[Chat] = async call =>
+        {
+            await call.DeltaAsync(new { tool_calls = new[] { new { index = 0, function = new { name = "weather", arguments } } } });
+            await call.EndAsync(2, "tool_calls");
+        };
+        await AddAsync("first", $"{First.Url}");
+        using var response = await PostAsync("/api/chat", $""" {Question}, {Tools}, "stream": false """);
+        Assert.Equal(status, (int)response.StatusCode);
+        Assert.Contains(status == 200 ? "\"arguments\":{}" : "not a JSON object", await response.Content.ReadAsStringAsync());
+    }
+
+    [Theory, InlineData(3, 200), InlineData(2, 400)]
+    public async Task A_budget_that_a_server_cannot_apply_is_refused_only_when_reasoning_exceeds_it(int budget, int status)
+    {
+        await using var unknown = await StandInServer.StartAsync();
+        unknown.Routes[Chat] = async call =>
+        {
+            for (var i = 0; i < 3; i++)
+                await call.DeltaAsync(new { reasoning = "Hm" });
+            await call.AnswerAsync("Rome");
+        };
+        await AddAsync("unknown", $"{unknown.Url}");
+        using var response = await PostAsync("/v1/messages", $$""" {{Question}}, "thinking": {"type": "enabled", "budget_tokens": {{budget}} } """);
+        Assert.Equal(status, (int)response.StatusCode);
     }
 
     [Fact]

@@ -65,7 +65,8 @@ internal static class PsVerb
                 expert.Name ?? expert.Id,
                 expert.Chain is { Stages: [var only] } ? $"machine {only.Host}"
                 : expert.Chain is { } chain ? $"{chain.Stages.Count} stages"
-                    : new ModelSource(expert.Source ?? "").Machine is { } machine ? $"machine {machine}" : expert.OnServer is { } server ? $"server {server}" : expert.Worker ?? "-",
+                    : new ModelSource(expert.Source ?? "").Machine is { } machine ? $"machine {machine}"
+                    : expert.OnServer is { } server ? $"server {server}" : expert.Worker ?? "-",
                 (expert.UsedBytes > 0 ? expert.UsedBytes : expert.Model?.MemoryBytes) is > 0 and var bytes ? Sizes.Of(bytes) : "-",
                 expert.Processor ?? "-",
                 expert.Model?.ContextLength is > 0 and var context ? $"{context}" : "-",

@@ -39,6 +39,7 @@ internal sealed class OllamaProgram(ServerHttp http, Version? version) : ServerP
             parser.Check = piece => Refuse.If(!(hasReasoned |= piece.Kind == ServerEventKind.Reasoning) && piece.Kind == ServerEventKind.Text,
                 Refusals.Schema, "enforce a schema unless this model reasons first", request.Thinks() == false ? "Turn reasoning on" : "Turn reasoning off");
         }
+        parser.Check += Refuse.BeyondBudget(request);
         return await Http.OpenAsync(body.ContainsKey("prompt") ? "api/generate" : "api/chat", body, parser, cancellationToken);
     }
 
@@ -86,7 +87,7 @@ internal sealed class OllamaProgram(ServerHttp http, Version? version) : ServerP
         Refuse.If(model.HasProjector && version < RunsLlamaServer && request.Messages.Any(message => message.Images.Any(image => image.Span.StartsWith("RIFF"u8))),
             "messages", "read WebP for this model", "Send a PNG or JPEG file");
         var reasons = model.Listed.Reasons && (model.IsHarmony || request.Thinks() != false);
-        Refuse.If(reasons && (request.LimitsReasoning() || request.ReasoningBudget == 0), Refusals.Budget, "limit reasoning");
+        Refuse.If(reasons && request.ReasoningBudget == 0, Refusals.Budget, "limit reasoning");
         Refuse.If(reasons && request.Effort() is not (null or "low" or "medium" or "high"), Refusals.Effort, advice: "Set it to 'low', 'medium' or 'high'");
         Refuse.ContinuingIf(request.Continues && (reasons || request.Tools.Count > 0 || request.HasImages()), "an answer with reasoning, tools or images");
     }

@@ -41,7 +41,7 @@ internal sealed class VllmProgram(ServerHttp http) : OpenAIProgram(http, OptionT
         {
             // It was not started for reasoning. That matters only if the model reasons.
             body.Remove("thinking_token_budget");
-            parser.Check = piece => Refuse.If(piece is { Kind: ServerEventKind.Reasoning } or { Text: "<think>" }, Refusals.Budget);
+            parser.Check = Refuse.BeyondBudget(request);
             return await OpenWithinRoomAsync(request, model.Listed, body, parser, cancellationToken);
         }
     }
