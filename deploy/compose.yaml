@@ -75,7 +75,7 @@ services:
     # Where machines join, once MESH_GATEWAY says by which name they reach this one.
     ports: ["${MESH_GATEWAY_PORT:-127.0.0.1:}:8443"]
     environment:
-      <<: *settings
+      <<: [*settings, *nodes]
       Mesh__Gateway__Address: ${MESH_GATEWAY:+0.0.0.0}
       Mesh__Gateway__Host: ${MESH_GATEWAY:-}
       Mesh__Instance: worker-1
@@ -88,7 +88,7 @@ services:
   worker-2:
     <<: *worker
     environment:
-      <<: *settings
+      <<: [*settings, *nodes]
       Mesh__Instance: worker-2
       Mesh__StreamHost: worker-2
       DAPR_HTTP_ENDPOINT: http://worker-2-dapr:3500
