@@ -190,6 +190,17 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
         await ApplyAsync(_layers with { Governed = governed });
     }
 
+    /// <summary>Changes only <see cref="GovernedExperts.Withheld"/>. The table is left alone unless a server's models come or go.</summary>
+    public async Task WithholdAsync(IReadOnlyList<ExpertId> withheld, CancellationToken cancellationToken)
+    {
+        if (_layers.Governed.Withheld.SequenceEqual(withheld))
+            return;
+        using var turn = await TakeTurnAsync(cancellationToken);
+        _layers = _layers with { Governed = _layers.Governed with { Withheld = withheld } };
+        if (!_layers.Wanted.SequenceEqual(Now.Wanted.Specs))
+            await ApplyAsync(_layers);
+    }
+
     public async Task SetCatalogueAsync(Catalogue catalogue, CancellationToken cancellationToken)
     {
         using var turn = await TakeTurnAsync(cancellationToken);

@@ -114,19 +114,22 @@ internal sealed partial class ConfigurationFollower(
                 Admitted = [.. control.Admitted, .. brought],
                 Removed = [.. control.Removed.Where(r => brought.All(b => b.Id != r))],
                 Replicas = control.Replicas,
-                Quarantined = [.. control.Quarantined, .. brought.Select(spec => spec.Id)],
                 Examples = [.. control.Examples ?? [], .. configuration.Canary?.Routing.Experts.Examples?.Where(e => brought.Exists(b => b.Id == e.Id)) ?? []],
             },
             node.Configuration?.Machines);
+        ExpertId[] withheld = [.. control.Quarantined, .. brought.Select(spec => spec.Id)];
         if (next == _given)
+        {
+            await experts.WithholdAsync(withheld, cancellationToken);
             return;
+        }
         _given = null;
         var joined = (next.Machines ?? [])
             .SelectMany(m => m.Experts.Select(id => new JoinedExpert(new() { Id = id, ModelPath = ModelSource.OnMachine(m.Name).ModelPath }, m.Own)));
         await experts.GovernAsync(new(next.Experts.Admitted, next.Experts.Removed)
         {
             Joined = [.. joined],
-            Withheld = next.Experts.Quarantined,
+            Withheld = withheld,
             Replicas = (control.Replicas ?? []).ToDictionary(count => count.Id, count => count.Count),
             Examples = next.Experts.Examples!,
         }, cancellationToken);
