@@ -5,7 +5,7 @@ internal static class NamedSettings
 {
     public static IReadOnlyList<Setting> OfMesh { get; } =
     [
-        new("Mesh__Port", "`8080`", "The router's port on 127.0.0.1."),
+        new("Mesh__Port", "`8080`", "The router's port on 127.0.0.1, or the door's on a joined machine."),
         new("Mesh__Data", "", "Data folder. Default: `.mesh` in the clone, or `~/.mesh` when installed."),
         new("Mesh__ApiKeysFile", "", "Require an API key from this file."),
         new("Mesh__GateFile", "", "Trained gate. Default: that of the bundled models or the preset. Empty: none."),
@@ -29,6 +29,7 @@ internal static class NamedSettings
     [
         ("MESH_URL MESH_API_KEY MESH_KEYS", "For `mesh`: router address, API key, folder of members' keys."),
         ("MESH_LAN_INTERFACE", "The only network interface on which a mesh is announced or looked for."),
+        ("MESH_KEY_*", "[Keys of other servers](server-reference.md#keys)."),
         ("HF_TOKEN HUGGING_FACE_HUB_TOKEN HF_TOKEN_PATH", "Hugging Face token, or its file."),
         ("HF_HUB_CACHE HUGGINGFACE_HUB_CACHE HF_HOME XDG_CACHE_HOME", "Download cache. Default: `~/.cache/huggingface/hub`."),
         ("HF_ENDPOINT HF_HUB_OFFLINE", "Another hub; `1` forbids downloads."),
