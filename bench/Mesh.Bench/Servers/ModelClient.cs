@@ -26,6 +26,8 @@ internal sealed record ModelClient(HttpClient Http, string Model)
         {
             Content = JsonContent.Create(new { Model, messages, temperature = 0, max_tokens = tokens, stream = true, stream_options = new { include_usage = true } }),
         };
+        // llama-server closes the connection after a stream without saying so, and the next request could meet that.
+        request.Headers.ConnectionClose = true;
         await request.Content.LoadIntoBufferAsync();
         using var limit = new CancellationTokenSource(Http.Timeout);
         var (clock, first, made, last) = (Stopwatch.StartNew(), (TimeSpan?)null, 0, "");
