@@ -97,7 +97,8 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
     /// <summary>Questions of the expert's field; the same list until they change.</summary>
     /// <remarks>Only the first replica's card counts, so a machine that brings a copy cannot change them.</remarks>
     public IReadOnlyList<string> ExamplesOf(ExpertId id) =>
-        ExpertOf(id) is var expert && _examples.TryGetValue(expert, out var given) ? given : ExamplesOnServers(expert) ?? RowOf(expert)?.Examples ?? ExampleQuestions.None;
+        ExpertOf(id) is var expert && _examples.TryGetValue(expert, out var given) ? given
+        : _serverNames.ExamplesOf(expert, Now, _examples) ?? RowOf(expert)?.Examples ?? ExampleQuestions.None;
 
     /// <inheritdoc cref="ExpertLayers.HasVotedExamples"/>
     public bool HasVotedExamples(ExpertId id) => _layers.HasVotedExamples(id);
@@ -226,12 +227,6 @@ public sealed class ExpertDirectory(ReplicaTable table, ISpecStore store, TimePr
         if (_layers.Servers.After(Now) is var lists && lists != _layers.Servers)
             await ApplyAsync(_layers with { Servers = lists });
     }
-
-    /// <summary>Which server comes first depends on which answered, so the examples of any trusted one count.</summary>
-    private ExampleQuestions? ExamplesOnServers(ExpertId expert) => RowOf(expert) is not { IsOnServer: true } ? null
-        : ReplicasOf(expert).Where(id => id == expert || !IsUntrusted(id))
-            .SelectMany(id => SpecOf(id)?.ListedBy is { } server && OnlyModelOf(server) == id ? [id, server] : new[] { id })
-            .Select(_examples.GetValueOrDefault).FirstOrDefault(given => given is not null);
 
     private Replica? RowOf(ExpertId name) => Now.Find(new(name)) is { IsReference: false } row ? row : null;
 

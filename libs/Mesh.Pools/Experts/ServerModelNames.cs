@@ -25,6 +25,21 @@ internal sealed class ServerModelNames
     /// <summary>Null unless it is a server with exactly one model. That model also has the server's names and examples.</summary>
     public ExpertId? OnlyModelOf(ExpertId? server) => _byServer[server].Count() == 1 ? _byServer[server].First() : null;
 
+    /// <summary>Which server comes first depends on which answered, so the examples of any trusted one count. Null for a model that is on no server.</summary>
+    public ExampleQuestions? ExamplesOf(ExpertId expert, ReplicaSnapshot now, IReadOnlyDictionary<ExpertId, ExampleQuestions> given)
+    {
+        if (now.Find(new(expert)) is not { IsOnServer: true })
+            return null;
+        foreach (var id in now.Groups.ReplicasOf(expert))
+        {
+            if (now.Find(new(id)) is not { } row || (row.IsUntrusted && id != expert))
+                continue;
+            if (given.TryGetValue(id, out var examples) || (row.Spec.ListedBy is { } server && OnlyModelOf(server) == id && given.TryGetValue(server, out examples)))
+                return examples;
+        }
+        return null;
+    }
+
     /// <summary>What its server calls it. Null: that name means something else here, or people have given it another.</summary>
     public string? NameOf(ExpertSpec spec, ReplicaGroups groups) =>
         IsUnnamed(spec) && spec.Source.ServerModel is { } name && groups.OfServerName(name) == spec.Id && !_taken.Contains(ServerNames.KeyOf(name))
