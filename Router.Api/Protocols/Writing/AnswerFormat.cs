@@ -18,6 +18,7 @@ internal abstract class AnswerFormat
 {
     private AnswerLabel? _label;
     private byte[]? _receipt;
+    private Dictionary<string, byte[]>? _notes;
 
     /// <summary>A stream tells of a prompt that is too long in its events, not by its status.</summary>
     public virtual bool StreamsOverflow => false;
@@ -65,15 +66,23 @@ internal abstract class AnswerFormat
 
     public void OnReceipt(byte[] json) => _receipt = json;
 
-    /// <summary>The <c>mesh</c> of an answer's body: its label where <c>mesh.labels</c> asks for it, and its receipt once there is one.</summary>
+    /// <inheritdoc cref="AnswerEvent.Noted"/>
+    public void OnNote(string name, byte[] json) => (_notes ??= [])[name] = json;
+
+    /// <summary>The <c>mesh</c> of an answer's body: its label where <c>mesh.labels</c> asks for it, its notes, and its receipt once there is one.</summary>
     public void WriteMesh(Utf8JsonWriter json, Completion completion)
     {
         var label = completion.Settings.Labels.IsShown ? _label : null;
-        if (label is null && _receipt is null)
+        if (label is null && _receipt is null && _notes is null)
             return;
         json.WriteStartObject(Names.Mesh);
         if (label is not null)
             WriteLabel(json, label);
+        foreach (var (name, note) in _notes ?? [])
+        {
+            json.WritePropertyName(name);
+            json.WriteRawValue(note);
+        }
         if (_receipt is not null)
         {
             json.WritePropertyName("receipt"u8);

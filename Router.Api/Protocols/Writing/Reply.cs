@@ -47,6 +47,9 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
                 if (label.Override is { } used)
                     context.Response.Headers[OverrideHeader] = used.Id;
                 break;
+            case AnswerEvent.Noted(var name, var note):
+                format.OnNote(name, note);
+                break;
             case AnswerEvent.Started(var completion):
                 Completion = completion;
                 break;
