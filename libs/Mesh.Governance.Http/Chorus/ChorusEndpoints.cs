@@ -85,11 +85,14 @@ internal static class ChorusEndpoints
     }
 
     /// <summary>The node sleeps for as long as this call is open. So each side notices at once when the other's process ends.</summary>
-    private static async Task<NoContent> SleepAsync(HttpRequest request, GovernedNode node, TimeProvider clock, IHostApplicationLifetime life)
+    private static async Task<NoContent> SleepAsync(HttpRequest request, GovernedNode node, NodeSleep sleep, TimeProvider clock, IHostApplicationLifetime life)
     {
         var order = Parsed(SignedNote.Parse, await Bodies.ReadTextAsync(request, Bodies.MostNoteBytes, clock));
         using var either = CancellationTokenSource.CreateLinkedTokenSource(request.HttpContext.RequestAborted, life.ApplicationStopping);
         await node.SleepAsync(order, either.Token);
+        // A node that stops may still answer the round that follows. It must not say there that it is idle.
+        if (life.ApplicationStopping.IsCancellationRequested)
+            sleep.Hold();
         return TypedResults.NoContent();
     }
 

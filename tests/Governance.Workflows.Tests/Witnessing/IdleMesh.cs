@@ -94,6 +94,9 @@ internal sealed class IdleMesh : IAsyncDisposable, IHttpClientFactory, IRequired
         Calls.Clear();
     }
 
+    /// <summary>The node goes on answering until <see cref="StopNodeAsync"/>.</summary>
+    public void BeginToStop(string name) => _apps[name].Lifetime.StopApplication();
+
     public async Task StopNodeAsync(string name)
     {
         _apps.Remove(name, out var app);

@@ -86,6 +86,16 @@ public sealed class MeshSleepTests
     }
 
     [Fact]
+    public async Task A_node_that_still_answers_while_it_stops_is_not_idle()
+    {
+        await using var mesh = await IdleMesh.StartAsync();
+        await mesh.FallAsleepAsync();
+        mesh.BeginToStop("worker");
+        await Eventually.HoldsAsync(() => mesh.Nodes.All(node => node.Lease == LeaseState.Held));
+        await AssertStaysAwakeAsync(mesh);
+    }
+
+    [Fact]
     public async Task Without_governance_a_sleep_becomes_a_lost_lease()
     {
         await using var mesh = await IdleMesh.StartAsync();
