@@ -41,6 +41,11 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
     public ModelChoice Choose(string model, ModelNeeds needs)
     {
         var (expert, ensemble, tag) = Find(model);
+        if (ensemble?.Consensus is not null && needs.Use is ModelUse.Embed or ModelUse.Rank)
+            throw ApiErrors.Invalid("model", $"The model '{ensemble.Name}' is a consensus, so it gives no embeddings. Name one of its members.", "model_not_supported");
+        // Outside of a vote, such as for a count of tokens, the best member stands for a consensus.
+        if (ensemble?.Consensus is not null && MembersOf(ensemble).Find(member => Replicas.CanAnswer(member.Id)) is { } best)
+            (expert, ensemble) = (best, null);
         if (expert is not null)
             expert = Checked(expert);
         else if (IsPending(null))
@@ -75,7 +80,7 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
     }
 
     /// <summary>Whether <see cref="ForImages"/> would find an expert for this name.</summary>
-    public bool Sees(ModelTarget target) => FirstThatSees(target.Expert is { } expert ? [expert.Id] : target.Ensemble?.Experts ?? ImageCandidates()) is not null;
+    public bool Sees(ModelTarget target) => FirstThatSees(target.Expert is { } expert ? [expert.Id] : ExpertsOf(target.Ensemble) ?? ImageCandidates()) is not null;
 
     /// <summary>Whether a header that <see cref="Choose"/> lacks will soon be read.</summary>
     /// <param name="expert">Null for an ensemble.</param>
@@ -86,7 +91,7 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
     /// <summary>Those that write and may take part, in the order of the catalogue or the ensemble.</summary>
     /// <param name="ensemble">Null for the default one.</param>
     public List<ExpertStatus> MembersOf(EnsembleSpec? ensemble) =>
-        [.. (ensemble?.Experts ?? experts.Experts.Where(name => pools.Of(name) == pools.All[0])).Select(WriterOf).OfType<ExpertStatus>()];
+        [.. (ExpertsOf(ensemble) ?? experts.Experts.Where(name => pools.Of(name) == pools.All[0])).Select(WriterOf).OfType<ExpertStatus>()];
 
     /// <summary>The members of a choice that <see cref="ModelChoice.IsPartial"/>, for this prompt.</summary>
     /// <param name="named">The request's own favourites.</param>
@@ -120,14 +125,19 @@ internal sealed class ModelChooser(ExpertDirectory experts, IPoolSource pools, I
         }
     }
 
-    /// <summary>Whether it has a member that can answer, and no two of different families.</summary>
-    public bool CanAnswer(EnsembleSpec ensemble) => ensemble.Experts.Any(Replicas.CanAnswer) && MembersOf(ensemble).DistinctBy(e => PoolOf(e.Id)).Count() <= 1;
+    /// <summary>Whether it has a member that can answer, and no two of different families that would have to mix their tokens.</summary>
+    public bool CanAnswer(EnsembleSpec ensemble) =>
+        ExpertsOf(ensemble)!.Any(Replicas.CanAnswer) && (ensemble.Consensus is not null || MembersOf(ensemble).DistinctBy(e => PoolOf(e.Id)).Count() <= 1);
 
     public static NotReadyException StillLoading() => new("The experts are still loading. GET /mesh/experts shows their progress.", null);
 
     public static NotReadyException NotReady(ExpertStatus expert) => expert.MissingBytes > 0
         ? new($"The expert '{expert.Id}' is waiting for memory: {expert.Reason}", expert.Id)
         : new($"The expert '{expert.Id}' is {(expert.IsAway ? "away" : expert.State.ToString().ToLowerInvariant())}{(expert.Reason is { } why ? $": {why}" : ".")}", expert.Id);
+
+    /// <summary>Of a consensus, those that are there now, the best first.</summary>
+    private IReadOnlyList<ExpertId>? ExpertsOf(EnsembleSpec? ensemble) => ensemble?.Consensus is not { } consensus ? ensemble?.Experts
+        : [.. consensus.Members.OrderByDescending(member => member.Weight).Select(member => experts.Named(member.Model)?.Expert?.Id).OfType<ExpertId>()];
 
     private ApiException Missing(string model) => experts.NamedOrServer(model)?.Expert switch
     {

@@ -71,6 +71,9 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
     /// <exception cref="ApiException">Not found: no model has that name.</exception>
     public ModelTarget Find(string model) => _chooser.Find(model);
 
+    /// <summary>Null unless the name means an ensemble whose members vote.</summary>
+    public ConsensusSpec? ConsensusOf(string model) => experts.Ensembles.Any(ensemble => ensemble.Consensus is not null) ? experts.Named(model)?.Ensemble?.Consensus : null;
+
     public ServedModel Describe(ModelTarget target)
     {
         if (target.Expert is { } named && (_chooser.Replicas.Member(named.Id) ?? named) is var expert)
@@ -83,8 +86,10 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
                 Sees = _chooser.Sees(target),
             };
         var entry = target.Ensemble ?? experts.Ensembles.FirstOrDefault(e => e.Name == Mixture);
-        return new(entry?.Name ?? Mixture, Residency.Fitting(_chooser.MembersOf(target.Ensemble), 0))
+        var members = _chooser.MembersOf(target.Ensemble);
+        return new(entry?.Name ?? Mixture, entry?.Consensus is null ? Residency.Fitting(members, 0) : members)
         {
+            Consensus = entry?.Consensus,
             Aliases = entry?.Aliases ?? [],
             Description = entry?.Description,
             Sees = _chooser.Sees(target),
@@ -105,7 +110,7 @@ public sealed class ModelDirectory(ExpertDirectory experts, IPoolSource pools, I
     public async Task UnloadAsync(string model, CancellationToken cancellationToken)
     {
         Unload(model);
-        if (!PoolOf(Describe(Find(model))).IsOnServer)
+        if (ConsensusOf(model) is not null || !PoolOf(Describe(Find(model))).IsOnServer)
             return;
         using var lease = await LeaseAsync(model, new(ModelUse.Inspect), cancellationToken);
         await lease.UnloadAtServersAsync(cancellationToken);

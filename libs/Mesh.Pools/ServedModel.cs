@@ -9,6 +9,9 @@ public sealed record ServedModel(string Name, IReadOnlyList<ExpertStatus> Member
     /// <summary>Null for an ensemble.</summary>
     public ExpertStatus? Expert { get; init; }
 
+    /// <summary>Null unless it is an ensemble whose members vote.</summary>
+    public ConsensusSpec? Consensus { get; init; }
+
     public IReadOnlyList<string> Aliases { get; init; } = [];
 
     /// <summary>Empty unless it is an expert from Ollama's folder.</summary>

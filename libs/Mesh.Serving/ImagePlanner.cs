@@ -26,13 +26,18 @@ internal sealed class ImagePlanner(IImageLoader loader, TimeProvider time)
         AnswerInput input, ModelLease model, ISet<ExpertPeer> readers, CancellationToken cancellationToken)
     {
         var parts = input.Images.ToList();
-        var files = await loader.LoadAsync(parts.ConvertAll(part => part.Source), cancellationToken);
+        var files = await LoadAsync(input, cancellationToken);
         await model.LoadAsync(0, 0, cancellationToken);
         var tokens = new Queue<int[]>();
         foreach (var (part, file) in parts.Zip(files))
             tokens.Enqueue(model.IsOnServer ? [] : await TokenizeAsync(file, part.Source.Path, model, readers, cancellationToken));
         return (input.WithImages(part => part with { Tokens = tokens.Dequeue() }), files);
     }
+
+    /// <summary>The input keeps its files, so a later call downloads nothing.</summary>
+    /// <exception cref="ApiException">An image is refused.</exception>
+    public Task<IReadOnlyList<ImageFile>> LoadAsync(AnswerInput input, CancellationToken cancellationToken) =>
+        loader.LoadAsync([.. input.Images.Select(part => part.Source)], cancellationToken);
 
     /// <param name="path">The request's field.</param>
     public static ApiException ErrorOf(ImageException fault, string path) => fault.IsInvalid

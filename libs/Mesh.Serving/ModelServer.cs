@@ -2,6 +2,7 @@ using Mesh.Contracts.Requests;
 using Mesh.Ensemble.Experts;
 using Mesh.Pools;
 using Mesh.Serving.Answers;
+using Mesh.Serving.Consensus;
 using Mesh.Serving.Requests;
 using Mesh.Serving.Running;
 using Mesh.Templates;
@@ -12,6 +13,8 @@ namespace Mesh.Serving;
 /// <summary>The one way of a request for text: a lease on its model, its prompts, the filters, the source of the answer. Safe for concurrent use.</summary>
 public sealed class ModelServer
 {
+    private readonly ModelDirectory _models;
+    private readonly IAnswerFilter[] _filters;
     private readonly ImagePlanner? _images;
     private readonly AnswerPlanner _planner;
     private readonly IRoutingFilter[] _routing;
@@ -34,25 +37,25 @@ public sealed class ModelServer
         ModelDirectory models, IEnumerable<IAnswerFilter> filters, IEnumerable<IRoutingFilter> routing, IAnswerSource source, int maxTokens, TimeProvider time, ILogger log,
         IImageLoader? images = null)
     {
-        (_routing, _images) = ([.. routing], images is null ? null : new(images, time));
+        (_models, _filters, _routing, _images) = (models, [.. filters], [.. routing], images is null ? null : new(images, time));
         (_planner, _runner, _log) = (new(models, _routing, maxTokens, _images), new(source, time), log);
-        _filtered = filters.Reverse().Aggregate((AnswerStep)RouteAndRunAsync, (next, filter) => (run, sink, stop) => filter.RunAsync(run, sink, next, stop));
+        _filtered = Filtered(RouteAndRunAsync);
     }
 
     /// <summary>Writes the request's events to <paramref name="sink"/>, and ends after the last one.</summary>
     /// <exception cref="ApiException">The request is refused or has failed, before or after the first event.</exception>
     public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
     {
-        var whole = await _planner.PlanAsync(request, sink, cancellationToken);
-        using var model = whole.Model;
-        try
+        if (ConsensusPlan.Of(request, _models) is not { } plan)
         {
-            await _filtered(whole, sink, cancellationToken);
+            await PlanAndRunAsync(request, sink, _filtered, cancellationToken);
+            return;
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && model.StopReason is { } reason)
-        {
-            throw reason;
-        }
+        await sink.WriteAsync(new AnswerEvent.Loading(), cancellationToken);
+        // Otherwise each member would download the images.
+        if (_images is not null && request.Input.Images.Any() && _models.Describe(_models.Find(request.Settings.Model)).Sees)
+            await _images.LoadAsync(request.Input, cancellationToken);
+        await new ConsensusRun(plan, AnswerAsMemberAsync, sink, _log).RunAsync(cancellationToken);
     }
 
     /// <summary>The turns with their images' tokens, for a count. If the lease sees, that loads its model.</summary>
@@ -64,6 +67,25 @@ public sealed class ModelServer
         if (model.Sees && _images is not null)
             (input, _) = await _images.PlanAsync(input, model, new HashSet<ExpertPeer>(), cancellationToken);
         return ((AnswerInput.Chat)input).Turns;
+    }
+
+    private AnswerStep Filtered(AnswerStep last) => _filters.Reverse().Aggregate(last, (next, filter) => (run, sink, stop) => filter.RunAsync(run, sink, next, stop));
+
+    private Task AnswerAsMemberAsync(MemberRun member, CancellationToken cancellationToken) =>
+        PlanAndRunAsync(member.Request, member, Filtered((run, sink, stop) => member.VoteAsync(run, () => RouteAndRunAsync(run, sink, stop), stop)), cancellationToken);
+
+    private async Task PlanAndRunAsync(AnswerRequest request, IAnswerSink sink, AnswerStep filtered, CancellationToken cancellationToken)
+    {
+        var whole = await _planner.PlanAsync(request, sink, cancellationToken);
+        using var model = whole.Model;
+        try
+        {
+            await filtered(whole, sink, cancellationToken);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && model.StopReason is { } reason)
+        {
+            throw reason;
+        }
     }
 
     private async Task RouteAndRunAsync(AnswerRun whole, IAnswerSink sink, CancellationToken cancellationToken)

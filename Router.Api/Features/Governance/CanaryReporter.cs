@@ -48,7 +48,8 @@ internal sealed class CanaryReporter(PoolGovernance governance, ModelDirectory m
         if (brought is not null && !progress.HasLoaded)
             return report with { Check = new(false, $"The expert '{expert}' is {(status is { IsDownloading: true } ? "being downloaded" : "not loaded yet")}.") };
         // A new expert needs others to be compared with.
-        var ensemble = models.List().FirstOrDefault(m => m.Expert is null && m.Members.Count > (brought is null ? 0 : 1) && m.Members.Any(e => e.Id == expert));
+        var ensemble = models.List()
+            .FirstOrDefault(m => m is { Expert: null, Consensus: null } && m.Members.Count > (brought is null ? 0 : 1) && m.Members.Any(e => e.Id == expert));
         if ((ensemble is not null && pool is not { IsOnServer: true })
             || (brought is null && pool == models.Default && experts.SpecOf(expert) is not { Source.Kind: SourceKind.Server }))
             return report with { Target = ensemble is null or { Name: ModelDirectory.Mixture } ? null : new(ensemble.Name) };

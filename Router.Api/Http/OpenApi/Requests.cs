@@ -77,6 +77,8 @@ public sealed record MeshRequest
     [JsonPropertyName("purpose"), MaxLength(64), Description("The purpose of the answer. Texts promoted for this purpose count as derived.")] public string? Purpose { get; init; }
     [JsonPropertyName("override"), MaxLength(128), Description("The id of the ledger entry that allows a blocked text once.")] public string? Override { get; init; }
     [JsonPropertyName("experts"), MinLength(1), MaxLength(16), Description("Use only these experts.")] public IReadOnlyList<string>? Experts { get; init; }
+    [JsonPropertyName("consensus"), Range(1, 16), Description("Take this many samples, and return one that has the most common result.")] public int? Consensus { get; init; }
+    [JsonPropertyName("escalate"), Description("The model that answers when the members or samples of a consensus disagree.")] public string? Escalate { get; init; }
 }
 
 public sealed record ChatCompletionRequest : SamplingRequest

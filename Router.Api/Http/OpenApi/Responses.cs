@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Mesh.Contracts.Experts;
 
 namespace Router.Api.Http.OpenApi;
 
@@ -135,7 +136,8 @@ public sealed record ModelInfo(
     [property: JsonPropertyName("id")] string Id, [property: JsonPropertyName("object")] string Object,
     [property: JsonPropertyName("created")] long Created, [property: JsonPropertyName("owned_by")] string OwnedBy,
     [property: JsonPropertyName("context_length")] int? ContextLength, [property: JsonPropertyName("max_model_len")] int? MaxModelLength,
-    [property: JsonPropertyName("description")] string? Description, [property: JsonPropertyName("architecture")] ModelModalities Architecture);
+    [property: JsonPropertyName("description")] string? Description, [property: JsonPropertyName("architecture")] ModelModalities Architecture,
+    [property: JsonPropertyName("consensus")] ConsensusSpec? Consensus = null);
 
 public sealed record ModelModalities(
     [property: JsonPropertyName("input_modalities")] IReadOnlyList<string> Input, [property: JsonPropertyName("output_modalities")] IReadOnlyList<string> Output);

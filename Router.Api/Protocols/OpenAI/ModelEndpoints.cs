@@ -21,7 +21,8 @@ internal static class ModelEndpoints
 
     private static Task ListAsync(HttpContext context, ModelDirectory models, RouterClock clock) => context.SendJsonAsync(json =>
     {
-        (string Name, ServedModel Model)[] listed = [.. models.List().Where(model => !(OtherMeshes.Sent(context.Request) && models.PoolOf(model).IsOnServer))
+        (string Name, ServedModel Model)[] listed = [.. models.List()
+            .Where(model => !(OtherMeshes.Sent(context.Request) && (model.Consensus is not null || models.PoolOf(model).IsOnServer)))
                 .SelectMany(model =>
             model.Aliases.Prepend(model.Name).DistinctBy(name => name.Contains(':') ? name : $"{name}:latest").Select(name => (name, model)))];
         json.WriteStartObject();
@@ -62,6 +63,11 @@ internal static class ModelEndpoints
         }
         if (model.Description is { Length: > 0 } description)
             json.WriteString("description"u8, description);
+        if (model.Consensus is { } consensus)
+        {
+            json.WritePropertyName("consensus"u8);
+            JsonSerializer.Serialize(json, consensus, JsonSerializerOptions.Web);
+        }
         json.WriteStartObject("architecture"u8);
         WriteTexts(json, "input_modalities"u8, model.Sees ? ["text", "image"] : ["text"]);
         WriteTexts(json, "output_modalities"u8, ["text"]);

@@ -60,6 +60,8 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
             Sampling = sampling,
             Trace = mesh?.Flag("trace") ?? false,
             Kind = mesh?.Flag("background") == true ? RequestKind.Background : RequestKind.User,
+            Samples = (int?)mesh?.Integer("consensus", 1, ConsensusSpec.MaxMembers),
+            Escalate = mesh?.Text("escalate", 256),
             Receipt = mesh?.Flag("receipt") ?? false,
             Labels = mesh is { } labels ? LabelFields.Read(labels) : new(),
             Hold = (int)(mesh?.Integer("hold", 0, MostHold) ?? 0),

@@ -32,7 +32,7 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
     public void CountUsage()
     {
         if (Completion is not null)
-            DoorUsage.Count(context, Completion.PromptTokens, Completion.CompletionTokens);
+            DoorUsage.Count(context, Completion.PromptTokens + Completion.Discarded.PromptTokens, Completion.CompletionTokens + Completion.Discarded.CompletionTokens);
     }
 
     public virtual ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken)

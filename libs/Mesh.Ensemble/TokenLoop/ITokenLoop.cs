@@ -85,6 +85,9 @@ public sealed record GenerationRequest
     /// <summary>The same object for all answers to one request, so that no more experts read it than read one.</summary>
     public SharedReaders Readers { get; init; } = new();
 
+    /// <summary>Set where the answer is one of several samples that should use all replicas.</summary>
+    public SampleSpread? Spread { get; init; }
+
     /// <summary>Is told before the first token how many of the prompt's tokens every expert that answered had cached.</summary>
     public Action<int>? OnCached { get; init; }
 

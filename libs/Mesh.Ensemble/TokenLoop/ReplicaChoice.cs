@@ -8,7 +8,7 @@ namespace Mesh.Ensemble.TokenLoop;
 /// under its load. It follows what this router has measured, not what a replica claims.
 /// </summary>
 /// <param name="maxTokens">Of the answer.</param>
-internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, int maxTokens)
+internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, int maxTokens, SampleSpread? spread)
 {
     /// <summary>Nobody knows how long an answer will be, so a long one counts as this many tokens.</summary>
     private const int UsualAnswer = 128;
@@ -36,7 +36,7 @@ internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, in
             if (peer.Replica == except?.Replica || room < 0 || !text.Vocabulary.IsKnownTo(peer.Card) || (mustBeSound && !isSound))
                 continue;
             var cached = CachedAt(peer);
-            var bid = new Bid(peer, (isSound ? 2 : 0) + (room >= answer ? 1 : 0), cached, SecondsAt(peer, text.Count - cached, answer, now));
+            var bid = new Bid(peer, (isSound ? 2 : 0) + (room >= answer ? 1 : 0), spread?.CountAt(peer) ?? 0, cached, SecondsAt(peer, text.Count - cached, answer, now));
             if (bid.Beats(best))
                 best = bid;
             if (cached > holder.Cached || (cached == holder.Cached && bid.Beats(holder)))
@@ -72,8 +72,9 @@ internal sealed class ReplicaChoice(EnsembleTokenLoop loop, SessionText text, in
     }
 
     /// <param name="Rank">Counts before the time: whether it is sound, then whether the answer fits its context.</param>
-    private readonly record struct Bid(ExpertPeer? Peer, int Rank, int Cached, double Seconds)
+    /// <param name="Samples">Of the same question that the replica has already. Counts between the rank and the time.</param>
+    private readonly record struct Bid(ExpertPeer? Peer, int Rank, int Samples, int Cached, double Seconds)
     {
-        public bool Beats(Bid other) => other.Peer is null || Rank > other.Rank || (Rank == other.Rank && Seconds < other.Seconds);
+        public bool Beats(Bid other) => other.Peer is null || Rank > other.Rank || (Rank == other.Rank && (Samples == other.Samples ? Seconds < other.Seconds : Samples < other.Samples));
     }
 }

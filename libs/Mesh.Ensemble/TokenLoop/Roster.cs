@@ -17,7 +17,7 @@ internal sealed class Roster(EnsembleTokenLoop loop, GenerationRequest request, 
     private readonly Lock _closing = new();
     private readonly SessionId _session = SessionId.New();
     private readonly Panel _panel = new(loop.Rotation, request, routing);
-    private readonly ReplicaChoice _choice = new(loop, text, request.MaxTokens);
+    private readonly ReplicaChoice _choice = new(loop, text, request.MaxTokens, request.Spread);
     private ImmutableArray<ExpertPeer> _peers = [];
     private ExpertFilter? _filter;
     private CancellationTokenSource? _watching;
@@ -211,6 +211,7 @@ internal sealed class Roster(EnsembleTokenLoop loop, GenerationRequest request, 
             {
                 peer = _choice.Best(replicas, Math.Max(0, translation?.Excess ?? 0), Now) ?? first;
                 lane.Seat.Occupy(peer.Load, _choice.UnreadAt(peer));
+                request.Spread?.Add(peer);
             }
         lane.Join(peer, loop.PaceOf(peer), routing.Add(peer), text, trace, translation);
         // A replica that has become another expert's gets a second lane.

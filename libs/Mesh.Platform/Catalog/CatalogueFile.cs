@@ -88,7 +88,27 @@ internal sealed class CatalogueFile(string file, string? endpoint)
             throw Wrong($"{at}.experts", "lists no expert; it must be a list of at least one name.");
         var spec = new EnsembleSpec(name, []) { Aliases = NamesOf(entry.Aliases, $"{at}.aliases"), Description = entry.Description };
         string[] members = [.. (entry.Experts ?? []).Select((member, i) => member ?? throw Wrong($"{at}.experts[{i}]", "is null; it must be the name of an expert."))];
-        return new(spec, members, new(file, at));
+        return new(spec with { Consensus = ConsensusOf(entry, members, at) }, members, new(file, at));
+    }
+
+    private ConsensusSpec? ConsensusOf(Ensemble entry, string[] members, string at)
+    {
+        if (entry.Consensus != true)
+            return entry is { Escalate: null, Weights: null } ? null : throw Wrong($"{at}.{(entry.Escalate is null ? "weights" : "escalate")}", "needs \"consensus\": true.");
+        if (entry.Name == CatalogueNames.DefaultEnsemble)
+            throw Wrong($"{at}.consensus", "is not allowed in the default ensemble. Give this ensemble another name, and list its experts.");
+        if (members.Length > ConsensusSpec.MaxMembers)
+            throw Wrong($"{at}.experts", $"lists {members.Length} experts; a consensus has at most {ConsensusSpec.MaxMembers}.");
+        ConsensusMember[] weighted = [.. members.Select((name, i) => new ConsensusMember(Checked(name, $"{at}.experts[{i}]")))];
+        foreach (var (name, given) in entry.Weights ?? [])
+        {
+            var index = Array.IndexOf(members, name);
+            if (index < 0)
+                throw Wrong($"{at}.weights", $"names '{name}', but the ensemble's experts are {string.Join(", ", members)}.");
+            weighted[index] = given.ValueKind == JsonValueKind.Number && given.TryGetDecimal(out var weight) && weight is >= 0 and <= ConsensusSpec.MaxWeight ? new(name, weight)
+                : throw Wrong($"{at}.weights.{name}", $"is {Shown(given)}; it must be a number from 0 to {ConsensusSpec.MaxWeight}, such as 0.7.");
+        }
+        return new(weighted, entry.Escalate is null ? null : Checked(entry.Escalate, $"{at}.escalate"));
     }
 
     private TimeSpan? KeepAliveOf(Entry entry, string at)
@@ -177,6 +197,9 @@ internal sealed class CatalogueFile(string file, string? endpoint)
     {
         public required string? Name { get; init; }
         public IReadOnlyList<string?>? Experts { get; init; }
+        public bool? Consensus { get; init; }
+        public Dictionary<string, JsonElement>? Weights { get; init; }
+        public string? Escalate { get; init; }
         public IReadOnlyList<string?>? Aliases { get; init; }
         public string? Description { get; init; }
     }

@@ -25,6 +25,9 @@ internal sealed class CatalogueNames
 
     private CatalogueNames(IReadOnlyList<ListedExpert> listed) => (_listed, _experts) = (listed, Unique([.. listed.Select(e => TagTemplates.Choose(e.Spec))]));
 
+    /// <summary>The names of a server's models are not known until it answers.</summary>
+    private bool HasServers => Array.Exists(_experts, spec => ServerAddress.Is(spec.ModelPath));
+
     /// <exception cref="CatalogException">Names collide, or an ensemble names an expert that is not listed: all faults, one a line.</exception>
     public static Catalogue Resolve(IReadOnlyList<ListedExpert> experts, IReadOnlyList<ListedEnsemble> ensembles) => new CatalogueNames(experts).With(ensembles);
 
@@ -47,8 +50,8 @@ internal sealed class CatalogueNames
                 _experts[i] = _experts[i] with { Aliases = [.. _experts[i].Aliases.Where(alias => _owners.TryAdd(alias, ""))] };
 
         // Several files may each give the default ensemble aliases.
-        EnsembleSpec[] resolved = [.. ensembles.Select(e => e.Spec with { Experts = MembersOf(e) }).GroupBy(e => e.Name)
-            .Select(same => same.First() with { Aliases = [.. same.SelectMany(e => e.Aliases)] })];
+        EnsembleSpec[] resolved = [.. ensembles.Select(e => e.Spec.Consensus is null ? e.Spec with { Experts = MembersOf(e) } : ConsensusOf(e, ensembles))
+            .GroupBy(e => e.Name).Select(same => same.First() with { Aliases = [.. same.SelectMany(e => e.Aliases)] })];
         return _faults.Count == 0 ? new(_experts, resolved) : throw new CatalogException(string.Join(Environment.NewLine, _faults));
     }
 
@@ -66,14 +69,17 @@ internal sealed class CatalogueNames
 
     private List<ExpertId> MembersOf(ListedEnsemble ensemble)
     {
-        const int Shown = 10;
         var members = new List<ExpertId>();
         foreach (var (i, name) in ensemble.Members.Index())
         {
             var place = ensemble.Place.Field($"experts[{i}]");
-            if ((Find(name, place.File, StringComparer.Ordinal) ?? Find(name, place.File, StringComparer.OrdinalIgnoreCase)) is not { } member)
-                _faults.Add(place.Wrong($"is '{name}', but there is no such expert. "
-                    + $"The experts are {string.Join(", ", _experts.Take(Shown).Select(NameOf))}{(_experts.Length > Shown ? ", ..." : ".")}"));
+            if (Find(name, place.File) is not { } member)
+            {
+                if (ensemble.Spec.Consensus is null || !HasServers)
+                    _faults.Add(Unknown(name, place));
+                else if (ensemble.Members.Take(i).Contains(name, StringComparer.OrdinalIgnoreCase))
+                    _faults.Add(place.Wrong($"is '{name}', but the ensemble already has that model. List each model once."));
+            }
             else if (members.Contains(member.Id))
                 _faults.Add(place.Wrong($"is '{name}', but the ensemble already has the expert '{NameOf(member)}'. List each expert once."));
             else
@@ -81,6 +87,30 @@ internal sealed class CatalogueNames
         }
         return members;
     }
+
+    private EnsembleSpec ConsensusOf(ListedEnsemble ensemble, IReadOnlyList<ListedEnsemble> all)
+    {
+        var ((members, escalate), place) = (ensemble.Spec.Consensus!, ensemble.Place.Field("escalate"));
+        _ = MembersOf(ensemble);
+        if (all.Any(other => other.Spec.Consensus is not null && other.Spec.Aliases.Append(other.Spec.Name).Contains(escalate, StringComparer.OrdinalIgnoreCase)))
+            _faults.Add(place.Wrong($"is '{escalate}', which is a consensus itself. Name one larger model."));
+        else if (escalate is not null && !_owners.ContainsKey(escalate) && !HasServers)
+            _faults.Add(Unknown(escalate, place));
+        return ensemble.Spec with { Consensus = new([.. members.Select(member => member with { Model = Served(member.Model) })], escalate is null ? null : Served(escalate)) };
+
+        // An alias stays, because it may mean a tag with a system prompt of its own.
+        string Served(string name) => Find(name, place.File) is not { } spec ? name
+            : NamesOf(spec).Concat(spec.Aliases).OrderBy(own => own != name).FirstOrDefault(own => own.Equals(name, StringComparison.OrdinalIgnoreCase)) ?? spec.Id.Value;
+    }
+
+    private string Unknown(string name, CataloguePlace place)
+    {
+        const int Shown = 10;
+        return place.Wrong($"is '{name}', but there is no such expert. "
+            + $"The experts are {string.Join(", ", _experts.Take(Shown).Select(NameOf))}{(_experts.Length > Shown ? ", ..." : ".")}");
+    }
+
+    private ExpertSpec? Find(string name, string file) => Find(name, file, StringComparer.Ordinal) ?? Find(name, file, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>A file means its own entry, also where that was renamed because an earlier one has the same name.</summary>
     private ExpertSpec? Find(string name, string file, StringComparer comparer) =>

@@ -16,6 +16,7 @@ public sealed class Completion
     internal Completion(AnswerRun run, ImmutableArray<ImmutableArray<int>> prompts, TimeProvider time)
     {
         (_run, Prompts, Created, CreatedAt, SystemFingerprint) = (run, prompts, time.GetUtcNow().ToUnixTimeSeconds(), time.GetTimestamp(), Fingerprint(run));
+        Settings = run.Plan.Settings;
         Choices = [.. Enumerable.Range(0, Prompts.Length * Settings.Candidates).Select(i => new CompletionChoice(i, run.Model.Tokenizer, Settings, run.Plan.Reasoning))];
     }
 
@@ -33,7 +34,13 @@ public sealed class Completion
     /// <summary>Changes when what answers changes: the tokenizer, the experts, how they are mixed, or the feedback that counts.</summary>
     public string SystemFingerprint { get; }
 
-    public CompletionSettings Settings => _run.Plan.Settings;
+    public CompletionSettings Settings { get; internal set; }
+
+    /// <summary>The tokens of the other answers of a consensus.</summary>
+    public (int PromptTokens, int CompletionTokens) Discarded { get; internal set; }
+
+    /// <summary>Another family may answer the next request for this model, so token ids cannot be sent back.</summary>
+    public bool IsOfAnyFamily { get; internal set; }
     public ITokenizer Tokenizer => _run.Model.Tokenizer;
 
     /// <inheritdoc cref="Pools.ModelPool.Family"/>

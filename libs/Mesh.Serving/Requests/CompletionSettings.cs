@@ -42,6 +42,12 @@ public sealed record CompletionSettings
     /// <summary>Answers generated for each prompt, of which <see cref="Choices"/> are sent.</summary>
     public int Candidates { get; init; } = 1;
 
+    /// <summary>So many samples vote on the result; null: there is no vote, unless the model is a consensus.</summary>
+    public int? Samples { get; init; }
+
+    /// <summary>The model that answers when a consensus disagrees, instead of the one that the catalogue names.</summary>
+    public string? Escalate { get; init; }
+
     public int? MaxTokens { get; init; }
 
     /// <summary>Before them the answer does not end by itself.</summary>

@@ -12,6 +12,18 @@ public sealed class CatalogueNamesTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    public void A_consensus_also_names_the_models_of_servers_and_reaches_a_router_without_the_file()
+    {
+        var catalogue = Read(Experts, """
+            { "experts": [ { "path": "server:http://localhost:1" } ],
+              "ensembles": [ { "name": "panel", "experts": ["SMALL", "qwen3:8b"], "consensus": true, "weights": { "SMALL": 0.4 }, "escalate": "heron:4b" } ] }
+            """);
+        var (members, escalate) = SentCatalogue.Parse(SentCatalogue.Of("", catalogue).ToJson()).ToCatalogue().Ensembles.Single().Consensus!;
+        Assert.Equal([new("small", 0.4m), new("qwen3:8b")], members);
+        Assert.Equal("Heron:4B", escalate);
+    }
+
+    [Fact]
     public void An_ensemble_names_experts_of_the_whole_list_by_name_id_or_alias()
     {
         var catalogue = Read("""
@@ -61,6 +73,14 @@ public sealed class CatalogueNamesTests : IDisposable
     [InlineData("""{ "name": "e", "experts": ["a", "c"] }""", "experts[1]", "The experts are a, Heron:4B.")]
     [InlineData("""{ "name": "e", "experts": ["a", "small"] }""", "experts[1]", "once")]
     [InlineData("""{ "name": "e", "experts": ["a"], "aliases": ["E"] }""", "aliases[0]", "an ensemble")]
+    [InlineData("""{ "name": "mesh", "consensus": true }""", "consensus", "default ensemble")]
+    [InlineData("""{ "name": "e", "experts": ["a"], "escalate": "a" }""", "escalate", "needs")]
+    [InlineData("""{ "name": "e", "experts": ["a", "c"], "consensus": true }""", "experts[1]", "no such expert")]
+    [InlineData("""{ "name": "e", "experts": ["a"], "consensus": true, "escalate": "c" }""", "escalate", "no such expert")]
+    [InlineData("""{ "name": "e", "experts": ["a"], "consensus": true, "escalate": "E" }""", "escalate", "a consensus itself")]
+    [InlineData("""{ "name": "e", "experts": ["a"], "consensus": true, "weights": { "b": 1 } }""", "weights", "names 'b'")]
+    [InlineData("""{ "name": "e", "experts": ["a"], "consensus": true, "weights": { "a": -1 } }""", "weights.a", "from 0")]
+    [InlineData("""{ "name": "e", "experts": ["a"], "consensus": true, "weights": { "a": "0,7" } }""", "weights.a", "such as 0.7")]
     public void So_is_a_wrong_ensemble(string ensemble, string field, string cause) => AssertRefused($$"""{ "ensembles": [ {{ensemble}} ] }""", $"ensembles[0].{field}", cause);
 
     private void AssertRefused(string second, string place, string cause)

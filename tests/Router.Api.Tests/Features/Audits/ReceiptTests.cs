@@ -39,6 +39,20 @@ public sealed class ReceiptTests
     }
 
     [Fact]
+    public async Task Samples_of_a_consensus_use_every_replica_and_the_receipt_names_them_all()
+    {
+        await using var mesh = await ReplicatedMesh.StartAsync();
+        await mesh.JoinAsync("pi", isOwn: true);
+        // From the second time on, a replica has the prompt in its cache.
+        for (var i = 0; i < 3; i++)
+        {
+            var prompt = string.Concat(Enumerable.Repeat("x = x + 1\n", 12));
+            var receipt = await mesh.ReceiptAsync(new { model = "code", prompt, max_tokens = 4, mesh = new { receipt = true, consensus = 2, escalate = "code" } });
+            Assert.Equal([0, 10_000], receipt.Machines!.Select(machine => machine.Share).Order());
+        }
+    }
+
+    [Fact]
     public async Task It_names_the_machines_that_only_scored_the_prompt()
     {
         await using var mesh = await ReplicatedMesh.StartAsync();

@@ -1,0 +1,51 @@
+using Mesh.Serving.Results;
+
+namespace Mesh.Serving.Consensus;
+
+/// <summary>What one member has answered.</summary>
+/// <param name="Result">Null: its answer has nothing that can be compared.</param>
+/// <param name="IsCut">Its answer ended at the token limit.</param>
+public sealed record Ballot(AnswerResult? Result, bool IsCut = false);
+
+/// <summary>The count of a weighted vote. A tie goes to the side of the best member: the heaviest, and then the first.</summary>
+/// <param name="Winner">The number of the member whose answer is sent.</param>
+/// <param name="Result">Null: answers without a result outweigh every result.</param>
+/// <param name="Agreement">Of the members that answered, the share on the winning side. Null where only one answered, or <paramref name="Result"/> is null.</param>
+/// <param name="IsSplit">The members that answered do not all have the same result.</param>
+public sealed record Tally(int Winner, AnswerResult? Result, double? Agreement, bool IsSplit)
+{
+    /// <summary>What a pending member may do, besides joining a side: fail, give no result, or give a new one.</summary>
+    private static readonly Ballot?[] OtherBallots = [null, new(Result: null), new(new AnswerResult(ResultKind.Choice, ""))];
+
+    /// <param name="ballots">One for each member; null where it has not answered.</param>
+    /// <param name="weights">One for each member, 0 or more.</param>
+    /// <returns>Null: nobody has answered.</returns>
+    public static Tally? Of(IReadOnlyList<Ballot?> ballots, IReadOnlyList<decimal> weights)
+    {
+        int[] ranked = [.. Enumerable.Range(0, ballots.Count).Where(i => ballots[i] is not null).OrderByDescending(i => weights[i])];
+        if (ranked.Length == 0)
+            return null;
+        var sides = ranked.GroupBy(i => ballots[i]!.Result).ToList();
+        var leader = sides.Where(side => side.Key is not null).MaxBy(side => StrengthOf([.. side]));
+        if (leader?.Key is { } result && StrengthOf([.. leader]).CompareTo(StrengthOf([.. ranked.Where(i => Opposes(ballots[i]!, result))])) > 0)
+            return new(leader.MinBy(i => ballots[i]!.IsCut), result, ranked.Length > 1 ? (double)leader.Count() / ranked.Length : null, sides.Count > 1);
+        // A call that has lost against the members who made none must not be sent.
+        return new(ranked.First(i => ballots[i]!.Result?.Kind != ResultKind.Calls), null, null, sides.Count > 1);
+
+        (decimal Weight, int Rank) StrengthOf(int[] side) => (side.Sum(i => weights[i]), side is [var best, ..] ? -Array.IndexOf(ranked, best) : int.MinValue);
+    }
+
+    /// <summary>Whether the result stays whatever the pending members do. They can change most when they all do the same, so only those cases are tried.</summary>
+    /// <param name="pending">The numbers of the members that are still writing.</param>
+    public static bool IsCertain(IReadOnlyList<Ballot?> ballots, IReadOnlyList<decimal> weights, IReadOnlyCollection<int> pending) =>
+        Of(ballots, weights) is { } now && ballots.Union(OtherBallots)
+            .Select(late => Of([.. ballots.Select((ballot, i) => pending.Contains(i) ? late : ballot)], weights)!)
+            .All(end => end.Result == now.Result && (end.Result is not null || end.Winner == now.Winner));
+
+    /// <summary>
+    /// An answer without a result says that the question has none. So one member's "Sure!" does not beat the poems of the others.
+    /// But a choice shows that there is something to choose, and an answer that was cut off may only have been on its way to a number or a call.
+    /// </summary>
+    private static bool Opposes(Ballot ballot, AnswerResult result) =>
+        ballot.Result is null && result.Kind != ResultKind.Choice && (!ballot.IsCut || result.Kind == ResultKind.Text);
+}

@@ -1,0 +1,46 @@
+using Mesh.Serving.Consensus;
+using Mesh.Serving.Results;
+
+namespace Mesh.Serving.Tests.Consensus;
+
+/// <summary>A ballot is one sign: a capital is a choice, a digit a number, t a text, f a call, ~ prose, / prose that was cut off, and - a failure.</summary>
+public sealed class TallyTests
+{
+    private const string Signs = "AB12tf~/-";
+
+    [Theory]
+    [InlineData("ABB", "111", 1, 0.67), InlineData("ABB", "311", 0, 0.33), InlineData("ABB", "211", 0, 0.33), InlineData("AB", "12", 1, 0.5), InlineData("-AA", "911", 1, 1.0)]
+    [InlineData("~~A", "111", 2, 0.33), InlineData("//1", "111", 2, 0.33), InlineData("~ff", "111", 1, 0.67)]
+    [InlineData("~~~", "121", 1, null), InlineData("~/t", "111", 0, null), InlineData("f~~", "111", 1, null), InlineData("~11", "311", 0, null), InlineData("--A", "111", 2, null)]
+    public void The_best_member_of_the_heaviest_side_wins(string ballots, string weights, int winner, double? agreement)
+    {
+        var tally = Tally.Of([.. ballots.Select(BallotOf)], [.. weights.Select(digit => (decimal)(digit - '0'))])!;
+        Assert.Equal((winner, agreement), (tally.Winner, tally.Agreement is { } share ? Math.Round(share, 2) : null));
+    }
+
+    [Fact]
+    public void An_outcome_is_certain_exactly_when_no_later_ballots_change_it()
+    {
+        var random = new Random(1);
+        for (var run = 0; run < 3000; run++)
+        {
+            var signs = random.GetItems<char>(random.GetItems<char>(Signs, 3), random.Next(2, 7));
+            var weights = random.GetItems<decimal>([0, 1, 1, 2, 5], signs.Length);
+            int[] pending = [.. new[] { random.Next(signs.Length), random.Next(signs.Length) }.Distinct()];
+            var ends = from first in Signs + "Z" from second in Signs + "Z" select OutcomeOf(With(first, second));
+            var isCertain = Tally.IsCertain(With('-', '-'), weights, pending);
+            Assert.True(isCertain == (ends.Distinct().Count() == 1), $"{new string(signs)} {string.Join(',', weights)} without {string.Join(',', pending)}");
+
+            Ballot?[] With(char first, char second) => [.. signs.Select((sign, i) => BallotOf(i == pending[0] ? first : i == pending[^1] ? second : sign))];
+
+            object? OutcomeOf(Ballot?[] ballots) => Tally.Of(ballots, weights) is { } tally ? (object?)tally.Result ?? tally.Winner : null;
+        }
+    }
+
+    private static Ballot? BallotOf(char sign) => sign switch
+    {
+        '-' => null,
+        '~' or '/' => new(null, IsCut: sign == '/'),
+        _ => new(new AnswerResult(sign switch { 't' => ResultKind.Text, 'f' => ResultKind.Calls, <= '9' => ResultKind.Number, _ => ResultKind.Choice }, $"{sign}")),
+    };
+}
