@@ -36,16 +36,7 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
     /// <inheritdoc cref="Ask"/>
     public async Task<Reply> AskAsync(string model, string question, int attempt, Predicate<string>? isEnough, CancellationToken cancellationToken)
     {
-        var request = JsonSerializer.Serialize(new
-        {
-            model,
-            messages = new[] { new { role = "user", content = question } },
-            temperature = attempt == 0 ? 0 : Temperature,
-            seed = attempt,
-            max_tokens = mostTokens,
-            stream = isEnough is not null,
-            mesh = new { trace = isEnough is null, learning = false },
-        });
+        var request = RequestOf(model, question, attempt, stream: isEnough is not null, new { trace = isEnough is null, learning = false });
         if (isEnough is not null)
             return await ReadUntilAsync(request, isEnough, cancellationToken);
         var choice = router.Read(await router.PostAsync(Path, request, cancellationToken, Longer), ChatJson.Default.Chat).Choices.Single();
@@ -58,6 +49,26 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
             Writers = [.. weights.Where(weight => weight.Value > 0).Select(weight => weight.Key)],
         };
     }
+
+    /// <summary>What the model itself knows, without memories.</summary>
+    /// <inheritdoc cref="Ask"/>
+    public async Task<(string Text, bool IsCut, int Tokens)> AskPlainAsync(string model, string question, int attempt, CancellationToken cancellationToken)
+    {
+        var request = RequestOf(model, question, attempt, stream: false, new { learning = false, memory = false });
+        var chat = router.Read(await router.PostAsync(Path, request, cancellationToken, Longer), ChatJson.Default.Chat);
+        return (chat.Choices.Single().Message.Content ?? "", chat.Choices[0].FinishReason == "length", chat.Usage?.CompletionTokens ?? 0);
+    }
+
+    private string RequestOf(string model, string question, int attempt, bool stream, object mesh) => JsonSerializer.Serialize(new
+    {
+        model,
+        messages = new[] { new { role = "user", content = question } },
+        temperature = attempt == 0 ? 0 : Temperature,
+        seed = attempt,
+        max_tokens = mostTokens,
+        stream,
+        mesh,
+    });
 
     /// <summary>Leaving the stream closes its connection, which ends the answer at the router.</summary>
     private async Task<Reply> ReadUntilAsync(string request, Predicate<string> isEnough, CancellationToken cancellationToken)
@@ -83,9 +94,11 @@ internal sealed class Asker(GovernanceClient router, int mostTokens)
 
     internal sealed record Piece(Said? Delta = null);
 
-    internal sealed record Chat(Choice[] Choices);
+    internal sealed record Chat(Choice[] Choices, Usage? Usage = null);
 
-    internal sealed record Choice(Said Message, Trace? Mesh = null);
+    internal sealed record Usage(int CompletionTokens = 0);
+
+    internal sealed record Choice(Said Message, Trace? Mesh = null, string? FinishReason = null);
 
     internal sealed record Said(string? Content = null);
 

@@ -13,7 +13,7 @@ internal sealed class Results(TestQuestion[] questions, Contender mesh, IReadOnl
 {
     private const string All = "all";
 
-    private static readonly JsonSerializerOptions Json = new()
+    public static readonly JsonSerializerOptions Json = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseLower) },

@@ -23,6 +23,10 @@ internal sealed record Verdict(Outcome Outcome, string? Expert, Eval.Estimate? P
     /// <summary>Below it the interval is too narrow: three wins in three questions would count as proof.</summary>
     private const int MinQuestions = 10;
 
+    /// <param name="lead">In points, over the strongest rival.</param>
+    public static Outcome OutcomeOf(Eval.Estimate lead, int questions) =>
+        questions < MinQuestions ? Outcome.TooFewQuestions : lead.Low > 0 ? Outcome.Pays : lead.High < SmallLead ? Outcome.DoesNotPay : Outcome.TooFewQuestions;
+
     /// <summary>The mesh pays only if it is ahead of every expert, so testing many of them makes a false yes no likelier.</summary>
     /// <param name="expertsAsked">By the mesh, per token.</param>
     public static Verdict Of(Contender mesh, IReadOnlyList<Contender> experts, double expertsAsked)
@@ -30,10 +34,7 @@ internal sealed record Verdict(Outcome Outcome, string? Expert, Eval.Estimate? P
         if (Contender.BestOf(experts) is not { } best)
             return new(Outcome.NotCompared, null, null, "No verdict: no expert was asked alone.");
         var (count, unbeaten) = (best.Answered.Length, Contender.BestOf(experts.Where(one => LeadOver(one).Low <= 0)));
-        var outcome = count < MinQuestions ? Outcome.TooFewQuestions
-            : unbeaten is null ? Outcome.Pays
-            : LeadOver(unbeaten).High < SmallLead ? Outcome.DoesNotPay
-            : Outcome.TooFewQuestions;
+        var outcome = OutcomeOf(LeadOver(unbeaten ?? best), count);
         var rival = unbeaten ?? best;
         var (name, lead) = (rival.Name, LeadOver(rival));
         var opening = outcome switch

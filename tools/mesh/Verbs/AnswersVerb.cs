@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Mesh.Platform.Paths;
 using Mesh.Tool.Answers;
+using Mesh.Tool.Consensus;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Texts;
 using Spectre.Console;
@@ -28,9 +29,13 @@ internal static class AnswersVerb
         var tokens = new Option<int>("--tokens") { Description = "Maximum tokens per answer.", DefaultValueFactory = _ => 224 };
         var atOnce = new Option<int>("--parallel") { Description = "Concurrent questions.", DefaultValueFactory = _ => 16 };
         Corpus.AtLeast(tokens, 1);
+        var consensus = new ConsensusEval(terminal);
         var verb = new Verb(
-            "answers", "Tell whether a running mesh beats its experts.",
-            "mesh eval answers\nmesh eval answers --questions mine.jsonl --experts base,unix --json") { questions, experts, baseName, passes, time, full, tokens, atOnce };
+            "answers", "Tell whether a mesh or a consensus beats its experts.",
+            "mesh eval answers\nmesh eval answers --questions mine.jsonl --experts base,unix --json\nmesh eval answers --model panel --questions mine.jsonl --save catalog.json")
+        {
+            questions, experts, baseName, passes, consensus.Model, consensus.Samples, consensus.Save, time, full, tokens, atOnce,
+        };
         var mesh = new MeshOptions(verb, terminal);
         verb.Does(terminal, async (arguments, cancellationToken) =>
         {
@@ -44,18 +49,25 @@ internal static class AnswersVerb
             Names.WarnOfCase(terminal, asked.Select(question => question.Domain).OfType<string>());
             using var router = mesh.Open(arguments);
             router.Service = Problem.Router;
+            var (asker, isFull) = (new Asker(router, arguments.GetValue(tokens)), arguments.GetValue(full));
+            TimeSpan? limit = isFull ? null : arguments.GetValue(time) ?? UsualTime;
+            if (consensus.IsAsked(arguments))
+            {
+                if (Array.Find<Option>([experts, baseName, passes], option => arguments.GetResult(option) is not null) is { } other)
+                    throw ToolException.Usage($"{other.Name} does not apply to a consensus. Leave it out.");
+                await consensus.RunAsync(arguments, router, asker, asked, arguments.GetValue(atOnce), limit, mesh.IsJson(arguments), cancellationToken);
+                return ExitCode.Ok;
+            }
             var (alone, root) = await ExpertsAsync(router, arguments.GetValue(experts), arguments.GetValue(baseName), cancellationToken);
-            var isFull = arguments.GetValue(full);
             var rules = new ContestRules(alone)
             {
                 AddsWriters = arguments.GetValue(experts) is null,
                 Base = root,
                 Passes = arguments.GetValue(passes) ?? (isFull ? null : 1),
                 AtOnce = arguments.GetValue(atOnce),
-                Time = isFull ? null : arguments.GetValue(time) ?? UsualTime,
+                Time = limit,
                 IsFull = isFull,
             };
-            var asker = new Asker(router, arguments.GetValue(tokens));
             var results = await terminal.Error.Progress().StartAsync(progress => new Contest(asked, rules, asker.AskAsync, terminal.Clock, progress).RunAsync(cancellationToken));
             if (mesh.IsJson(arguments))
                 terminal.Print(results.AsJson());
