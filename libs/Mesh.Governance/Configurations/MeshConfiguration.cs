@@ -39,6 +39,10 @@ public sealed record MeshConfiguration
     /// <summary>What people decided about single values; null: nothing, as in versions from before there were labels.</summary>
     public LabelSettings? Labels { get; init; }
 
+    /// <summary>The hashes of the memories that people voted to share; null: none. They are stored in <see cref="Labels"/>, and each read makes a new list.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string>? SharedMemories => Labels?.Promotions.Where(p => p.IsMemory).Select(p => p.Hash).ToArray() is { Length: > 0 } hashes ? hashes : null;
+
     [JsonRequired]
     public IReadOnlyList<Member> Members { get; init; } = [];
 
@@ -62,6 +66,13 @@ public sealed record MeshConfiguration
     public Machine? FindMachine(string name) => Machines is MachineRoster roster ? roster.Find(name) : Machines?.FirstOrDefault(m => m.Name == name);
 
     public MeshConfiguration With(MachineRoster machines) => this with { Machines = machines.Count > 0 ? machines : null };
+
+    /// <summary>Shares exactly these memories.</summary>
+    public MeshConfiguration WithSharedMemories(IEnumerable<string> hashes)
+    {
+        Promotion[] all = [.. Labels?.Promotions.Where(p => !p.IsMemory) ?? [], .. hashes.Select(Promotion.OfMemory)];
+        return this with { Labels = all.Length == 0 ? null : new() { Promotions = all } };
+    }
 
     /// <summary>What people voted on, as it is stored.</summary>
     public MeshConfiguration WithoutMachines() => Machines is null ? this : this with { Machines = null };
