@@ -13,6 +13,8 @@ using Router.Api.Features.Labels;
 using Router.Api.Features.Learning;
 using Router.Api.Features.Learning.Answers;
 using Router.Api.Features.Learning.Reports;
+using Router.Api.Features.Memory;
+using Router.Api.Features.Memory.Routes;
 using Router.Api.Features.Observations;
 using Router.Api.Http;
 using Router.Api.Http.Errors;
@@ -61,6 +63,7 @@ public static class RouterApi
         services.AddFieldprint();
         services.AddObservations();
         services.AddLabels();
+        services.AddMemories();
         services.AddHttpContextAccessor().AddSingleton<ImageFetcher>().AddSingleton<IImageLoader, ImageLoader>();
         services.AddSingleton(CreateServer);
         services.AddSingleton<AnswerBuffers>().AddSingleton<RouterClock>().AddSingleton<SettingsReader>().AddSingleton<Responder>();
@@ -123,6 +126,7 @@ public static class RouterApi
         app.MapLabs();
         app.MapObservations();
         app.MapLabels();
+        app.MapMemories();
         app.MapGovernance();
         app.MapConsole();
         app.MapGrpc();

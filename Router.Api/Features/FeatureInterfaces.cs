@@ -1,3 +1,7 @@
+using Mesh.Contracts.Labels;
+using Mesh.Contracts.Requests;
+using Router.Api.Http.Security;
+
 namespace Router.Api.Features;
 
 /// <summary>Hears what people thought of an answer.</summary>
@@ -21,4 +25,25 @@ internal interface IValueQuarantine
     /// <param name="reason">For people; what is longer than 2000 characters is cut.</param>
     /// <returns>False: no such completion is remembered.</returns>
     bool Quarantine(string value, string reason);
+}
+
+/// <summary>Tells what is known of the origin of texts.</summary>
+internal interface IKnownLabels
+{
+    /// <summary>The worst label of a question and its answer; trusted if nothing is known of them.</summary>
+    Label OfExchange(string question, string answer);
+
+    /// <summary>Whether the answer with this id is external or quarantined.</summary>
+    bool IsTainted(string completion);
+}
+
+/// <summary>Takes the corrections that come with ratings.</summary>
+internal interface ICorrections
+{
+    /// <summary>Stores the rating's correction as a memory, and names it in a header of the response.</summary>
+    /// <exception cref="ApiException">It is refused, or the store is unavailable.</exception>
+    Task AddAsync(HttpContext context, JsonFields rating, string completion);
+
+    /// <summary>Whether the answer with this id may contain the text of a memory.</summary>
+    bool MayRepeatMemory(Caller caller, string completion);
 }

@@ -47,6 +47,7 @@ internal sealed class AnswerPlanner(ModelDirectory models, IRoutingFilter[] filt
                 request = request with { Input = input, Images = files };
             }
             var maxTokens = request.Settings.MaxTokens ?? Math.Min(request.DefaultMaxTokens, defaultTokens);
+            request = AddedTextCheck.Apply(request, model, maxTokens);
             if (model.IsOnServer)
             {
                 var forServers = ServerRequests.Of(request);

@@ -23,8 +23,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Router.Api.Features.Governance.Routing;
 using Router.Api.Features.Learning.Storage;
+using Router.Api.Features.Memory.Storage;
 using Router.Api.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Features.Learning;
+using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Protocols.OpenAI.Responses;
 using Router.Api.Tests.Workers;
 using Router.Api.Workers;
@@ -142,6 +144,7 @@ internal sealed class RouterHost : IAsyncDisposable
         builder.Services.AddSingleton<IResponseStore, MemoryResponses>();
         builder.Services.AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.Services.AddSingleton<ISwarmUnits>(services => new LocalSwarm(services.GetRequiredService<IOptions<SwarmOptions>>().Value));
+        builder.Services.AddSingleton<IMemoryStore, FakeMemoryStore>();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
         configure?.Invoke(builder);

@@ -33,7 +33,7 @@ internal sealed class PairedQuestions(PoolGovernance governance)
         // Quarantined text is answered only with an override, which allows it once. Ratings have no say in background work, so pairs would miss a change of learning.
         // A waiting question would keep its images outside of every budget, even those that its model did not read.
         if (run.Plan is { Prompts: [{ Length: <= MaxPromptTokens } prompt], MaxTokens: > 0, Settings.Labels.Override: null }
-            && !run.Plan.Request.Input.Images.Any() && mesh.Candidate?.Learning == mesh.Control.Learning && pool.Meter.Pairs is { } counts)
+            && !run.Plan.Request.Input.Images.Any() && !run.Plan.Request.IsPrivate && mesh.Candidate?.Learning == mesh.Control.Learning && pool.Meter.Pairs is { } counts)
             run.AddObserver(new Taker(_waiting.Writer, new(Repeated(run.Plan), counts), prompt));
     }
 

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Labels;
+using Mesh.Serving.Requests;
 
 namespace Router.Api.Features.Labels;
 
@@ -10,7 +11,7 @@ internal readonly record struct KnownLabel(Label Label, string? Reason = null);
 /// Remembers the labels of answers by hashes, never their texts, and which values are quarantined. Bounded; kept over a restart where the router has a data folder.
 /// Calls may come at the same time.
 /// </summary>
-internal sealed class AnswerLabels : IValueQuarantine
+internal sealed class AnswerLabels : IValueQuarantine, IKnownLabels
 {
     /// <summary>Answers that are remembered.</summary>
     public const int MostAnswers = 16_384;
@@ -72,6 +73,14 @@ internal sealed class AnswerLabels : IValueQuarantine
                 ? keys.Select(Find).OfType<KnownLabel>().Append(new(Label.Derived)).MaxBy(known => known.Label)
                 : null;
     }
+
+    public Label OfExchange(string question, string answer)
+    {
+        var (asked, given) = (ValueHash.Of(question), RequestPart.Of(PartSource.Answer, answer));
+        return new[] { asked, given.Hash, KeyOf(given.Hash, given.Length, asked) }.Max(key => Find(key)?.Label ?? Label.Trusted);
+    }
+
+    public bool IsTainted(string completion) => Of(completion)?.Label.IsTainted() == true;
 
     private void Record(LabelRecord record)
     {

@@ -12,6 +12,7 @@ internal static class LabelEndpoint
 
     public static void AddLabels(this IServiceCollection services) =>
         services.AddSingleton<LabelJournal>().AddSingleton<AnswerLabels>().AddSingleton<OverrideDesk>()
+            .AddSingleton<IKnownLabels>(provider => provider.GetRequiredService<AnswerLabels>())
             .AddSingleton<IValueQuarantine>(provider => provider.GetRequiredService<AnswerLabels>());
 
     public static void MapLabels(this IEndpointRouteBuilder app) =>

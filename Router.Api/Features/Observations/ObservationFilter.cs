@@ -21,6 +21,8 @@ internal sealed class ObservationFilter(ObservationWindow window, RouterMeter me
     {
         if (run.Plan.Settings.Kind != RequestKind.Preview)
             run.AddObserver(this);
+        if (run.Plan.Request.IsPrivate)
+            atHome.Add(run.Plan.Id);
         return next(run, sink, cancellationToken);
     }
 

@@ -41,6 +41,10 @@ public sealed record FeedbackRequest
     [JsonPropertyName("model")] public string? Model { get; init; }
     [JsonPropertyName("prompt")] public string? Prompt { get; init; }
     [JsonPropertyName("answer")] public string? Answer { get; init; }
+    [JsonPropertyName("correction"), MaxLength(4000)]
+    [Description("The right answer to `prompt`, or else to the answer's own question. It becomes a memory, which the header `x-mesh-memory` names. `vote` defaults to down.")]
+    public string? Correction { get; init; }
+    [JsonPropertyName("untrusted_machines"), DefaultValue(false), Description(MemoryRequest.UntrustedHelp)] public bool? UntrustedMachines { get; init; }
     [JsonPropertyName("comment")] public string? Comment { get; init; }
     [JsonPropertyName("mesh")] public MachinesRequest? Mesh { get; init; }
     [JsonPropertyName("weights"), Description("Mean share of each expert, 0 to 1.")] public IReadOnlyDictionary<string, double>? Weights { get; init; }

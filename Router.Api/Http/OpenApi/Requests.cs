@@ -64,6 +64,8 @@ public sealed record MeshRequest
     public bool? Background { get; init; }
     [JsonPropertyName("learning"), DefaultValue(true), Description("If false, feedback does not affect this answer, and ratings of it are not used for learning.")]
     public bool? Learning { get; init; }
+    [JsonPropertyName("memory"), DefaultValue(true), Description("If false, the answer uses no memories. The header `x-mesh-memory: off` does the same.")]
+    public bool? Memory { get; init; }
     [JsonPropertyName("hold"), Range(0, 256), DefaultValue(0)]
     [Description("Number of recent tokens that a stream holds back, in case an expert that wrote them fails an audit.")]
     public int? Hold { get; init; }

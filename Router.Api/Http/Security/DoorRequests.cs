@@ -15,7 +15,7 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
     private static readonly PathString[] Allowed =
     [
         "/v1", "/api", .. RateLimits.LlamaPaths.Select(path => new PathString(path)), "/health", "/alive", "/console", "/openapi",
-        "/mesh/status", "/mesh/pool", "/mesh/experts", "/mesh/suggestions", "/mesh/select", "/mesh/aggregate", "/mesh/labels", "/mesh/feedback", "/mesh/learning",
+        "/mesh/status", "/mesh/pool", "/mesh/experts", "/mesh/suggestions", "/mesh/select", "/mesh/aggregate", "/mesh/labels", "/mesh/feedback", "/mesh/learning", "/mesh/memories",
     ];
 
     /// <summary>Null: the request did not come through a door.</summary>
@@ -48,6 +48,7 @@ internal sealed class DoorRequests(RequestDelegate next, IMeshNode node, TimePro
         if (node.Configuration!.FindMachine(name) is null)
             await WaitForAsync(name, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         context.Items[typeof(DoorRequests)] = name;
+        Caller.SetMachine(context, node, name, key);
         if (await new DoorAccess(node, name, key).ServeAsync(context, next) is var (code, message))
             throw Forbidden(code, message);
     }

@@ -124,7 +124,7 @@ internal sealed class OllamaFormat(CompletionSettings asked, bool isChat, bool h
         {
             json.WriteStartArray("context"u8);
             // An image has no ids that a later request could send, and an expert of another family may have answered it.
-            foreach (var token in completion.IsFromServer || ImageCells.End(completion.PromptOf(choice)) > 0 ? [] : completion.PromptOf(choice).ToArray().Concat(_tokens))
+            foreach (var token in completion.IsFromServer || ImageCells.End(completion.PromptOf(choice)) > 0 ? [] : completion.OriginalPromptOf(choice).Concat(_tokens))
                 json.WriteNumberValue(token);
             json.WriteEndArray();
         }

@@ -58,6 +58,7 @@ internal sealed class SettingsReader(ModelDirectory models, IOptions<RouterOptio
             KeepAlive = ReadKeepAlive(body),
             Stream = body.Flag("stream"),
             Sampling = sampling,
+            SkipsMemory = mesh?.Flag("memory", otherwise: true) == false,
             Trace = mesh?.Flag("trace") ?? false,
             Kind = mesh?.Flag("background") == true ? RequestKind.Background : RequestKind.User,
             Receipt = mesh?.Flag("receipt") ?? false,

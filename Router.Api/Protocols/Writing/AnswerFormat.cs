@@ -91,6 +91,16 @@ internal abstract class AnswerFormat
         json.WriteEndObject();
     }
 
+    /// <summary>Writes something while the answer lacks one of its notes.</summary>
+    protected T WithoutNote<T>(string name, Func<T> write)
+    {
+        var all = _notes;
+        _notes = all?.Where(note => note.Key != name).ToDictionary() is { Count: > 0 } others ? others : null;
+        var written = write();
+        _notes = all;
+        return written;
+    }
+
     private static void WriteLabel(Utf8JsonWriter json, AnswerLabel label)
     {
         json.WriteString("label"u8, label.Label.Name());

@@ -2,6 +2,7 @@ using Mesh.Contracts.Labels;
 using Mesh.Serving;
 using Mesh.Serving.Answers;
 using Mesh.Serving.Requests;
+using Router.Api.Http;
 using Router.Api.Http.Security;
 using Router.Api.Http.Sending;
 
@@ -22,7 +23,7 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
     /// <summary>Whether it is too late for headers.</summary>
     protected virtual bool HasSent => false;
 
-    public virtual async Task SendAsync(ModelServer server, AnswerRequest request)
+    public virtual async Task SendAsync(IAnswerServer server, AnswerRequest request)
     {
         await server.AnswerAsync(request, this, context.RequestAborted);
         await buffers.SendWholeAsync(context, json => format.WriteWhole(json, Completion), Completion.Halted);
@@ -49,6 +50,8 @@ internal class Reply(HttpContext context, AnswerFormat format, AnswerBuffers buf
                 break;
             case AnswerEvent.Noted(var name, var note):
                 format.OnNote(name, note);
+                if (name == MemoryHeaders.Note && !HasSent)
+                    MemoryHeaders.NameUsed(context.Response, note);
                 break;
             case AnswerEvent.Started(var completion):
                 Completion = completion;

@@ -8,7 +8,7 @@ using Router.Api.Http.Sending;
 namespace Router.Api.Protocols.Writing;
 
 /// <summary>Where HTTP ends: hands a request to the server, and sends its events in an API's format, as a stream or whole.</summary>
-internal sealed class Responder(ModelServer server, AnswerBuffers buffers, ILogger<StreamedReply> log)
+internal sealed class Responder(IAnswerServer server, AnswerBuffers buffers, ILogger<StreamedReply> log)
 {
     /// <summary>Names the session that a request belongs to, where it is one of several.</summary>
     private const string SessionHeader = "x-mesh-session";

@@ -18,7 +18,7 @@ internal sealed partial class StreamedReply(HttpContext context, AnswerFormat fo
 
     protected override bool HasSent => _wire?.Events.IsEmpty == false;
 
-    public override async Task SendAsync(ModelServer server, AnswerRequest request)
+    public override async Task SendAsync(IAnswerServer server, AnswerRequest request)
     {
         Exception? fault = null;
         try

@@ -25,7 +25,8 @@ public sealed class AnswerPlan
         if (prompts is not [var prompt])
             return;
         var chat = request.Input as AnswerInput.Chat;
-        Question = chat?.Turns.LastOrDefault(turn => turn.Role == "user")?.Words ?? model.Tokenizer.Decode(prompt.AsSpan(Math.Max(0, prompt.Length - MaxQuestionTokens)));
+        var asked = request.Added?.OriginalTokens ?? prompt;
+        Question = chat?.Turns.LastOrDefault(turn => turn.Role == "user")?.Words ?? model.Tokenizer.Decode(asked.AsSpan(Math.Max(0, asked.Length - MaxQuestionTokens)));
         Reasoning = chat is null ? null : ChatPrompt.ThoughtsBehind(prompt, model.Tokenizer, Settings.Form, chat.End);
     }
 

@@ -74,10 +74,14 @@ public sealed class Completion
 
     public ReadOnlySpan<int> PromptOf(CompletionChoice choice) => Prompts[choice.Index / Settings.Candidates].AsSpan();
 
+    /// <summary>The prompt without memories. A client that sent those back would keep them after their deletion.</summary>
+    public int[] OriginalPromptOf(CompletionChoice choice) => _run.Plan.Request.Added is { } added ? added.OriginalTokens ?? [] : PromptOf(choice).ToArray();
+
     public int PromptTokensOf(CompletionChoice choice) => PromptOf(choice) is { IsEmpty: false } prompt ? prompt.Length : choice.ServerPromptTokens;
 
     /// <summary>Of a prompt that is no conversation.</summary>
-    public string PromptTextOf(CompletionChoice choice) => _run.Plan.ForServers?[choice.Index / Settings.Candidates].Prompt ?? Tokenizer.DecodeWhole(PromptOf(choice));
+    public string PromptTextOf(CompletionChoice choice) =>
+        _run.Plan.Request.Added?.OriginalText ?? _run.Plan.ForServers?[choice.Index / Settings.Candidates].Prompt ?? Tokenizer.DecodeWhole(PromptOf(choice));
 
     private static string Fingerprint(AnswerRun run)
     {

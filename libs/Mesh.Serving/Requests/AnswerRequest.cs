@@ -16,6 +16,12 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
     /// <summary>Most tokens of an answer where the settings name none.</summary>
     public int DefaultMaxTokens { get; init; } = int.MaxValue;
 
+    /// <summary>The memories that the router has put into <see cref="Input"/>.</summary>
+    public AddedTexts? Added { get; init; }
+
+    /// <summary>Its texts are for its caller alone. They are neither observed nor asked again.</summary>
+    public bool IsPrivate { get; init; }
+
     /// <summary>The session that the request belongs to, where the client names one.</summary>
     public string? Session { get; init; }
 

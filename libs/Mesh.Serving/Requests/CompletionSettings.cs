@@ -95,6 +95,7 @@ public sealed record CompletionSettings
     public AnswerForm Form { get; init; }
 
     public bool Trace { get; init; }
+    public bool SkipsMemory { get; init; }
 
     public RequestKind Kind { get; init; }
 

@@ -8,7 +8,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Features.Learning.Storage;
+using Router.Api.Features.Memory.Storage;
 using Router.Api.Tests.Features.Learning;
+using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
 using Router.Api.Workers;
 using Router.Api.Workers.Actors;
@@ -31,6 +33,7 @@ internal sealed class WholeRouter(WorkerHost worker, WebApplication router, Temp
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", .. settings]);
         builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(worker)).AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
+        builder.Services.AddSingleton<IMemoryStore, FakeMemoryStore>();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
         builder.Logging.ClearProviders();

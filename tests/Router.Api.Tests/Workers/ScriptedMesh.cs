@@ -12,8 +12,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Features;
 using Router.Api.Features.Learning.Storage;
+using Router.Api.Features.Memory.Storage;
 using Router.Api.Tests.Features.Governance;
 using Router.Api.Tests.Features.Learning;
+using Router.Api.Tests.Features.Memory;
 using Router.Api.Workers;
 
 namespace Router.Api.Tests.Workers;
@@ -50,6 +52,7 @@ internal sealed class ScriptedMesh : IAsyncDisposable
         mesh._workers.AddTo(builder.Services);
         builder.Services.AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
+        builder.Services.AddSingleton<IMemoryStore, FakeMemoryStore>();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode()).AddSingleton<IArtifactSource>(mesh.Gates);
         builder.Logging.ClearProviders();

@@ -24,7 +24,8 @@ internal static class FeedbackEndpoints
         app.MapPost("/mesh/feedback", KeepAsync).Accepts<FeedbackRequest>("application/json").Produces(StatusCodes.Status204NoContent)
             .Describe("Mesh", $"Stores a rating of an answer and learns from it. The header {Teacher.Header} says whether it was used for learning.");
 
-    private static async Task KeepAsync(HttpContext context, FeedbackStore store, IRatingListener canary, Teacher teacher, HomeAnswers atHome, TimeProvider time)
+    private static async Task KeepAsync(
+        HttpContext context, FeedbackStore store, IRatingListener canary, Teacher teacher, HomeAnswers atHome, ICorrections corrections, TimeProvider time)
     {
         var line = new ArrayBufferWriter<byte>();
         string completion;
@@ -35,7 +36,8 @@ internal static class FeedbackEndpoints
             var body = new JsonFields(document.RootElement);
             var kind = body.Name("kind", "thumb", "check", "accepted", "edited") ?? "thumb";
             implied = kind switch { "accepted" => true, "edited" => false, _ => null };
-            up = body.OneOf("vote", ("up", true), ("down", false)) ?? implied ?? throw ApiErrors.Missing("vote");
+            var corrects = body.Has("correction");
+            up = body.OneOf("vote", ("up", true), ("down", false)) ?? implied ?? (corrects ? false : throw ApiErrors.Missing("vote"));
             using var json = Writers.Create(line);
             json.WriteStartObject();
             json.WriteString("at", time.GetUtcNow());
@@ -43,14 +45,17 @@ internal static class FeedbackEndpoints
             json.WriteString("kind", kind);
             json.WriteString("completion_id", completion = body.RequiredText("completion_id", 64));
             json.WriteString("model", body.Text("model", 256));
-            json.WriteString("prompt", body.Text("prompt", MaxText));
-            json.WriteString("answer", body.Text("answer", MaxText));
-            json.WriteString("comment", body.Text("comment", MaxComment));
+            // Admins read the file, and deleting a memory does not change it.
+            var isPrivate = corrects || corrections.MayRepeatMemory(Caller.Of(context), completion);
+            foreach (var (name, maxLength) in new[] { ("prompt", MaxText), ("answer", MaxText), ("comment", MaxComment) })
+                json.WriteString(name, body.Text(name, maxLength) is { } text && !isPrivate ? text : null);
             json.WriteString("key", Authentication.KeyName(context));
             if (OwnMachines.AreDemanded(body, context.Request) || atHome.Contains(completion))
                 json.WriteBoolean(OwnMachines.Field, true);
             WriteWeights(json, body);
             json.WriteEndObject();
+            if (corrects)
+                await corrections.AddAsync(context, body, completion);
         }
         await store.AppendAsync(line.WrittenMemory, context.RequestAborted);
         canary.OnRating(completion, up);

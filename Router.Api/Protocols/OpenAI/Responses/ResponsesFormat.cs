@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Serving.Answers;
+using Router.Api.Http;
 using Router.Api.Http.Errors;
 using Router.Api.Http.Json;
 using Router.Api.Http.Sending;
@@ -56,7 +57,8 @@ internal sealed partial class ResponsesFormat(
         try
         {
             var images = await ResponseImages.CollectAsync(input, allowance, cancellationToken);
-            var response = new StoredResponse(owner, before, _input, ToElement(json => Write(json, completion, isOver: true)))
+            // A stored copy of a memory would outlive its deletion.
+            var response = new StoredResponse(owner, before, _input, WithoutNote(MemoryHeaders.Note, () => ToElement(json => Write(json, completion, isOver: true))))
             {
                 Images = images.Count > 0 ? images.ConvertAll(image => image.Place) : null,
             };

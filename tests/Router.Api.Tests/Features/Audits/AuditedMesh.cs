@@ -12,7 +12,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Features.Audits;
 using Router.Api.Features.Learning.Storage;
+using Router.Api.Features.Memory.Storage;
 using Router.Api.Tests.Features.Learning;
+using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
 using Router.Api.Workers;
 using Router.Api.Workers.Actors;
@@ -44,6 +46,7 @@ internal sealed class AuditedMesh : IAsyncDisposable
             .AddSingleton<ISpecStore>(new MemoryStore()).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
         builder.Services.AddAudits();
+        builder.Services.AddSingleton<IMemoryStore, FakeMemoryStore>();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(new FakeNode());
         builder.Logging.ClearProviders();

@@ -7,7 +7,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Router.Api.Features.Learning.Storage;
+using Router.Api.Features.Memory.Storage;
 using Router.Api.Tests.Features.Learning;
+using Router.Api.Tests.Features.Memory;
 using Router.Api.Tests.Workers;
 using Router.Api.Workers;
 using Router.Api.Workers.Actors;
@@ -61,6 +63,7 @@ public abstract class PullingTest : IAsyncLifetime
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--Mesh:Models={models}", $"--Mesh:Data={Folder.Path}"]);
         builder.Services.AddSingleton<IActorCalls>(new LocalSidecar(_worker)).AddSingleton<ISpecStore>(Store).AddSingleton<ILearningStore, MemoryLearningStore>();
         builder.AddExperts();
+        builder.Services.AddSingleton<IMemoryStore, FakeMemoryStore>();
         builder.AddRouterApi();
         builder.Services.AddSingleton<IMeshNode>(Node);
         builder.Logging.ClearProviders();

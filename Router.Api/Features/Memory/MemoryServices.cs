@@ -1,0 +1,20 @@
+using Mesh.Serving;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Router.Api.Features.Memory.Recall;
+using Router.Api.Features.Memory.Routes;
+using Router.Api.Features.Memory.Search;
+using Router.Api.Features.Memory.Storage;
+
+namespace Router.Api.Features.Memory;
+
+internal static class MemoryServices
+{
+    public static void AddMemories(this IServiceCollection services)
+    {
+        services.AddMemorySearch().TryAddSingleton<IMemoryStore, DaprMemoryStore>();
+        services.AddSingleton(new MemoryLimits()).AddSingleton<MemoryTable>().AddSingleton<MemoryPages>().AddSingleton<MemoryWriter>();
+        services.AddSingleton<MemoryFollower>().AddHostedService(provider => provider.GetRequiredService<MemoryFollower>());
+        services.AddSingleton<RecentAnswers>().AddSingleton<MemoryFinder>().AddSingleton<IAnswerServer, RecallingServer>();
+        services.AddSingleton<MemoryFields>().AddSingleton<ICorrections, Corrections>();
+    }
+}

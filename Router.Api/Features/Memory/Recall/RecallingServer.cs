@@ -1,0 +1,86 @@
+using System.Text.Json;
+using Mesh.Contracts.Requests;
+using Mesh.Serving;
+using Mesh.Serving.Answers;
+using Mesh.Serving.Requests;
+using Router.Api.Features.Memory.Storage;
+using Router.Api.Http;
+using Router.Api.Http.OpenApi;
+using Router.Api.Http.Security;
+
+namespace Router.Api.Features.Memory.Recall;
+
+/// <summary>
+/// Adds the caller's memories to a request before it is planned. If the request is refused with them, it is answered without: they may not fit the context,
+/// or only untrusted machines may have the model.
+/// </summary>
+internal sealed class RecallingServer(ModelServer server, MemoryFinder finder, MemoryTable table, RecentAnswers recent, IHttpContextAccessor http) : IAnswerServer
+{
+    public async Task AnswerAsync(AnswerRequest request, IAnswerSink sink, CancellationToken cancellationToken)
+    {
+        var context = http.HttpContext!;
+        var isOff = MemoryHeaders.TurnOff(context.Request) || request.Settings.SkipsMemory;
+        // Another mesh asks for all its users with one key.
+        if (request.Settings.Kind != RequestKind.User || OtherMeshes.Sent(context.Request))
+        {
+            await server.AnswerAsync(request, sink, cancellationToken);
+            return;
+        }
+        var (caller, question) = (Caller.Of(context), AskedQuestion.Of(request));
+        var memories = isOff || question is null ? [] : await finder.FindAsync(caller, question.Text, cancellationToken);
+        var (isPrivate, staysHome) = recent.HistoryOf(caller, request);
+        request = request with { IsPrivate = isPrivate };
+        if (memories.Length > 0 && await TryAsync(memories, staysHome || memories.Any(memory => !memory.UntrustedMachines), isLast: false))
+            return;
+        if (!staysHome || !await TryAsync([], ownMachines: true, isLast: false))
+            await TryAsync([], ownMachines: false, isLast: true);
+
+        async Task<bool> TryAsync(StoredMemory[] used, bool ownMachines, bool isLast)
+        {
+            var asked = used.Length > 0 ? question!.AddTo(request, used) : request;
+            if (ownMachines)
+                asked = asked with { Settings = asked.Settings with { Ensemble = (asked.Settings.Ensemble ?? new()) with { OwnMachines = true } } };
+            var attempt = new Attempt(sink, NoteOf(used), id => recent.Add(caller, id, question?.Text, asked.IsPrivate, used));
+            try
+            {
+                await server.AnswerAsync(asked, attempt, cancellationToken);
+                return true;
+            }
+            catch (ApiException refusal) when (!isLast && !attempt.HasStarted && refusal.Kind != ErrorKind.Busy)
+            {
+                return false;
+            }
+        }
+    }
+
+    private AnswerEvent.Noted? NoteOf(StoredMemory[] used) => used.Length == 0 ? null : new(MemoryHeaders.Note, JsonSerializer.SerializeToUtf8Bytes(
+        used.Select(memory => new UsedMemory(memory.Id, memory.Question, memory.Correction, table.Shared().Contains(memory.Id))), JsonSerializerOptions.Web));
+
+    /// <summary>Names the memories once it is certain that the answer uses them.</summary>
+    private sealed class Attempt(IAnswerSink sink, AnswerEvent.Noted? note, Action<string> onStart) : IAnswerSink
+    {
+        private AnswerEvent.Started? _held;
+
+        public bool HasStarted { get; private set; }
+
+        public ValueTask WriteAsync(AnswerEvent next, CancellationToken cancellationToken) =>
+            HasStarted ? sink.WriteAsync(next, cancellationToken) : BeginAsync(next, cancellationToken);
+
+        private async ValueTask BeginAsync(AnswerEvent next, CancellationToken cancellationToken)
+        {
+            // Another server refuses a long prompt only after the start. Until it answers, the stream is just kept alive.
+            if (note is not null && next is AnswerEvent.Started { Completion.IsFromServer: true } early)
+                (_held, next) = (early, new AnswerEvent.Loading());
+            else if ((_held ?? next) is AnswerEvent.Started started)
+            {
+                HasStarted = true;
+                onStart(started.Completion.Id);
+                if (note is not null)
+                    await sink.WriteAsync(note, cancellationToken);
+                if (_held is not null)
+                    await sink.WriteAsync(_held, cancellationToken);
+            }
+            await sink.WriteAsync(next, cancellationToken);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+using Mesh.Governance.Http;
+using Mesh.Pools.Retries;
+using Router.Api.Http.Security;
+
+namespace Router.Api.Features.Memory.Storage;
+
+/// <summary>Decides when the table is refreshed: before each question of a caller who has memories, and by a poll that finds a caller's first one.</summary>
+internal sealed partial class MemoryFollower(MemoryPages pages, MemoryTable table, NodeSleep sleep, TimeProvider time, ILogger<MemoryFollower> log) : BackgroundService
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2), RefreshTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>For so long after the router's start, questions wait for the sidecar and the first load.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30), MaxStartPause = TimeSpan.FromMilliseconds(100);
+
+    private readonly long _started = time.GetTimestamp();
+
+    /// <summary>A question has waited in vain. No other one waits until a poll gets through.</summary>
+    private volatile bool _isStalled;
+
+    private int _isFailing;
+
+    /// <summary>Whether the caller may have memories, and the store confirms that the table is current.</summary>
+    public async ValueTask<bool> ConfirmAsync(Caller caller, CancellationToken cancellationToken)
+    {
+        var isLoaded = pages.IsLoaded;
+        var timeout = isLoaded ? RefreshTimeout : StartTimeout - time.GetElapsedTime(_started);
+        if (_isStalled || timeout <= TimeSpan.Zero || (isLoaded && !table.MayHaveAnyFor(caller)))
+            return false;
+        using var deadline = new CancellationTokenSource(timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        try
+        {
+            if (isLoaded)
+                return await TryRefreshAsync(either.Token);
+            await Backoff.UntilAsync(() => TryRefreshAsync(either.Token), MaxStartPause, time, either.Token);
+            return table.MayHaveAnyFor(caller);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            _isStalled = true;
+            OnFailure("Reading them takes too long.");
+            return false;
+        }
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (true)
+        {
+            await Backoff.UntilAsync(() => TryRefreshAsync(stoppingToken), PollInterval, time, stoppingToken);
+            await sleep.Awake.WaitAsync(stoppingToken);
+            await Task.Delay(PollInterval, time, stoppingToken);
+        }
+    }
+
+    private async Task<bool> TryRefreshAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await pages.RefreshAsync(cancellationToken);
+            (_isStalled, _isFailing) = (false, 0);
+            return true;
+        }
+        catch (MemoryStoreException fault)
+        {
+            OnFailure(fault.Message);
+            return false;
+        }
+    }
+
+    private void OnFailure(string reason)
+    {
+        var matters = pages.IsLoaded ? table.Usage().Count > 0 : time.GetElapsedTime(_started) >= StartTimeout;
+        if (matters && Interlocked.Exchange(ref _isFailing, 1) == 0)
+            LogUnavailable(reason);
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Questions are answered without memories until these can be read: {Reason}")]
+    private partial void LogUnavailable(string reason);
+}

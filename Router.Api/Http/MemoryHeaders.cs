@@ -1,0 +1,25 @@
+using System.Text.Json;
+using Mesh.Contracts.Requests;
+
+namespace Router.Api.Http;
+
+internal static class MemoryHeaders
+{
+    /// <summary>In a request it turns memories off. In the response to a correction it has the new memory's id.</summary>
+    public const string Memory = "x-mesh-memory";
+
+    /// <summary>The field of a response's <c>mesh</c> that lists the memories it used.</summary>
+    public const string Note = "memories";
+
+    /// <exception cref="ApiException">The header is neither on nor off.</exception>
+    public static bool TurnOff(HttpRequest request) => request.Headers.GetCommaSeparatedValues(Memory).Aggregate(false, (isOff, value) => value.ToLowerInvariant() switch
+    {
+        "off" => true,
+        "on" => isOff,
+        _ => throw ApiErrors.Invalid(Memory, $"Invalid '{Memory}': expected 'on' or 'off'."),
+    });
+
+    /// <param name="note">The JSON of <see cref="Note"/>.</param>
+    public static void NameUsed(HttpResponse response, byte[] note) =>
+        response.Headers["x-mesh-memories"] = string.Join(',', JsonElement.Parse(note).EnumerateArray().Select(memory => memory.GetProperty("id").GetString()));
+}
