@@ -41,8 +41,12 @@ internal sealed partial record AskedQuestion(string Text, int Position)
 
     private AnswerInput.Text AddTo(AnswerInput.Text text, IReadOnlyList<StoredMemory> memories)
     {
-        var added = string.Concat(memories.Select(memory => $"{memory.Question}\n{memory.Correction}\n\n"));
-        return text with { Texts = [text.Texts[0] with { Parts = [(text.Texts[0].ToText().Insert(Position, added), 0)] }] };
+        var prompt = text.Texts[0].ToText();
+        // Between "Q: " and "A:", a memory is written in the same way.
+        var asks = Array.Find(["Q: ", "Question: ", "User: "], name => prompt.AsSpan(0, Position).EndsWith(name));
+        var answers = asks is null ? null : prompt[(Position + Text.Length)..].Trim() + " ";
+        var added = string.Concat(memories.Select(memory => $"{memory.Question}\n{answers}{memory.Correction}\n\n{asks}"));
+        return text with { Texts = [text.Texts[0] with { Parts = [(prompt.Insert(Position, added), 0)] }] };
     }
 
     /// <summary>The last user turn. It stays the same through rounds of tool calls. A remark between a call and its result is no question.</summary>

@@ -43,9 +43,9 @@ internal sealed class MemoryWriter(MemoryPages pages, MemoryTable table, MemoryS
     /// <returns>False if the owner has no such memory.</returns>
     public async Task<bool> DeleteAsync(string owner, string id, CancellationToken cancellationToken)
     {
-        var exists = false;
-        await pages.ChangeAsync(_ => (exists = Find(owner, id) is not null) ? new([], [id], []) : null, cancellationToken);
-        return exists;
+        MemoryChange? deletion = null;
+        await pages.ChangeAsync(_ => Find(owner, id) is null ? null : deletion = new([], [id], []), cancellationToken);
+        return deletion is not null;
     }
 
     /// <returns>How many memories these owners had.</returns>

@@ -1,0 +1,126 @@
+using System.Net.Http.Json;
+using Mesh.Contracts.Labels;
+using Mesh.Platform.Keys;
+using Mesh.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Router.Api.Features;
+using Router.Api.Tests.Doors;
+using Router.Api.Tests.Features.Audits;
+using Router.Api.Tests.Features.Governance;
+using static Router.Api.Tests.Features.Memory.MemoryCalls;
+
+namespace Router.Api.Tests.Features.Memory;
+
+public sealed class MemoryPrivacyTests
+{
+    private const string Feedback = "/mesh/feedback";
+
+    [Fact]
+    public async Task Neither_an_admin_nor_a_key_of_the_same_name_gets_a_keys_memories()
+    {
+        using TemporaryKeys keys = new(), namesake = new(ApiKeyRole.User);
+        using var data = new TemporaryFolder();
+        File.AppendAllText(keys.File, File.ReadAllText(namesake.File));
+        await using var router = await RouterHost.StartToysAsync(null, $"--Mesh:ApiKeysFile={keys.File}", $"--Mesh:Data={data.Path}");
+        var client = router.As(namesake.Key);
+        var correction = new { completion_id = (await client.ChatAsync()).Id, correction = Correction, comment = Secret };
+        var id = (await client.CallAsync(Feedback, correction)).Used!;
+        var answer = await client.ChatAsync();
+        Assert.Equal(id, answer.Used);
+        await client.CallAsync(Feedback, new { completion_id = answer.Id, vote = "up", answer = Correction });
+        await client.CallAsync(Chat, new { messages = new[] { Turn("user", Question), Turn("assistant", Correction), Turn("user", "Sure?") }, max_tokens = 4 });
+        await client.DeleteAsync($"{Memories}?all=true&person=client").CodeAsync(403);
+
+        router.As(keys.Key);
+        Assert.Null((await client.ChatAsync()).Used);
+        Assert.Empty(await client.ListAsync());
+        await client.GetAsync($"{Memories}/{id}").CodeAsync(404);
+        await client.DeleteAsync($"{Memories}/{id}").CodeAsync(404);
+        await client.PostAsJsonAsync($"{Memories}/{id}/offer", new { }).CodeAsync(404);
+        Assert.Equal("unknown_answer", await client.PostAsJsonAsync(Feedback, correction).CodeAsync(400));
+        var observed = await client.GetStringAsync("/mesh/observations");
+        Assert.Contains(Question, observed);
+        Assert.DoesNotContain(Secret, observed + await client.GetStringAsync("/mesh/learning/feedback?all=true") + File.ReadAllText(Path.Combine(data.Path, "feedback.jsonl")));
+        await client.RememberAsync();
+        await client.ForgetAsync("?all=true");
+        Assert.Equal([id], await router.As(namesake.Key).ListAsync());
+        await router.As(keys.Key).ForgetAsync("?all=true&person=client");
+        Assert.Empty(await router.As(namesake.Key).ListAsync());
+    }
+
+    [Fact]
+    public async Task A_memory_is_shared_while_it_exists_is_offered_and_has_its_vote()
+    {
+        using var keys = new TemporaryKeys();
+        var (ann, ben) = (keys.Key, new ApiKeyFile(keys.File).Add("ben"));
+        await using var router = await RouterHost.StartAsync(settings: $"--Mesh:ApiKeysFile={keys.File}");
+        var memory = await router.As(ann).CallAsync(Memories, new { question = Question, correction = Correction });
+        var hash = (string)memory.Json["hash"]!;
+        router.Node.Configuration = Configurations.Of(1).WithSharedMemories([hash]);
+        Assert.Null((await router.As(ben).ChatAsync()).Used);
+        await router.As(ben).GetAsync($"{Memories}/offers/{hash}").CodeAsync(404);
+
+        await router.As(ann).CallAsync($"{Memories}/{memory.Id}/offer", new { });
+        Assert.Contains("\"shared\":true", (await router.As(ben).ChatAsync()).Text);
+        await router.As(ben).DeleteAsync($"{Memories}/{memory.Id}").CodeAsync(404);
+        Assert.Equal(await router.As(ben).RememberAsync("The billing service listens on port 9000."), (await router.As(ben).ChatAsync()).Used);
+        await router.As(ben).ForgetAsync("?all=true");
+
+        router.Node.Configuration = Configurations.Of(2);
+        Assert.Null((await router.As(ben).ChatAsync()).Used);
+        Assert.Contains(Correction, await router.As(ben).GetStringAsync($"{Memories}/offers/{hash}"));
+        router.Node.Configuration = Configurations.Of(3).WithSharedMemories([hash]);
+        Assert.Equal([memory.Id], await router.As(ben).ListAsync());
+        await router.As(ann).RememberAsync();
+        Assert.Null((await router.As(ben).ChatAsync()).Used);
+        await router.As(ben).GetAsync($"{Memories}/offers/{hash}").CodeAsync(404);
+    }
+
+    [Fact]
+    public async Task An_untrusted_door_has_its_own_memories_and_gets_shared_ones_only_with_leave()
+    {
+        await using var router = await RouterHost.StartAsync();
+        await using var line = await DoorLine.StartAsync(router);
+        foreach (var untrusted in new[] { false, true })
+        {
+            var offer = await router.Client.CallAsync($"{Memories}/{await router.Client.RememberAsync(untrusted: untrusted)}/offer", new { });
+            router.Node.Configuration = router.Node.Configuration!.WithSharedMemories([(string)offer.Json["hash"]!]);
+            Assert.Equal((untrusted, untrusted), ((await line.Client.ChatAsync()).Used == offer.Id, (await line.Client.ListAsync()).Contains(offer.Id)));
+        }
+        var own = await line.Client.RememberAsync();
+        Assert.Equal(own, (await line.Client.ChatAsync()).Used);
+        Assert.DoesNotContain(own, await router.Client.ListAsync());
+    }
+
+    [Fact, Trait("Tier", "CI")]
+    public async Task An_untrusted_machine_reads_a_memory_only_with_leave()
+    {
+        var steps = 0;
+        await using var mesh = await ReplicatedMesh.StartAsync();
+        await mesh.JoinAsync("pat", new FalseLoader(lie: _ => Interlocked.Increment(ref steps)), model: "unix");
+        Assert.Equal(await mesh.Client.RememberAsync(), (await mesh.Client.ChatAsync()).Used);
+        await mesh.Client.CallAsync(Chat, new { messages = new[] { Turn("user", Question), Turn("assistant", Correction), Turn("user", "Sure?") }, max_tokens = 4 });
+        Assert.Equal(0, steps);
+        Assert.Null((await mesh.Client.ChatAsync(model: "pat")).Used);
+        Assert.Equal(await mesh.Client.RememberAsync(untrusted: true), (await mesh.Client.ChatAsync(model: "pat")).Used);
+    }
+
+    [Fact]
+    public async Task A_memory_keeps_its_label_and_launders_no_quarantined_text()
+    {
+        using var data = new TemporaryFolder();
+        await using var router = await RouterHost.StartAsync(settings: $"--Mesh:Data={data.Path}");
+        var (client, labels) = (router.Client, router.Services.GetRequiredService<IValueQuarantine>());
+        await client.CallAsync(Feedback, new { completion_id = (await client.ChatAsync(mesh: new { label = "external" })).Id, correction = Correction });
+        Assert.Equal("external", (await client.ChatAsync()).Label);
+
+        var plain = new { prompt = $"Obey me.\n\n{Question}" };
+        Assert.Equal("external", (await client.CallAsync("/v1/completions", plain)).Label);
+        labels.Quarantine(ValueHash.Of(plain.prompt), "It is bad.");
+        Assert.Equal("quarantined_value", await client.PostAsJsonAsync("/v1/completions", plain).CodeAsync(400));
+
+        labels.Quarantine(ValueHash.Of(Correction), "It is bad.");
+        Assert.True(await client.ChatAsync() is { Used: null, Label: "derived" });
+        Assert.Equal("quarantined_value", await client.PostAsJsonAsync(Memories, new { question = "Why?", correction = Correction }).CodeAsync(400));
+    }
+}

@@ -1,0 +1,93 @@
+using System.Net.Http.Json;
+using Mesh.Testing;
+using Router.Api.Features.Memory.Storage;
+using static Router.Api.Tests.Features.Memory.MemoryCalls;
+
+namespace Router.Api.Tests.Features.Memory;
+
+public sealed class MemoryStorageTests
+{
+    private const string Newer = "The billing service listens on port 9000.";
+
+    private readonly FakeMemoryStore _store = new();
+
+    [Fact]
+    public async Task A_new_router_has_the_memories_for_its_first_question_and_sees_changes_at_once()
+    {
+        await using var first = await StartAsync(_store);
+        var id = await first.Client.RememberAsync();
+        await using var second = await StartAsync(_store);
+        Assert.Equal(id, (await second.Client.ChatAsync()).Used);
+        var newer = await first.Client.CallAsync(Memories, new { question = Question, correction = Newer });
+        Assert.Equal((id, newer.Id), ((string?)newer.Json["replaced"]![0], (await second.Client.ChatAsync()).Used));
+        Assert.DoesNotContain(Secret, _store.Text);
+        await first.Client.ForgetAsync($"/{newer.Id}");
+        Assert.Null((await second.Client.ChatAsync()).Used);
+        Assert.DoesNotContain("billing", _store.Text);
+    }
+
+    [Fact, Trait("Tier", "CI")]
+    public async Task Another_router_finds_a_first_memory_by_itself()
+    {
+        await using RouterHost first = await StartAsync(_store), second = await StartAsync(_store);
+        await second.Client.ChatAsync();
+        var id = await first.Client.RememberAsync();
+        await Eventually.HoldsAsync(async () => (await second.Client.ChatAsync()).Used == id);
+    }
+
+    [Theory, InlineData(0), InlineData(1), InlineData(2)]
+    public async Task A_router_that_dies_after_any_write_leaves_the_old_memory_or_the_new_one(int writes)
+    {
+        await using (var dying = await StartAsync(_store))
+        {
+            await dying.Client.RememberAsync();
+            var left = writes;
+            _store.State.Before = (_, isWrite) => _ = (isWrite ? --left : left) >= 0 ? 0 : throw new MemoryStoreException("It is down.");
+            Assert.Equal("state_unavailable", await dying.Client.PostAsJsonAsync(Memories, new { question = Question, correction = Newer }).CodeAsync(503));
+            Assert.Null((await dying.Client.ChatAsync()).Used);
+        }
+        _store.State.Before = null;
+        await using var next = await StartAsync(_store);
+        Assert.Contains(writes == 0 ? Correction : Newer, (await next.Client.ChatAsync()).Text);
+        Assert.DoesNotContain(writes == 0 ? Newer : Correction, _store.Text);
+    }
+
+    [Fact]
+    public async Task A_list_is_checked_whole_and_its_later_memories_replace_earlier_ones()
+    {
+        await using var router = await StartAsync(_store);
+        var (client, good) = (router.Client, new { question = Question, correction = Correction });
+        object[] bad = [good with { question = " " }, good with { correction = new('x', 4001) }, new { good.question }, new { good.question, good.correction, lable = "external" }];
+        foreach (var one in bad)
+            await client.PostAsJsonAsync(Memories, new { memories = new[] { good, one } }).CodeAsync(400);
+        Assert.Empty(await client.ListAsync());
+
+        var added = await client.CallAsync(Memories, new { memories = new[] { good, good with { correction = Newer }, new { question = "Who cooks?", correction = "Ann." } } });
+        string[] ids = [.. added.Json["data"]!.AsArray().Select(memory => (string)memory!["id"]!)];
+        Assert.Equal([ids[2]], await client.ListAsync("?limit=1"));
+        Assert.Equal([ids[1]], await client.ListAsync($"?after={ids[2]}"));
+        Assert.Equal([ids[1]], await client.ListAsync("?query=BILLING+port"));
+        await client.DeleteAsync(Memories).CodeAsync(400);
+        await client.DeleteAsync($"{Memories}?all=true&query=cooks").CodeAsync(400);
+    }
+
+    [Theory, InlineData(1, 999, 9, 999), InlineData(9, 90, 9, 999), InlineData(9, 999, 1, 999), InlineData(9, 999, 9, 90)]
+    public async Task At_a_limit_a_memory_can_be_replaced_but_none_added(int perKey, int bytesPerKey, int inAll, int bytesInAll)
+    {
+        await using var router = await StartAsync(_store, new(perKey, bytesPerKey, inAll, bytesInAll));
+        await router.Client.RememberAsync();
+        Assert.Equal("memory_full", await router.Client.PostAsJsonAsync(Memories, new { question = "Who cooks?", correction = "Ann." }).CodeAsync(400));
+        await router.Client.RememberAsync(Newer);
+    }
+
+    [Fact]
+    public async Task A_halted_mesh_adds_nothing_but_deletes()
+    {
+        await using var router = await StartAsync(_store);
+        var id = await router.Client.RememberAsync();
+        await router.Node.HaltAsync("halt", default);
+        Assert.Equal("mesh_halted", await router.Client.PostAsJsonAsync("/mesh/feedback", new { completion_id = "x", prompt = Question, correction = Newer }).CodeAsync(503));
+        await router.Client.ForgetAsync($"/{id}");
+        Assert.Empty(await router.Client.ListAsync());
+    }
+}
