@@ -45,6 +45,8 @@ public static class OperationSamples
         ["restore_api_key"] = new RestoreApiKey("ann"),
         ["set_rate_limit"] = new SetRateLimit(60, "ann"),
         ["promote_value"] = new PromoteValue(new string('c', 64), "weather", 150, "It is the town's own page."),
+        ["share_memories"] = new ShareMemories([new string('a', 64)]),
+        ["unshare_memories"] = new UnshareMemories([new string('a', 64)]),
         ["lift_domain"] = new LiftDomain(Domain.Routing),
     };
 

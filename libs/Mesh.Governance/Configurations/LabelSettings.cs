@@ -50,7 +50,7 @@ public sealed record LabelSettings
         faults.Unless(!IsEmpty, "The section 'labels' cannot be empty; leave it out instead.");
         faults.Unless(Promotions.Count(p => p.IsMemory) <= MaxSharedMemories, $"At most {MaxSharedMemories} memories can be shared. Unshare some first.");
         faults.Unless(Promotions.Count(p => !p.IsMemory) <= MostPromotions, $"At most {MostPromotions} values can be promoted.");
-        faults.Unless(Promotions.DistinctBy(p => (p.Hash, p.Purpose)).Count() == Promotions.Count, "A value is promoted twice for the same purpose.");
+        faults.Unless(Promotions.DistinctBy(p => (p.Hash, p.Purpose, p.IsMemory)).Count() == Promotions.Count, "A value is promoted twice for the same purpose.");
         faults.Unless(Promotions.All(p => SignedAct.IsHash(p.Hash)), "A value must be given as its SHA-256, 64 lowercase hex digits.");
         faults.Unless(Promotions.All(p => IsPurpose(p.Purpose)), "A purpose must be 1 to 64 of a-z, 0-9 and '-'.");
         faults.Unless(Promotions.All(p => p.Until > 0), "A promotion's expiry must be in seconds since 1970.");

@@ -62,6 +62,8 @@ public sealed record Change(Operation Operation, MeshConfiguration Before, MeshC
                 return SecurityChanges.Apply(operation, before);
             case PromoteValue promotion:
                 return LabelChanges.Apply(promotion, before);
+            case ShareMemories or UnshareMemories:
+                return MemoryChanges.Apply(operation, before);
             case SetPolicy policy:
                 return before with { Policy = policy.Policy };
             case LiftDomain lift:

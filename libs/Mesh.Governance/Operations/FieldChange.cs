@@ -13,7 +13,10 @@ public sealed record FieldChange(string Path, JsonElement? Before, JsonElement? 
     public static IReadOnlyList<FieldChange> Between(MeshConfiguration before, MeshConfiguration after)
     {
         var changes = new List<FieldChange>();
-        Compare(changes, "", Json(before, after), Json(after, before));
+        Compare(changes, "", Json(before.WithSharedMemories([]), after), Json(after.WithSharedMemories([]), before));
+        var yes = JsonElement.Parse("true");
+        changes.AddRange(MemoryChanges.Added(before, after).Select(hash => new FieldChange($"shared_memories.{hash}", null, yes)));
+        changes.AddRange(MemoryChanges.Added(after, before).Select(hash => new FieldChange($"shared_memories.{hash}", yes, null)));
         return changes;
     }
 

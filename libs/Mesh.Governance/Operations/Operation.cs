@@ -51,6 +51,8 @@ public enum Domain
 [JsonDerivedType(typeof(RestoreApiKey), "restore_api_key")]
 [JsonDerivedType(typeof(SetRateLimit), "set_rate_limit")]
 [JsonDerivedType(typeof(PromoteValue), "promote_value")]
+[JsonDerivedType(typeof(ShareMemories), "share_memories")]
+[JsonDerivedType(typeof(UnshareMemories), "unshare_memories")]
 [JsonDerivedType(typeof(LiftDomain), "lift_domain")]
 public abstract record Operation;
 
@@ -160,5 +162,12 @@ public sealed record SetRateLimit(int PerMinute, string? Key = null) : Operation
 /// <param name="Purpose">1 to 64 of a-z, 0-9 and '-'.</param>
 /// <param name="Until">Unix time in seconds.</param>
 public sealed record PromoteValue(string Hash, string Purpose, long Until, string Why) : Operation;
+
+/// <summary>Lets every caller's questions use these memories. Format 10.</summary>
+/// <param name="Hashes">Salted, so that the ledger tells nothing about the texts.</param>
+public sealed record ShareMemories(IReadOnlyList<string> Hashes) : Operation;
+
+/// <summary>Leaves these memories to their owners again. Format 10.</summary>
+public sealed record UnshareMemories(IReadOnlyList<string> Hashes) : Operation;
 
 public sealed record LiftDomain(Domain Domain) : Operation;

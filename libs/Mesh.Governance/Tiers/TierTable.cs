@@ -36,6 +36,8 @@ public static class TierTable
         Member = Members with { Domain = Domain.None },
         Policy = new(Tier.DeployMajor, Domain.Policy, false, Role.Admin),
         Security = new(Tier.DeployMinor, Domain.Security, false, Role.Deployer, Role.Oncall),
+        // Any member may have a correction to share. A canary would hardly meet the few questions that it is about.
+        Memories = Security with { Proposers = [] },
         // It has no domain, or a rejected one could never be asked for again.
         Lift = new(Tier.DeployMajor, Domain.None, false, Role.Admin);
 
@@ -84,6 +86,7 @@ public static class TierTable
         RevokeMember or SetRoles or RotateKey => Member,
         SetPolicy => Policy,
         RevokeApiKey or RestoreApiKey or SetRateLimit or PromoteValue => Security,
+        ShareMemories or UnshareMemories => Memories,
         LiftDomain => Lift,
         _ => null,
     };

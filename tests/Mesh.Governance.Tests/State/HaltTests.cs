@@ -96,6 +96,20 @@ public sealed class HaltTests
     }
 
     [Fact]
+    public void A_halt_takes_back_the_sharing_of_memories_and_shares_none_again()
+    {
+        string[] hashes = [new('a', 64), new('b', 64), new('c', 64)];
+        _ledger.Apply(Gil, new ShareMemories(hashes[..2]));
+        _ledger.Apply(Dan, K(2));
+        var undone = _ledger.Apply(Gil, new ShareMemories(hashes));
+        _ledger.Apply(Gil, new UnshareMemories([hashes[1]]));
+        _ledger.Apply(Dan, K(3));
+        _ledger.Configure(Stage.HaltUndo, _ledger.Halt(Fay));
+        Assert.Equal(hashes[..1], Now.SharedMemories);
+        Assert.Equal(ProposalStatus.Undone, _ledger.State.Find(undone).Status);
+    }
+
+    [Fact]
     public void A_second_halt_undoes_no_more_and_one_after_a_resume_goes_on_below()
     {
         _ledger.Apply(Dan, K(2));

@@ -61,6 +61,8 @@ public sealed class TierTableTests
     [InlineData("revoke_api_key", Tier.DeployMinor, "ben cam dan fay")]
     [InlineData("restore_api_key", Tier.DeployMinor, "ben cam dan fay")]
     [InlineData("set_rate_limit", Tier.DeployMinor, "ben cam dan fay")]
+    [InlineData("share_memories", Tier.DeployMinor, "gil")]
+    [InlineData("unshare_memories", Tier.DeployMinor, "gil")]
     [InlineData("promote_value", Tier.DeployMinor, "ben cam dan fay")]
     [InlineData("lift_domain", Tier.DeployMajor, "ada")]
     public void The_table(string kind, Tier tier, string proposers)

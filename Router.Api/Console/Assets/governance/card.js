@@ -7,6 +7,7 @@ import { now, send } from "./api.js";
 import { canonical } from "./canonical.js";
 import { command } from "./commands.js";
 import { showDeployment } from "./deployment.js";
+import { showMemories } from "./memories.js";
 import { sign } from "./note.js";
 import { inWords } from "./operations.js";
 import { original } from "./original.js";
@@ -20,7 +21,7 @@ const names = { deploy_minor: "minor deployment", deploy_major: "major deploymen
 const part = (card, name) => card.querySelector(`:scope > .${name}`);
 
 export function cardOf(proposal) {
-  const parts = ["badges", "meta", "reason", "plan", "votes", "deployment", "actions"].map(className => element("div", { className }));
+  const parts = ["badges", "meta", "reason", "offered", "plan", "votes", "deployment", "actions"].map(className => element("div", { className }));
   return element("li", { className: "card" }, element("h4", { tabIndex: -1, textContent: inWords(proposal.operation) }), ...parts, element("p", { className: "bad", role: "alert" }));
 }
 
@@ -43,6 +44,7 @@ export function update(card, proposal) {
     element("p", { textContent: reason || "No reason was given." }), ...[outcome, effect].filter(Boolean).map(textContent => element("p", { className: "hint", textContent })),
     said && element("details", {}, element("summary", { textContent: "Signed text" }), element("p", {}, element("code", { textContent: canonical(said.operation) }))),
   ]);
+  showMemories(part(card, "offered"), status === "open" ? operation : null);
   fill(part(card, "votes"), [status, votes, voters, needed], () => votesOf(proposal));
   if (["open", "approved", "deploying"].includes(status)) showPlan(part(card, "plan"), operation, `Dry run of ${inWords(operation)}`);
   else fill(part(card, "plan"), null, () => []);

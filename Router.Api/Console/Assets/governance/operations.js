@@ -6,6 +6,7 @@ import { settings } from "./settings.js";
 const labels = new Map(settings.map(({ id, label }) => [id, label]));
 const utc = seconds => new Date(seconds * 1000).toJSON()?.replace(".000", "") ?? String(seconds);
 const during = ({ from, until }) => `from ${utc(from)} to ${utc(until)}`;
+const memories = hashes => hashes?.length === 1 ? "a memory" : `${hashes?.length} memories`;
 const caller = key => key ? `the API key ${key}` : "every other caller";
 
 const sayings = {
@@ -38,6 +39,8 @@ const sayings = {
   restore_api_key: ({ key }) => `Restore the API key ${key}`,
   set_rate_limit: ({ key, per_minute: limit }) => limit ? `Limit ${caller(key)} to ${limit} requests per minute` : `Remove the rate limit of ${caller(key)}`,
   promote_value: ({ hash, purpose }) => `Promote the text ${String(hash).slice(0, 12)} for ${purpose}`,
+  share_memories: ({ hashes }) => `Share ${memories(hashes)} with everybody`,
+  unshare_memories: ({ hashes }) => `Stop sharing ${memories(hashes)}`,
   lift_domain: ({ domain }) => `Lift the read-only domain ${domain}`,
 };
 

@@ -27,6 +27,19 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
         Assert.Equal((hash, choice, "bob", "Seen."), (vote.GetProperty("proposal").GetString(), vote.GetProperty("choice").GetString(), vote.GetProperty("voter").GetString(), vote.GetProperty("reason").GetString()));
     }
 
+    [SkippableFact]
+    public async Task Voters_read_the_memories_of_a_proposal_as_text_or_that_they_are_gone()
+    {
+        var page = await VisitAsync("bob", Role.Approver);
+        string[] hashes = [new('a', 64), new('b', 64)];
+        await page.RouteAsync($"**/mesh/memories/offers/{hashes[0]}", route =>
+            route.FulfillAsync(new() { Json = new { question = "Who is <b>on call</b>?", correction = "Sam\u202e is.", label = "external" } }));
+        Governance.Propose("alice", new { kind = "share_memories", hashes }, "For all.");
+        var card = page.Locator("#waiting .card");
+        await Expect(card.GetByRole(AriaRole.Heading)).ToHaveTextAsync("Share 2 memories with everybody");
+        await Expect(card.Locator(".offered p")).ToContainTextAsync(["label external", "Who is <b>on call</b>?", @"Sam\u202e is.", "bbbbbbbbbbbb", "Its text is gone"]);
+    }
+
     /// <summary>A vote signs a hash: whatever governance shows beside it, a person reads the text of that hash.</summary>
     [SkippableFact]
     public async Task What_is_voted_on_is_drawn_from_what_was_signed()
