@@ -20,7 +20,7 @@ internal static class MemoryCalls
     public static Task<RouterHost> StartAsync(IMemoryStore store, MemoryLimits? limits = null) =>
         RouterHost.StartAsync(new ScriptedLoop(), builder => builder.Services.AddSingleton(store).AddSingleton(limits ?? new()));
 
-    public static string LastPrompt(this RouterHost router) => ScriptedWorkers.Tokenizer.Decode([.. router.Loop.Requests[^1].Prompt]);
+    public static string LastPrompt(this RouterHost router) => ScriptedWorkers.Tokenizer.Decode(router.Loop.Requests[^1].Prompt.Span);
 
     public static HttpClient As(this RouterHost router, string key)
     {

@@ -104,10 +104,10 @@ public sealed class RecallTests
         var tokenizer = ScriptedWorkers.Tokenizer;
         await router.Client.RememberAsync();
         await router.Client.ChatAsync();
-        var ends = router.Loop.Requests[^1].Prompt.Count(token => token == tokenizer.End);
+        var ends = router.Loop.Requests[^1].Prompt.Span.Count(tokenizer.End);
         var id = await router.Client.RememberAsync(Correction + tokenizer.DecodeWhole([tokenizer.End]));
         Assert.Equal(id, (await router.Client.ChatAsync()).Used);
-        Assert.Equal(ends, router.Loop.Requests[^1].Prompt.Count(token => token == tokenizer.End));
+        Assert.Equal(ends, router.Loop.Requests[^1].Prompt.Span.Count(tokenizer.End));
         Assert.Null((await router.Client.CallAsync("/completion", new { prompt = Question })).Used);
     }
 
