@@ -1,23 +1,86 @@
 using System.Collections.Concurrent;
+using Mesh.Memory.Matching;
+using Mesh.Memory.Vectors;
+using Mesh.Memory.Words;
 
 namespace Mesh.Memory;
 
-/// <summary>Finds memories by their words. Safe for concurrent use.</summary>
-public sealed class MemoryIndex
+/// <summary>Finds the memories that answer a message. The words choose a few, and a model decides where the words leave doubt. Safe for concurrent use.</summary>
+/// <param name="judge">Null: the words decide alone.</param>
+public sealed class MemoryIndex(VectorJudge? judge = null)
 {
-    private readonly ConcurrentDictionary<(string Scope, string Id), HashSet<string>> _words = [];
+    private const int MaxHits = 3, MaxDoubtful = 4;
 
-    public void Add(string scope, string id, string question, string correction) => _words[(scope, id)] = WordsOf(question);
+    private readonly ConcurrentDictionary<string, ScopeIndex> _scopes = [];
+    private readonly Lock _writing = new();
 
-    public void Remove(string scope, string id) => _words.TryRemove((scope, id), out _);
-
-    public IReadOnlyList<MemoryHit> Find(IReadOnlyList<string> scopes, string question)
+    /// <summary>An id may be in several scopes. Adding it to a scope again overwrites it.</summary>
+    public void Add(string scope, string id, string question, string correction)
     {
-        var words = WordsOf(question);
-        return [.. _words.Where(pair => scopes.Contains(pair.Key.Scope) && pair.Value.SetEquals(words)).Select(pair => new MemoryHit(pair.Key.Scope, pair.Key.Id, 1))];
+        var entry = new Entry(id, question, correction, ScopeIndex.TermsOf(new(question)));
+        lock (_writing)
+            _scopes.GetOrAdd(scope, _ => new()).Add(entry);
     }
 
-    public IReadOnlyList<string> Replaces(string scope, string question, string correction) => [.. Find([scope], question).Select(hit => hit.Id)];
+    public void Remove(string scope, string id)
+    {
+        lock (_writing)
+        {
+            if (!_scopes.TryGetValue(scope, out var index))
+                return;
+            index.Remove(id);
+            if (index.IsEmpty)
+                _scopes.TryRemove(scope, out _);
+        }
+    }
 
-    private static HashSet<string> WordsOf(string text) => [.. text.ToLowerInvariant().Split([' ', '?', '.'], StringSplitOptions.RemoveEmptyEntries)];
+    /// <summary>The ids of the memories that ask the same as a new one. Nothing is removed.</summary>
+    public IReadOnlyList<string> Replaces(string scope, string question, string correction)
+    {
+        if (!_scopes.TryGetValue(scope, out var index))
+            return [];
+        var asked = new Wording(question);
+        if (index.Alike(ScopeIndex.TermsOf(asked)) is not [_, ..] alike)
+            return [];
+        var answer = new Wording(correction);
+        return [.. alike.Where(old => Replacement.Holds(new(old.Question), new(old.Correction), asked, answer)).Select(old => old.Id).Order(StringComparer.Ordinal)];
+    }
+
+    /// <summary>The best memory for each question of a message, and at most three.</summary>
+    /// <param name="scopes">Of two memories that both ask the same, that of the earlier scope wins. Within a scope the greater id wins a tie.</param>
+    public async ValueTask<IReadOnlyList<MemoryHit>> FindAsync(IReadOnlyList<string> scopes, string message, CancellationToken cancellationToken)
+    {
+        if (!scopes.Any(_scopes.ContainsKey))
+            return [];
+        var questions = new List<Candidate[]>();
+        foreach (var question in Sentences.Of(message))
+        {
+            questions.Add(CandidatesFor(scopes, question));
+            if (questions is [[{ Hit.Score: 1 }, ..]])
+                break;
+        }
+        var doubtful = questions.SelectMany(all => all.TakeWhile(one => one.Verdict != Verdict.Same)).OrderByDescending(one => one.Verdict).Take(MaxDoubtful).ToList();
+        var distances = judge is null || doubtful.Count == 0 ? [] : await judge.CompareAsync(doubtful.ConvertAll(one => (one.Entry.Question, one.Asked)), cancellationToken);
+        return [.. questions.Select(all => Array.Find(all, IsUsed)).OfType<Candidate>().Select(one => one.Hit)
+            .OrderByDescending(hit => hit.Score).DistinctBy(hit => hit.Id).Take(MaxHits)];
+
+        // It may have been deleted while the model worked.
+        bool IsUsed(Candidate one) => distances.ElementAtOrDefault(doubtful.IndexOf(one)) is var distance
+            && (one.Verdict == Verdict.Possible ? distance == Distance.Near : distance != Distance.Far) && _scopes.GetValueOrDefault(one.Hit.Scope)?.Has(one.Entry) == true;
+    }
+
+    private Candidate[] CandidatesFor(IReadOnlyList<string> scopes, Wording asked)
+    {
+        var terms = ScopeIndex.TermsOf(asked);
+        var all =
+            from scope in scopes.Index()
+            from entry in _scopes.GetValueOrDefault(scope.Item)?.Nearest(terms) ?? []
+            let result = Comparison.Of(new(entry.Question), new(entry.Correction), asked)
+            where result.Verdict != Verdict.Different
+            select new Candidate(new(scope.Item, entry.Id, result.Score), entry, asked.Text, result.Verdict, scope.Index);
+        return [.. all.OrderByDescending(one => one.Verdict).ThenBy(one => one.ScopeRank).ThenByDescending(one => one.Hit.Score)
+            .ThenByDescending(one => one.Hit.Id, StringComparer.Ordinal)];
+    }
+
+    private sealed record Candidate(MemoryHit Hit, Entry Entry, string Asked, Verdict Verdict, int ScopeRank);
 }
