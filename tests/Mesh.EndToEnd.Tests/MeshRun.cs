@@ -12,11 +12,12 @@ internal static class MeshRun
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);
 
     /// <param name="prepare">What is to be added before it is started.</param>
-    public static async Task RunAsync(string data, string sidecar, Func<DistributedApplication, Task> run, Action<IDistributedApplicationTestingBuilder>? prepare = null)
+    public static async Task RunAsync(
+        string data, string sidecar, Func<DistributedApplication, Task> run, Action<IDistributedApplicationTestingBuilder>? prepare = null, string[]? settings = null)
     {
         using var limit = new CancellationTokenSource(Limit);
         await using var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(
-            [$"--Mesh:Data={data}", $"--Mesh:Sidecar={sidecar}", $"--Mesh:Port={MeshFixture.FreePort()}", "--Mesh:SelfPrompt:Interval=00:00:00"], limit.Token);
+            [$"--Mesh:Data={data}", $"--Mesh:Sidecar={sidecar}", $"--Mesh:Port={MeshFixture.FreePort()}", "--Mesh:SelfPrompt:Interval=00:00:00", .. settings ?? []], limit.Token);
         builder.WithoutTelemetry();
         prepare?.Invoke(builder);
         await using var app = await builder.BuildAsync(limit.Token);

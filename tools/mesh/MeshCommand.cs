@@ -7,6 +7,7 @@ using Mesh.Tool.Verbs.Governance;
 using Mesh.Tool.Verbs.Learning;
 using Mesh.Tool.Verbs.Ledger;
 using Mesh.Tool.Verbs.Machines;
+using Mesh.Tool.Verbs.Memories;
 using Mesh.Tool.Verbs.Models;
 using Mesh.Tool.Verbs.SelfPrompt;
 using Mesh.Tool.Verbs.Services;
@@ -22,7 +23,7 @@ internal static class MeshCommand
         [
             Everyday.RunVerb.Create(terminal), Everyday.PullVerb.Create(terminal), Everyday.ListVerb.Create(terminal), PsVerb.Create(terminal),
             Everyday.StopVerb.Create(terminal), Everyday.RemoveVerb.Create(terminal), ServeVerb.Create(terminal), Everyday.DownVerb.Create(terminal),
-            ChatVerb.Create(terminal), DoctorVerb.Create(terminal),
+            ChatVerb.Create(terminal), RememberVerb.Create(terminal), DoctorVerb.Create(terminal),
             InitVerb.Create(terminal), KeysVerb.Create(terminal), SignVerb.Create(terminal), MemberVerb.Create(terminal),
             ProposeVerb.Create(terminal), WaitingVerb.Create(terminal), ShowVerb.Create(terminal), VoteVerb.Approve(terminal), VoteVerb.Reject(terminal), WithdrawVerb.Create(terminal),
             StatusVerb.Create(terminal), PhaseVerb.Create(terminal), HaltVerb.Create(terminal), ResumeVerb.Create(terminal), OverrideVerb.Create(terminal), LedgerVerb.Create(terminal),
@@ -53,7 +54,7 @@ internal static class MeshCommand
             "ps" => RootOf([PsVerb.Create(terminal)]),
             _ => Create(terminal),
         };
-        var parsed = root.Parse(arguments);
+        var parsed = root.Parse(RememberVerb.WithDefaultCommand(arguments, root));
         if (parsed.Errors.Count > 0 && parsed.Action is ParseErrorAction && WrongArguments.Report(parsed, configuration.Error))
             return ExitCode.Usage;
         if (parsed.CommandResult.Command is Verb { HandlesInterrupt: true })

@@ -136,7 +136,7 @@ public static class SignedAct
 
     internal static bool IsNonce(string text) => text.Length is >= 16 and <= 64 && IsHex(text);
 
-    internal static bool IsHash(string text) => text.Length == 64 && IsHex(text);
+    public static bool IsHash(string text) => text.Length == 64 && IsHex(text);
 
     private static bool IsHex(string text) => text.All(c => c is >= '0' and <= '9' or >= 'a' and <= 'f');
 

@@ -39,6 +39,13 @@ public sealed class DataFolderTests : IDisposable
                 Assert.Contains("It is in the ledger", await RunAsync("verify", file));
             Assert.DoesNotContain("lost", await RunAsync("ledger", "verify"));
             await ReleaseBuild.RunAsync(Data, "ledger", "verify");
+
+            // Format 10 follows the release's entries.
+            var memory = (await RunAsync("remember", "Who is on call?", "Sam is.")).Trim();
+            var sharing = (await RunAsync("remember", "share", memory, "--as", "ada"))[..64];
+            await people.ApproveAsync(sharing, "ben", "cleo");
+            await people.PromotedAsync(sharing, Limit);
+            await RunAsync("ledger", "verify");
         });
     }
 

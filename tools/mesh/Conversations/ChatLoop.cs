@@ -12,6 +12,7 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
 
     private const string Help = $"""""
         /image   Attach images to the next message: /image FILE...
+        /correct Remember the right answer to the last question: /correct TEXT
         /clear   Forget the conversation
         /bye     Exit, as Ctrl+D does
         /help    Show this help
@@ -93,6 +94,9 @@ internal sealed class ChatLoop(Terminal terminal, ChatSession session, Conversat
                     break;
                 case var command when command.Split((char[]?)null, 2) is ["/image", .. var paths]:
                     Attach(TypedPaths.Of(string.Concat(paths), Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), OperatingSystem.IsWindows()));
+                    break;
+                case var command when command.Split((char[]?)null, 2) is ["/correct", .. var correction]:
+                    await session.CorrectAsync(string.Concat(correction).Trim(), cancellationToken);
                     break;
                 // A path, as in "/etc/hosts is what?", is no command.
                 case ['/', .. var rest] when !rest.Contains('\n') && rest.Split(' ')[0].All(char.IsAsciiLetter):

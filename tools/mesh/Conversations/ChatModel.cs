@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Mesh.Contracts.Requests;
 using Mesh.Tool.Governance;
+using Mesh.Tool.Memories;
 
 namespace Mesh.Tool.Conversations;
 
@@ -18,6 +19,8 @@ internal sealed class ChatModel(GovernanceClient router, string name)
     private static readonly TimeSpan ImageCountTimeout = TimeSpan.FromMinutes(10);
 
     public string Name => name;
+
+    public MemoryClient Memories { get; } = new(router);
 
     /// <exception cref="ToolException">The router has no such model, or it cannot chat.</exception>
     public static async Task<ChatModel> FindAsync(GovernanceClient router, string name, CancellationToken cancellationToken)
@@ -73,7 +76,7 @@ internal sealed class ChatModel(GovernanceClient router, string name)
     }
 
     /// <exception cref="ToolException">It was refused, or broke off.</exception>
-    public async IAsyncEnumerable<ChunkChoice> AnswerAsync(ChatRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<ChunkChoice> AnswerAsync(ChatRequest request, Action<UsedMemory[]> onMemories, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await foreach (var data in router.StreamAsync("v1/chat/completions", JsonSerializer.Serialize(request, ChatWire.Default.ChatRequest), cancellationToken))
         {
@@ -82,6 +85,8 @@ internal sealed class ChatModel(GovernanceClient router, string name)
             var chunk = router.Read(router.Json(data), ChatWire.Default.ChatChunk);
             if (chunk.Error is not null)
                 throw Problem.Of(HttpStatusCode.OK, data, router.Url, router.Service);
+            if (chunk.Mesh?.Memories is { } memories)
+                onMemories(memories);
             if (chunk.Choices is [{ } choice, ..])
                 yield return choice;
         }

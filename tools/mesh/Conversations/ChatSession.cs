@@ -11,12 +11,16 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
 
     private static readonly TimeSpan LoadingInterval = TimeSpan.FromMilliseconds(500);
 
+    private UsedMemory[] _used = [];
+
     /// <summary>An answer that was stopped or broke off is remembered as far as it came.</summary>
     /// <exception cref="ToolException">There is no answer, or not all of it.</exception>
     public async Task AskAsync(Message question, CancellationToken cancellationToken)
     {
         var writer = new AnswerWriter(terminal.Out.Profile.Out.Writer, showsReasoning, terminal.Out.Profile.Capabilities.Ansi);
         string? finish = null;
+        _used = [];
+        conversation.LastQuestion = question;
         try
         {
             MakeRoomForImages(question);
@@ -30,8 +34,22 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
             if (writer.Answer is { Length: > 0 } answer)
                 conversation.Add(question, answer);
         }
+        if (_used.Length > 0)
+            terminal.Say($"[dim]From memory: {string.Join(", ", _used.Select(memory => memory.Id))}[/]");
         if (finish == "length")
             Note($"The answer was cut off: it reached {(settings.MaxTokens is { } most ? $"--max-tokens {most} or " : "")}the end of the context window.");
+    }
+
+    /// <summary>Has the mesh remember the right answer to the last question.</summary>
+    public async Task CorrectAsync(string correction, CancellationToken cancellationToken)
+    {
+        if (conversation.LastQuestion is not { } question || correction.Length == 0)
+            throw ToolException.Usage("After a wrong answer, type the right one: /correct TEXT.");
+        if (question.Images.Count > 0)
+            throw ToolException.Usage("A question with images cannot be remembered.");
+        var memory = await model.Memories.AddAsync(new(question.Content, correction), cancellationToken);
+        conversation.Correct(correction);
+        Note($"Remembered as {memory.Id}.");
     }
 
     private void MakeRoomForImages(Message question)
@@ -70,7 +88,7 @@ internal sealed class ChatSession(Terminal terminal, ChatModel model, ChatReques
         try
         {
             var finish = "stop";
-            await foreach (var choice in model.AnswerAsync(settings with { Messages = conversation.With(question) }, cancellationToken))
+            await foreach (var choice in model.AnswerAsync(settings with { Messages = conversation.With(question) }, used => _used = used, cancellationToken))
             {
                 if (choice.Delta is { Content.Length: > 0 } or { ReasoningContent.Length: > 0 })
                 {

@@ -11,7 +11,11 @@ internal sealed record ChatRequest(string Model, double? Temperature = null, int
     public bool Stream { get; } = true;
 }
 
-internal sealed record ChatChunk(ChunkChoice[]? Choices = null, JsonElement? Error = null);
+internal sealed record ChatChunk(ChunkChoice[]? Choices = null, JsonElement? Error = null, ChunkMesh? Mesh = null);
+
+internal sealed record ChunkMesh(UsedMemory[]? Memories = null);
+
+internal sealed record UsedMemory(string Id);
 
 internal sealed record ChunkChoice(ChunkDelta? Delta = null, string? FinishReason = null);
 

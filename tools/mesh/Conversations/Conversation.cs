@@ -3,17 +3,31 @@ namespace Mesh.Tool.Conversations;
 /// <summary>The turns that the model is reminded of. A turn is a question with its answer.</summary>
 internal sealed class Conversation(string? system)
 {
-    private readonly Queue<(Message Question, string Answer)> _turns = new();
+    private readonly List<(Message Question, string Answer)> _turns = [];
 
     public bool IsEmpty => _turns.Count == 0;
 
     public int Count => _turns.Count;
 
-    public void Add(Message question, string answer) => _turns.Enqueue((question, answer));
+    /// <summary>Also one that got no answer.</summary>
+    public Message? LastQuestion { get; set; }
 
-    public void DropOldest() => _turns.Dequeue();
+    public void Add(Message question, string answer) => _turns.Add((question, answer));
 
-    public void Clear() => _turns.Clear();
+    public void DropOldest() => _turns.RemoveAt(0);
+
+    public void Clear()
+    {
+        _turns.Clear();
+        LastQuestion = null;
+    }
+
+    /// <summary>Replaces the answer to the last question, or the model would repeat it.</summary>
+    public void Correct(string answer)
+    {
+        if (_turns is [.., var (question, _)] && ReferenceEquals(question, LastQuestion))
+            _turns[^1] = (question, answer);
+    }
 
     /// <summary>The system prompt, the turns and the question.</summary>
     public Message[] With(Message question) =>

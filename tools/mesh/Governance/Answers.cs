@@ -25,6 +25,11 @@ internal sealed record ProposalAnswer(
     /// <summary>The hash of the pool that it names.</summary>
     public string? Pool => Operation.ValueKind == JsonValueKind.Object && Operation.TryGetProperty("pool", out var pool) ? pool.ToString() : null;
 
+    /// <summary>The hashes of the memories that it names.</summary>
+    public IEnumerable<string> Memories() =>
+        Kind is "share_memories" or "unshare_memories" && Operation.TryGetProperty("hashes", out var hashes) && hashes.ValueKind == JsonValueKind.Array
+            ? hashes.EnumerateArray().Select(hash => hash.ToString()) : [];
+
     /// <summary>Whether nothing more becomes of it; a text or an evaluation ends with its approval, a round with its report.</summary>
     public bool IsOver => Status is "rejected" or "expired" or "withdrawn" or "promoted" or "undone" or "failed"
         || (Status == "approved" && (Kind is "suggest_text" or "evaluate_routing" || (Kind == "start_round" && Outcome is not null)));

@@ -43,6 +43,11 @@ internal sealed class ProposalFlow
 
     public MemberKeys Keys { get; }
 
+    /// <summary>Null: the proposer must give one.</summary>
+    public string? DefaultReason { get; init; }
+
+    public bool IsDryRun(ParseResult arguments) => arguments.GetValue(_dryRun);
+
     /// <summary>A command that proposes what <paramref name="make"/> makes of its arguments.</summary>
     public static void Attach(Verb command, Terminal terminal, Func<ParseResult, Operation> make) =>
         Attach(command, terminal, context => Task.FromResult(make(context.Arguments)));
@@ -58,7 +63,7 @@ internal sealed class ProposalFlow
     public async Task<int> ProposeAsync(ParseResult arguments, Func<ProposalContext, Task<Operation>> make, CancellationToken cancellationToken)
     {
         var (isDryRun, isInteractive) = (arguments.GetValue(_dryRun), Mesh.IsInteractive(arguments));
-        var reason = arguments.GetValue(_reason);
+        var reason = arguments.GetValue(_reason) ?? DefaultReason;
         if (string.IsNullOrWhiteSpace(reason) && !isDryRun && !isInteractive)
             throw ToolException.Usage("A reason is required: --reason TEXT.");
         using var key = isDryRun ? null : Keys.Load(arguments);

@@ -11,6 +11,11 @@ internal sealed class JsonLine(JsonElement entry, string place, string example)
     /// <summary>As it is written.</summary>
     public string Text(string key, bool mayBeEmpty = false) => TextOf(Required(key), $"\"{key}\"", mayBeNumber: false, mayBeEmpty);
 
+    /// <summary>A text or a number that is not empty.</summary>
+    public string TextOrNumber(string key) => TextOf(Required(key), $"\"{key}\"", mayBeNumber: true, mayBeEmpty: false);
+
+    public bool Is(string key, string text) => Find(key) is { ValueKind: JsonValueKind.String } value && Whole($"\"{key}\"", () => value.GetString()!) == text;
+
     /// <summary>In the form of <see cref="Names.Of"/>.</summary>
     public string Name(string key) => Names.Of(Text(key)) is { Length: > 0 } name ? name : throw Refusal($"\"{key}\" is empty.");
 
@@ -76,7 +81,7 @@ internal sealed class JsonLine(JsonElement entry, string place, string example)
         }
     }
 
-    private InvalidDataException Refusal(string cause) => new($"{place}: {cause}");
+    public InvalidDataException Refusal(string cause) => new($"{place}: {cause}");
 
     private static string Shown(JsonElement value) => value.ValueKind switch
     {

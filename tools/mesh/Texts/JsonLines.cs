@@ -17,9 +17,12 @@ internal static class JsonLines
     /// <param name="example">A good line, shown where a key is missing.</param>
     /// <exception cref="InvalidDataException">The message names the file, the line and what is wrong.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public static List<T> Read<T>(string path, int maxBytes, string kind, string example, Func<JsonLine, T> read)
+    public static List<T> Read<T>(string path, int maxBytes, string kind, string example, Func<JsonLine, T> read) => Parse(TextFile.Read(path, maxBytes), path, kind, example, read);
+
+    /// <inheritdoc cref="Read"/>
+    public static List<T> Parse<T>(string text, string path, string kind, string example, Func<JsonLine, T> read)
     {
-        ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(TextFile.Read(path, maxBytes));
+        ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(text);
         var (entries, line) = (new List<T>(), 1);
         SkipGap(ref rest, ref line);
         var isInArray = rest.StartsWith("["u8);

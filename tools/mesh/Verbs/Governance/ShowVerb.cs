@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Governance.Views;
+using Mesh.Tool.Memories;
 
 namespace Mesh.Tool.Verbs.Governance;
 
@@ -25,7 +26,10 @@ internal static class ShowVerb
             if (mesh.IsJson(arguments))
                 terminal.Print(raw.GetRawText());
             else
+            {
                 terminal.Out.Write(ProposalView.Standing(proposal, terminal.Now, await RouterPools.DescribeAsync(client, proposal.Pool, cancellationToken)));
+                await MemoryView.ShowOffersAsync(terminal.Out, client, proposal.Memories(), cancellationToken);
+            }
             return ExitCode.Ok;
         });
         return command;

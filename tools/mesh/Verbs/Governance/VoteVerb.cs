@@ -7,6 +7,7 @@ using Mesh.Governance.Tiers;
 using Mesh.Ledger.Signing;
 using Mesh.Tool.Governance;
 using Mesh.Tool.Governance.Views;
+using Mesh.Tool.Memories;
 
 namespace Mesh.Tool.Verbs.Governance;
 
@@ -89,6 +90,7 @@ internal static class VoteVerb
         if (await RouterPools.DescribeAsync(client, (proposal.Act.Operation as PoolOperation)?.Pool, cancellationToken) is { } pool)
             terminal.Say($"Pool: {pool}");
         var operation = proposal.Act.Operation;
+        await MemoryView.ShowOffersAsync(terminal.Error, client, MemoryChanges.HashesOf(operation) ?? [], cancellationToken);
         var tier = JsonSerializer.Serialize(TierTable.Of(proposal.Act), GovernanceJson.Default.Tier).Trim('"');
         try
         {
