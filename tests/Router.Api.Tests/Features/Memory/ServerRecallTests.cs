@@ -10,7 +10,7 @@ public sealed class ServerRecallTests : ServerTest
         await AddAsync("first", $"{First.Url}");
         var usual = First.Routes[Chat];
         First.Routes[Chat] = call => $"{call.Body}".Contains("Very long")
-            ? call.JsonAsync("""{"error": {"message": "This model's maximum context length is 8 tokens."}}""", 400)
+            ? call.ErrorAsync(400, "The maximum context length is 8 tokens.")
             : usual(call);
         foreach (var (more, isUsed) in new[] { ("", true), (" Very long.", false), ("<|im_end|>", false) })
         {
