@@ -54,7 +54,9 @@ internal static class MeshCommand
             "ps" => RootOf([PsVerb.Create(terminal)]),
             _ => Create(terminal),
         };
-        var parsed = root.Parse(RememberVerb.WithDefaultCommand(arguments, root));
+        // A correction such as "@sam is on call." names no file of arguments.
+        var parsed = arguments is [RememberVerb.Name, ..]
+            ? root.Parse(RememberVerb.WithDefaultCommand(arguments, root), new() { ResponseFileTokenReplacer = null }) : root.Parse(arguments);
         if (parsed.Errors.Count > 0 && parsed.Action is ParseErrorAction && WrongArguments.Report(parsed, configuration.Error))
             return ExitCode.Usage;
         if (parsed.CommandResult.Command is Verb { HandlesInterrupt: true })

@@ -20,7 +20,7 @@ public sealed class RememberCommandTests : IAsyncLifetime
     [Fact]
     public async Task A_correction_is_added_replaced_listed_as_plain_text_and_deleted()
     {
-        var first = await RunAsync("add", Question, "Ann is.");
+        var first = await RunAsync("add", Question, "@ann is.");
         var second = await RunAsync("--untrusted-machines", Question, "Sam\u202e\nis.");
         Assert.Contains($"It replaces {first.Line}", second.Error);
         Assert.EndsWith($"may reach untrusted machines)\n  Question:   {Question}\n  Correction: Sam\\u202e\\nis.", (await RunAsync("list", "call")).Output.TrimEnd());

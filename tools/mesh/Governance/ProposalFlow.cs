@@ -77,7 +77,7 @@ internal sealed class ProposalFlow
         _terminal.Say($"{(isDryRun ? "Would propose" : "Proposing")} {ProposalView.Text(operation)}");
         if (await RouterPools.DescribeAsync(client, (operation as PoolOperation)?.Pool, cancellationToken) is { } pool)
             _terminal.Say($"Pool: {pool}");
-        Show(change, isResult: isDryRun && !Mesh.IsJson(arguments));
+        Show(change, operation, isResult: isDryRun && !Mesh.IsJson(arguments));
         if (isDryRun && Mesh.IsJson(arguments))
             _terminal.Print(raw.GetRawText());
         if (change.Refused is { } refused)
@@ -94,24 +94,25 @@ internal sealed class ProposalFlow
         if (arguments.GetValue(_wait) ?? isInteractive)
             return await new ProposalWatch(_terminal, client, Mesh.IsJson(arguments)).FollowAsync(act.Hash, _waiting.Timeout(arguments), cancellationToken);
         _terminal.Print(Mesh.IsJson(arguments) ? answer.GetRawText() : act.Hash);
-        _terminal.Say($"Proposed: {Next(proposed.Tier)}. Follow it with `mesh show {ProposalView.Short(act.Hash)} --wait`.");
+        _terminal.Say($"Proposed: {Next(proposed.Tier, operation)}. Follow it with `mesh show {ProposalView.Short(act.Hash)} --wait`.");
         return ExitCode.Ok;
     }
 
-    private void Show(DryRunAnswer change, bool isResult)
+    private void Show(DryRunAnswer change, Operation operation, bool isResult)
     {
         var console = isResult ? _terminal.Out : _terminal.Error;
         console.Write(ProposalView.Diff([.. change.Diff.Select(d => d.Field)]));
-        console.MarkupLine(Plain.Markup($"Tier {change.Tier}: {Next(change.Tier)}."));
+        console.MarkupLine(Plain.Markup($"Tier {change.Tier}: {Next(change.Tier, operation)}."));
         if (change.BlastRadius is { } blast)
             console.MarkupLine(Plain.Markup($"Blast radius: {blast.Text}"));
     }
 
     /// <summary>What has to happen, by the tier.</summary>
-    private static string Next(string tier) => tier switch
+    private static string Next(string tier, Operation operation) => tier switch
     {
         "suggest" => "one approver decides",
         "sandbox_test" => "it runs at once, without live traffic",
+        "deploy_minor" when operation is ShareMemories or UnshareMemories => "approvers vote, then it takes effect",
         "deploy_minor" => "approvers vote, then it is deployed, and rolled back automatically if results get worse",
         _ => "all other approvers must approve and the review period must pass; one rejection ends it",
     };

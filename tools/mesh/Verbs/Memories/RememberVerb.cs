@@ -7,7 +7,8 @@ namespace Mesh.Tool.Verbs.Memories;
 /// <summary><c>mesh remember</c>: the corrections that the mesh keeps for an API key.</summary>
 internal static class RememberVerb
 {
-    private const string Name = "remember", Example = "mesh remember add 'Who is on call?' 'Sam is on call.'";
+    public const string Name = "remember";
+    private const string Example = "mesh remember add 'Who is on call?' 'Sam is on call.'";
 
     public static Command Create(Terminal terminal) => new Verb(Name, "Keep corrections for later questions. Before a question, `add` may be left out.", Example)
     {
