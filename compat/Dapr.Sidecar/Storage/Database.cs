@@ -26,7 +26,8 @@ internal sealed class Database : IAsyncDisposable
     private Database(string path, bool durable)
     {
         _connectionString = new SqliteConnectionStringBuilder { DataSource = path, Pooling = false }.ToString();
-        _pragmas = $"PRAGMA journal_mode=WAL; PRAGMA synchronous={(durable ? "NORMAL" : "OFF")}; PRAGMA busy_timeout=5000; PRAGMA wal_autocheckpoint=0;";
+        _pragmas = $"PRAGMA journal_mode=WAL; PRAGMA synchronous={(durable ? "NORMAL" : "OFF")}; PRAGMA busy_timeout=5000; PRAGMA wal_autocheckpoint=0;"
+            + " PRAGMA secure_delete=ON;";   // otherwise deleted values stay readable in free pages
         _writer = Open();
         _checkpointer = new(Open());
         // A thread of its own: SQLite blocks, and on two cores the pool has but two threads to spare.
