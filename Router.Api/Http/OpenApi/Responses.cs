@@ -28,7 +28,10 @@ public abstract record CompletionHead
 }
 
 /// <summary>Where <c>mesh.labels</c> asks for it.</summary>
-public sealed record AnswerMesh([property: JsonPropertyName("label")] string Label, [property: JsonPropertyName("override")] AnswerOverride? Override = null);
+public sealed record AnswerMesh([property: JsonPropertyName("label")] string Label, [property: JsonPropertyName("override")] AnswerOverride? Override = null)
+{
+    [JsonPropertyName("memories")] public IReadOnlyList<UsedMemory>? Memories { get; init; }
+}
 
 /// <summary>Who allowed the quarantined value that the answer was made of.</summary>
 public sealed record AnswerOverride(

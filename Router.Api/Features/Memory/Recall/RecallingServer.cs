@@ -46,7 +46,7 @@ internal sealed class RecallingServer(ModelServer server, MemoryFinder finder, M
                 await server.AnswerAsync(asked, attempt, cancellationToken);
                 return true;
             }
-            catch (ApiException refusal) when (!isLast && !attempt.HasStarted && refusal.Kind != ErrorKind.Busy)
+            catch (ApiException refusal) when (!isLast && !attempt.HasStarted && refusal is { Kind: not ErrorKind.Busy, Code: not ApiErrors.MeshHalted })
             {
                 return false;
             }

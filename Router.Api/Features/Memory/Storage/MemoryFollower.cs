@@ -9,8 +9,11 @@ internal sealed partial class MemoryFollower(MemoryPages pages, MemoryTable tabl
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2), RefreshTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>For so long after the router's start, questions wait for the sidecar and the first load.</summary>
+    /// <summary>For so long after the router's start, questions wait for the sidecar.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30), MaxStartPause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>For so long they wait for the first load, if the store answers.</summary>
+    private static readonly TimeSpan LoadTimeout = TimeSpan.FromMinutes(2);
 
     private readonly long _started = time.GetTimestamp();
 
@@ -23,7 +26,7 @@ internal sealed partial class MemoryFollower(MemoryPages pages, MemoryTable tabl
     public async ValueTask<bool> ConfirmAsync(Caller caller, CancellationToken cancellationToken)
     {
         var isLoaded = pages.IsLoaded;
-        var timeout = isLoaded ? RefreshTimeout : StartTimeout - time.GetElapsedTime(_started);
+        var timeout = isLoaded ? RefreshTimeout : LoadTimeout - time.GetElapsedTime(_started);
         if (_isStalled || timeout <= TimeSpan.Zero || (isLoaded && !table.MayHaveAnyFor(caller)))
             return false;
         using var deadline = new CancellationTokenSource(timeout, time);
@@ -32,8 +35,9 @@ internal sealed partial class MemoryFollower(MemoryPages pages, MemoryTable tabl
         {
             if (isLoaded)
                 return await TryRefreshAsync(either.Token);
-            await Backoff.UntilAsync(() => TryRefreshAsync(either.Token), MaxStartPause, time, either.Token);
-            return table.MayHaveAnyFor(caller);
+            await Backoff.UntilAsync(async () => await TryRefreshAsync(either.Token) || time.GetElapsedTime(_started) >= StartTimeout, MaxStartPause, time, either.Token);
+            _isStalled = !pages.IsLoaded;
+            return pages.IsLoaded && table.MayHaveAnyFor(caller);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

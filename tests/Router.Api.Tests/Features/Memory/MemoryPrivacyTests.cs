@@ -21,7 +21,7 @@ public sealed class MemoryPrivacyTests
         using TemporaryKeys keys = new(), namesake = new(ApiKeyRole.User);
         using var data = new TemporaryFolder();
         File.AppendAllText(keys.File, File.ReadAllText(namesake.File));
-        await using var router = await RouterHost.StartToysAsync(null, $"--Mesh:ApiKeysFile={keys.File}", $"--Mesh:Data={data.Path}");
+        await using var router = await RouterHost.StartToysAsync(null, $"--Mesh:ApiKeysFile={keys.File}", $"--Mesh:Data={data.Path}", "--Mesh:Router:ObserveTexts=true");
         var client = router.As(namesake.Key);
         var correction = new { completion_id = (await client.ChatAsync()).Id, correction = Correction, comment = Secret };
         var id = (await client.CallAsync(Feedback, correction)).Used!;
