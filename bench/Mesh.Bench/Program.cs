@@ -7,6 +7,7 @@ using Mesh.Bench.Governance;
 using Mesh.Bench.Inference;
 using Mesh.Bench.Labs;
 using Mesh.Bench.Latency;
+using Mesh.Bench.Memories;
 using Mesh.Bench.Peer;
 using Mesh.Bench.Replicas;
 using Mesh.Bench.Running;
@@ -31,6 +32,7 @@ internal static class Program
         new("images", "[rounds]", "The first token after an image, against llama-server with the same projector.", ImageBench.Help, ImageBench.RunAsync),
         new("split", "[model] [MB] [parts...]", "A model in two stages, against the whole model and llama-server's RPC.", SplitBench.Help, SplitBench.RunAsync),
         new("servers", "[rounds] [part...]", "llama-server and Ollama, asked directly and through the mesh in turns; pairing.", ServersBench.Help, ServersBench.RunAsync),
+        new("memory", "[part...]", "Corrections: how often they are found and answered, and the time of a search.", MemoryBench.Help, MemoryBench.RunAsync),
         new("speculation", "[rounds] [models...]", "The same greedy answers with and without speculative decoding.", SpeculationBench.Help, SpeculationBench.RunAsync),
         new("ensemble", "[rounds] [model]", "Four experts that answer together, against four bare libllama loops.", EnsembleBench.Help, EnsembleBench.RunAsync),
         new("adapter", "[rounds]", "A model with a LoRA adapter, against the model alone.", AdapterBench.Help, AdapterBench.RunAsync),

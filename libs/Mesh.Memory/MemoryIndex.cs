@@ -47,7 +47,7 @@ public sealed class MemoryIndex(VectorJudge? judge = null)
     }
 
     /// <summary>The best memory for each question of a message, and at most three.</summary>
-    /// <param name="scopes">Of two memories that both ask the same, that of the earlier scope wins. Within a scope the greater id wins a tie.</param>
+    /// <param name="scopes">Of two memories that both ask the same, that of the earlier scope wins. Within a scope the greater id counts as newer.</param>
     public async ValueTask<IReadOnlyList<MemoryHit>> FindAsync(IReadOnlyList<string> scopes, string message, CancellationToken cancellationToken)
     {
         if (!scopes.Any(_scopes.ContainsKey))
@@ -60,14 +60,22 @@ public sealed class MemoryIndex(VectorJudge? judge = null)
                 break;
         }
         var doubtful = questions.SelectMany(all => all.TakeWhile(one => one.Verdict != Verdict.Same)).OrderByDescending(one => one.Verdict).Take(MaxDoubtful).ToList();
-        var distances = judge is null || doubtful.Count == 0 ? [] : await judge.CompareAsync(doubtful.ConvertAll(one => (one.Entry.Question, one.Asked)), cancellationToken);
-        return [.. questions.Select(all => Array.Find(all, IsUsed)).OfType<Candidate>().Select(one => one.Hit)
+        var distances = judge is null || doubtful.Count == 0 ? []
+            : await judge.CompareAsync(doubtful.ConvertAll(one => (one.Entry.Question, one.Asked)), doubtful[^1].Verdict == Verdict.Possible, cancellationToken);
+        return [.. questions.Select(all => Newest(Array.FindAll(all, IsUsed))).OfType<Candidate>().Select(one => one.Hit)
             .OrderByDescending(hit => hit.Score).DistinctBy(hit => hit.Id).Take(MaxHits)];
 
         // It may have been deleted while the model worked.
         bool IsUsed(Candidate one) => distances.ElementAtOrDefault(doubtful.IndexOf(one)) is var distance
             && (one.Verdict == Verdict.Possible ? distance == Distance.Near : distance != Distance.Far) && _scopes.GetValueOrDefault(one.Hit.Scope)?.Has(one.Entry) == true;
     }
+
+    /// <summary>The first, unless a newer one says the same sentence with another value. That one was worded too freely to delete the first.</summary>
+    private static Candidate? Newest(Candidate[] used) => used is not [var best, ..] ? null : used
+        .Where(one => one == best || (one.ScopeRank == best.ScopeRank && one.Entry.Subjects == best.Entry.Subjects
+            && Replacement.DiffersInValue(new(best.Entry.Correction), new(one.Entry.Correction), new(best.Entry.Question), new(one.Entry.Question))
+            && Comparison.Of(new(best.Entry.Question), new(best.Entry.Correction), new(one.Entry.Question)).Verdict >= Verdict.Likely))
+        .MaxBy(one => one.Hit.Id, StringComparer.Ordinal);
 
     private Candidate[] CandidatesFor(IReadOnlyList<string> scopes, Wording asked)
     {

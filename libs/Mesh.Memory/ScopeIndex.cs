@@ -6,7 +6,10 @@ using Mesh.Memory.Words;
 namespace Mesh.Memory;
 
 /// <param name="Terms">The hashes under which it is listed.</param>
-internal sealed record Entry(string Id, string Question, string Correction, long[] Terms);
+internal sealed record Entry(string Id, string Question, string Correction, long[] Terms)
+{
+    public long Subjects => Terms[1];
+}
 
 /// <summary>The inverted index of one scope. Its results do not depend on the order in which memories came. Safe for concurrent use.</summary>
 internal sealed class ScopeIndex

@@ -17,6 +17,7 @@ public sealed class RoomTests
         ["Mesh.Ensemble"] = ["Mesh.Contracts"],
         ["Mesh.Pools"] = ["Mesh.Ensemble", "Mesh.Training", "Mesh.Chat", "Mesh.Platform"],
         ["Mesh.Serving"] = ["Mesh.Pools"],
+        ["Mesh.Memory"] = [],
         ["Mesh.Ledger"] = ["Mesh.Platform"],
         ["Mesh.Servers"] = ["Mesh.Platform"],
     };
@@ -31,7 +32,7 @@ public sealed class RoomTests
         // A name of the hub is checked before it is stored.
         ["Protocols"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Platform", "Mesh.Hub"]),
         ["Protocols/Grpc"] = (["Settings", "Http"], ["Mesh.Pools", "Mesh.Governance.Http"]),
-        ["Features"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint"]),
+        ["Features"] = (["Settings", "Http"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Fieldprint", "Mesh.Memory"]),
         ["Admin"] = (["Settings", "Http", "Protocols", "Features"], ["Mesh.Serving", "Mesh.Governance.Http", "Mesh.Hub"]),
         // The page gets the ensemble's settings and the models' short names as modules.
         ["Console"] = (["Http"], ["Mesh.Ensemble", "Mesh.Platform"]),

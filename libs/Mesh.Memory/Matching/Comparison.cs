@@ -40,26 +40,39 @@ internal sealed class Comparison
 
     private Verdict Judge()
     {
-        if (IsSubstitution() || HasOtherSubject() || HasOtherProperty())
+        if (IsSubstitution() || HasOtherSubject() || HasOtherProperty() || CountsOtherThings() || AddsCondition())
             return Verdict.Different;
         var (news, isSameKind) = (_new.Count(at => !_asked.IsSetting(at)), IsSameKind());
-        if (news > MaxNewWords)
+        var isOtherKind = !isSameKind && ((_known.Asks | _asked.Asks).HasFlag(Asks.Reason) || (_asked.Asks == Asks.Person && (news > 0 || !_correction.Words.Any(IsNewName))));
+        if (news > MaxNewWords || isOtherKind)
             return Verdict.Different;
-        var isOtherKind = !isSameKind && ((_known.Asks != Asks.Anything && _asked.Asks != Asks.Anything) || ((_known.Asks | _asked.Asks) & Asks.Reason) != 0);
         if (news == 0 && _missing.Length == 0)
-            return isSameKind || _known.Asks == _asked.Asks || (!isOtherKind && SharesWhatIsAsked()) ? Verdict.Same : isOtherKind ? Verdict.Different : Verdict.Possible;
+            return isSameKind || _known.Asks == _asked.Asks || SharesWhatIsAsked() ? Verdict.Same : Verdict.Possible;
+        // Models are calibrated in English only, so they may not accept new words of another language.
         if (!_known.IsEnglish)
-            return news == 0 && _missing.Length * 2 <= _known.Strong.Length ? Verdict.Likely : Verdict.Possible;
+            return news == 0 && _missing.Length * 2 <= _known.Strong.Length ? Verdict.Likely : Verdict.Different;
         var evidence = (SharesWhatIsAsked() ? 2 : 0) + (isSameKind ? 1 : 0);
-        return evidence == 0 || news + _new.Count(_asked.Subjects.Contains) > evidence || isOtherKind ? Verdict.Possible : news == 0 ? Verdict.Same : Verdict.Likely;
+        return evidence == 0 || news + _new.Count(_asked.Subjects.Contains) > evidence ? Verdict.Possible : Verdict.Likely;
     }
 
     private bool IsSameKind() => (_known.Asks & _asked.Asks) != 0
-        || _known.Strong.Any(at => IsImplied(_known, at, _asked)) || _asked.Strong.Any(at => IsImplied(_asked, at, _known));
+        || _known.Strong.Any(at => IsImplied(_known, at, _asked)) || _asked.Strong.Any(at => IsImplied(_asked, at, _known))
+        || (_known.AsksForPosition && _asked.Asks == Asks.Place) || (_asked.AsksForPosition && _known.Asks == Asks.Place)
+        || (_known.Asks == Asks.Anything && _asked[_asked.Focus - 1].Text is "how_much" or "how_long" && AnswersWithNumber());
+
+    private bool IsNewName(Word word) => (word.IsName || (word.Class == WordClass.Content && word == _correction[0])) && !_known.Has(word);
+
+    private bool AnswersWithNumber() => _correction.Words.Any(word => char.IsDigit(word.Text[0]) && !_known.Has(word));
+
+    /// <summary>As "in winter" does.</summary>
+    private bool AddsCondition() => _new.Any(at => _asked.Subjects.Contains(at) && _asked[_asked.Before(at)].Text is "in" or "on" or "at" or "for" or "of" or "during" or "if");
+
+    private bool CountsOtherThings() => (_known.Asks & _asked.Asks).HasFlag(Asks.Amount) && _known[_known.Focus - 1] == _asked[_asked.Focus - 1]
+        && _missing.Contains(_known.Focus) && _new.Contains(_asked.Focus);
 
     /// <summary>They share a word beyond the name of the subject.</summary>
     private bool SharesWhatIsAsked() => _asked.Strong.Any(at => (_known.Has(_asked[at]) || _correction.Has(_asked[at])) && !IsOfSubject(at))
-        || (_known.Subjects.Length == _known.Strong.Length && _new.Length == 0 && _known.Strong.Length > 1);
+        || (_new.Length == 0 && _known.Subjects.Count(at => _asked.Has(_known[at]) && !(_known.IsEnglish && _known[at - 1].IsName)) > 1);
 
     private bool IsOfSubject(int at) => !_asked[at].IsProperty && _known.Subjects.Any(subject => _known[subject].Key == _asked[at].Key
         || (_known[subject].Key == _asked[at - 1].Key && _known[subject + 1].Text == _asked[at].Text)
@@ -97,7 +110,7 @@ internal sealed class Comparison
         if (!_known.IsEnglish)
             return lost.Any(at => (isBare || _correction.Has(_known[at])) && (_new.Length > 0 || _known[at].IsName || at == _known.Strong[0] || at == _known.Strong[^1]));
         return lost.Any(at => _known[at].IsName || _new.Any(_asked.Subjects.Contains) || isBare || _correction.Has(_known[at]))
-            || _new.Any(at => _asked[at].IsName && !_asked[at].Text.Equals("id", StringComparison.Ordinal))
+            || _new.Any(at => _asked[at].IsName && _asked[at].Text != "id")
             || _known.Strong.Any(i => _asked.Strong.Any(j => _known[i].Key == _asked[j].Key && HasOtherNeighbour(i, j)));
     }
 
@@ -106,14 +119,18 @@ internal sealed class Comparison
     {
         var isSubject = _known.Subjects.Contains(known);
         return (_new.Contains(asked - 1) && (_missing.Contains(known - 1) ? !isSubject : isSubject && _asked.Subjects.Contains(asked - 1)))
-            || (isSubject && _missing.Contains(known + 1) && _new.Contains(asked + 1) && !MayBeVerb(_known, known + 1) && !MayBeVerb(_asked, asked + 1))
+            || (isSubject && _missing.Contains(known + 1) && _new.Contains(asked + 1) && !NamesMembers(known + 1, asked + 1)
+                && !MayBeVerb(_known, known + 1) && !MayBeVerb(_asked, asked + 1))
+            || (isSubject && _new.Contains(asked + 1) && _missing.All(_known.IsSetting) && !MayBeVerb(_asked, asked + 1) && _asked[_asked.Before(asked)].Text == "of")
             || (_known[known].IsName && _asked[asked].IsName && Stems.Singular(_known[known].Text) != Stems.Singular(_asked[asked].Text));
 
+        bool NamesMembers(int group, int members) => _known[group].Key == "team" && (_asked[members].Text.EndsWith('s') || _asked[members].Text == "staff");
         static bool MayBeVerb(Wording text, int at) => text[at].Text.EndsWith("ed", StringComparison.Ordinal)
             || (text[at + 1].Class < WordClass.Light && text[text.Before(at - 1)].Text is "do" or "does" or "did" or "can" or "will");
     }
 
     /// <summary>It asks for a property of which the memory does not speak. A name can be asked of anything.</summary>
     private bool HasOtherProperty() => _new.Any(at => _asked[at] is { IsProperty: true, Key: not "nam" })
-        && (_known.Asks is not (Asks.Anything or Asks.Amount) || _missing.Any(at => _known[at].IsProperty));
+        && ((_known.Asks != Asks.Anything && !_known.Asks.HasFlag(Asks.Amount))
+            || _missing.Any(at => _known[at].IsProperty || !AnswersWithNumber() || (_known.Asks == Asks.Anything && at == _known.Focus)));
 }

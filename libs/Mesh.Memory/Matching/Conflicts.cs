@@ -9,15 +9,15 @@ internal static class Conflicts
         [("from", "to"), ("from", "into"), ("on", "off"), ("in", "out"), ("up", "down"), ("over", "under"), ("since", "until"), ("from", "until"), ("and", "or")];
 
     public static bool Between(Wording one, Wording other) =>
-        (one.Asks != Asks.Anything && other.Asks != Asks.Anything && (Widened(one.Asks) & Widened(other.Asks)) == 0)
+        (one.Asks != Asks.Anything && other.Asks != Asks.Anything && (one.Asks & other.Asks) == 0)
         || Of(one, WordClass.Negation).Count() != Of(other, WordClass.Negation).Count()
         || !Of(one, WordClass.Literal).SequenceEqual(Of(other, WordClass.Literal))
-        || HasOtherDirection(one, other) || HasSwappedWords(one, other);
-
-    /// <summary>"How much notice" can be "how long", but "how much is it" cannot. <see cref="Comparison"/> tells these apart.</summary>
-    private static Asks Widened(Asks asks) => asks == Asks.Duration ? asks | Asks.Amount : asks;
+        || HasOpposite(one, other) || HasOpposite(other, one) || HasOtherDirection(one, other) || HasSwappedWords(one, other);
 
     private static IEnumerable<string> Of(Wording text, WordClass wordClass) => text.Words.Where(word => word.Class == wordClass).Select(word => word.Key);
+
+    private static bool HasOpposite(Wording one, Wording other) =>
+        Thesaurus.Opposites.Any(pair => one.Has(pair[0]) && !one.Has(pair[1]) && other.Has(pair[1]) && !other.Has(pair[0]));
 
     private static bool AreOpposite(Word one, Word other) => Opposites.Contains((one.Text, other.Text)) || Opposites.Contains((other.Text, one.Text));
 

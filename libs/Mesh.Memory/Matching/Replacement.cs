@@ -31,7 +31,7 @@ internal static class Replacement
         && one.Words.Zip(other.Words).Where(pair => pair.First.Text != pair.Second.Text).ToArray() is [{ First.Class: not (WordClass.Article or WordClass.Question) }];
 
     /// <summary>The answers are one sentence about the subject, but for words that neither question has.</summary>
-    private static bool DiffersInValue(Wording one, Wording other, Wording old, Wording question)
+    public static bool DiffersInValue(Wording one, Wording other, Wording old, Wording question)
     {
         var start = one.Words.Zip(other.Words).TakeWhile(pair => pair.First.Text == pair.Second.Text).Count();
         var end = Enumerable.Range(1, Math.Min(one.Words.Length, other.Words.Length) - start).TakeWhile(back => one.Words[^back].Text == other.Words[^back].Text).Count();
@@ -42,5 +42,6 @@ internal static class Replacement
     /// <param name="answer">Null where the answers show no likeness. Then synonyms do not count, and light words do.</param>
     private static bool Covers(Wording question, Wording? answer, Wording other) => answer is null
         ? other.Words.All(word => word.Class < WordClass.Light || question.Words.Any(own => Stems.Singular(own.Text) == Stems.Singular(word.Text)))
-        : other.Strong.All(at => question.Has(other[at]) || answer.Has(other[at]) || other.IsSetting(at) || Comparison.IsImplied(other, at, question));
+        : other.Strong.All(at => question.Has(other[at]) || answer.Has(other[at]) || (other.IsSetting(at) && !question.Strong.Any(question.IsSetting))
+            || Comparison.IsImplied(other, at, question));
 }

@@ -11,6 +11,6 @@ internal enum Verdict
     /// <summary>It seems to ask the same in new words. The memory is used unless a model finds the questions far apart.</summary>
     Likely,
 
-    /// <summary>It has no new word, so no model is asked.</summary>
+    /// <summary>It has the same words, so no model is asked.</summary>
     Same,
 }

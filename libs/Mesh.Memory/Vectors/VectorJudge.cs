@@ -16,15 +16,16 @@ public sealed class VectorJudge(Func<IEnumerable<VectorModel>> models, TimeProvi
 
     private readonly Dictionary<string, (Task<Calibration?> Task, long Began)> _calibrations = [];
 
+    /// <param name="mayAccept">False: the words have accepted every pair, so only a model that may refuse is asked.</param>
     /// <returns>One for each pair, or none if no useful model answers in time.</returns>
-    internal async Task<Distance[]> CompareAsync(IReadOnlyList<(string Known, string Asked)> pairs, CancellationToken cancellationToken)
+    internal async Task<Distance[]> CompareAsync(IReadOnlyList<(string Known, string Asked)> pairs, bool mayAccept, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(CompareTimeout, time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         var texts = pairs.SelectMany(pair => new[] { pair.Known, pair.Asked }).Distinct().ToList();
         try
         {
-            foreach (var model in models())
+            foreach (var model in models().Where(model => mayAccept || model.MayRefuse))
                 if (await CalibrationOf(model).WaitAsync(stop.Token) is { IsUseful: true } calibration
                     && await model.EmbedAsync(texts, stop.Token).WaitAsync(stop.Token) is { } vectors)
                     return [.. pairs.Select(pair => calibration.Between(vectors[texts.IndexOf(pair.Known)], vectors[texts.IndexOf(pair.Asked)]))];
@@ -64,6 +65,7 @@ public sealed class VectorJudge(Func<IEnumerable<VectorModel>> models, TimeProvi
                 vectors.Add(row);
             else
                 return null;
-        return Calibration.Of(vectors);
+        var calibration = Calibration.Of(vectors);
+        return model.MayRefuse ? calibration : calibration with { Far = float.NegativeInfinity };
     }
 }

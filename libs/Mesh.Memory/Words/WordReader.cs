@@ -7,8 +7,8 @@ internal static partial class WordReader
 {
     private const int MaxUnspaced = 4;
 
-    /// <returns>Its words without fillers.</returns>
-    public static (Word[] Words, bool IsEnglish) Read(string text)
+    /// <returns>Its words without fillers, and all its tokens as one text.</returns>
+    public static (Word[] Words, string Plain, bool IsEnglish) Read(string text)
     {
         var (tokens, capitals) = Cut(Phrases().Replace(text.Replace('’', '\''), Plain));
         var (language, words) = (Language.Of(tokens), new List<Word>(tokens.Count));
@@ -22,10 +22,16 @@ internal static partial class WordReader
             // "Plan A" and "the IT desk" have no article and no pronoun.
             else if (!language.TryGet(token, out word) || (isName && word.Class is not (WordClass.Question or WordClass.Negation) && token is not ("i" or "sie" or "the")))
                 word = Classify(token, isName);
+            // In "the help desk", a light word names the thing.
+            if (word.IsStrong && words is [.., { Class: WordClass.Article or WordClass.Possessive }, { Class: WordClass.Light } light] && !Thesaurus.IsVague(light))
+                words[^1] = light with { Class = WordClass.Content };
+            // In "Translate hello into French", it is no greeting.
+            if (word.Class == WordClass.Filler && words.Count > 0 && token is "hi" or "hello" or "thanks" or "thank" or "sorry" && i < tokens.Count - 2)
+                word = Classify(token, isName);
             if (word.Class != WordClass.Filler)
                 words.Add(word);
         }
-        return ([.. words], language == Language.English && words.Exists(word => word.Class < WordClass.Light));
+        return ([.. words], tokens.Count == 0 ? text : string.Join(' ', tokens), language == Language.English && words.Exists(word => word.Class < WordClass.Light));
     }
 
     private static Word Classify(string token, bool isName) =>
@@ -47,7 +53,8 @@ internal static partial class WordReader
             for (var length = 2; text[match.Index] >= 'ぁ' && length <= MaxUnspaced && match.Index + length <= text.Length; length++)
                 if (Language.Unspaced.TryGet(text.Substring(match.Index, length), out _))
                     end = match.Index + length;
-            tokens.Add(text[match.Index..end].ToLowerInvariant());
+            // The options -r and -R differ.
+            tokens.Add(text[match.Index] == '-' ? text[match.Index..end] : text[match.Index..end].ToLowerInvariant());
         }
         return (tokens, capitals);
     }
@@ -80,7 +87,7 @@ internal static partial class WordReader
     /// <summary>A Chinese character or a hiragana, a run of katakana, a word or a number, or a symbol.</summary>
     [GeneratedRegex("""
         [\u3041-\u309F\u3400-\u9FFF] | [\u30A1-\u30FF]+ | ([\p{L}\p{M}\p{N}-[\u3041-\u9FFF]] | (?<=\d)[.,:](?=\d))+
-        | [\p{S}\p{Cs}\#%/@&-[`]] | (?<!\*)\*(?!\*) | (?<=\d\ ?)\*\*(?=\ ?\d) | (?<![\p{L}\p{N}])-+\p{L}+ | (?<!\p{L})-(?=\ ?[\d(]) | \((?=\d) | (?<=\d)\) | !(?==)
+        | [\p{S}\p{Cs}\#%/@&{\[\\-[`]] | (?<!\*)\*(?!\*) | (?<=\d\ ?)\*\*(?=\ ?\d) | (?<![\p{L}\p{N}])-+\p{L}+ | (?<!\p{L})-(?=\ ?[\d(]) | \((?=\d) | (?<=\d)\) | !(?==) | (?<=\d)!
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture)]
     private static partial Regex Tokens();
 }

@@ -9,11 +9,13 @@ internal sealed class Wording
 
     public Wording(string text)
     {
-        (Words, IsEnglish) = WordReader.Read(Text = text);
+        (Words, Plain, IsEnglish) = WordReader.Read(Text = text);
         _keys = [.. Words.Where(word => word.Class >= Light).Select(word => word.Key)];
         Strong = [.. Enumerable.Range(0, Words.Length).Where(at => Words[at].IsStrong)];
         var question = Array.FindIndex(Words, word => word.Class == Question);
-        (HasQuestionWord, Asks) = (question >= 0, question < 0 ? Asks.Anything : AsksAt(question));
+        Asks = question < 0 ? Asks.Anything : AsksAt(question);
+        Focus = question < 0 ? -1 : question + 1;
+        AsksForPosition = question >= 0 && Asks == Asks.Anything && (this[question - 1].Text is "in" or "on" or "at" || Words[^1].Text is "in" or "on" or "at");
         Subjects = IsEnglish ? SubjectsAfter(question) : Strong;
     }
 
@@ -23,9 +25,15 @@ internal sealed class Wording
 
     public bool IsEnglish { get; }
 
-    public bool HasQuestionWord { get; }
+    public bool HasQuestionWord => Focus >= 0;
 
     public Asks Asks { get; }
+
+    /// <summary>The place of the word after the question word, or -1.</summary>
+    public int Focus { get; }
+
+    /// <summary>As "On which shelf", which can be "where".</summary>
+    public bool AsksForPosition { get; }
 
     /// <summary>The places of the words that carry meaning.</summary>
     public int[] Strong { get; }
@@ -33,8 +41,8 @@ internal sealed class Wording
     /// <summary>The places of the words that say which thing is meant: "oak" in "How heavy is the oak table?". Outside English, any word may.</summary>
     public int[] Subjects { get; }
 
-    /// <summary>The same for texts that differ only in case, punctuation and politeness.</summary>
-    public string Plain => field ??= Words.Length == 0 ? Text.Trim().ToLowerInvariant() : string.Join(' ', Words.Select(word => word.Text));
+    /// <summary>The same for texts that differ only in case and punctuation.</summary>
+    public string Plain { get; }
 
     /// <summary>An empty filler outside the text.</summary>
     public Word this[int at] => (uint)at < Words.Length ? Words[at] : new("", "", Filler);
@@ -53,6 +61,8 @@ internal sealed class Wording
         (Asks.Anything, var next) => next.Asks,
         (Asks.Manner, { IsStrong: true } next) => next.Asks,
         (Asks.Amount, var next) when next.Asks.HasFlag(Asks.Duration) || next.Text == "seconds" => Asks.Amount | Asks.Duration | Asks.Frequency | Asks.Time,
+        // "How much leave" can be "how long", but "how much is it" cannot.
+        (Asks.Amount, { IsStrong: true }) when IsEnglish => Asks.Amount | Asks.Duration,
         var (asks, _) => asks,
     };
 
@@ -64,13 +74,15 @@ internal sealed class Wording
         var (named, firsts) = (Strong.Where(IsNamed).ToList(), new List<int>());
         for (var at = 0; at < Words.Length; at++)
         {
-            if (!this[at].IsStrong || (at > question && at < start) || IsVerb(at) || IsSetting(at))
+            if (!this[at].IsStrong || (at > question && at < start) || (at == 0 && question == 1) || IsVerb(at) || IsSetting(at))
                 continue;
             var first = at;
             while (this[at + 1].IsStrong || this[at + 1].Text == "number")
                 at++;
             var isAskedFor = at < Strong[^1] && this[at + 1].Class == Preposition && !IsSetting(Strong[^1]) && Before(first) <= Math.Max(start, 0)
-                && (question < 0 || (Before(first) == question + 1 && this[start].Text is "is" or "are" or "was" && Asks is Asks.Anything or Asks.Person));
+                && (question < 0 || (Before(first) == question + 1 && this[start].Text is "is" or "are" or "was" && Asks is Asks.Anything or Asks.Person or Asks.Duration));
+            if (first < at && (this[first].Key is "maximum" or "minimum" or "default" || (first + 1 < at && this[first].Text is "nightly" or "daily" or "weekly")))
+                first++;
             if (!isAskedFor && !IsNamed(first) && !(first < at && IsNamed(first + 1)) && (first < at || this[first] is { IsProperty: false, Asks: Asks.Anything }))
                 firsts.Add(first);
         }

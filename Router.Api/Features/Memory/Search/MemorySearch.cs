@@ -1,11 +1,12 @@
 using Mesh.Memory;
+using Mesh.Memory.Vectors;
 
 namespace Router.Api.Features.Memory.Search;
 
 /// <summary>Finds the memories that answer a question. A scope is an owner, or all shared memories. It is a singleton, and safe for concurrent use.</summary>
-internal sealed class MemorySearch
+internal sealed class MemorySearch(VectorJudge? judge = null)
 {
-    private readonly MemoryIndex _index = new();
+    private readonly MemoryIndex _index = new(judge);
 
     /// <summary>An id may be in several scopes. Adding it to a scope again overwrites it.</summary>
     public void Add(string scope, string id, string question, string correction) => _index.Add(scope, id, question, correction);
@@ -17,5 +18,6 @@ internal sealed class MemorySearch
 
     /// <summary>The best memory for each question of a message, and at most three. Call it before the request takes its place in a queue.</summary>
     /// <param name="scopes">Of two equal memories, that of the earlier scope wins. Within a scope the greater id wins, so ids should grow with time.</param>
-    public ValueTask<IReadOnlyList<MemoryHit>> FindAsync(IReadOnlyList<string> scopes, string question, CancellationToken cancellationToken) => new(_index.Find(scopes, question));
+    public ValueTask<IReadOnlyList<MemoryHit>> FindAsync(IReadOnlyList<string> scopes, string question, CancellationToken cancellationToken) =>
+        _index.FindAsync(scopes, question, cancellationToken);
 }

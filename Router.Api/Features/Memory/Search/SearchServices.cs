@@ -1,6 +1,9 @@
+using Mesh.Memory.Vectors;
+
 namespace Router.Api.Features.Memory.Search;
 
 internal static class SearchServices
 {
-    public static IServiceCollection AddMemorySearch(this IServiceCollection services) => services.AddSingleton<MemorySearch>();
+    public static IServiceCollection AddMemorySearch(this IServiceCollection services) => services.AddSingleton<MemorySearch>().AddSingleton<SearchModels>()
+        .AddSingleton(provider => new VectorJudge(provider.GetRequiredService<SearchModels>().List, provider.GetRequiredService<TimeProvider>()));
 }
