@@ -3,7 +3,7 @@
 import { post } from "../page/client.js";
 import { $ } from "../page/dom.js";
 import { requestOf } from "../settings/settings.js";
-import { contextLength, isOnServer } from "../experts/experts.js";
+import { contextLength, isOnServer, modelOf } from "../experts/experts.js";
 import { historyOf, imagesOf } from "./history.js";
 import { conversation, isRunning, on } from "./session.js";
 
@@ -35,8 +35,8 @@ async function recount() {
   counting = new AbortController();
   const draft = $("question").value.trim();
   const { model, system, tools } = requestOf();
-  if (isOnServer(model)) {
-    used = conversation().messages.findLast(message => message.usage)?.usage.total_tokens ?? 0;   // only its server can count
+  if (isOnServer(model) || modelOf(model)?.consensus) {
+    used = conversation().messages.findLast(message => message.usage)?.usage.total_tokens ?? 0;   // only the model that answers can count
     return draw();
   }
   // Images are not uploaded at every pause in typing. The last answer's usage has their tokens, so only what follows it is counted.

@@ -1,5 +1,6 @@
 // The conversation in view and the answer that is running, if one is. Who shows them listens to what happens here.
 
+import { modelOf } from "../experts/experts.js";
 import { keep } from "../images/files.js";
 import { stream } from "../page/client.js";
 import { requestOf } from "../settings/settings.js";
@@ -83,11 +84,14 @@ async function answer() {
 
 /** Log-probabilities only fill the token panel, and not every server has them. */
 async function* chunksOf(request, signal) {
+  const plain = { ...request, logprobs: undefined, top_logprobs: undefined };
+  // A member that refused them would lose its vote. And a consensus of the catalogue takes no samples.
+  if (modelOf(request.model)?.consensus) return yield* stream("/v1/chat/completions", { ...plain, mesh: { ...request.mesh, consensus: undefined } }, signal);
   try {
     yield* stream("/v1/chat/completions", request, signal);
   } catch (error) {
     if (error.code !== "unsupported_value" || !error.param?.endsWith("logprobs")) throw error;
-    yield* stream("/v1/chat/completions", { ...request, logprobs: undefined, top_logprobs: undefined }, signal);
+    yield* stream("/v1/chat/completions", plain, signal);
   }
 }
 

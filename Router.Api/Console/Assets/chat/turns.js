@@ -9,9 +9,11 @@ import { explore } from "../tokens/explore.js";
 import { markOf } from "../tokens/mark.js";
 import { callsOf } from "./calls.js";
 import { piecesOf } from "./chunks.js";
+import { consensusOf } from "./consensus.js";
 import { edit } from "./edit.js";
 import { thumbs } from "./feedback.js";
 import { labelOf } from "./labels.js";
+import { correctButton, memoriesOf } from "./memory.js";
 import { answerAgain } from "./session.js";
 
 export function questionTurn(message) {
@@ -35,7 +37,8 @@ export function answerTurn(message, question) {
   const calls = callsOf(message);
   const label = element("p", { className: "label" });
   const parts = element("ol", { className: "parts", ariaLabel: "Who answered each part", hidden: true });
-  const turn = element("article", { className: "turn" }, element("h3", { textContent: message.model ?? "mesh" }), label, thoughts, answer, parts, calls.form, tools);
+  const notes = element("div", { className: "answer-notes" });
+  const turn = element("article", { className: "turn" }, element("h3", { textContent: message.model ?? "mesh" }), label, thoughts, answer, parts, calls.form, notes, tools);
   explore(answer, () => piecesOf(message));
 
   const draw = () => {
@@ -57,10 +60,11 @@ export function answerTurn(message, question) {
     answer.hidden = message.finish === "tool_calls" && message.content === "";
     const pieces = piecesOf(message);
     end.replaceChildren(...(pieces.at(-1)?.isEnd ? [markOf(pieces)(pieces.length - 1, "end")] : []));
+    notes.replaceChildren(...consensusOf(message), ...memoriesOf(message));
     tools.replaceChildren(
       ...(answer.hidden ? [] : [copyButton("Copy the answer", () => message.content)]),
       iconButton("again", "Answer again", () => answerAgain(message), { className: "quiet again" }),
-      ...(message.content && message.id ? thumbs(message, question) : []),
+      ...(message.content && message.id ? [...thumbs(message, question), correctButton(message, question, notes)] : []),
       element("span", { className: `finish ${message.finish ?? ""}`.replace("stop string", "stop-string"), textContent: endingOf(message) }),
       element("span", { className: "figures", textContent: figuresOf(message) }));
   };

@@ -86,6 +86,6 @@ export function requestOf() {
     max_completion_tokens: number("max_tokens"), seed: number("seed"), stop: stops.length ? stops : undefined,
     tools: tools.length ? tools : undefined,
     stream: true, stream_options: { include_usage: true }, logprobs: true, top_logprobs: 8,
-    mesh: { trace: true, labels: true, k: number("k"), gate: text("gate"), mix: text("mix"), speculation: number("speculation") },
+    mesh: { trace: true, labels: true, k: number("k"), gate: text("gate"), mix: text("mix"), speculation: number("speculation"), consensus: number("samples") },
   };
 }
