@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Requests;
 
 namespace Router.Api.Http.OpenApi;
 
@@ -28,10 +29,11 @@ public abstract record CompletionHead
     [JsonPropertyName("mesh")] public AnswerMesh? Mesh { get; init; }
 }
 
-/// <summary>Where <c>mesh.labels</c> asks for it.</summary>
-public sealed record AnswerMesh([property: JsonPropertyName("label")] string Label, [property: JsonPropertyName("override")] AnswerOverride? Override = null)
+/// <param name="Label">Where <c>mesh.labels</c> asks for it.</param>
+public sealed record AnswerMesh([property: JsonPropertyName("label")] string? Label = null, [property: JsonPropertyName("override")] AnswerOverride? Override = null)
 {
     [JsonPropertyName("memories")] public IReadOnlyList<UsedMemory>? Memories { get; init; }
+    [JsonPropertyName("consensus")] public ConsensusReport? Consensus { get; init; }
 }
 
 /// <summary>Who allowed the quarantined value that the answer was made of.</summary>

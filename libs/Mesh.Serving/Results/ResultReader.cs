@@ -13,7 +13,7 @@ public sealed partial class ResultReader
     /// <summary>A short answer has at most so many words, or twice as many behind "The answer is".</summary>
     private const int MaxWords = 5, MaxWordLength = 12;
 
-    private static readonly string[] FillerWords = ["the", "a", "an", "of", "it", "that", "s", "city", "name"];
+    private static readonly string[] FillerWords = ["the", "a", "an", "of", "it", "that", "s", "city", "state", "name"];
 
     private readonly HashSet<string> _words;
     private readonly AnswerResult[] _numbers;
@@ -48,18 +48,18 @@ public sealed partial class ResultReader
             return null;
         if (ChoiceResults.OptionsOf(text) is [] && (!isCut || HasOptions) && ChoiceResults.AtStart(text, _options.Length) is { } choice)
             return choice;
+        // A limit of a few tokens is a usual way to ask for a bare label. And a question with "A:" and "B:" may only quote a dialogue.
+        if (!text.Any(char.IsWhiteSpace) && sentences.Length == 1)
+            return (HasOptions ? OptionIn(text) : null) ?? ValueOf(text, MaxWords);
         if (HasOptions)
             return isCut ? null : OptionIn(sentences[^1]) ?? OptionIn(first);
         if (!_wantsText && (!_wantsNumber || _wantsYesOrNo) && YesOrNo.Match(text) is { Success: true } word)
             return new(ResultKind.Text, word.Value.ToLowerInvariant());
-        // A limit of a few tokens is a usual way to ask for a bare label.
-        if (isCut)
-            return WordsOf(text).Length == 1 ? ValueOf(text, MaxWords) : null;
         if (sentences.Length == 1)
-            return ValueOf(Unwrapped(first) ?? first, MaxWords);
+            return isCut ? null : ValueOf(Unwrapped(first) ?? first, MaxWords);
         if (_wantsNumber)
-            return sentences.TakeLast(2).LastOrDefault(sentence => sentence.Contains('=') || NumberResults.In(sentence).Except(_numbers).Any()) is { } last ? NumberIn(last) : null;
-        return !_wantsText && (Unwrapped(first) ?? Unwrapped(sentences[^1])) is { } core ? ValueOf(core, MaxWords) : null;
+            return !isCut && sentences.LastOrDefault(one => one.Contains('=') || NumberResults.In(one).Except(_numbers).Any()) is { } last ? NumberIn(last) : null;
+        return !_wantsText && (Unwrapped(first) ?? (isCut ? null : Unwrapped(sentences[^1]))) is { } core ? ValueOf(core, MaxWords) : null;
     }
 
     /// <summary>Without Markdown and LaTeX. A box becomes a line "Answer: ...".</summary>
@@ -83,7 +83,8 @@ public sealed partial class ResultReader
         if (isCut && sentences.Length == 1)
             return null;
         var claim = Reason.Split(sentences[0], 2)[0];
-        return HasOptions ? OptionIn(sentences[0]) ?? OptionIn(claim) : ValueOf(Unwrapped(claim) ?? claim, 2 * MaxWords);
+        var value = ValueOf(Unwrapped(claim) ?? claim, 2 * MaxWords);
+        return HasOptions ? OptionIn(sentences[0]) ?? OptionIn(claim) ?? (value?.Kind == ResultKind.Number ? value : null) : value;
     }
 
     /// <summary>By its letter or by its text.</summary>
@@ -119,7 +120,7 @@ public sealed partial class ResultReader
     /// "Paris" for "The capital of France is Paris", whose other half only repeats the question. Not for "Is Mars or Venus larger?", where the repeated half is the answer.
     /// </summary>
     private string? Unwrapped(string sentence) => Copula.Split(sentence, 2) is not [var left, var right] || _words.Contains("or") ? null
-        : (WordsOf(left).All(_words.Contains), WordsOf(right).All(_words.Contains)) switch
+        : (WordsOf(Subject.Replace(left, "")).All(_words.Contains), WordsOf(right).All(_words.Contains)) switch
         {
             (true, false) when !_words.Contains("which") || WordsOf(left).Length > 1 || FillerWords.Contains(Normal(left)) => Reason.Split(right, 2)[0],
             (false, true) when !_wantsNumber => left,
@@ -134,11 +135,15 @@ public sealed partial class ResultReader
     [GeneratedRegex(@"(?<=[.!?])(?<!\b(?:\p{Lu}|Dr|Mrs?|Ms|Mt|St)\.) +\s*|\n\s*|(?<=。)(?=.)|</answer>")]
     private static partial Regex SentenceEnd { get; }
 
-    [GeneratedRegex(@",? (?:because|since)\b|, (?:which|as)\b| \((?=\p{L}{2})")]
+    [GeneratedRegex(@",? (?:because|since)\b|, (?:which|as)\b|(?<=\p{Lu}\w+), (?:the|an?) (?=\p{Ll})| \((?=\p{L}{2})")]
     private static partial Regex Reason { get; }
 
     [GeneratedRegex(@" (?:is|are|was|were):? |(?<=^(?:[Ii]t|[Tt]hat))'s ")]
     private static partial Regex Copula { get; }
+
+    /// <summary>An answer may have its own word for what was asked, as in "The currency of Japan".</summary>
+    [GeneratedRegex("^[Tt]he [a-z]+ of ")]
+    private static partial Regex Subject { get; }
 
     [GeneratedRegex(@"=|\b(?:(?:it|that|result|total|sum)(?: is|'s)|equals|gives|get) ")]
     private static partial Regex Equation { get; }

@@ -99,6 +99,21 @@ public sealed class AnyModelTests
     }
 
     [Fact]
+    public async Task Members_of_a_consensus_take_turns_where_they_do_not_fit_together()
+    {
+        using var folder = new TemporaryFolder();
+        var catalogue = Path.Combine(folder.Path, "panel.json");
+        await File.WriteAllTextAsync(catalogue, """{ "ensembles": [ { "name": "panel", "experts": ["arithmetic", "code", "unix"], "consensus": true } ] }""");
+        await using var mesh = await WholeRouter.StartAsync($"{Three};{catalogue}", $"--Mesh:Worker:MemoryBudget={await BytesOfOneAsync() * 3 / 2}");
+        await mesh.ReachesAsync("ready unloaded unloaded");
+
+        var members = (await mesh.AskAsync("/v1/chat/completions", Chat("panel"))).GetProperty("mesh").GetProperty("consensus").GetProperty("members");
+
+        Assert.Equal("42", members[0].GetProperty("result").GetString());
+        Assert.DoesNotContain(members.EnumerateArray(), member => member.TryGetProperty("error", out _));
+    }
+
+    [Fact]
     public async Task A_model_that_cannot_fit_is_refused_with_both_numbers()
     {
         await using var mesh = await WholeRouter.StartAsync(Checkout.Model("code"), $"--Mesh:Worker:MemoryBudget={1 << 20}");
