@@ -38,6 +38,7 @@ public sealed class ProposalTests(Browser browser) : GovernanceTest(browser)
         var card = page.Locator("#waiting .card");
         await Expect(card.GetByRole(AriaRole.Heading)).ToHaveTextAsync("Share 2 memories with everybody");
         await Expect(card.Locator(".offered p")).ToContainTextAsync(["label external", "Who is <b>on call</b>?", @"Sam\u202e is.", "bbbbbbbbbbbb", "Its text is gone"]);
+        Forget("Failed to load resource");
     }
 
     /// <summary>A vote signs a hash: whatever governance shows beside it, a person reads the text of that hash.</summary>
