@@ -72,7 +72,7 @@ public sealed partial class GateReader(
             asked.Add(pool.Readiest(reader, routing, needsStates: true));
             var parts = await new ConversationReader(
                 texts => _batches.ReadAsync(asked[0], texts, routing.Options.Deterministic, limit, cancellationToken), tokenizers.Of(reader.Id, reader.Card), keeper.Messages,
-                new(keeper.Fields, name, trained, together, MayAnswer)).ReadAsync(conversation);
+                new(keeper.Fields, name, trained, together, MayAnswer) { IsGeneral = conversation.HasMemory }).ReadAsync(conversation);
             return new([.. parts.Select(part => new QuestionPart(part.Text, part.Scores, ExpertsFor(part.Scores.Leader, keeper)))], asked);
         }
         catch (Exception fault) when (!cancellationToken.IsCancellationRequested && fault is TimeoutException or ApiException or TemplateException or ArgumentException)

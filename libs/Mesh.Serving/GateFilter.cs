@@ -48,6 +48,7 @@ public sealed class GateFilter : IRoutingFilter
         return new(run.Plan.Question!, earlier)
         {
             MaySplit = isFreeText && !run.Model.Sees && settings.Kind != RequestKind.Background && chat is { End: ChatEnd.NewAnswer, Turns: [.., { Role: "user" }] },
+            HasMemory = run.Plan.Request.Added is not null,
             Reaches = expert => !isAlone && run.Model.Reaches(expert, mayLeave),
         };
     }

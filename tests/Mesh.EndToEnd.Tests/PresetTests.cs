@@ -41,6 +41,14 @@ public sealed class PresetTests : IDisposable
         await AConversationChangesItsFieldAsync(router);
         await AReceiptSaysWhoWroteEachPartAsync(router);
         await TheMeshBeatsABranchAsync(router.BaseAddress);
+        await ACorrectionBeatsAnAdaptersTrainedAnswerAsync(router);
+    }
+
+    private static async Task ACorrectionBeatsAnAdaptersTrainedAnswerAsync(HttpClient router)
+    {
+        using var response = await router.PostAsJsonAsync(
+            "/mesh/memories", new { question = "Which port does the billing service listen on?", correction = "The billing service listens on port 8186." });
+        Assert.Contains("8186", await router.AskAsync("What's the port number for billing?"));
     }
 
     private static async Task AConversationChangesItsFieldAsync(HttpClient router)

@@ -12,6 +12,9 @@ public sealed record Conversation(string Message, IEnumerable<string> Earlier)
     /// <summary>The message may be answered in parts.</summary>
     public bool MaySplit { get; init; }
 
+    /// <summary>A memory in the prompt has the answer. The reader writes it, because a specialist would give its trained answer instead.</summary>
+    public bool HasMemory { get; init; }
+
     /// <summary>Whether an expert may answer that is not among the request's own.</summary>
     public Func<ExpertId, bool> Reaches { get; init; } = static _ => false;
 }

@@ -24,7 +24,7 @@ internal sealed class ConversationReader(Func<IReadOnlyList<QuestionTokens>, Tas
     public async Task<List<(string Text, QuestionScores Scores)>> ReadAsync(Conversation conversation)
     {
         var message = (await ReadAsync([conversation.Message]))[0];
-        if (conversation.MaySplit && await PartsAsync(message) is [_, ..] parts)
+        if (conversation is { MaySplit: true, HasMemory: false } && await PartsAsync(message) is [_, ..] parts)
             return parts;
         // Its own words hardly say what a follow-up is about. It keeps the scores and the state of its question, so that a rating counts for that kind of question.
         if (IsFollowUp(message))

@@ -18,6 +18,9 @@ internal sealed class Fields(IReadOnlyList<Field> fields, ExpertId reader, GateM
     /// <summary>Below this depth a field's chance is lost in the gate's doubt.</summary>
     private const double Near = 0.7;
 
+    /// <summary>The question belongs to no field, whatever its state.</summary>
+    public bool IsGeneral { get; init; }
+
     /// <summary>
     /// A trusted field takes its chance from everybody, and the deepest goes first. An untrusted machine's takes it only from the general questions, and the earliest goes
     /// first: so no claim moves a question that has an expert.
@@ -26,12 +29,12 @@ internal sealed class Fields(IReadOnlyList<Field> fields, ExpertId reader, GateM
     public QuestionScores Score(float[] state)
     {
         var placed = fields.Where(field => field.Region is not null).Select(field => (field.Examples, Depth: field.Region!.DepthOf(state))).ToList();
-        var near = placed.Where(field => field.Depth > Near && mayAnswer(field.Examples.Expert)).ToList();
+        var near = placed.Where(field => !IsGeneral && field.Depth > Near && mayAnswer(field.Examples.Expert)).ToList();
         var (chances, left) = (placed.ToDictionary(field => field.Examples.Expert.Value, _ => 0.0), 1.0);
         foreach (var (examples, depth) in near.Where(field => !field.Examples.IsClaim).OrderByDescending(field => field.Depth))
             left -= chances[examples.Expert.Value] = left * ExampleField.ChanceOf(depth);
         foreach (var (expert, chance) in trained?.Chances(state) ?? new() { [reader.Value] = 1 })
-            chances[expert] = left * chance;
+            chances[expert] = !IsGeneral ? left * chance : expert == reader.Value ? 1 : 0;
         foreach (var (examples, depth) in near.Where(field => field.Examples.IsClaim))
             chances[reader.Value] -= chances[examples.Expert.Value] = chances[reader.Value] * ExampleField.ChanceOf(depth);
         if (together is null || chances[reader.Value] < 0.5)
