@@ -64,7 +64,8 @@ internal sealed class MemoryBench(HttpClient router, Results results)
             var (count, found, told) = (0.0, 0, 0);
             foreach (var (one, question) in all.SelectMany(one => one[field], (one, question) => (one, question)))
             {
-                var (text, hasMemory) = await AskAsync(question, 48);
+                // Without a memory no value is remembered, so the rest of that answer is not needed.
+                var (text, hasMemory) = (await AskAsync(question, 1)).HasMemory ? await AskAsync(question, 48) : ("", false);
                 (count, found, told) = (count + 1, found + (hasMemory ? 1 : 0), told + (one.IsIn(text) ? 1 : 0));
                 if (one.IsIn(text) != (field == "again"))
                     Progress.Say($"{field}, {(hasMemory ? "with" : "without")} a memory: {question} {text.ReplaceLineEndings(" ")}");

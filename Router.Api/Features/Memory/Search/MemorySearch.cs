@@ -17,7 +17,7 @@ internal sealed class MemorySearch(VectorJudge? judge = null)
     public IReadOnlyList<string> Replaces(string scope, string question, string correction) => _index.Replaces(scope, question, correction);
 
     /// <summary>The best memory for each question of a message, and at most three. Call it before the request takes its place in a queue.</summary>
-    /// <param name="scopes">Of two equal memories, that of the earlier scope wins. Within a scope the greater id wins, so ids should grow with time.</param>
+    /// <inheritdoc cref="MemoryIndex.FindAsync"/>
     public ValueTask<IReadOnlyList<MemoryHit>> FindAsync(IReadOnlyList<string> scopes, string question, CancellationToken cancellationToken) =>
         _index.FindAsync(scopes, question, cancellationToken);
 }

@@ -47,6 +47,7 @@ internal sealed class ReplicatedMesh : HttpMessageHandler, ILogger<Auditor>, IAs
 
     public HttpClient Client { get; private set; } = null!;
 
+    public IServiceProvider Services => _router.Services;
     public AuditBook Book => _router.Services.GetRequiredService<AuditBook>();
 
     public ExpertDirectory Directory => _router.Services.GetRequiredService<ExpertDirectory>();
