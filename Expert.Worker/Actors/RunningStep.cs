@@ -34,7 +34,7 @@ internal sealed class RunningStep
     public bool Answers(StepRequest other) =>
         (Request.Turn, Request.Position, Request.Drafts, Request.Scores, Request.Continuation, Request.DraftTemperature, Request.DraftKey) ==
         (other.Turn, other.Position, other.Drafts, other.Scores, other.Continuation, other.DraftTemperature, other.DraftKey) && Request.Tokens.SequenceEqual(other.Tokens)
-        && Request.Biases.IsSameAs(other.Biases);
+        && Request.Biases.IsSameAs(other.Biases) && Request.Scope == other.Scope;
 
     public void Cancel()
     {

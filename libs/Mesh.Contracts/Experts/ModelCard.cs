@@ -127,6 +127,10 @@ public sealed record ModelCard
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TakesBiases { get; init; }
 
+    /// <summary>Its steps may have a <see cref="Steps.StepRequest.Scope"/>. An earlier release would take that for a broken stream.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TakesScopes { get; init; }
+
     /// <summary>Null where its file says nothing of it, and from an earlier release.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ModelSampling? Sampling { get; init; }

@@ -14,6 +14,7 @@ namespace Mesh.Contracts.Steps;
 /// and each distribution is followed by its own. Both are <see cref="TokenValues"/>. Earlier releases refuse such messages, and are never sent any.
 /// The same holds for images. A request with <see cref="AboutImage"/> as its position goes on with an <see cref="ImageStep"/>. Its reply ends with the tokens
 /// (varint count, varints) or the fault (varint length, UTF-8), where its status has those.
+/// It also holds for a request with a <see cref="CacheScope"/>, which has <see cref="Extended"/> added to its drafts. The owner (u64) and the position (varint) follow them.
 /// </summary>
 public static class StepCodec
 {
@@ -25,9 +26,12 @@ public static class StepCodec
     private const uint AboutImage = 1 << 30;
     private const int MaxFaultBytes = 1024;
 
-    public static void Write(StepRequest request, IBufferWriter<byte> target)
+    public static void Write(StepRequest request, IBufferWriter<byte> target) => Write(request, request.Scope, target);
+
+    /// <param name="scope">Is written in place of the request's own.</param>
+    public static void Write(StepRequest request, CacheScope scope, IBufferWriter<byte> target)
     {
-        var writer = new WireWriter(target.GetSpan(8 + 6 * Varint + 12 + Varint * request.TokenCount + request.Biases.MaxBytes + (request.Image?.MaxBytes ?? 0)));
+        var writer = new WireWriter(target.GetSpan(16 + 7 * Varint + 12 + Varint * request.TokenCount + request.Biases.MaxBytes + (request.Image?.MaxBytes ?? 0)));
         writer.UInt64(request.Session.Value);
         writer.Varint(request.Turn);
         if (request.Image is { } image)
@@ -39,7 +43,12 @@ public static class StepCodec
         }
         writer.Varint((uint)request.Position);
         writer.Varint((uint)request.TokenCount);
-        writer.Varint((uint)request.Drafts);
+        writer.Varint((uint)(request.Drafts + (scope.Owner != 0 ? Extended : 0)));
+        if (scope.Owner != 0)
+        {
+            writer.UInt64(scope.Owner);
+            writer.Varint((uint)scope.PrivateFrom);
+        }
         writer.Varint((uint)request.Scores);
         writer.Varint((uint)(request.Continuation + (request.Biases.Count > 0 ? Extended : 0)));
         if (request.Continuation > 0)
@@ -70,7 +79,9 @@ public static class StepCodec
         }
         into.Reset(session, turn, reader.AtMost(position, StepLimits.Tokens, "position"));
         var count = reader.Varint(StepLimits.Tokens, "the number of tokens");
-        into.Drafts = reader.Varint(StepLimits.Drafts, "drafts");
+        into.Drafts = ReadCount(ref reader, StepLimits.Drafts, "drafts", out var hasScope);
+        if (hasScope)
+            into.Scope = new(reader.UInt64(), reader.Varint(CacheScope.Nowhere, "the first private position"));
         into.Scores = reader.Varint(StepLimits.Tokens, "scores");
         into.Continuation = ReadCount(ref reader, StepLimits.Drafts, "continuation", out var hasBiases);
         if (into.Continuation > 0)

@@ -44,6 +44,9 @@ public sealed class StepRequest
     /// </summary>
     public TokenValues Biases { get; } = new();
 
+    /// <summary>Every step of a session has the same owner. Only for an expert whose card says that it takes scopes.</summary>
+    public CacheScope Scope { get; set; }
+
     /// <summary>Set for a step without tokens. Only for an expert whose card has a projector, as are <see cref="Images.ImageCells"/> among the tokens.</summary>
     public ImageStep? Image { get; set; }
 
@@ -55,7 +58,7 @@ public sealed class StepRequest
     {
         (Session, Turn, Position) = (session, turn, position);
         Drafts = Scores = Continuation = TokenCount = 0;
-        (DraftTemperature, DraftKey, Image) = (0f, 0, null);
+        (DraftTemperature, DraftKey, Image, Scope) = (0f, 0, null, default);
         Biases.Clear();
     }
 

@@ -5,7 +5,8 @@ namespace Mesh.Ensemble.TokenLoop;
 
 /// <summary>Writes the questions: what an expert lacks of the text, the drafts that a voter shall verify, and until when the answer is in time.</summary>
 internal sealed class Asking(
-    SessionRouting routing, Roster roster, Round round, SessionText text, Evidence evidence, Drafting drafting, TokenChoice choice, int maxTokens, int images = 0)
+    SessionRouting routing, Roster roster, Round round, SessionText text, Evidence evidence, Drafting drafting, TokenChoice choice, int maxTokens, int images = 0,
+    CacheScope scope = default)
 {
     /// <summary>A step gets the timeout once for so many tokens. The pace of short prompts says little of a long one: each token costs more than the one before.</summary>
     private const int TokensPerTimeout = 1024;
@@ -39,6 +40,9 @@ internal sealed class Asking(
         var from = FirstPositionFor(lane);
         request.Reset(lane.Seat.Session, ++_turn, from);
         request.Append(text.Tokens[from..]);
+        // A slide of the window moves later tokens up to the anchor.
+        if (lane.Peer.Card.TakesScopes)
+            request.Scope = scope.NoLaterThan(text.Anchor);
         if (lane.IsVoter)
         {
             request.Append(drafting.Draft);

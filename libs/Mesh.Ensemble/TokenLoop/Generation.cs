@@ -46,7 +46,7 @@ internal sealed class Generation : IDisposable
         _selection = new(_routing, _text);
         _drafting = new(_routing, _text, isPaced: request.Pace is not null);
         _choice = new(loop.Lanes, request, _routing, _text, evidence);
-        _asking = new(_routing, _roster, _round, _text, evidence, _drafting, _choice, request.MaxTokens, request.Images.Count);
+        _asking = new(_routing, _roster, _round, _text, evidence, _drafting, _choice, request.MaxTokens, request.Images.Count, request.Scope);
         _collecting = new(_routing, _roster, _round, evidence, new(_routing, _round, evidence), _selection, _asking, _signal, loop.Logger);
         _outbox = new(request.Hold);
         _rollBack = new(loop, request, _routing, _text, _roster, evidence, _choice, _outbox);

@@ -1,4 +1,5 @@
 using Mesh.Contracts.Experts;
+using Mesh.Contracts.Steps;
 using Mesh.Contracts.Tokens;
 using Mesh.Ensemble.Experts;
 using Mesh.Ensemble.Routing;
@@ -87,6 +88,9 @@ public sealed record GenerationRequest
 
     /// <summary>Set where the answer is one of several samples that should use all replicas.</summary>
     public SampleSpread? Spread { get; init; }
+
+    /// <summary>Who may reuse what the experts compute for it.</summary>
+    public CacheScope Scope { get; init; }
 
     /// <summary>Is told before the first token how many of the prompt's tokens every expert that answered had cached.</summary>
     public Action<int>? OnCached { get; init; }

@@ -61,6 +61,8 @@ internal sealed class Translation
         _request.Append(tokens);
         // Without the noise, which belongs to the session's positions, the expert drafts its most probable tokens.
         (_request.Drafts, _request.Scores, _request.Continuation) = (request.Drafts, request.Scores, request.Continuation);
+        // Where the two prompts differ, nobody knows at which token the private part begins.
+        _request.Scope = request.Scope.NoLaterThan(!hasSlid && request.Scope.PrivateFrom >= SharedFrom ? request.Scope.PrivateFrom + Excess : _prefix);
         _request.Biases.CopyFrom(request.Biases);
         if (request.Biases.Find(_own.End) is { } bias)
             for (var i = 0; i < _own.Ends.Count && _request.Biases.Count < StepLimits.Biases; i++)

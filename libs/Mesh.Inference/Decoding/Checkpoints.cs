@@ -1,10 +1,11 @@
+using Mesh.Contracts.Steps;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Decoding;
 
 /// <summary>
 /// The saved states of recurrent and sliding layers, each with the tokens that led to it. A state depends on these tokens only, so a checkpoint serves every sequence that begins
-/// with them. The least recently used go first. For one thread.
+/// with them and may share them. The least recently used go first. For one thread.
 /// </summary>
 internal sealed class Checkpoints : IDisposable
 {
@@ -19,7 +20,7 @@ internal sealed class Checkpoints : IDisposable
     /// <param name="maxBytes">What all may take together.</param>
     public void Add(DecodeContext context, Sequence sequence, long maxBytes)
     {
-        if (Touch(sequence.Tokens))
+        if (Touch(sequence.Tokens, sequence.Scope))
             return;
         var bytes = context.SavedBytes(sequence.Id, StatePart.Checkpoint) + sizeof(int) * (long)sequence.Length;
         if (bytes > maxBytes)
@@ -27,7 +28,7 @@ internal sealed class Checkpoints : IDisposable
         Limit(maxBytes - bytes, MaxEntries - 1);
         try
         {
-            _entries.Add(new([.. sequence.Tokens], context.Save(sequence.Id, StatePart.Checkpoint)));
+            _entries.Add(new([.. sequence.Tokens], sequence.Scope, context.Save(sequence.Id, StatePart.Checkpoint)));
             _bytes += _entries[^1].Bytes;
         }
         catch (Exception fault) when (fault is InvalidOperationException or OutOfMemoryException)
@@ -38,9 +39,9 @@ internal sealed class Checkpoints : IDisposable
 
     /// <summary>Marks the checkpoint after exactly these tokens as used.</summary>
     /// <returns>False: there is none.</returns>
-    public bool Touch(ReadOnlySpan<int> tokens)
+    public bool Touch(ReadOnlySpan<int> tokens, CacheScope scope)
     {
-        if (LatestIn(tokens) is not { } found || found.Tokens.Length < tokens.Length)
+        if (LatestIn(tokens, scope) is not { } found || found.Tokens.Length < tokens.Length)
             return false;
         _entries.Remove(found);
         _entries.Add(found);
@@ -48,19 +49,19 @@ internal sealed class Checkpoints : IDisposable
     }
 
     /// <summary>The checkpoint that lies furthest into a text; null: there is none.</summary>
-    public Checkpoint? LatestIn(ReadOnlySpan<int> text)
+    public Checkpoint? LatestIn(ReadOnlySpan<int> text, CacheScope scope)
     {
         Checkpoint? latest = null;
         foreach (var entry in _entries)
-            if (entry.Tokens.Length > (latest?.Tokens.Length ?? 0) && text.StartsWith(entry.Tokens))
+            if (entry.Tokens.Length > (latest?.Tokens.Length ?? 0) && entry.Tokens.Length <= scope.SharedWith(entry.Scope) && text.StartsWith(entry.Tokens))
                 latest = entry;
         return latest;
     }
 
     /// <summary>Drops the checkpoint after exactly these tokens, if there is one.</summary>
-    public void Remove(ReadOnlySpan<int> tokens)
+    public void Remove(ReadOnlySpan<int> tokens, CacheScope scope)
     {
-        if (Touch(tokens))
+        if (Touch(tokens, scope))
             RemoveAt(_entries.Count - 1);
     }
 
@@ -81,7 +82,7 @@ internal sealed class Checkpoints : IDisposable
         _entries.RemoveAt(index);
     }
 
-    internal sealed record Checkpoint(int[] Tokens, NativeBlock State)
+    internal sealed record Checkpoint(int[] Tokens, CacheScope Scope, NativeBlock State)
     {
         public long Bytes => (long)State.Length + sizeof(int) * (long)Tokens.Length;
     }

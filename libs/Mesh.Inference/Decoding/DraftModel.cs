@@ -21,6 +21,7 @@ internal sealed class DraftModel : IDisposable
     private readonly DraftChoice _choice = new();
     private readonly SparseDistribution _listed = new();
     private readonly List<int>[] _held;
+    private readonly CacheScope[] _scopes;
     private readonly List<int> _text = [];
     private readonly int _vocabulary, _targetVocabulary, _contextLength;
 
@@ -30,6 +31,7 @@ internal sealed class DraftModel : IDisposable
         _context = new(model.Weights, model.Spec, model.Plan, model.Options, new(), logger, place);
         _batch = new(Math.Min(CatchUpTokens, _context.BatchTokens));
         _held = [.. Enumerable.Range(0, model.Plan.Sequences).Select(_ => new List<int>())];
+        _scopes = new CacheScope[_held.Length];
         (_vocabulary, _targetVocabulary, _contextLength) = (Vocabulary.llama_vocab_n_tokens(model.Weights.Vocabulary), targetVocabulary, model.Plan.ContextLength);
     }
 
@@ -51,7 +53,7 @@ internal sealed class DraftModel : IDisposable
         _text.AddRange(tokens[..position]);
         _text.Add(token);
         var sequence = work.Sequence.Id % _held.Length;
-        while (reply.ContinuationCount < request.Continuation && _text.Count <= _contextLength && Read(sequence)
+        while (reply.ContinuationCount < request.Continuation && _text.Count <= _contextLength && Read(sequence, request.Scope)
             && _choice.Of(request, _context.Logits(_batch.Count - 1, Math.Min(_vocabulary, _targetVocabulary)), _text.Count, _listed) is { } next)
         {
             reply.AddContinuation(next);
@@ -66,14 +68,15 @@ internal sealed class DraftModel : IDisposable
     }
 
     /// <summary>Decodes what the sequence lacks of the text. True: the logits after the text are there.</summary>
-    private bool Read(int sequence)
+    private bool Read(int sequence, CacheScope scope)
     {
         while (sequence >= _context.Sequences)
             if (!_context.Grow(_context.Cells, _context.Growth.MoreSequences()))
                 return false;
         var held = _held[sequence];
         var from = Math.Min(CollectionsMarshal.AsSpan(held).CommonPrefixLength(CollectionsMarshal.AsSpan(_text)), _text.Count - 1);
-        from = Cut(sequence, from);
+        from = Cut(sequence, Math.Min(from, scope.SharedWith(_scopes[sequence])));
+        _scopes[sequence] = scope;
 
         var to = Math.Min(_text.Count, from + _batch.Capacity);
         _batch.Clear();

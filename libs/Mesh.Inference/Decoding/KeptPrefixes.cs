@@ -1,3 +1,4 @@
+using Mesh.Contracts.Steps;
 using Mesh.Inference.Native;
 
 namespace Mesh.Inference.Decoding;
@@ -24,12 +25,12 @@ internal sealed class KeptPrefixes : IDisposable
             return;
         // Whoever begins with the longer one can do without the shorter.
         for (var i = _entries.Count - 1; i >= 0; i--)
-            if (sequence.Tokens.StartsWith(_entries[i].Tokens))
+            if (sequence.Tokens.StartsWith(_entries[i].Tokens) && _entries[i].Tokens.Length <= sequence.Scope.SharedWith(_entries[i].Scope))
                 Remove(i);
         Limit(most - bytes, MostEntries - 1);
         try
         {
-            _entries.Add(new([.. sequence.Tokens], [.. sequence.Scores], context.Save(sequence.Id)));
+            _entries.Add(new([.. sequence.Tokens], [.. sequence.Scores], sequence.Scope, context.Save(sequence.Id)));
             _bytes += bytes;
         }
         catch (Exception fault) when (fault is InvalidOperationException or OutOfMemoryException)
@@ -47,6 +48,7 @@ internal sealed class KeptPrefixes : IDisposable
         if (!context.Restore(sequence.Id, kept.State))
             return false;
         sequence.Fill(kept.Tokens, kept.Scores);
+        sequence.Scope = kept.Scope;
         _entries.Remove(kept);
         _entries.Add(kept);
         return true;
@@ -67,5 +69,5 @@ internal sealed class KeptPrefixes : IDisposable
         _entries.RemoveAt(index);
     }
 
-    internal sealed record Kept(int[] Tokens, float[] Scores, NativeBlock State);
+    internal sealed record Kept(int[] Tokens, float[] Scores, CacheScope Scope, NativeBlock State);
 }

@@ -69,6 +69,9 @@ internal sealed class PromptCacheTable(PromptCacheFolder folder, DecodeContext c
 
     private void Keep(Sequence sequence, int length)
     {
+        // The sequence may have got another text since it was computed.
+        if (length > sequence.Scope.PublicLength)
+            return;
         // One at a time, since each takes memory until it is written; the next session that begins so tries again.
         if (!_writing.IsCompleted || length < PromptCacheFolder.MinTokens || sequence.Length < length || sequences.Spare(1) is not { } copy || sequence.Length < length)
             return;

@@ -20,21 +20,22 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
     /// <inheritdoc cref="Checkpoints.Bytes"/>
     public long Bytes => _checkpoints.Bytes;
 
-    /// <summary>The tokens that a cut to <paramref name="length"/> would leave.</summary>
-    public int Reach(Sequence sequence, int length) =>
-        ImageCells.WholeLength(sequence.Tokens[..length]) is var whole && context.CanCut(sequence.Id, sequence.Length, whole) ? whole : LatestIn(sequence.Tokens[..length]);
+    /// <summary>The tokens that a cut to <paramref name="length"/> would leave to a session of this scope.</summary>
+    public int Reach(Sequence sequence, int length, CacheScope scope) =>
+        ImageCells.WholeLength(sequence.Tokens[..length]) is var whole && context.CanCut(sequence.Id, sequence.Length, whole) ? whole
+        : LatestIn(sequence.Tokens[..length], scope);
 
     /// <summary>The same for a text that was saved whole and would be restored.</summary>
-    public int Reach(ReadOnlySpan<int> saved, int length) =>
+    public int Reach(ReadOnlySpan<int> saved, int length, CacheScope scope) =>
         ImageCells.WholeLength(saved[..length]) is var whole && context.Memory.CanCut(context.Memory.FirstSaved(saved.Length), saved.Length, whole) ? whole
-        : LatestIn(saved[..length]);
+        : LatestIn(saved[..length], scope);
 
     /// <summary>Makes an empty sequence a copy of another. <see cref="Resume"/> must follow before a decode.</summary>
     public void Copy(Sequence source, Sequence target)
     {
         context.Share(source.Id, target.Id);
         target.Fill(source.Tokens, source.Scores);
-        target.IsCopy = true;
+        (target.IsCopy, target.Scope) = (true, source.Scope);
     }
 
     /// <summary>Drops all from <paramref name="length"/> on. The sequence may be left shorter than that.</summary>
@@ -64,7 +65,7 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
     /// <param name="length">Of that checkpoint.</param>
     public void Discard(Sequence sequence, int length)
     {
-        _checkpoints.Remove(sequence.Tokens[..Math.Min(length, sequence.Length)]);
+        _checkpoints.Remove(sequence.Tokens[..Math.Min(length, sequence.Length)], sequence.Scope);
         Clear(sequence);
     }
 
@@ -86,7 +87,7 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
             return;
         places.Find(prompt, sequence.Length, sequence.Common, lengths);
         for (var i = 0; i < lengths.Count; i++)
-            if (_checkpoints.Touch(prompt[..lengths[i]]) || lengths[i] < sequence.Length)
+            if (_checkpoints.Touch(prompt[..lengths[i]], sequence.Scope) || lengths[i] < sequence.Length)
                 lengths.RemoveAt(i--);
         lengths.Reverse();
         TakeCheckpoint(sequence, lengths);
@@ -141,14 +142,14 @@ internal sealed class Rewinder(DecodeContext context, CheckpointPlaces? places, 
 
     public void Dispose() => _checkpoints.Dispose();
 
-    private int LatestIn(ReadOnlySpan<int> text) => _checkpoints.LatestIn(text)?.Tokens.Length ?? 0;
+    private int LatestIn(ReadOnlySpan<int> text, CacheScope scope) => _checkpoints.LatestIn(text, scope)?.Tokens.Length ?? 0;
 
     private void Restore(Sequence sequence, int length)
     {
-        if (_checkpoints.LatestIn(sequence.Tokens[..length]) is { Tokens.Length: var found } checkpoint
+        if (_checkpoints.LatestIn(sequence.Tokens[..length], sequence.Scope) is { Tokens.Length: var found } checkpoint
             && context.Restore(sequence.Id, checkpoint.State, StatePart.Checkpoint) && context.TryCut(sequence, found, found))
         {
-            _checkpoints.Touch(checkpoint.Tokens);
+            _checkpoints.Touch(checkpoint.Tokens, sequence.Scope);
             sequence.Rewind(found);
             return;
         }

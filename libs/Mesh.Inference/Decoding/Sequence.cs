@@ -25,6 +25,9 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
     /// <summary>Whose it is; default when free or cached.</summary>
     public SessionId Session { get; set; }
 
+    /// <summary>Who may reuse its tokens. It stays when the session ends.</summary>
+    public CacheScope Scope { get; set; }
+
     public int Length { get; private set; }
 
     /// <summary>The position that llama.cpp gets for the next token. With M-RoPE, images make it less than <see cref="Length"/>.</summary>
@@ -93,6 +96,9 @@ internal sealed class Sequence(int id, int number, int capacity, int vocabulary)
         Truncate(length);
         _rewoundFrom = from;
     }
+
+    /// <summary>The tokens that are read again after a rewind get no old scores.</summary>
+    public void ForgetRewound() => _rewoundFrom = 0;
 
     public void Truncate(int length)
     {

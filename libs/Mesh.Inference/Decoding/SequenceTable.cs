@@ -67,7 +67,7 @@ internal sealed class SequenceTable : IDisposable
 
     /// <summary>
     /// A sequence for a new session, filled with the known text that saves its <paramref name="prompt"/> the most; null when every sequence is in use.
-    /// <see cref="Rewinder.Resume"/> must cut it to the place where the session goes on.
+    /// <see cref="Rewinder.Resume"/> must cut it to the place where the session goes on. Until then it has the scope of that text.
     /// </summary>
     public Sequence? Allocate(StepRequest prompt)
     {
@@ -207,7 +207,7 @@ internal sealed class SequenceTable : IDisposable
         if (source is not null && IsFinished(source))
         {
             // Nobody's any more: it is taken over. Where the next turn has the answer in another form, nobody will ask for the old one.
-            var shared = source.CommonPrefix(prompt.Tokens);
+            var shared = Math.Min(source.CommonPrefix(prompt.Tokens), source.Scope.SharedWith(prompt.Scope));
             var isNextTurn = prompt.TokenCount > source.PromptLength && source.PromptLength > 0 && source.PromptLength - shared <= WorthKeeping && shared > WorthKeeping;
             if (source.Length - shared > WorthKeeping && !isNextTurn)
                 all.Keep(_context, source, KeptRoom);
@@ -260,7 +260,7 @@ internal sealed class SequenceTable : IDisposable
         if (oldest is null)
             return Grow(_context.Cells, _context.Growth.MoreSequences()) ? Free() : null;
         Empty(oldest);
-        oldest.PromptLength = 0;
+        (oldest.PromptLength, oldest.Scope) = (0, default);
         return oldest;
 
         static long Key(Sequence s) => s.Length == 0 ? -1 : s.LastUse;
@@ -272,9 +272,9 @@ internal sealed class SequenceTable : IDisposable
         var (source, common, saved) = ((Sequence?)null, 0, 0);
         foreach (var sequence in _sequences)
         {
-            var match = PromptMatch.Of(prompt, sequence.Tokens, sequence.Scores);
+            var match = PromptMatch.Of(prompt, sequence.Tokens, sequence.Scores, sequence.Scope);
             common = Math.Max(common, match.Common);
-            if (match.Saved > saved && Rewinder.Reach(sequence, match.Saved) is var reach && reach > saved)
+            if (match.Saved > saved && Rewinder.Reach(sequence, match.Saved, prompt.Scope) is var reach && reach > saved)
                 (source, saved) = (sequence, reach);
         }
         return (source, new(common, saved));
@@ -286,9 +286,9 @@ internal sealed class SequenceTable : IDisposable
         var (best, common, saved) = ((KeptPrefixes.Kept?)null, 0, 0);
         foreach (var kept in _kept?.Entries ?? [])
         {
-            var match = PromptMatch.Of(prompt, kept.Tokens, kept.Scores);
+            var match = PromptMatch.Of(prompt, kept.Tokens, kept.Scores, kept.Scope);
             common = Math.Max(common, match.Common);
-            if (match.Saved > saved && Rewinder.Reach(kept.Tokens, match.Saved) is var reach && reach > saved && reach >= kept.Tokens.Length / CopiedPerDecoded)
+            if (match.Saved > saved && Rewinder.Reach(kept.Tokens, match.Saved, prompt.Scope) is var reach && reach > saved && reach >= kept.Tokens.Length / CopiedPerDecoded)
                 (best, saved) = (kept, reach);
         }
         return (best, new(common, saved));

@@ -25,8 +25,8 @@ internal sealed class StepAdmission(SequenceTable sequences, PromptCacheTable? p
         {
             if (!acceptNewSessions)
                 return StepStatus.Refused;
-            // Nothing of an image goes to the disk.
-            var text = request.Tokens[..ImageCells.Start(request.Tokens)];
+            // Nothing of an image and nothing private goes to the disk.
+            var text = request.Tokens[..Math.Min(ImageCells.Start(request.Tokens), request.Scope.PublicLength)];
             var known = text[..Math.Clamp(firstRow, 0, text.Length)];
             if (promptCache?.Waits(work, known) is true)
                 return null;
@@ -38,8 +38,13 @@ internal sealed class StepAdmission(SequenceTable sequences, PromptCacheTable? p
         }
         if (sequence is null || sequence.Length < request.Position)
             return NeedFrom(reply, sequence is null ? 0 : ImageCells.WholeLength(sequence.Tokens));
-        Plan(work, sequence);
+        // A new session's sequence may still hold another owner's text, which is cut off here.
+        var usable = Math.Max(request.Position, sequence.Scope.SharedWith(request.Scope));
+        sequence.Scope = request.Scope;
+        Plan(work, sequence, usable);
         sequences.Rewinder.Resume(sequence, work.Next);
+        if (usable < CacheScope.Nowhere)
+            sequence.ForgetRewound();
         // It had to go back to a checkpoint, or to its start.
         if (sequence.Length < request.Position)
             return NeedFrom(reply, sequence.Length);
@@ -57,11 +62,12 @@ internal sealed class StepAdmission(SequenceTable sequences, PromptCacheTable? p
     }
 
     /// <summary>Answers the scores and distributions that the sequence knows, and says from where on it must be decoded.</summary>
-    private void Plan(StepWork work, Sequence sequence)
+    /// <param name="usable">The most tokens of the sequence that count as known.</param>
+    private void Plan(StepWork work, Sequence sequence, int usable)
     {
         var (request, reply) = (work.Request, work.Reply);
         var (start, end) = (request.Position, request.Position + request.TokenCount);
-        var held = start + sequence.Tokens[start..].CommonPrefixLength(request.Tokens);
+        var held = Math.Min(usable, start + sequence.Tokens[start..].CommonPrefixLength(request.Tokens));
         // Drafts were decoded one by one. Where rounding must not depend on them, the step gets the batch that it would have had without.
         if (start > 0 && request.Scores > 0 && !sequences.SharesPrefixes)
             held = Math.Min(held, start + 1);

@@ -56,6 +56,7 @@ internal sealed record ExpertPlan(ExpertSpec Spec, InferenceOptions Options, Mod
         Examples = ExampleQuestions.OrNull(Model.File.Strings("mesh.examples")),
         Sampling = Model.Header.Sampling,
         TakesBiases = true,
+        TakesScopes = true,
         Projector = Projector?.Card,
         ProjectorRefusal = Projector?.Refusal,
         EmbeddingsOnly = Model.Embeddings.OnlyEmbeds,

@@ -24,6 +24,20 @@ public sealed class BiasCodecTests
     }
 
     [Fact]
+    public void A_scope_travels_and_is_gone_from_the_next_request_of_a_batch()
+    {
+        var (plain, read) = (Bytes(_request), new StepRequest());
+        _request.Append(8);
+        (_request.Drafts, _request.Scope) = (1, new(ulong.MaxValue, CacheScope.Nowhere));
+        ReadOnlySpan<byte> batch = [.. Bytes(_request), .. plain];
+
+        Assert.True(StepCodec.TryRead(ref batch, read, out _));
+        Assert.Equal((1, _request.Scope), (read.Drafts, read.Scope));
+        Assert.True(StepCodec.TryRead(ref batch, read, out _));
+        Assert.Equal(default, read.Scope);
+    }
+
+    [Fact]
     public void Biases_travel_exactly_and_are_gone_from_the_next_request_of_a_batch()
     {
         var (plain, read) = (Bytes(_request), new StepRequest());

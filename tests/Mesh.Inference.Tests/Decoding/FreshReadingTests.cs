@@ -41,8 +41,13 @@ public sealed class FreshReadingTests
     [SkippableTheory, MemberData(nameof(AllFamilies)), Trait("Tier", "Full")]
     public Task Random_steps_at_a_split_model_answer_as_a_fresh_reading_in_every_family(string family, int seed) => Traffic.PlayAsync(family, seed, isSplit: true);
 
+    [SkippableTheory, Trait("Tier", "Full")]
+    [InlineData("gpt-oss", 1, false), InlineData("gemma4", 2, false), InlineData("qwen35", 1, false), InlineData("glm-4.7-flash", 2, false), InlineData("qwen35", 2, true)]
+    public Task Random_steps_of_several_owners_answer_as_a_fresh_reading(string family, int seed, bool isSplit) =>
+        Traffic.PlayAsync(family, seed, isSplit: isSplit, hasScopes: true);
+
     /// <summary>Sessions as routers drive them, several at once. Even seeds have so little memory that caches are evicted, and copied through a file.</summary>
-    private sealed class Traffic(string path, int seed, FreshReader fresh, string folder, string? projector, bool isSplit) : IAsyncDisposable
+    private sealed class Traffic(string path, int seed, FreshReader fresh, string folder, string? projector, bool isSplit, bool hasScopes) : IAsyncDisposable
     {
         /// <summary>Rounding stays below 0.07 in these models, and a hole in a window makes whole nats.</summary>
         private const double Rounding = 0.15;
@@ -58,7 +63,7 @@ public sealed class FreshReadingTests
         private InferenceOptions _options = new() { Threads = 1, PromptCacheFolder = folder };
         private int _compared, _cached;
 
-        public static async Task PlayAsync(string family, int seed, bool hasImages = false, bool isSplit = false)
+        public static async Task PlayAsync(string family, int seed, bool hasImages = false, bool isSplit = false, bool hasScopes = false)
         {
             // With a shorter window, short texts pass through several.
             var model = TodayModels.Path(family);
@@ -66,13 +71,14 @@ public sealed class FreshReadingTests
             using var file = new TemporaryFile().Write(isGemma ? new GgufBytes(model).With($"{family}.attention.sliding_window", 192u) : File.ReadAllBytes(model));
             using var folder = new TemporaryFolder();
             using var fresh = new FreshReader(file.Path);
-            await using var traffic = new Traffic(file.Path, seed, fresh, folder.Path, hasImages ? TodayModels.Projector(family) : null, isSplit);
+            await using var traffic = new Traffic(file.Path, seed, fresh, folder.Path, hasImages ? TodayModels.Projector(family) : null, isSplit, hasScopes);
             await traffic.PlayAsync();
         }
 
         public ValueTask DisposeAsync() => _chain?.DisposeAsync() ?? _expert.DisposeAsync();
 
-        private Session NewSession() => new((IExpertChannel?)_chain ?? _expert) { Images = _images };
+        private Session NewSession() =>
+            new((IExpertChannel?)_chain ?? _expert) { Images = _images, Scope = hasScopes ? new((ulong)_random.Next(3), _random.Next(900)) : default };
 
         private async Task PlayAsync()
         {

@@ -17,6 +17,7 @@ internal sealed class Session(IExpertChannel expert)
     public SessionId Id { get; } = SessionId.New();
     public IReadOnlyList<PromptImage> Images { get; init; } = [];
 
+    public CacheScope Scope { get; set; }
     public StepReply Reply { get; } = new();
     public Dictionary<int, float> Biases { get; } = [];
 
@@ -35,6 +36,7 @@ internal sealed class Session(IExpertChannel expert)
     {
         _request.Reset(Id, ++_turn, position);
         _request.Append(tokens);
+        _request.Scope = Scope;
         (_request.Drafts, _request.Scores, _request.Continuation) = (drafts, scores, continuation);
         (_request.DraftTemperature, _request.DraftKey) = draws;
         foreach (var (token, bias) in Biases)

@@ -1,0 +1,23 @@
+namespace Mesh.Contracts.Steps;
+
+/// <summary>
+/// Who may reuse what a session computes. It is like vLLM's cache salt, but the start of the text stays public. The default has no owner and is all public.
+/// </summary>
+/// <param name="Owner">Sessions of one owner share everything; 0 for none.</param>
+/// <param name="PrivateFrom">The first position that only the owner may reuse, or <see cref="Nowhere"/>.</param>
+public readonly record struct CacheScope(ulong Owner, int PrivateFrom)
+{
+    /// <summary>No text reaches this position.</summary>
+    public const int Nowhere = StepLimits.Tokens;
+
+    /// <summary>So many tokens may serve anybody, and may go to the disk.</summary>
+    public int PublicLength => Owner == 0 ? Nowhere : PrivateFrom;
+
+    /// <summary>
+    /// The most tokens that texts of the two scopes may share. A private part takes nothing from others either: they could see which of their guesses it had used.
+    /// </summary>
+    public int SharedWith(CacheScope other) => Owner == other.Owner ? Nowhere : Math.Min(PublicLength, other.PublicLength);
+
+    /// <summary>The scope for a text whose private part, if it has one, may have moved as far up as this position.</summary>
+    public CacheScope NoLaterThan(int position) => PublicLength == Nowhere ? this : new(Owner, Math.Min(PrivateFrom, position));
+}
