@@ -42,6 +42,9 @@ public sealed class SessionReplay
     /// <summary>Distributions that the expert gave, those about replaced drafts included.</summary>
     public int Distributions { get; private set; }
 
+    /// <summary>The narrowest scope of its steps.</summary>
+    public CacheScope Scope { get; private set; }
+
     /// <param name="steps">Of one session at one expert, in the order in which the expert answered.</param>
     /// <exception cref="InvalidDataException">A step is malformed or does not follow from those before it, or there are too many; the message says which and why.</exception>
     public static SessionReplay Read(IReadOnlyList<Exchange> steps)
@@ -88,6 +91,8 @@ public sealed class SessionReplay
             return $"the session is too long; at most {StepLimits.Tokens} tokens at once and {MostTokens} in all are read";
         if ((Distributions += reply.DistributionCount) > MostDistributions)
             return $"the session has too many answers; at most {MostDistributions} are read";
+        if (request.Scope.PublicLength < Scope.PublicLength)
+            Scope = request.Scope;
         Cut(request);
         for (var i = _text.Count - request.Position; i < request.TokenCount; i++)
             _text.Add(new(request.Tokens[i]));
