@@ -23,6 +23,12 @@ public sealed record AnswerRequest(string IdPrefix, AnswerInput Input, Completio
     /// <summary>Its texts are for its caller alone. They are neither observed nor asked again.</summary>
     public bool IsPrivate { get; init; }
 
+    /// <summary>The caller's number in the prompt cache, where others must not find a private request; 0 for a caller without memories.</summary>
+    public ulong CacheOwner { get; init; }
+
+    /// <summary>An input with nothing private in it. As far as a private prompt begins like this one's, it is cached for everybody.</summary>
+    public AnswerInput? PublicStart { get; init; }
+
     /// <summary>The session that the request belongs to, where the client names one.</summary>
     public string? Session { get; init; }
 

@@ -16,7 +16,7 @@ namespace Mesh.Serving.Running;
 /// the time of a round, do not count here; the step counts in the expert's load. An expert scores the prompt as far as it fits its window and its vocabulary, and drops out there.
 /// </summary>
 /// <param name="onAsked">Is told of each replica that gets the prompt.</param>
-internal sealed class PromptScorer(TimeProvider time, Action<ExpertPeer>? onAsked = null)
+internal sealed class PromptScorer(TimeProvider time, Action<ExpertPeer>? onAsked = null, CacheScope scope = default)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
@@ -63,6 +63,7 @@ internal sealed class PromptScorer(TimeProvider time, Action<ExpertPeer>? onAske
         request.Reset(session, turn: 1, position: 0);
         request.Append(prompt.AsSpan(0, length));
         request.Scores = length - 1;
+        request.Scope = peer.Card.TakesScopes ? scope : default;
         try
         {
             using (peer.Load.Begin(time))

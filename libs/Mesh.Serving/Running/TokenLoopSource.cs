@@ -79,6 +79,7 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
             Observer = observer,
             Readers = run.Readers,
             Spread = plan.Request.Spread,
+            Scope = PromptScope.Of(run, prompt.AsSpan()),
             // A prompt that is scored first was computed by this very request.
             OnCached = settings is { Echo: true, LogProbabilities: not null } || choice.Parts.Count > 1
                 ? null
@@ -95,7 +96,7 @@ internal sealed class TokenLoopSource(TimeProvider time, ILogger log) : IAnswerS
         var readers = run.Writers.OrderByDescending(peer => (peer.Card.ContextLength >= prompt.Length, peer.Standing.Proven)).Take(routing.Options.MaxReaders).ToList();
         run.Readers.Experts ??= readers.ConvertAll(peer => peer.Id);
         using (pace is null ? null : await pace.EnterAsync(prompt.Length, cancellationToken))
-            return await new PromptScorer(time, run.OnRead)
+            return await new PromptScorer(time, run.OnRead, PromptScope.Of(run, prompt))
                 .ScoreAsync(prompt, routing, [.. readers.Select(peer => run.Model.Pool.Readiest(peer, routing))], cancellationToken);
     }
 }
