@@ -30,6 +30,7 @@ internal sealed partial record AskedQuestion(string Text, int Position)
         Parts = [.. memories.Select(memory => RequestPart.Of(PartSource.People, memory.Correction, memory.Label)), .. request.Parts],
         Added = new(request.Input, [.. memories.SelectMany(memory => new[] { memory.Question, memory.Correction })]),
         IsPrivate = true,
+        PublicStart = request.IsPrivate ? request.PublicStart : PrivateCache.Before(request.Input, Position),
     };
 
     private AnswerInput.Chat AddTo(AnswerInput.Chat chat, IReadOnlyList<StoredMemory> memories)

@@ -29,7 +29,9 @@ internal sealed class RecallingServer(ModelServer server, MemoryFinder finder, M
         var (caller, question) = (Caller.Of(context), AskedQuestion.Of(request));
         var memories = isOff || question is null ? [] : await finder.FindAsync(caller, question.Text, cancellationToken);
         var (isPrivate, staysHome) = recent.HistoryOf(caller, request);
-        request = request with { IsPrivate = isPrivate };
+        // A turn without a memory has the owner too, so that it shares its history with the private turns around it.
+        if (isPrivate || memories.Length > 0 || table.MayHaveAnyFor(caller))
+            request = request with { IsPrivate = isPrivate, CacheOwner = PrivateCache.OwnerOf(caller), PublicStart = isPrivate ? PrivateCache.BeforeHistory(request.Input) : null };
         if (memories.Length > 0 && await TryAsync(memories, staysHome || memories.Any(memory => !memory.UntrustedMachines), isLast: false))
             return;
         if (!staysHome || !await TryAsync([], ownMachines: true, isLast: false))

@@ -8,6 +8,7 @@ using Mesh.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Router.Api.Features.Governance.Canary;
 using Router.Api.Tests.Features.Labels;
+using Router.Api.Tests.Features.Memory;
 
 namespace Router.Api.Tests.Features.Governance;
 
@@ -103,6 +104,18 @@ public sealed class PairedQuestionsTests
         object[] messages = [new { content = new[] { new { type = "image_url", image_url = "AAAA" } } }, new { content = "Why?" }];
         await router.AskAsync(Path, new { model = "mesh", max_tokens = 8, ignore_eos = true, messages });
         Assert.Equal(0, (await PairsAsync(router)).Own.Count);
+    }
+
+    [Fact]
+    public async Task A_question_with_a_memory_is_not_repeated()
+    {
+        await using var router = await RouterHost.StartToysAsync();
+        await router.GovernAsync(Configurations.Of(1, null, new(1, Configurations.Proposal, new())));
+        await router.Client.RememberAsync();
+        await AskAsync(router, MemoryCalls.Question);
+        Assert.Equal(0, (await PairsAsync(router)).Own.Count);
+        await AskAsync(router, MemoryCalls.Question, new { memory = false });
+        Assert.Equal(1, (await PairsAsync(router)).Own.Count);
     }
 
     [Fact]
