@@ -372,6 +372,10 @@ internal sealed partial class DecodeLoop : IDisposable
             _window?.Answer(sequence.Id);
             _promptCache?.Computed(sequence, work.CacheEntryLength);
         }
-        work.Complete(status);
+        // An abort inside an image loses the sequence. For the step that asked for the abort, that is no failure.
+        if (status == StepStatus.Failed && work.IsCancelled)
+            work.CompleteCancelled();
+        else
+            work.Complete(status);
     }
 }

@@ -93,6 +93,28 @@ public sealed class ImageEncoderTests
         Assert.Equal(StepStatus.Refused, (await new Session(expert).StepAsync(0, [.. ImageCells.Of("image", 4, 4), .. Text])).Status);
     }
 
+    [SkippableFact]
+    public async Task A_step_that_is_cancelled_inside_an_image_has_not_failed()
+    {
+        await using var expert = await LoadAsync("qwen3vl", new() { Threads = 1, BatchTokens = 32 });
+        var image = await ImageAsync(expert, 1);
+        // The cancellation has to meet a running batch, so it gets several chances.
+        for (var first = 200; first < 220; first++)
+        {
+            using var stop = new CancellationTokenSource();
+            var (session, before) = (new Session(expert) { Images = [image] }, expert.DecodedTokens);
+            Task asking = session.StepAsync(0, [first, .. image.Tokens, .. Text], cancellationToken: stop.Token);
+            while (!asking.IsCompleted && expert.DecodedTokens < before + 32)
+                await Task.Yield();
+            for (var pulse = expert.Pulse; !asking.IsCompleted && expert.Pulse == pulse;)
+                await Task.Yield();
+            await stop.CancelAsync();
+            await asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            Assert.True(asking.IsCanceled || session.Reply.Status != StepStatus.Failed);
+            session.Release();
+        }
+    }
+
     private static Task<LlamaExpert> LoadAsync(string family, InferenceOptions? options = null) =>
         Session.LoadSeeingAsync(TodayModels.Path(family), TodayModels.Projector(family), options ?? new() { Threads = 1 });
 
